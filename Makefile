@@ -136,11 +136,18 @@ $(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING
 demo: $(BUILD)/krc ## a replay that is killed and continued, with its account
 	@KRC=$(BUILD)/krc scripts/demo
 
+# make check builds these together, so that no processor waits for one large file.
+.PHONY: check-programs
+check-programs: all $(call in_release,$(PYTHON_NEEDS)) $(COMMAND_BIN) $(addprefix $(BUILD)/,model lives simulate) $(UNIT)
+
+# In "make demo check", the suites' makes must not build the same files as this one.
+check: | $(filter all core demo,$(MAKECMDGOALS))
+
 # What several parts of .ci/run need.
 .PHONY: shared-programs downloads
 shared-programs: all $(PYTHON_NEEDS) $(S3_CONSUMERS) $(filter $(BUILD)/%,$(S3_NEEDS))
 downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadParquet.class $(S3_SERVERS) \
-           $(WHEEL_TOOLS)/bin/hatchling
+           $(WHEEL_TOOLS)/bin/hatchling $(OLD_SQLITE)/alone/libsqlite3.so.0
 	@scripts/promtool --version >/dev/null
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \

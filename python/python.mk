@@ -26,12 +26,15 @@ $(JOBS): $(JOBS).o $(BUILD)/$(SHARED)
 PYTHON_NEEDS := $(PACKAGE)/_lists.abi3.so $(EXAMPLES) $(JOBS) $(BUILD)/tests/backup/cluster \
                 $(BUILD)/tests/fault/cluster
 
+PYTHON_TESTS := $(filter-out %/test_cluster.py,$(sort $(wildcard tests/unit/python/test_*.py)))
+
 .PHONY: python
 python: $(PYTHON_NEEDS) ## the tests of the package for Python, and its types
 	@KRC=$(BUILD)/krc PYTHONPATH=$(abspath $(BUILD)/python) \
-	    scripts/tally -j python "pytest-3 tests/unit/python --ignore tests/unit/python/test_cluster.py" \
-	    "mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)" \
-	    "KRC_PACKAGE=$(PACKAGE) sh tests/tooling/pip/quick.sh"
+	    scripts/tally -j python \
+	    $(if $(call in_part,mypy),"mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)") \
+	    $(patsubst %,"pytest-3 %",$(call in_part,$(PYTHON_TESTS))) \
+	    $(if $(call in_part,tests/tooling/pip/quick.sh),"KRC_PACKAGE=$(PACKAGE) sh tests/tooling/pip/quick.sh")
 
 WHEELS      := build/wheel
 WHEEL_TOOLS := build/wheel-tools

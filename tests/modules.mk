@@ -12,8 +12,8 @@ TESTS_archive/local            := unit/archive/test_directory unit/archive/test_
 TESTS_archive/reading          := cli/files cli/stale
 TESTS_archive/s3               := unit/archive/test_addresses
 TESTS_archive/source           := cli/files cli/stale
-TESTS_backup/repair            := backup/repair
-TESTS_backup/run               := backup/runs
+TESTS_backup/repair            := backup/repair backup/foreign_files backup/mistakes
+TESTS_backup/run               := backup/runs backup/page
 TESTS_backup/verify            := unit/admin/verify/% cli/verify
 TESTS_base/findings            := unit/base/test_findings
 TESTS_cmd                      := cli/read cli/replay cli/guesses
@@ -34,11 +34,11 @@ TESTS_migrate/match            := unit/admin/migrate/%
 TESTS_migrate/translate        := python
 TESTS_output/arrow             := unit/consumer/test_success
 TESTS_output/columns           := cli/replay cli/releases
-TESTS_output/journal           := backup/runs
+TESTS_output/journal           := backup/runs backup/page
 TESTS_output/parquet           := cli/replay cli/releases
-TESTS_output/schema            := cli/releases
+TESTS_output/schema            := cli/replay cli/releases
 TESTS_python                   := python
-TESTS_replay/journal           := backup/runs
+TESTS_replay/journal           := backup/runs backup/page
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.
 $(foreach m,archive/s3 kafka/security/aws output/journal replay/journal,$(eval MORE_$m := check-s3))
@@ -70,5 +70,9 @@ test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the tests of one module: MODULE
 # For tests/tooling/modules.sh.
 .PHONY: untested-modules
 untested-modules:
-	@echo $(foreach m,$(ALL_MODULES),$(if $(call tests_of,$m),,$m) \
+	@echo $(foreach m,$(ALL_MODULES),$(if $(call in_part,$(call tests_of,$m)),,$m) \
 	    $(foreach entry,$(TESTS_$m),$(if $(strip $(call files_of_entry,$(entry))),,$m:$(entry))))
+
+.PHONY: stale-long-tests
+stale-long-tests:
+	@echo $(filter-out $(UNIT_BIN) $(wildcard $(filter tests/%,$(LONG) $(QUICK_BACKUPS))),$(LONG) $(QUICK_BACKUPS))

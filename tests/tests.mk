@@ -7,11 +7,16 @@ UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c \
                                  tests/unit/*/*/*/test_*.c tests/fault/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
 SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
-EXAMPLES    := $(patsubst %.c,$(BUILD)/%,$(sort $(wildcard examples/*.c))) $(BUILD)/examples/raii
+EXAMPLE_SRC := $(filter-out $(if $(FOR_LINUX),,examples/daemon.c),$(sort $(wildcard examples/*.c)))
+EXAMPLES    := $(EXAMPLE_SRC:%.c=$(BUILD)/%) $(BUILD)/examples/raii
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
 # Optimising the tests' own code takes longer than running it.
 $(UNIT_BIN:=.o): ALL_CFLAGS += -O0 -U_FORTIFY_SOURCE $(UNIT_CFLAGS)
+# gold links them in a third of the time.  Another compiler may build for a system that it does not know.
+ifeq ($(CC) $(origin UNIT_LDFLAGS),cc undefined)
+UNIT_LDFLAGS := $(if $(shell command -v ld.gold),-fuse-ld=gold)
+endif
 $(UNIT_BIN): ALL_LDFLAGS += $(UNIT_LDFLAGS)
 $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(BUILD)/tests/support.a $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(CHECK_LIBS) $(LIBS)
@@ -49,16 +54,10 @@ $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 $(BUILD)/tests/unit/kafka/cluster/test_scale $(BUILD)/tests/unit/admin/test_committed: \
     ALL_LDFLAGS += -Wl,--wrap=memmove
 
-# Each target ends with "N passed, N failed", and `check` with the sum (scripts/tally).
-CHECKS := layers documented header $(if $(filter release,$(VARIANT)),hardening footprint abi python) \
-          unit model command backups lives simulate corpora limits examples tooling faults
-
-.PHONY: check
-check: ## all tests that need no Java, network or root
-	+@scripts/tally "" $(CHECKS:%="$(MAKE) --no-print-directory %")
+include tests/parts.mk
 
 .PHONY: unit
-UNIT := $(filter-out $(WITHOUT),$(UNIT_BIN))
+UNIT := $(call in_part,$(UNIT_BIN))
 WAITS := %/fault/test_alloc %/replay/group/test_member # the longest start first
 unit: $(UNIT) ## all unit tests
 	@scripts/tally -j unit $(filter $(WAITS),$(UNIT)) $(filter-out $(WAITS),$(UNIT))
@@ -66,7 +65,7 @@ unit: $(UNIT) ## all unit tests
 .PHONY: check-fast
 check-fast: ## what a change breaks most often, within a minute
 	+@scripts/tally -j "" $(patsubst %,"$(MAKE) --no-print-directory %",layers documented header model) \
-	    "$(MAKE) --no-print-directory unit WITHOUT='%/test_alloc %/test_random %/test_cuts %/test_backoff'"
+	    "$(MAKE) --no-print-directory unit PART=quick"
 
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
@@ -104,8 +103,8 @@ include tests/modules.mk
 .PHONY: command
 command: $(COMMAND_BIN) ## the tests of the command: tests/cli/*.sh
 	@$(COMMAND_ENV) scripts/tally -j command \
-	    $(patsubst %,"sh %",$(filter-out tests/cli/stop.sh $(WITHOUT),$(sort $(wildcard tests/cli/*.sh)))) \
-	    -- "sh tests/cli/stop.sh"
+	    $(patsubst %,"sh %",$(call in_part,$(filter-out tests/cli/stop.sh,$(sort $(wildcard tests/cli/*.sh))))) \
+	    $(if $(call in_part,tests/cli/stop.sh),-- "sh tests/cli/stop.sh")
 
 .PHONY: check-prometheus
 check-prometheus: $(BUILD)/krc ## let promtool check the metrics, the alert rules and the dashboard
@@ -140,8 +139,8 @@ model-full: model ## also lets SPIN check models of a replay with crashes, and o
 
 SIMULATION_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/simulation/*.c \
                   $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
-FIRST_SEED ?= 1
-SEEDS      ?= 1250
+FIRST_SEED ?= $(call by_part,1,51,1)
+SEEDS      ?= $(call by_part,50,1200,1250)
 
 $(BUILD)/simulate: $(SIMULATION_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ -lsnappy $(LIBS)

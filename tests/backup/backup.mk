@@ -8,6 +8,6 @@ $(BACKUP_CLUSTER): $(BACKUP_CLUSTER).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 .PHONY: backups
 backups: $(BUILD)/krc $(BACKUP_CLUSTER)
 	@KRC=$(BUILD)/krc $(IN_MEMORY) scripts/tally -j backups \
-	    $(patsubst %,"pytest-3 %",$(wildcard tests/backup/test_*.py))
+	    $(patsubst %,"pytest-3 %",$(call in_part,$(wildcard tests/backup/test_*.py)))
 
 -include $(BACKUP_CLUSTER).d

@@ -12,7 +12,7 @@ from contextlib import suppress
 from pathlib import Path
 
 BUILD, FOUND, *TARGETS = sys.argv[1:]
-BUDGET = 16 << 10  # bytes for each target; make check runs them all
+BUDGET = 16 << 10  # bytes for each target; make check-all runs them all
 FILE_COST = 256
 
 

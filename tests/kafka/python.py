@@ -2,6 +2,8 @@
 broker."""
 import glob
 import os
+import platform
+import re
 import subprocess
 import sys
 import tempfile
@@ -15,6 +17,9 @@ SCRIPTED = "all_groups", "starts", "times"  # they mostly test the command
 
 def check_python():
     wheel, = glob.glob("build/wheel/krc-*-abi3-manylinux*.whl")
+    if platform.libc_ver() == ("glibc", "2.36"):  # Debian 12; a newer one brings newer libraries
+        needed = min(map(int, re.findall(r"manylinux_2_(\d+)", wheel)))
+        check("the wheel installs on glibc 2.34", wheel if needed > 34 else None)
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.executable, "-m", "venv", folder], check=True)
         subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,

@@ -2,8 +2,8 @@
 LIVES_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/lives/*.c \
              $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
 LIVES_WRAPPED = pthread_self $(shell sed -n 's/^WRAP.\([a-z0-9_]*\),.*/\1/p' tests/lives/system.c)
-FIRST_LIFE ?= 1
-LIVES      ?= 60
+FIRST_LIFE ?= $(call by_part,1,3,1)
+LIVES      ?= $(call by_part,2,58,60)
 # SQLite allocates and frees many small blocks at once.
 LIVES_MALLOC := glibc.malloc.tcache_count=2000:glibc.malloc.trim_threshold=100000000:glibc.malloc.mmap_threshold=30000000
 

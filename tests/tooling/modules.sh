@@ -9,6 +9,16 @@ untested() {
 }
 same 'modules without tests, and stale entries of tests/modules.mk' '' "$(untested)"
 same 'both are noticed' 'cmd/metrics cmd/metrics:cli/gone' "$(untested TESTS_cmd/metrics=cli/gone)"
+same 'modules without quick tests' '' "$(untested PART=quick)"
+same 'stale entries of tests/parts.mk' '' "$(make --no-print-directory stale-long-tests)"
+
+tests_in() {
+    make -n unit command python backups PART="$1" | sed -e ':a' -e '/\\$/ { N; s/\\\n//; ba }' | grep scripts/tally |
+        grep -oE 'tests/[a-z0-9_/]*(/test_[a-z0-9_]*|\.sh)|"mypy'
+}
+all=$(tests_in '' | sort)
+same 'the list of tests' 2 "$(echo "$all" | grep -cE 'cli/stop.sh|fault/test_alloc')"
+same 'each test is in exactly one part' "$all" "$({ tests_in quick && tests_in long; } | sort)"
 
 # These two have tests of migrate/match and backup/verify that scripts/unlinted.txt lists.
 same 'directories of tests that are no module' 'admin/migrate admin/verify' "$(
