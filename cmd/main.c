@@ -78,6 +78,7 @@ int main(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN); /* a closed pipe is reported and cleaned up after like any error */
     cmd_stop_init();
     krc_use_aws();
+    krc_use_work_between_polls();
     cmd_know_commands(cmd_commands);
     return cmd_end(run(argc, argv));
 }

@@ -97,6 +97,7 @@ static void free_assigned(struct krc_assigned_partition *assigned)
         free(d);
     }
     krc_history_free(&assigned->history);
+    free(assigned->staged.metadata);
     krc_origin_free(&assigned->origin);
     free(assigned);
 }

@@ -32,6 +32,7 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
 
 int krc_store_sqlite_attach(krc *handle, struct sqlite3 *db, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(attach(handle, db, &why), &why, error);
 }

@@ -41,21 +41,25 @@ static void watch_finishing(krc *handle)
         handle->timer.finishing = KRC_FINISHING_AWAITED;
 }
 
-static void commit_if_due(krc *handle, int64_t now_ms)
+static int commit_finished(krc *handle, krc_error *error)
 {
     const enum krc_commit_scope scope = KRC_COMMIT_ACKNOWLEDGED;
+    watch_finishing(handle);
+    if (krc_choose_commits(handle, scope) == 0)
+        return KRC_OK;
+    krc_committed_fn *done =
+        handle->store != NULL ? note_failure : NULL; /* a group's job notes it */
+    return handle->client == NULL ? krc_commit_now(handle, scope, error)
+                                  : krc_commit_begin(handle, scope, done, handle, error);
+}
+
+static void commit_if_due(krc *handle, int64_t now_ms)
+{
     krc_error error;
     if (now_ms < handle->timer.commit_ms || krc_is_committing(handle))
         return;
     handle->timer.commit_ms = now_ms + handle->config->commit_interval_ms;
-    watch_finishing(handle);
-    if (krc_choose_commits(handle, scope) == 0)
-        return;
-    krc_committed_fn *done =
-        handle->store != NULL ? note_failure : NULL; /* a group's job notes it */
-    int rc = handle->client == NULL ? krc_commit_now(handle, scope, &error)
-                                    : krc_commit_begin(handle, scope, done, handle, &error);
-    if (rc < 0)
+    if ((handle->staging != NULL ? handle->staging->commit : commit_finished)(handle, &error) < 0)
         note_failure(handle, &error);
 }
 

@@ -36,6 +36,10 @@ static bool grow(krc *handle)
 
 void krc_push_event(krc *handle, const struct krc_event *event)
 {
+    if (handle->event_keeper != NULL) {
+        handle->event_keeper->keep(handle->event_keeper->arg, event);
+        return;
+    }
     krc_log_event(handle->config, event);
     if (is_minor(event) && handle->minor_events == KRC_EVENTS_KEPT) {
         handle->events_dropped++;
@@ -56,6 +60,10 @@ void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char 
 {
     struct krc_event event = krc_note_event(kind, topic, text);
     krc *handle = arg;
+    if (handle->event_keeper != NULL) { /* the heartbeat thread keeps the notes of its client */
+        krc_note(&handle->client->cluster.link, kind, topic, text);
+        return;
+    }
     if (handle->config->note == NULL) {
         krc_push_event(handle, &event);
         return;

@@ -24,11 +24,11 @@ static int check_join(const krc *handle, krc_error *error)
 
 static int join_with(krc *handle, const char *const *topics, size_t count, krc_error *error)
 {
+    KRC_HOLD(handle);
     if (handle->joining != KRC_UNSUBSCRIBING)
         KRC_TRY(check_join(handle, error));
     krc_wake_embedded(handle);
     if (handle->assigner != NULL) { /* it has been a member before */
-        KRC_HOLD(handle);
         KRC_TRY(handle->assigner->set_topics(handle, topics, count, error));
         handle->joining = KRC_REJOINING;
         return KRC_OK;
@@ -89,6 +89,7 @@ int krc_set_topics(krc *handle, const char *const *topics, size_t count, krc_err
 
 int krc_unsubscribe(krc *handle, krc_error *error)
 {
+    KRC_HOLD(handle);
     if (!krc_is_member(handle))
         return krc_fail(error, KRC_E_STATE,
                         "cannot unsubscribe: not a member of a group; unassign other partitions");

@@ -237,7 +237,7 @@ static const struct krc_assigner assigner = {.follow = follow_group,
 int krc_begin_membership(krc *handle, const char *const *topics, size_t count, krc_error *error)
 {
     struct krc_client *client = handle->client;
-    bool has_thread = handle->config->heartbeat_thread == KRC_THREAD_YES;
+    bool has_thread = handle->config->heartbeat_thread == KRC_THREAD_YES && client->keeper == NULL;
     if (has_thread && (handle->is_embedded || handle->in_callback))
         return krc_fail(error, KRC_E_INVALID,
                         "heartbeat.thread cannot be used in the application's loop or in a "
@@ -248,6 +248,8 @@ int krc_begin_membership(krc *handle, const char *const *topics, size_t count, k
         krc_member_close(&client->cluster.member); /* nothing was sent yet */
         return error->code;
     }
+    if (has_thread) /* the KRC_HOLD of the caller lets go of it */
+        krc_client_hold(client);
     handle->assigner = &assigner;
     return KRC_OK;
 }

@@ -59,6 +59,13 @@ struct krc_assigned_partition {
         bool sends_nul;
         bool is_temporary; /* it is assigned only for this */
     } named;               /* during krc_commit_exactly */
+    struct krc_staged_offset {
+        int64_t offset;
+        char *metadata;  /* NULL: none */
+        int32_t history; /* the offset is void once another history has begun */
+        bool is_set, sends_nul;
+    } staged;              /* by krc_stage_offset */
+    bool is_left_to_polls; /* the heartbeat thread has failed to start it */
     int64_t divergence;    /* the lowest offset that a truncation has replaced; -1: none */
     struct {
         int64_t offset, since_ms;
@@ -152,6 +159,20 @@ struct krc_commit_timer {
 /* krc_commit_timer_start; NULL: the program has no code that acknowledges. */
 extern void (*krc_linked_commit_timer)(krc *handle);
 
+/* Starts the thread of work.between.polls; NULL: the program has no code for that. */
+extern int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
+
+/* Takes the events of that thread, which must not call the application. */
+struct krc_event_keeper {
+    void (*keep)(void *arg, const struct krc_event *event);
+    void *arg;
+};
+
+struct krc_staging {
+    int (*commit)(krc *handle, krc_error *error); /* begins a timed commit of the staged offsets */
+    bool is_committing;
+};
+
 struct krc_commit_queue {
     void (*advance)(krc *handle); /* begins the commit of those who wait, if it can */
     void (*close)(krc *handle);
@@ -194,6 +215,7 @@ struct krc {
         void *scan;
     } passed; /* who gets the items without records; NULL: nobody */
     struct krc_commit_timer timer;
+    struct krc_staging *staging;           /* NULL: the timer commits finished work */
     struct krc_commit_queue *commit_queue; /* NULL: no commit has had to wait */
     enum krc_commit_scope last_scope;      /* of the last commit that began in the background */
 
@@ -226,7 +248,8 @@ struct krc {
     bool has_released;        /* a batch, since the group last looked */
     struct krc_event *events; /* a ring */
     size_t event_capacity, event_first, event_count, events_dropped;
-    size_t minor_events;                                       /* NOTE and CAUGHT_UP */
+    const struct krc_event_keeper *event_keeper; /* NULL: the application has the client */
+    size_t minor_events;                         /* NOTE and CAUGHT_UP */
     bool noted_unprotected, noted_lack_of_times, noted_rewind; /* each is told once */
 
     /* a member */

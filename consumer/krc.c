@@ -10,6 +10,7 @@
 #include "consumer/source/places.h"
 
 void (*krc_linked_commit_timer)(krc *handle);
+int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
 /* ---- Open and close ------------------------------------------------------------------------- */
 
@@ -51,6 +52,9 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
                     bool (*iterate)(void *handle), krc_error *error)
 {
     KRC_TRY(krc_config_check_source(config, error));
+    if (loop != NULL && config->works_between_polls)
+        return krc_fail(error, KRC_E_INVALID,
+                        "work.between.polls cannot be used in the application's loop");
     KRC_TRY(krc_config_check_tools(config, error));
     krc *handle = calloc(1, sizeof *handle);
     if (handle == NULL)
@@ -82,10 +86,33 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     return KRC_OK;
 }
 
-int krc_open(krc **out, const krc_config *config, krc_error *error)
+int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
 {
     krc_error why = {0};
     return krc_return(krc_open_handle(out, config, NULL, NULL, &why), &why, error);
+}
+
+static int begin_work_between_polls(krc *handle, krc_error *error)
+{
+    if (!handle->config->works_between_polls || handle->client == NULL)
+        return KRC_OK;
+    if (krc_linked_work_between_polls == NULL)
+        return krc_fail(
+            error, KRC_E_UNSUPPORTED,
+            "this program has no code for work.between.polls: call krc_use_work_between_polls");
+    return krc_linked_work_between_polls(handle, error);
+}
+
+int krc_open(krc **out, const krc_config *config, krc_error *error)
+{
+    krc *handle = NULL;
+    KRC_TRY(krc_open_for_tool(&handle, config, error));
+    int rc = begin_work_between_polls(handle, error);
+    if (rc < 0)
+        krc_close(handle);
+    else
+        *out = handle;
+    return rc;
 }
 
 static void free_batches(krc *handle)
@@ -131,12 +158,19 @@ static void detach(krc *handle)
     krc_wake_embedded(handle);
 }
 
+/* Returns false inside a callback. */
+static bool ask_to_close(krc *handle)
+{
+    KRC_HOLD(handle);
+    handle->close_asked = true;
+    return !handle->in_callback;
+}
+
 void krc_close(krc *handle)
 {
     if (handle == NULL)
         return;
-    handle->close_asked = true;
-    if (handle->in_callback)
+    if (!ask_to_close(handle))
         return; /* it is called again, by consumer/embedded.c or the application */
     bool is_first = !handle->is_closed;
     if (is_first)
@@ -174,6 +208,7 @@ void krc_wakeup(krc *handle)
 
 krc_stats *krc_swap_stats(krc *handle, krc_stats *stats)
 {
+    KRC_HOLD(handle);
     krc_stats *former = handle->config->stats;
     handle->config->stats = stats;
     if (handle->client != NULL)

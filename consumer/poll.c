@@ -185,6 +185,7 @@ int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
 /* Without metadata, a subscription has found nothing yet; and a group may assign more. */
 bool krc_ended(const krc *handle)
 {
+    KRC_HOLD(handle);
     if (is_stopped(handle))
         return true;
     return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
@@ -263,8 +264,10 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
     KRC_HOLD(handle);
     krc_error error;
     handle->has_group_events = false;
-    if (handle->client != NULL)
+    if (handle->client != NULL) {
         krc_arena_reset(&handle->client->copies);
+        krc_keeper_owner_polls(handle->client->keeper);
+    }
     if (handle->error.code != KRC_OK || handle->error.partition != -1) /* it is large */
         handle->error =
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
@@ -303,6 +306,7 @@ int krc_descriptor(krc *handle, int *timeout_ms)
     *timeout_ms = 0;
     if (handle->client == NULL || handle->is_embedded)
         return -1;
+    krc_keeper_owner_waits(handle->client->keeper, handle->client->loop);
     int fd = krc_loop_descriptor(handle->client->loop, timeout_ms);
     stop_delivering(handle);
     int ready_ms = handle->last_call == KRC_POLLED_FOR_EVENTS ? BACK_PRESSURE_MS : 0;

@@ -60,6 +60,7 @@ int krc_position(const krc *handle, const char *topic, int32_t partition,
 
 size_t krc_list_assignment(const krc *handle, struct krc_assignment_entry *entries, size_t capacity)
 {
+    KRC_HOLD(handle);
     const struct krc_assigned_partition *a = handle->assigned;
     for (size_t i = 0; i < capacity && a != NULL; i++, a = a->next)
         entries[i] = (struct krc_assignment_entry){a->place.topic, a->place.partition, a->paused,

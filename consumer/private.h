@@ -13,6 +13,7 @@
  *     commit_seeks.c                 a commit first looks up where seeks have led
  *     commit.c, commit_async.c       krc_commit; krc_commit_async
  *     commit_timer.c                 enable.auto.commit
+ *     commit_staged.c                timed commits of offsets that the application names
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
  *     rebalance.c, group_leave.c     how a member gets partitions, and gives them up
@@ -20,6 +21,7 @@
  *     group_calls.c                  krc_join, and the other calls of a member
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
+ *     between_polls.c                what the heartbeat thread does in their absence
  *
  * None of them has rules about unfinished work: they pass events to offsets/work.h, and ask it.
  * The handle owns all of it; topics and connections belong to the client (consumer/driver/).
@@ -362,6 +364,9 @@ int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* The next batch that is ready: 1; 0: none; or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;
+
+/* krc_open for the tools.  They use the client directly, so this ignores work.between.polls. */
+int krc_open_for_tool(krc **handle, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 /* `loop` and `iterate` (consumer/driver/loop.h): the application's, or NULL. */
 int krc_open_handle(krc **handle, const krc_config *config, struct uv_loop_s *loop,

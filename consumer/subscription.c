@@ -107,6 +107,7 @@ static int subscribe(krc *handle, const char *topic, int64_t start, int64_t unti
 
 int krc_subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)
 {
+    KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(subscribe(handle, topic, start, until, &why), &why, error);
 }

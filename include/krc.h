@@ -46,6 +46,10 @@
  *   - A consumer starts a thread while it resolves a host name, gets a credential or commits to an
  *     offset store in the background, and for "heartbeat.thread".  These threads block all signals.
  *     Close a consumer that has a heartbeat thread before the process exits.
+ *   - With "work.between.polls", krc_open starts the heartbeat thread for any consumer of a cluster.  The
+ *     thread then also fetches ahead, and makes the timed commits.  It never uses an attached database,
+ *     and calls no callback.  So after krc_commit_async, its commits (with an offset store, also its
+ *     fetches) wait until a call of the application has run that commit's callback.
  *
  * Fork
  *   - A child must not use or close its parent's handles, configurations or batches.  It may exit or
@@ -302,6 +306,9 @@ KRC_API void krc_config_set_interrupt(krc_config *config, krc_interrupt_fn *inte
  * without it.  Call it once, before krc_open.  The shared library needs no such call.
  */
 KRC_API void krc_use_aws(void);
+
+/* The same for the property "work.between.polls". */
+KRC_API void krc_use_work_between_polls(void);
 
 /*
  * The same for reading archives through "log.dirs".  Without it, a consumer reads only a local directory
@@ -772,6 +779,41 @@ KRC_API bool krc_ended(const krc *krc);
 /* Why no records arrive: the last error of each broker, as a sentence in `text`; "": no error. */
 KRC_API void krc_describe_brokers(const krc *krc, char *text, size_t size);
 
+enum krc_broker_state {
+    KRC_BROKER_UNUSED, /* it has no connection, and none has failed */
+    KRC_BROKER_CONNECTING,
+    KRC_BROKER_DOWN, /* a connection has failed, and no other one works */
+    KRC_BROKER_UP,
+};
+
+/* The traffic with a broker or a bootstrap server, since krc has learned of it. */
+struct krc_broker_traffic {
+    int32_t id; /* -1: a bootstrap server */
+    enum krc_broker_state state;
+    char address[272]; /* HOST:PORT */
+    char error[400];   /* why a connection has failed; "": each has had a response since */
+    int64_t connects, failures;
+    int64_t requests, responses, in_flight;
+    int64_t sent_bytes, received_bytes;
+    int64_t response_ms;            /* the sum of the times from a request to its response */
+    int64_t throttles, throttle_ms; /* how often, and how long in all, a quota has delayed krc */
+};
+
+/* Fills in at most `capacity` entries, and returns how many there are. */
+KRC_API size_t krc_list_traffic(const krc *krc, struct krc_broker_traffic *entries,
+                                size_t capacity);
+
+/* What was fetched of an assigned partition, and no poll has returned yet.  False: the partition is not
+ * being read from a cluster. */
+struct krc_fetched {
+    int32_t broker;      /* that it is fetched from; -1: none */
+    int64_t next_offset; /* where the next fetch begins; -1: not known yet */
+    int64_t bytes;
+    int64_t log_start_offset; /* of the newest response; -1: not known yet */
+};
+KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
+                                  struct krc_fetched *fetched);
+
 /* The error of the last krc_poll; valid until the next call with this handle. */
 KRC_API const krc_error *krc_last_error(const krc *krc);
 
@@ -1000,6 +1042,33 @@ KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 typedef void krc_committed_fn(void *arg, const krc_error *error);
 KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
                              krc_error *error) KRC_MUST_USE;
+
+/*
+ * Timed commits of offsets that the application names, like librdkafka's stored offsets.  After this
+ * call, each staged offset that is beyond the committed one goes to the group every `interval_ms`.  Polls
+ * make these commits, and so does the thread of "work.between.polls".
+ * KRC_E_STATE: there is no group, or there is an offset store or "enable.auto.commit".
+ */
+enum krc_staging_mode {
+    KRC_STAGE_EXACTLY,
+    KRC_STAGE_PAST_MARKERS, /* an acknowledged offset also passes the markers that were read after it */
+};
+KRC_API int krc_begin_staging(krc *krc, int interval_ms, enum krc_staging_mode mode,
+                              krc_error *error) KRC_MUST_USE;
+
+/* Replaces the staged offset of an assigned partition; a negative offset removes it.  It is also removed,
+ * without a commit, when the partition is revoked, truncated or recreated.  The metadata is copied. */
+KRC_API int krc_stage_offset(krc *krc, const struct krc_exact_offset *offset,
+                             krc_error *error) KRC_MUST_USE;
+
+/* Takes the oldest result of those commits, which is valid until the next one is taken; false: there is
+ * none.  The newest 64 are kept.  If `commit` is NULL, it only says whether there is a result. */
+struct krc_staged_commit {
+    const krc_error *error; /* its code is 0 after a success */
+    const struct krc_committed_query *offsets;
+    size_t count;
+};
+KRC_API bool krc_next_staged_commit(krc *krc, struct krc_staged_commit *commit);
 
 /* krc_commit_exactly to a group; it waits only for the metadata of a topic that is not known yet.  The
  * offsets are copied, and `done` is as in krc_commit_async.

@@ -70,7 +70,7 @@ check-fast: ## what a change breaks most often, within a minute
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
                      %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives \
-                     %/api/test_points \
+                     %/api/test_points %/test_between_polls \
                      %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member,$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs

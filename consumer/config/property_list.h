@@ -434,7 +434,10 @@ enum {
         "request, response and change of state (--trace; in C, see krc_config_set_trace)"), \
     P_KEPT("value.subject.name.strategy", "class", "", \
         "TopicNameStrategy or empty: ask the schema registry for an id under the subject " \
-        "TOPIC-value; RecordNameStrategy, TopicRecordNameStrategy: without a subject")
+        "TOPIC-value; RecordNameStrategy, TopicRecordNameStrategy: without a subject"), \
+    P_FLAG("work.between.polls", "false", works_between_polls, \
+        "true: a consumer's heartbeat thread also fetches ahead and makes the timed commits; " \
+        "buffered.max.bytes is then 16 MB by default; krc.confluent sets it")
 
 /* clang-format on */
 

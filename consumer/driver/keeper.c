@@ -3,15 +3,18 @@
  */
 #include "consumer/driver/keeper.h"
 
+#include <poll.h>
 #include <time.h>
 
 #include "base/thread.h"
 
 enum {
-    PATIENCE_MAX_MS = 750, /* until it stands in for the owner */
-    STEP_MAX_MS = 50,      /* then between turns of the loop */
-    RACE_STEP_MS = 20,     /* see is_racing; the owner waits that long at most */
-    NOTES_MAX = 16,        /* the newest are kept; a lasting trouble is noted again and again */
+    PATIENCE_MAX_MS = 750,  /* until it stands in for the owner */
+    STEP_MAX_MS = 50,       /* then between turns of the loop */
+    RACE_STEP_MS = 20,      /* see is_racing; the owner waits that long at most */
+    TASK_PATIENCE_MS = 2,   /* with a task, an owner counts as busy after this time */
+    TASK_LOOK_MAX_MS = 128, /* and the thread looks for that at least so often */
+    NOTES_MAX = 16,         /* the newest are kept; a lasting trouble is noted again and again */
 };
 
 #ifdef __APPLE__
@@ -24,12 +27,16 @@ struct keeper {
     struct krc_keeper ops;
     struct krc_cluster *cluster;
     struct krc_loop *loop;
+    struct krc_keeper_task *task; /* NULL: none */
     pthread_t thread;
-    int holds; /* only the owner uses this */
 
-    pthread_mutex_t mutex; /* of the client, and all below */
+    pthread_mutex_t mutex; /* of the client, and all below; it is recursive */
+    int holds; /* nested ones; a turn of the thread is one, because its task may hold the client */
     pthread_cond_t stopped;
     bool is_stopped;
+    int64_t own_turn_ms;    /* when the thread last ran the loop */
+    int64_t look_ms;        /* with a task: the time between two looks at an owner that polls */
+    int descriptor, due_ms; /* with a task: what to wait for after the last turn */
     struct krc_event notes[NOTES_MAX]; /* a ring */
     size_t notes_told, notes_kept;
 };
@@ -47,7 +54,7 @@ static void keep_note(void *arg, enum krc_kind kind, const char *topic, const ch
  * JoinGroup cannot wait for the next step. */
 static bool is_racing(const struct krc_cluster *cluster)
 {
-    if (cluster->member->state != KRC_MEMBER_JOINING)
+    if (cluster->member == NULL || cluster->member->state != KRC_MEMBER_JOINING)
         return false;
     for (const struct krc_conn *conn = cluster->nodes.conns; conn != NULL; conn = conn->next)
         if (conn->is_mock)
@@ -55,25 +62,31 @@ static bool is_racing(const struct krc_cluster *cluster)
     return false;
 }
 
-/* The metrics must not take this for a poll.  And the owner may be waiting for the loop's descriptor,
- * which is no longer readable after this turn. */
-static void stand_in(struct keeper *k)
+/* The metrics must not take this for a poll.  False: the task does not allow a turn now. */
+static bool stand_in(struct keeper *k)
 {
     struct krc_link *link = &k->cluster->link;
     krc_noted_fn *note = link->note;
     void *note_arg = link->note_arg;
     krc_stats *stats = k->cluster->stats;
+    k->holds++;
     link->note = keep_note;
     link->note_arg = k;
     k->cluster->stats = NULL;
     int64_t until_ms = krc_loop_now_ms() + RACE_STEP_MS;
     while (is_racing(k->cluster) && krc_loop_now_ms() < until_ms)
         krc_loop_wait(k->loop, until_ms);
-    krc_loop_wait(k->loop, 0);
-    krc_loop_wake(k->loop);
+    bool has_run = k->task == NULL || k->task->turn(k->task);
+    if (k->task == NULL)
+        krc_loop_wait(k->loop, 0);
+    else if (has_run)
+        k->descriptor = krc_loop_descriptor(k->loop, &k->due_ms); /* this may raise notes, too */
+    k->own_turn_ms = link->now_ms;
     link->note = note;
     link->note_arg = note_arg;
     k->cluster->stats = stats;
+    k->holds--;
+    return has_run;
 }
 
 static void sleep_for(struct keeper *k, int64_t ms)
@@ -86,24 +99,78 @@ static void sleep_for(struct keeper *k, int64_t ms)
     pthread_cond_timedwait(&k->stopped, &k->mutex, &until);
 }
 
+/* Whether the owner has not run the loop for that long, or since the thread did. */
+static bool is_owner_busy(const struct keeper *k, int64_t patience_ms)
+{
+    int64_t turned_ms = k->cluster->link.now_ms;
+    return turned_ms == k->own_turn_ms || krc_loop_now_ms() - turned_ms >= patience_ms;
+}
+
+static int64_t heartbeat_patience_ms(const struct krc_cluster *cluster)
+{
+    if (cluster->member == NULL)
+        return PATIENCE_MAX_MS;
+    return is_racing(cluster) ? 1
+                              : krc_sooner(1 + cluster->member->interval_ms / 4, PATIENCE_MAX_MS);
+}
+
+/* The owner may be waiting for the loop's descriptor, which is no longer readable after a turn. */
+static void keep_alive(struct keeper *k, int64_t wait_max_ms)
+{
+    int64_t wait_ms = heartbeat_patience_ms(k->cluster);
+    if (is_owner_busy(k, wait_ms) && stand_in(k)) {
+        krc_loop_wake(k->loop);
+        wait_ms = krc_sooner(wait_ms, STEP_MAX_MS);
+    }
+    sleep_for(k, krc_sooner(wait_ms, wait_max_ms));
+}
+
+/* A live topic sends many small responses, and only KRC_COMPLETED_AHEAD of them are kept.  So the more
+ * are unread, the later the next one is requested: after 1 ms with 16, and after 64 ms with 128. */
+static int64_t fetch_pause_ms(const struct krc_cluster *cluster)
+{
+    int64_t unread = krc_fetching_unread(&cluster->fetching);
+    return krc_sooner(unread * unread / KRC_COMPLETED_AHEAD, heartbeat_patience_ms(cluster));
+}
+
+/* The owner may use the client meanwhile, and give the loop new work. */
+static void await_responses(struct keeper *k)
+{
+    int64_t pause_ms = fetch_pause_ms(k->cluster);
+    int64_t wait_ms = k->due_ms < 0 ? TASK_LOOK_MAX_MS : krc_sooner(k->due_ms, TASK_LOOK_MAX_MS);
+    if (pause_ms > 0)
+        sleep_for(k, pause_ms);
+    pthread_mutex_unlock(&k->mutex);
+    poll(&(struct pollfd){k->descriptor, POLLIN, 0}, 1, (int)krc_greatest(wait_ms - pause_ms, 1));
+    pthread_mutex_lock(&k->mutex);
+}
+
+/* Each look costs CPU time, so looks become rarer while the owner runs the loop itself. */
+static void work(struct keeper *k)
+{
+    if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS) && stand_in(k)) {
+        k->ops.owner = KRC_OWNER_HAS_NEWS;
+        k->look_ms = TASK_PATIENCE_MS;
+        await_responses(k);
+    } else {
+        k->look_ms = krc_sooner(2 * k->look_ms, TASK_LOOK_MAX_MS);
+        keep_alive(k, k->look_ms);
+    }
+}
+
 static void *run(void *arg)
 {
     struct keeper *k = arg;
-    const int64_t *turned_ms = &k->cluster->link.now_ms;
-    int64_t own_turn_ms = -1;
     pthread_mutex_lock(&k->mutex);
     while (!k->is_stopped) {
-        int64_t wait_ms = krc_sooner(1 + k->cluster->member->interval_ms / 4, PATIENCE_MAX_MS);
-        if (is_racing(k->cluster))
-            wait_ms = 1;
-        if (atomic_exchange_explicit(&k->ops.has_progress, false, memory_order_relaxed))
-            k->cluster->member->polled_ms = krc_loop_now_ms();
-        if (*turned_ms == own_turn_ms || krc_loop_now_ms() - *turned_ms >= wait_ms) {
-            stand_in(k);
-            own_turn_ms = *turned_ms;
-            wait_ms = krc_sooner(wait_ms, STEP_MAX_MS);
-        }
-        sleep_for(k, wait_ms);
+        struct krc_membership *member = k->cluster->member;
+        if (atomic_exchange_explicit(&k->ops.has_progress, false, memory_order_relaxed) &&
+            member != NULL)
+            member->polled_ms = krc_loop_now_ms();
+        if (k->task != NULL)
+            work(k);
+        else
+            keep_alive(k, PATIENCE_MAX_MS);
     }
     pthread_mutex_unlock(&k->mutex);
     return NULL;
@@ -114,21 +181,23 @@ static void *run(void *arg)
 static void hold(struct krc_keeper *keeper)
 {
     struct keeper *k = (struct keeper *)keeper;
+    pthread_mutex_lock(&k->mutex);
     if (k->holds++ > 0)
         return;
-    pthread_mutex_lock(&k->mutex);
     while (k->notes_told < k->notes_kept) {
         const struct krc_event *note = &k->notes[k->notes_told++ % NOTES_MAX];
         krc_note(&k->cluster->link, krc_event_kind(note), note->topic, note->message);
     }
+    if (k->task != NULL)
+        k->task->resume(k->task);
 }
 
 static void let_go(struct krc_keeper *keeper)
 {
     struct keeper *k = (struct keeper *)keeper;
     KRC_ASSERT(k->holds > 0);
-    if (--k->holds == 0)
-        pthread_mutex_unlock(&k->mutex);
+    k->holds--;
+    pthread_mutex_unlock(&k->mutex);
 }
 
 static void free_keeper(struct keeper *k)
@@ -141,34 +210,58 @@ static void free_keeper(struct keeper *k)
 static void stop(struct krc_keeper *keeper)
 {
     struct keeper *k = (struct keeper *)keeper;
-    KRC_ASSERT(k->holds == 0);
     hold(keeper);
+    KRC_ASSERT(k->holds == 1);
     k->is_stopped = true;
     pthread_cond_signal(&k->stopped);
+    krc_loop_wake(k->loop);
     let_go(keeper);
     pthread_join(k->thread, NULL);
+    if (k->task != NULL)
+        k->task->free(k->task);
     free_keeper(k);
 }
 
-int krc_keeper_start(struct krc_keeper **keeper, struct krc_cluster *cluster, struct krc_loop *loop,
-                     krc_error *error)
+static void init_locking(struct keeper *k)
 {
+    pthread_mutexattr_t recursive;
     pthread_condattr_t attributes;
-    struct keeper *k = malloc(sizeof *k);
-    if (k == NULL)
-        return krc_fail_nomem(error, sizeof *k);
-    *k = (struct keeper){.ops = {hold, let_go, stop, false}, .cluster = cluster, .loop = loop};
-    pthread_mutex_init(&k->mutex, NULL);
+    pthread_mutexattr_init(&recursive);
+    pthread_mutexattr_settype(&recursive, PTHREAD_MUTEX_RECURSIVE);
+    pthread_mutex_init(&k->mutex, &recursive);
+    pthread_mutexattr_destroy(&recursive);
     pthread_condattr_init(&attributes);
 #ifndef __APPLE__
     pthread_condattr_setclock(&attributes, TIMEOUT_CLOCK);
 #endif
     pthread_cond_init(&k->stopped, &attributes);
     pthread_condattr_destroy(&attributes);
+}
+
+int krc_keeper_start_task(struct krc_keeper **keeper, struct krc_cluster *cluster,
+                          struct krc_loop *loop, struct krc_keeper_task *task, krc_error *error)
+{
+    struct keeper *k = malloc(sizeof *k);
+    if (k == NULL)
+        return krc_fail_nomem(error, sizeof *k);
+    *k = (struct keeper){.ops = {.hold = hold, .let_go = let_go, .stop = stop},
+                         .cluster = cluster,
+                         .loop = loop,
+                         .task = task,
+                         .own_turn_ms = -1,
+                         .look_ms = TASK_PATIENCE_MS};
+    init_locking(k);
+    *keeper = &k->ops; /* first, because the task may read it */
     int rc = krc_thread_start(&k->thread, run, k, error);
-    if (rc < 0)
+    if (rc < 0) {
+        *keeper = NULL;
         free_keeper(k);
-    else
-        *keeper = &k->ops;
+    }
     return rc;
+}
+
+int krc_keeper_start(struct krc_keeper **keeper, struct krc_cluster *cluster, struct krc_loop *loop,
+                     krc_error *error)
+{
+    return krc_keeper_start_task(keeper, cluster, loop, NULL, error);
 }

@@ -17,9 +17,44 @@ struct krc_keeper {
     void (*hold)(struct krc_keeper *keeper); /* may be nested */
     void (*let_go)(struct krc_keeper *keeper);
     void (*stop)(struct krc_keeper *keeper); /* and frees it; it must not be held */
+    /* What has happened since the owner's last poll.  Only who holds the client may use it. */
+    enum {
+        KRC_OWNER_HAS_POLLED,
+        KRC_OWNER_HAS_NEWS, /* the thread has run the loop, and has not made its descriptor readable */
+        KRC_OWNER_WAITS,    /* for that descriptor */
+    } owner;
     atomic_bool
         has_progress; /* any thread sets it when it has finished work, which counts as a poll */
 };
+
+/* The owner calls these while it holds the client.  `keeper` may be NULL. */
+static inline void krc_keeper_owner_polls(struct krc_keeper *keeper)
+{
+    if (keeper != NULL)
+        keeper->owner = KRC_OWNER_HAS_POLLED;
+}
+
+static inline void krc_keeper_owner_waits(struct krc_keeper *keeper, struct krc_loop *loop)
+{
+    if (keeper == NULL)
+        return;
+    if (keeper->owner == KRC_OWNER_HAS_NEWS)
+        krc_loop_wake(loop);
+    keeper->owner = KRC_OWNER_WAITS;
+}
+
+/* More work for the thread.  With a task, the thread takes over as soon as the owner is busy, and it
+ * handles each response when it arrives. */
+struct krc_keeper_task {
+    bool (*turn)(struct krc_keeper_task *task); /* runs the loop once; false: it must not run now */
+    void (*resume)(struct krc_keeper_task *task); /* the owner holds the client again */
+    void (*free)(struct krc_keeper_task *task);
+};
+
+/* Starts a thread that owns the task, unless this fails.  The cluster need not have a member. */
+int krc_keeper_start_task(struct krc_keeper **keeper, struct krc_cluster *cluster,
+                          struct krc_loop *loop, struct krc_keeper_task *task,
+                          krc_error *error) KRC_MUST_USE;
 
 /* The cluster has a member.  The client is not held afterwards. */
 int krc_keeper_start(struct krc_keeper **keeper, struct krc_cluster *cluster, struct krc_loop *loop,

@@ -398,6 +398,19 @@ KRC_COLD int krc_tracker_locate(struct krc_tracker *t, krc_error *error)
     return answer_where(t, error);
 }
 
+KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
+{
+    int rc = KRC_ANSWERED;
+    if (policy_of(t) != KRC_RESET_NONE) {
+        rc = krc_tracker_locate(t, error);
+        if (rc == KRC_ANSWERED && t->todo.ask == KRC_ASK_EPOCH_END)
+            KRC_TRY(handle_notice(t, error));
+        if (rc == KRC_ANSWERED && t->todo.ask == KRC_ASK_EPOCH_END)
+            rc = answer_epoch_end(t, error);
+    }
+    return rc < 0 ? rc : t->todo.ask == KRC_ASK_FETCH;
+}
+
 static bool pass_one(struct krc_tracker *t, bool or_aborted)
 {
     struct krc_source *source = t->source;

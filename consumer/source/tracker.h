@@ -94,6 +94,10 @@ int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, st
  * krc_tracker_next asks again. */
 int krc_tracker_locate(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
 
+/* The same, but it also validates the position.  1: the next step is a fetch; 0: not yet, or only
+ * krc_tracker_next may go on, because auto.offset.reset could make the partition fail. */
+int krc_tracker_prepare(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
+
 /* Passes the markers at the position that the source has at hand, and aborted batches after one.
  * `tries_any`: also aborted batches before the first marker, which a log folder has to search for. */
 void krc_tracker_pass_ahead(struct krc_tracker *tracker, bool tries_any);

@@ -12,6 +12,7 @@
 #include "base/printable.h"
 #include "base/random.h"
 #include "base/vec.h"
+#include "consumer/private.h"
 
 /* ---- Notes ----------------------------------------------------------------------------------- */
 
@@ -129,7 +130,7 @@ static int open_logs(krc_admin *admin, enum krc_isolation isolation, krc_error *
     static const char *const names[] = {"read_committed", "read_uncommitted"};
     krc *logs;
     KRC_TRY(krc_config_set(admin->config, "isolation.level", names[isolation], error));
-    KRC_TRY(krc_open(&logs, admin->config, error));
+    KRC_TRY(krc_open_for_tool(&logs, admin->config, error));
     krc_close(admin->logs[isolation]);
     admin->logs[isolation] = logs;
     return KRC_OK;

@@ -101,6 +101,7 @@ static void back_off(struct krc_conn *conn, int rc, bool refused)
                                                    s->reconnect_backoff_max_ms, conn->failures);
     conn->failures++;
     conn->link->failures++;
+    conn->traffic.failures++;
     krc_conn_lose_requests(conn, rc, conn->error);
 }
 
@@ -204,6 +205,7 @@ void krc_conn_want(struct krc_conn *conn)
     conn->state = KRC_CONN_RESOLVING;
     conn->used_at_ms = INT64_MAX; /* until it is ready */
     conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
+    conn->traffic.connects++;
     conn->link->io->resolve(conn->link->io_arg, conn);
 }
 

@@ -72,6 +72,12 @@ struct krc_inflight {
     void *arg;
 };
 
+/* Totals for statistics, as in struct krc_broker_traffic.  No decision depends on them. */
+struct krc_conn_traffic {
+    int64_t connects, failures, requests, responses, sent_bytes, received_bytes;
+    int64_t response_ms, throttles, throttle_ms;
+};
+
 struct krc_conn {
     struct krc_link *link;
     struct krc_node *node;
@@ -127,6 +133,7 @@ struct krc_conn {
     bool auth_failure_reported; /* ...and krc_cluster_auth_failed has returned it */
     int64_t throttled_to_ms;
     int64_t used_at_ms, wanted_ms;
+    struct krc_conn_traffic traffic;
     bool was_reached; /* the address was reached once */
     char error[400];  /* of the last failure; "" after an answered request */
 };

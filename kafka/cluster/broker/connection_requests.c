@@ -34,6 +34,8 @@ int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t vers
     *conn->last = sent;
     conn->last = &sent->next;
     conn->in_flight++;
+    conn->traffic.requests++;
+    conn->traffic.sent_bytes += (int64_t)link->out.len;
     if (conn->state == KRC_CONN_READY)
         conn->used_at_ms = conn->link->now_ms;
     KRC_TRACE_CONN(conn, request, sent, request);
@@ -73,6 +75,9 @@ struct krc_inflight *krc_conn_take_answered(struct krc_conn *conn, const struct 
     if (conn->first == NULL)
         conn->last = &conn->first;
     conn->in_flight--;
+    conn->traffic.responses++;
+    conn->traffic.received_bytes += (int64_t)(sizeof conn->prefix + frame->chunk.len);
+    conn->traffic.response_ms += conn->link->now_ms - sent->sent_at_ms;
     return sent;
 }
 
@@ -80,6 +85,8 @@ struct krc_inflight *krc_conn_take_answered(struct krc_conn *conn, const struct 
 static void be_throttled(struct krc_conn *conn, int32_t throttle_ms)
 {
     conn->throttled_to_ms = conn->link->now_ms + throttle_ms;
+    conn->traffic.throttles++;
+    conn->traffic.throttle_ms += throttle_ms;
     for (struct krc_inflight *sent = conn->first; sent != NULL; sent = sent->next)
         sent->deadline_ms += throttle_ms;
 }

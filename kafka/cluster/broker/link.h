@@ -35,6 +35,7 @@ struct krc_cluster_settings {
     size_t many_partitions; /* no property: see fetch_wait_ms() in kafka/cluster/fetch/request.c */
     int32_t
         fetch_grown_bytes; /* no property: fetch_max_bytes for many partitions; 0: it never grows */
+    bool fetches_ahead;    /* work.between.polls */
     bool partition_grows;  /* no property: partition_max_bytes may grow */
     size_t spare_partitions; /* no property: requested beyond those that fill a response; >= 1 */
     const struct krc_sasl_settings *sasl; /* NULL: none */

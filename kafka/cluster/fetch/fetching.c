@@ -50,6 +50,8 @@ int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetchi
         .index = index,
         .owner = owner,
         .query = {.topic = topic, .partition = index, .done = query_done, .owner = fetch},
+        .completed = fetch->first_completed,
+        .completed_capacity = KRC_COMPLETED_MOST,
         .wanted = -1,
         .until = INT64_MAX,
         .queued_at = ++fetching->queue_end,
@@ -101,6 +103,8 @@ void krc_fetch_close(struct krc_partition_fetch *fetch)
     fetch->topic->read_count--;
     krc_fetch_not_ready(fetch);
     unlist(fetching, fetch);
+    if (fetch->completed != fetch->first_completed)
+        free(fetch->completed);
     free(fetch);
 }
 
@@ -135,6 +139,14 @@ void krc_fetching_open(struct krc_fetching *fetching, struct krc_link *link,
     fetching->last_session = &fetching->sessions;
     metadata->leader_changed = leader_changed;
     metadata->leader_changed_arg = fetching;
+}
+
+int64_t krc_fetching_unread(const struct krc_fetching *fetching)
+{
+    int64_t unread = 0;
+    for (const struct krc_session *s = fetching->sessions; s != NULL; s = s->next)
+        unread = krc_greatest(unread, s->undrained);
+    return unread;
 }
 
 void krc_fetching_close(struct krc_fetching *fetching)

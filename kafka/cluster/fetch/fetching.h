@@ -31,4 +31,7 @@ void krc_fetch_close(struct krc_partition_fetch *fetch);
  * only if it comes before that query's. */
 void krc_fetch_ask_high_watermark(struct krc_partition_fetch *fetch);
 
+/* The largest number of unread responses that one broker has. */
+int64_t krc_fetching_unread(const struct krc_fetching *fetching);
+
 #endif

@@ -48,6 +48,22 @@ bool krc_fetch_rotate(struct krc_partition_fetch *fetch, const struct krc_chunk 
 
 /* ---- Completed fetches ----------------------------------------------------------------------  */
 
+bool krc_fetch_reserve(struct krc_partition_fetch *fetch)
+{
+    if (fetch->completed_count < fetch->completed_capacity)
+        return true;
+    size_t size = (size_t)fetch->completed_capacity * sizeof *fetch->completed;
+    struct krc_completed_fetch *larger = malloc(2 * size);
+    if (larger == NULL)
+        return false;
+    memcpy(larger, fetch->completed, size);
+    if (fetch->completed != fetch->first_completed)
+        free(fetch->completed);
+    fetch->completed = larger;
+    fetch->completed_capacity *= 2;
+    return true;
+}
+
 void krc_fetch_drained(struct krc_partition_fetch *fetch)
 {
     struct krc_frame *frame = fetch->completed[0].frame;
@@ -55,8 +71,9 @@ void krc_fetch_drained(struct krc_partition_fetch *fetch)
     if (!fetch->paused)
         krc_frame_remove_reader(frame);
     krc_frame_drop(frame);
-    fetch->completed[0] = fetch->completed[1];
     fetch->completed_count--;
+    memmove(fetch->completed, fetch->completed + 1,
+            (size_t)fetch->completed_count * sizeof *fetch->completed);
 }
 
 void krc_fetch_discard(struct krc_partition_fetch *fetch)
@@ -74,13 +91,14 @@ void krc_fetch_discard(struct krc_partition_fetch *fetch)
 const char *krc_fetch_check(const struct krc_partition_fetch *fetch)
 {
     const struct krc_completed_fetch *completed = fetch->completed;
-    if (fetch->completed_count < 0 || fetch->completed_count > KRC_COMPLETED_MOST)
-        return "a partition keeps at most two completed fetches";
+    if (fetch->completed_count < 0 || fetch->completed_count > fetch->completed_capacity)
+        return "a partition has room for its completed fetches";
     for (int i = 0; i < fetch->completed_count; i++)
         if (completed[i].frame == NULL || completed[i].begin > completed[i].end)
             return "a completed fetch has a response, and ends after it begins";
-    if (fetch->completed_count == 2 && completed[1].begin < completed[0].end)
-        return "completed fetches follow each other";
+    for (int i = 1; i < fetch->completed_count; i++)
+        if (completed[i].begin < completed[i - 1].end)
+            return "completed fetches follow each other";
     if (fetch->in_flight && fetch->session == NULL)
         return "only a session fetches";
     return NULL;

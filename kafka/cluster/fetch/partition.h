@@ -3,7 +3,7 @@
  * and errors.  The reader looks at it when it is in the list of ready partitions.
  *
  * At most two completed fetches are kept: the one being read, and the next one, which starts where
- * the first one ends.
+ * the first one ends.  A client that fetches ahead keeps as many as its memory allows.
  */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_PARTITION_H
 #define KRC_KAFKA_CLUSTER_FETCH_PARTITION_H
@@ -27,7 +27,7 @@ struct krc_completed_fetch {
     int64_t last_stable_offset, high_watermark; /* -1: unknown */
 };
 
-enum { KRC_COMPLETED_MOST = 2 };
+enum { KRC_COMPLETED_MOST = 2, KRC_COMPLETED_AHEAD = 256 };
 
 /* Where the reader stops: nowhere, at an offset that it was given, or at one from the leader. */
 enum krc_end_kind { KRC_END_NONE, KRC_END_GIVEN, KRC_END_REPORTED };
@@ -47,8 +47,10 @@ struct krc_partition_fetch {
     bool paused;
     uint32_t fetch_generation; /* counts discards: answers to older requests are dropped */
 
-    struct krc_completed_fetch completed[KRC_COMPLETED_MOST]; /* the oldest first */
-    int completed_count;
+    struct krc_completed_fetch *completed; /* the oldest first */
+    int completed_count, completed_capacity;
+    struct krc_completed_fetch
+        first_completed[KRC_COMPLETED_MOST]; /* `completed`, until it grows */
 
     struct krc_session *session; /* that includes it; NULL... */
     size_t member_at;            /* ...at this index */
@@ -140,6 +142,9 @@ void krc_fetch_want(struct krc_partition_fetch *fetch, int64_t offset);
 
 /* Discards all that was fetched, after a seek or a new leader epoch. */
 void krc_fetch_discard(struct krc_partition_fetch *fetch);
+
+/* Makes room for one more completed fetch.  False: out of memory. */
+bool krc_fetch_reserve(struct krc_partition_fetch *fetch);
 
 /* The oldest completed fetch was read to its end. */
 void krc_fetch_drained(struct krc_partition_fetch *fetch);

@@ -12,10 +12,17 @@
 
 /* ---- Which partitions -----------------------------------------------------------------------  */
 
+/* A response without a whole batch must be read first, or the same one would be requested again. */
+static int completed_max(const struct krc_partition_fetch *r)
+{
+    return r->fetching->link->settings.fetches_ahead && !r->gets_older ? KRC_COMPLETED_AHEAD
+                                                                       : KRC_COMPLETED_MOST;
+}
+
 static bool is_fetchable(const struct krc_partition_fetch *r)
 {
     return r->wanted >= 0 && !r->paused && r->rc >= 0 && !r->out_of_range && !r->new_epoch &&
-           r->completed_count < KRC_COMPLETED_MOST &&
+           r->completed_count < completed_max(r) &&
            !krc_backoff_waits(r->fetching->link, &r->backoff) &&
            krc_fetch_next_offset(r) < r->until;
 }
@@ -330,9 +337,21 @@ static bool has_memory(const struct krc_session *session)
     return held == 0 || held + krc_sizing_max_bytes(session) <= link->settings.buffered_max_bytes;
 }
 
+/* Fetching ahead leaves room for a response of each broker, so that no broker starves. */
+static bool may_fetch_ahead(const struct krc_session *session)
+{
+    const struct krc_link *link = session->fetching->link;
+    if (!link->settings.fetches_ahead || session->undrained >= KRC_COMPLETED_AHEAD)
+        return false;
+    int64_t needed = (int64_t)link->frames->held + krc_lanes_reserved_bytes(session->fetching);
+    for (const struct krc_session *s = session->fetching->sessions; s != NULL; s = s->next)
+        needed += krc_greatest(krc_sizing_max_bytes(s), (int64_t)s->sizing.partition_bytes);
+    return needed <= link->settings.buffered_max_bytes;
+}
+
 static bool has_room(const struct krc_session *session)
 {
-    return session->undrained < KRC_COMPLETED_MOST && has_memory(session);
+    return session->undrained < KRC_COMPLETED_MOST ? has_memory(session) : may_fetch_ahead(session);
 }
 
 bool krc_session_lacks_memory(const struct krc_session *session)

@@ -129,6 +129,10 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
         ask_for_more(r, partial);
         return PUT_OFF;
     }
+    if (!krc_fetch_reserve(r)) {
+        krc_fetch_wait(r);
+        return PUT_OFF;
+    }
     r->max_bytes = r->fetching->link->settings.partition_max_bytes;
     r->completed[r->completed_count++] = (struct krc_completed_fetch){
         .frame = frame,

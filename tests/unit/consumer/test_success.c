@@ -154,6 +154,11 @@ static void call_with_cluster(void)
     SUCCEEDS(krc_keep_alive, handle);
     wait_for(KRC_EVENT_ASSIGNED);
     SUCCEEDS(krc_group_metadata, handle, &(struct krc_group_metadata){0});
+    struct krc_assignment_entry owned;
+    ck_assert_uint_gt(krc_list_assignment(handle, &owned, 1), 0);
+    SUCCEEDS(krc_begin_staging, handle, 60000, KRC_STAGE_EXACTLY);
+    SUCCEEDS(krc_stage_offset, handle,
+             &(struct krc_exact_offset){"t", owned.partition, .offset = 0});
     SUCCEEDS(krc_commit_exactly_async, handle, NULL, 0, NULL, NULL);
     SUCCEEDS(krc_leave, handle);
     SUCCEEDS(krc_leave_async, handle, NULL, NULL);

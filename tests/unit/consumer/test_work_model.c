@@ -33,6 +33,7 @@ static struct model {
     uint64_t random;
     bool has_store, has_timer, seeks, acks, names;
     bool is_member; /* with a store, the only one */
+    bool works_between_polls;
     bool is_owner, has_rejoined;
     bool is_careful; /* it releases only what needs no more work, so commits must reach the end */
     struct offset {
@@ -378,6 +379,7 @@ static void commit_exactly(void)
 {
     const struct krc_exact_offset named = {"t", 1, pick(m.end), "why", false};
     struct krc_committed_query asked = {.topic = "t", .partition = 1};
+    KRC_HOLD(handle); /* or the thread's timer might go on from that offset before it is checked */
     say(" exactly(%lld)", (long long)named.offset);
     OK(krc_keep_alive(handle, &error));
     int64_t position = consume_position(handle, "t", 1).position;
@@ -446,7 +448,9 @@ static void pass_time(int index)
     OK(krc_keep_alive(handle, &error));
     for (int i = 0; i < SOON_MS && m.committed < finished_to(false); i++) {
         usleep(1000);
-        OK(acks ? call_ack(CHECKED, out->batch, out->from + 1) : krc_keep_alive(handle, &error));
+        if (!m.works_between_polls)
+            OK(acks ? call_ack(CHECKED, out->batch, out->from + 1)
+                    : krc_keep_alive(handle, &error));
         check_safety();
     }
     check_commit(false);
@@ -544,6 +548,8 @@ static void recreate(void)
 static void step(void)
 {
     int64_t choice = pick(100);
+    if (m.works_between_polls && choice % 3 == 0)
+        usleep(5000); /* the thread takes over */
     int index = m.out_count > 0 ? (int)pick(m.out_count) : -1;
     if (choice >= 88 && choice < 91 && m.seeks)
         seek(-1 - pick(3));
@@ -634,7 +640,8 @@ static void open_model(void)
     set("partition.assignment.strategy", "range");
     set("enable.auto.commit", m.has_timer ? "true" : "false");
     set("auto.commit.interval.ms", "1");
-    set("heartbeat.thread", m.seed % 3 == 0 ? "true" : "false");
+    set("heartbeat.thread", m.seed % 3 == 0 ? "true" : "auto");
+    set("work.between.polls", m.works_between_polls ? "true" : "false");
     set("rebalance.sets", m.seed % 2 == 0 ? "true" : "false");
     if (m.seed % 5 == 0)
         set("max.poll.records", "4");
@@ -659,7 +666,7 @@ static void open_model(void)
 
 static void run(unsigned seed)
 {
-    m = (struct model){.seed = seed, .random = seed};
+    m = (struct model){.seed = seed, .random = seed, .works_between_polls = seed % 7 < 3};
     m.has_store = pick(2);
     m.is_member = !m.has_store || pick(3) == 0;
     m.has_timer = pick(3) == 0;
@@ -692,5 +699,6 @@ END_TEST
 
 int main(void)
 {
+    krc_use_work_between_polls();
     return run_tests("consumer/work_model", &any_sequence_of_calls, 1, nothing, nothing);
 }

@@ -25,8 +25,10 @@ class Model:
         self.place, self.records, self.end = place, records, end
         self.has_timer = self.random.random() < 0.3
         self.is_member = "log.dirs" not in properties or place[0] == "t"
+        self.has_thread = "log.dirs" not in properties and seed % 3 == 0
         self.properties = properties | {"enable.auto.commit": self.has_timer,
                                         "auto.commit.interval.ms": 1,
+                                        "work.between.polls": self.has_thread,
                                         "rebalance.sets": seed % 2 == 0}
         self.consumer = krc.Consumer(self.properties, on_event=self.notes.append)
         self.out, self.owner, self.count = {}, {}, 0  # batches have numbers
@@ -240,6 +242,8 @@ class Model:
         self.check_commit()
 
     def commit_exactly(self, _):
+        if self.has_thread and self.has_timer:  # it would go on from that offset before the checks
+            return
         offset = self.random.randrange(self.end)
         self.calls.append(f"exactly({offset})")
         self.check_safety()
@@ -345,10 +349,13 @@ def test_any_sequence_of_a_member(seed):
 ONLY_LOOK = """krc_load_topics krc_load_eligible_leaders krc_source_partition krc_source_broker
     krc_cluster_name krc_list_offsets krc_log_offsets krc_offset_for_time krc_group_metadata
     krc_list_assignment krc_describe_brokers krc_batch_spans krc_descriptor
+    krc_list_traffic krc_describe_fetched krc_next_staged_commit
     partitions log_offsets offset_for_time group_metadata"""
 EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor any work") | {
     "krc_open": "tests/support/member.h calls it for the model",
     "krc_close": "tests/support/member.h calls it for the model",
+    "krc_begin_staging": "it replaces the timer of the model: test_between_polls.c",
+    "krc_stage_offset": "its commits are those of krc_commit_exactly: test_between_polls.c",
     "krc_swap_stats": "it only chooses where metrics are counted",
     "krc_swap_timeout": "it only limits waits",
     "krc_wakeup": "it only ends a wait, and the model's krc_stop calls it",

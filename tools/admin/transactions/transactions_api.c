@@ -12,6 +12,7 @@
 #include "admin/transactions/transactions.h"
 #include "base/clock.h"
 #include "base/vec.h"
+#include "consumer/private.h"
 
 /* ---- Listing --------------------------------------------------------------------------------- */
 
@@ -118,7 +119,7 @@ static int ask_coordinators(const struct listing *l, const char *servers)
     if (rc >= 0)
         rc = krc_config_set(config, "bootstrap.servers", servers, l->error);
     if (rc >= 0)
-        rc = krc_open(&cluster, config, l->error);
+        rc = krc_open_for_tool(&cluster, config, l->error);
     if (rc >= 0)
         rc = krc_load_topics(cluster, NULL, 0, l->error);
     if (rc >= 0)

@@ -86,7 +86,7 @@ static int connect_to_target(krc_restore *r)
     /* A fixed buffer would limit what a connection carries in a round trip. */
     if (rc >= 0 && !krc_config_given(config, "send.buffer.bytes"))
         rc = krc_config_set(config, "send.buffer.bytes", "-1", r->error);
-    if (rc >= 0 && (rc = krc_open(&r->logs, config, r->error)) >= 0)
+    if (rc >= 0 && (rc = krc_open_for_tool(&r->logs, config, r->error)) >= 0)
         r->client = r->logs->client;
     krc_config_free(config);
     return rc;

@@ -9,6 +9,7 @@
 #include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
+#include "consumer/private.h"
 
 int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,
                       krc_error *error)
@@ -65,7 +66,7 @@ static int open_for_listing(krc **handle, const krc_config *config, krc_error *e
     krc_config_set_stats(copy, NULL);
     int rc = krc_config_set(copy, "offset.store.file", "", error);
     if (rc >= 0)
-        rc = krc_open(handle, copy, error);
+        rc = krc_open_for_tool(handle, copy, error);
     krc_config_free(copy);
     return rc < 0 ? rc : krc_load_topics(*handle, NULL, 0, error);
 }

@@ -8,6 +8,7 @@
 #include "backup/run/saved_log.h"
 #include "base/bytes.h"
 #include "consumer/config/config.h"
+#include "consumer/private.h"
 
 struct cluster_move {
     const struct krc_covered_partitions *covered;
@@ -106,7 +107,7 @@ static bool is_in_new_cluster(const void *covered, const char *topic, int32_t pa
 static int compare_moved_topics(struct cluster_move *m, krc_error *error)
 {
     const struct krc_backup *b = &m->saved.backup;
-    KRC_TRY(krc_open(&m->cluster, m->saved.config, error));
+    KRC_TRY(krc_open_for_tool(&m->cluster, m->saved.config, error));
     KRC_TRY(krc_load_topics(m->cluster, NULL, 0, error));
     for (size_t first = 0, count; first < b->count; first += count) {
         count = krc_backup_parts_of_topic(b, first);

@@ -211,7 +211,7 @@ static int identify_history(struct krc_unknown_topics *u, const struct krc_histo
     }
     if (part == NULL)
         return krc_fail(error, KRC_E_CORRUPT, "its list of files is damaged; run krc repair");
-    KRC_TRY(krc_open(&cluster, u->saved.config, error));
+    KRC_TRY(krc_open_for_tool(&cluster, u->saved.config, error));
     int rc = is_same_log(u, part, cluster, error);
     krc_close(cluster);
     return rc == KRC_E_NOT_FOUND ? 0 : rc; /* the topic was deleted meanwhile */

@@ -111,6 +111,7 @@ START_TEST(all_properties)
         {"metadata.recovery.rebootstrap.trigger.ms", "300000"},
         {"metadata.recovery.strategy", "rebootstrap"},
         {"offset.store.file", ""},
+        {"offset.store.add.tables", "false"},
         {"offset.store.moved.cluster", "false"},
         {"partition.assignment.strategy", "range,cooperative-sticky"},
         {"partition.by", "none"},
@@ -190,6 +191,7 @@ START_TEST(all_properties)
         {"strict", "false"},
         {"trace", ""},
         {"value.subject.name.strategy", ""},
+        {"work.between.polls", "false"},
     };
     struct krc_property p;
     size_t n = 0;

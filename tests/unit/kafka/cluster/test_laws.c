@@ -49,9 +49,10 @@ END_TEST
 START_TEST(of_a_partition_that_is_fetched)
 {
     struct krc_frame *frame = (struct krc_frame *)&frame; /* any pointer */
-    struct krc_partition_fetch fetch = {.completed_count = 2,
-                                        .completed = {{.frame = frame, .begin = 0, .end = 5},
-                                                      {.frame = frame, .begin = 5, .end = 9}}};
+    struct krc_completed_fetch completed[] = {{.frame = frame, .begin = 0, .end = 5},
+                                              {.frame = frame, .begin = 5, .end = 9}};
+    struct krc_partition_fetch fetch = {
+        .completed = completed, .completed_count = 2, .completed_capacity = 2};
     ck_assert_ptr_null(krc_fetch_check(&fetch));
     fetch.in_flight = true;
     ck_assert_str_eq(krc_fetch_check(&fetch), "only a session fetches");
@@ -61,7 +62,7 @@ START_TEST(of_a_partition_that_is_fetched)
     ck_assert_str_eq(krc_fetch_check(&fetch),
                      "a completed fetch has a response, and ends after it begins");
     fetch.completed_count = 3;
-    ck_assert_str_eq(krc_fetch_check(&fetch), "a partition keeps at most two completed fetches");
+    ck_assert_str_eq(krc_fetch_check(&fetch), "a partition has room for its completed fetches");
 }
 END_TEST
 
