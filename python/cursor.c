@@ -1,6 +1,7 @@
 /*
  * poll and consume of krc.confluent: it walks libkrc's batches, and makes a message of each record.
- * What it has returned is acknowledged, so libkrc knows the program's position.
+ * It acknowledges what it has returned when it gives a batch back.  It also stages those offsets, so that
+ * libkrc's timer commits them while the program does not poll.
  *
  * It calls libkrc with the GIL and without a lock, and never lets libkrc wait.  Python sets `users` while
  * it has the handle.  Then, and for events, the cursor calls its method `attend`.
@@ -22,29 +23,126 @@ struct cursor {
     struct krc_batch_info info; /* `records`: those that are left */
     PyObject *topic;
     int64_t returned_to; /* in that batch; -1: nothing yet */
+    /* The ends of the messages that were made, but are not returned yet: */
+    struct krc_exact_offset *unstaged;
+    size_t unstaged_count, unstaged_capacity;
     long ticked;
     unsigned forks;
 
     int users, waiters; /* _lists.pyi describes these and the rest */
     double due_at;
-    bool has_news, has_event, has_failed, has_commit_result, wants_ends, is_slow;
+    bool has_news, has_event, has_failed, has_commit_result, wants_ends, is_slow, stages,
+        owes_staging;
 };
 
-/* ---- The batch ------------------------------------------------------------------------------- */
+/* ---- Offsets --------------------------------------------------------------------------------- */
 
-/* It fails only if the partition is gone, and its position with it. */
-static void settle(struct cursor *c)
+/* Returns the entry for the present batch; NULL: there is an exception. */
+static struct krc_exact_offset *unstaged_of_batch(struct cursor *c)
 {
-    if (c->batch != NULL && c->returned_to >= 0)
-        (void)!lib.ack_batch(c->batch, c->returned_to, NULL);
+    struct krc_exact_offset *last =
+        c->unstaged_count > 0 ? &c->unstaged[c->unstaged_count - 1] : NULL;
+    if (last != NULL && last->topic == c->info.topic && last->partition == c->info.partition)
+        return last;
+    if (c->unstaged_count == c->unstaged_capacity) {
+        size_t capacity = 2 * c->unstaged_capacity + 8;
+        struct krc_exact_offset *larger = PyMem_Realloc(c->unstaged, capacity * sizeof *larger);
+        if (larger == NULL)
+            return (void *)PyErr_NoMemory();
+        c->unstaged = larger;
+        c->unstaged_capacity = capacity;
+    }
+    last = &c->unstaged[c->unstaged_count++];
+    *last = (struct krc_exact_offset){c->info.topic, c->info.partition, .offset = -1};
+    return last;
 }
+
+/* Staging fails only if the partition is gone. */
+static void stage_returned(struct cursor *c)
+{
+    for (size_t i = 0; i < c->unstaged_count; i++)
+        if (c->unstaged[i].offset >= 0)
+            (void)!lib.stage_offset(*c->handle, &c->unstaged[i], NULL);
+    c->unstaged_count = 0;
+    c->owes_staging = false;
+}
+
+/* The offset that Python gives replaces those of messages that are not returned yet. */
+static PyObject *stage_given(struct cursor *c, PyObject *arguments)
+{
+    struct krc_exact_offset given;
+    long long offset;
+    int has_handle;
+    if (!PyArg_ParseTuple(arguments, "(si)Lzp", &given.topic, &given.partition, &offset,
+                          &given.metadata, &has_handle))
+        return NULL;
+    if (*c->handle == NULL || c->forks != forks || (c->users > 0 && !has_handle))
+        return Py_NewRef(Py_False);
+    for (size_t i = 0; i < c->unstaged_count; i++)
+        if (c->unstaged[i].partition == given.partition &&
+            strcmp(c->unstaged[i].topic, given.topic) == 0)
+            c->unstaged[i].offset = -1;
+    given.offset = offset;
+    given.sends_nul = given.metadata != NULL && given.metadata[0] != '\0';
+    int rc = lib.stage_offset(*c->handle, &given, NULL);
+    return rc == KRC_E_NOMEM ? PyErr_NoMemory() : Py_NewRef(Py_True);
+}
+
+/* Sets at->acknowledged to the offset after the returned messages, or to -1.  It acknowledges nothing,
+ * because that would count as a poll, even in a timer's thread.  0: not assigned; -1: an exception. */
+static int find_progress(const struct cursor *c, PyObject *place, struct krc_position *at)
+{
+    const char *topic;
+    int partition;
+    if (!PyArg_ParseTuple(place, "si", &topic, &partition))
+        return -1;
+    if (lib.position(*c->handle, topic, partition, at) < 0)
+        return 0;
+    if (c->batch != NULL && c->returned_to >= 0 && partition == c->info.partition &&
+        strcmp(topic, c->info.topic) == 0) {
+        at->acknowledged = c->returned_to;
+        at->leader_epoch = c->info.leader_epoch;
+    } else if (at->account.delivered == 0 && at->account.control == 0) {
+        at->acknowledged = -1;
+    }
+    return 1;
+}
+
+static PyObject *progress_of(const struct cursor *c, PyObject *place)
+{
+    struct krc_position at;
+    int rc = find_progress(c, place, &at);
+    if (rc <= 0)
+        return rc < 0 ? NULL : Py_NewRef(Py_None);
+    return Py_BuildValue("LiL", (long long)at.acknowledged, (int)at.leader_epoch,
+                         (long long)at.committed);
+}
+
+/* Many programs commit after each message, and each such commit looks at all partitions. */
+static PyObject *returned_offsets(const struct cursor *c, PyObject *places)
+{
+    struct krc_position at;
+    PyObject *list = PySequence_List(places);
+    for (Py_ssize_t i = 0; list != NULL && i < PyList_Size(list); i++) {
+        int rc = find_progress(c, PyList_GetItem(list, i), &at);
+        PyObject *offset = rc < 0    ? NULL
+                           : rc == 0 ? Py_NewRef(Py_None)
+                                     : PyLong_FromLongLong(at.acknowledged);
+        if (offset == NULL || PyList_SetItem(list, i, offset) < 0)
+            Py_CLEAR(list);
+    }
+    return list;
+}
+
+/* ---- The batch ------------------------------------------------------------------------------- */
 
 /* Records that are left are read again, unless a seek follows. */
 static void give_back(struct cursor *c)
 {
     if (c->batch == NULL)
         return;
-    settle(c);
+    if (c->returned_to >= 0) /* it fails only if the partition is gone, and its position with it */
+        (void)!lib.ack_batch(c->batch, c->returned_to, NULL);
     (c->info.records > 0 ? lib.retry : lib.release)(c->batch);
     c->batch = NULL;
     c->info.records = 0;
@@ -55,7 +153,8 @@ static void look_for_news(struct cursor *c, int rc)
     c->has_failed = rc < 0;
     while (!c->has_event && lib.event_next(*c->handle, c->event) == 1)
         c->has_event = c->wants_ends || c->event->type != KRC_EVENT_CAUGHT_UP;
-    c->has_news |= c->has_event || c->has_failed || (c->due_at > 0 && now() >= c->due_at);
+    c->has_news |= c->has_event || c->has_failed || (c->due_at > 0 && now() >= c->due_at) ||
+                   lib.next_staged_commit(*c->handle, NULL);
 }
 
 static void fetch(struct cursor *c)
@@ -87,6 +186,9 @@ static PyObject *take_record(struct cursor *c)
 {
     struct krc_record record;
     PyObject *message = NULL;
+    struct krc_exact_offset unused, *end = c->stages ? unstaged_of_batch(c) : &unused;
+    if (end == NULL)
+        return NULL;
     int collects = PyGC_Disable();
     if (c->topic == NULL)
         c->topic = name_of(c->info.topic);
@@ -95,7 +197,8 @@ static PyObject *take_record(struct cursor *c)
     if (message == NULL)
         give_back(c);
     else
-        c->returned_to = --c->info.records > 0 ? record.offset + 1 : c->info.next_offset;
+        end->offset = c->returned_to =
+            --c->info.records > 0 ? record.offset + 1 : c->info.next_offset;
     if (collects)
         PyGC_Enable();
     return message;
@@ -169,6 +272,18 @@ static bool check_open(struct cursor *c)
     return *c->handle != NULL;
 }
 
+/* Passes on the result of a poll.  After an exception, the program does not get the messages. */
+static PyObject *end_poll(struct cursor *c, PyObject *result)
+{
+    if (result == NULL || *c->handle == NULL)
+        c->unstaged_count = 0;
+    if (c->users ==
+        0) /* otherwise the thread that has the handle does it, at the end of its call */
+        stage_returned(c);
+    c->owes_staging = c->unstaged_count > 0;
+    return result;
+}
+
 static PyObject *poll_one(struct cursor *c, PyObject *timeout)
 {
     struct patience patience = {.seconds = PyFloat_AsDouble(timeout)};
@@ -226,17 +341,21 @@ static PyObject *place_of(const struct cursor *c)
 static void free_cursor(struct cursor *c)
 {
     Py_XDECREF(c->topic);
+    PyMem_Free(c->unstaged);
     free_object(&c->head);
 }
 
 #define CURSOR_METHODS(X)                                                            \
     X(bind, METH_VARARGS, bind_cursor(c, argument))                                  \
-    X(poll, METH_O, poll_one(c, argument))                                           \
-    X(poll_into, METH_VARARGS, poll_into(c, argument))                               \
+    X(poll, METH_O, end_poll(c, poll_one(c, argument)))                              \
+    X(poll_into, METH_VARARGS, end_poll(c, poll_into(c, argument)))                  \
     X(place, METH_NOARGS, place_of(c))                                               \
     X(fetch, METH_NOARGS,                                                            \
       (c->info.records > 0 || c->has_news ? (void)0 : fetch(c), Py_NewRef(Py_None))) \
-    X(settle, METH_NOARGS, (settle(c), Py_NewRef(Py_None)))                          \
+    X(returned_offsets, METH_O, returned_offsets(c, argument))                       \
+    X(progress, METH_O, progress_of(c, argument))                                    \
+    X(stage, METH_VARARGS, stage_given(c, argument))                                 \
+    X(stage_returned, METH_NOARGS, (stage_returned(c), Py_NewRef(Py_None)))          \
     X(give_back, METH_NOARGS, (give_back(c), Py_NewRef(Py_None)))
 
 #define METHOD(name, flags, result)                                  \
@@ -254,16 +373,11 @@ CURSOR_METHODS(METHOD)
 int add_cursor_type(PyObject *module)
 {
     static PyMethodDef methods[] = {CURSOR_METHODS(METHOD_ROW){0}};
-    static PyMemberDef members[] = {MEMBER(T_DOUBLE, due_at),
-                                    MEMBER(T_INT, users),
-                                    MEMBER(T_INT, waiters),
-                                    MEMBER(T_BOOL, has_news),
-                                    MEMBER(T_BOOL, has_event),
-                                    MEMBER(T_BOOL, has_failed),
-                                    MEMBER(T_BOOL, has_commit_result),
-                                    MEMBER(T_BOOL, wants_ends),
-                                    MEMBER(T_BOOL, is_slow),
-                                    {0}};
+    static PyMemberDef members[] = {
+        MEMBER(T_DOUBLE, due_at),     MEMBER(T_INT, users),       MEMBER(T_BOOL, stages),
+        MEMBER(T_BOOL, owes_staging), MEMBER(T_INT, waiters),     MEMBER(T_BOOL, has_news),
+        MEMBER(T_BOOL, has_event),    MEMBER(T_BOOL, has_failed), MEMBER(T_BOOL, has_commit_result),
+        MEMBER(T_BOOL, wants_ends),   MEMBER(T_BOOL, is_slow),    {0}};
     PyType_Slot slots[] = {
         SLOT(tp_dealloc, free_cursor), SLOT(tp_methods, methods), SLOT(tp_members, members), {0}};
     PyType_Spec spec = {"krc._lists.Cursor", sizeof(struct cursor), 0, Py_TPFLAGS_BASETYPE, slots};

@@ -19,7 +19,7 @@
 #define LIBRARY_FUNCTIONS(X)                                                                       \
     X(poll) X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
     X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch) X(keep_alive)   \
-    X(next) X(retry) X(poll_events)
+    X(next) X(retry) X(poll_events) X(position) X(stage_offset) X(next_staged_commit)
 /* clang-format on */
 
 /* Of the libkrc that ctypes has loaded. */

@@ -78,6 +78,8 @@ class Consumer(Handle):
         super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
         self.__reader.bind(self, self._event, self._builder)
+        if lib.krc_config_get(config.pointer, b"work.between.polls").lower() == b"true":
+            closed_at_exit.add(self)
         self._config.check_archives()
 
     def close(self) -> None:
@@ -142,7 +144,7 @@ class Consumer(Handle):
         with self._use() as handle:
             self._config.long_call(function, handle, *arguments)
 
-    def _look_up(self, function: Callable[..., int], topic: str, *arguments: object) -> None:
+    def __look_up(self, function: Callable[..., int], topic: str, *arguments: object) -> None:
         self._long_call(load_and_call, function, text(topic), *arguments)
 
     def _call_assigned(self, function: Callable[..., int], topic: str, partition: int,
@@ -172,14 +174,14 @@ class Consumer(Handle):
     @exclusive
     def log_offsets(self, topic: str, partition: int) -> LogOffsets:
         offsets = _native.LogOffsets()
-        self._look_up(lib.krc_log_offsets, topic, integer(partition, 32), offsets)
+        self.__look_up(lib.krc_log_offsets, topic, integer(partition, 32), offsets)
         return LogOffsets(*values_of(offsets))
 
     @exclusive
     def offset_for_time(self, topic: str, partition: int, timestamp_ms: int) -> int:
         """The offset of the first record at or after that time; if there is none, the end."""
         offset = ctypes.c_int64()
-        self._look_up(lib.krc_offset_for_time, topic, integer(partition, 32),
+        self.__look_up(lib.krc_offset_for_time, topic, integer(partition, 32),
                       integer(timestamp_ms), offset)
         return offset.value
 

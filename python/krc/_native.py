@@ -90,6 +90,10 @@ class CommittedQuery(Structure):
                 ("metadata", c_char_p)]
 
 
+class StagedCommit(Structure):
+    _fields_ = [("error", POINTER(Error)), ("offsets", POINTER(CommittedQuery)), ("count", c_size_t)]
+
+
 class OffsetQuery(Structure):
     _fields_ = [("topic", c_char_p), ("partition", c_int32), ("kind", c_int),
                 *fields(c_int64, "timestamp_ms offset"), ("error", Error)]
@@ -97,6 +101,16 @@ class OffsetQuery(Structure):
 
 class Broker(Structure):
     _fields_ = [("id", c_int32), ("host", c_char_p), ("port", c_int32), ("rack", c_char_p)]
+
+
+class BrokerTraffic(Structure):
+    _fields_ = [("id", c_int32), ("state", c_int), ("address", c_char * 272), ("error", c_char * 400),
+                *fields(c_int64, "connects failures requests responses in_flight"),
+                *fields(c_int64, "sent_bytes received_bytes response_ms throttles throttle_ms")]
+
+
+class Fetched(Structure):
+    _fields_ = [("broker", c_int32), *fields(c_int64, "next_offset bytes log_start_offset")]
 
 
 class AssignmentEntry(Structure):
@@ -129,6 +143,8 @@ class ReplayOptions(Structure):
 
 
 NOT_ASKED = -4
+STAGE_EXACTLY, STAGE_PAST_MARKERS = range(2)
+BROKER_UNUSED, BROKER_CONNECTING, BROKER_DOWN, BROKER_UP = range(4)
 LOG_START_OFFSET, LAST_STABLE_OFFSET, HIGH_WATERMARK, LOG_END_OFFSET, OFFSET_FOR_TIME = range(5)
 
 P, ERROR = c_void_p, POINTER(Error)
@@ -173,7 +189,10 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_source_partition": (c_bool, P, c_size_t, POINTER(Partition)),
     "krc_source_broker": (c_bool, P, c_size_t, POINTER(Broker)),
     "krc_cluster_name": (c_char_p, P),
-    "krc_describe_brokers": (None, P, c_char_p, c_size_t),
+    "krc_list_traffic": (c_size_t, P, POINTER(BrokerTraffic), c_size_t),
+    "krc_describe_fetched": (c_bool, *PARTITION, POINTER(Fetched)),
+    "krc_begin_staging": (c_int, P, c_int, c_int, ERROR),
+    "krc_next_staged_commit": (c_bool, P, POINTER(StagedCommit)),
     "krc_swap_timeout": (c_int, P, c_int),
     "krc_list_offsets": (c_int, P, POINTER(OffsetQuery), c_size_t, ERROR),
     "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),

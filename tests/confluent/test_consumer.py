@@ -13,13 +13,14 @@ import threading
 import time
 import weakref
 from contextlib import closing
+from pathlib import Path
 
 import confluent_kafka
 import pytest
 from brokers import Cluster, committed, until
 from confluent_kafka import KafkaError, KafkaException, TopicPartition
 
-from krc.confluent import Consumer
+from krc.confluent import Consumer, _statistics
 from krc.testing import write_log
 
 T0 = TopicPartition("t", 0)
@@ -125,6 +126,43 @@ def test_commits_go_on_without_polls(config):
     with subscribed(config | {"auto.commit.interval.ms": 10}) as consumer:
         offsets(consumer, 3)
         until(lambda: committed(config) == 3)
+
+
+@pytest.mark.parametrize("stores", [True, False])
+def test_the_library_commits_and_fetches_without_python(cluster, monkeypatch, stores):
+    monkeypatch.setattr("krc.confluent._timers.keep_time", lambda *_: None)
+    config = cluster.properties | {"auto.commit.interval.ms": 10}
+    config["enable.auto.offset.store"] = stores
+    with Consumer(config, on_commit=lambda *both: commits.append(both)) as consumer:
+        commits = []
+        consumer.assign([T0])
+        until(lambda: consumer.get_watermark_offsets(T0, cached=True)[1] == 50)
+        offsets(consumer, 13 if stores else 25)
+        if not stores:
+            consumer.store_offsets(offsets=[TopicPartition("t", 0, 13, "why")])
+        until(lambda: committed(config) == 13)
+        consumer.pause([T0])
+        until(commits.copy, lambda: consumer.poll(0.01))
+        ((error, (told,)),) = commits
+        assert (error, told.offset, told.metadata) == (None, 13, None if stores else "why")
+        with pytest.raises(KafkaException, match="_NO_OFFSET"):
+            consumer.commit(asynchronous=False)
+
+
+@pytest.mark.parametrize("name", ["work.between.polls", "heartbeat.thread"])
+def test_python_commits_if_the_thread_is_turned_off(cluster, name):
+    with subscribed(cluster.properties | {"auto.commit.interval.ms": 10, name: False}) as consumer:
+        offsets(consumer, 3)
+        until(lambda: committed(cluster.properties) == 3)
+
+
+def test_own_commits_between_timed_ones(cluster):
+    with subscribed(cluster.properties | {"auto.commit.interval.ms": 1}) as consumer:
+        for number in range(50):
+            message = consumer.poll(30)
+            time.sleep(number % 4 / 1000)
+            consumer.commit(message, asynchronous=number % 3 > 0)
+            assert consumer.committed([T0])[0].offset == number + 1
 
 
 def test_a_tool_commits_without_an_assignment(config):
@@ -237,6 +275,40 @@ def test_statistics(config):
     assert json.loads(reports[-1])["rxmsgs"] == 50
 
 
+def test_statistics_count_what_is_fetched_ahead(cluster):
+    def row():
+        consumer.seek(TopicPartition("t", 0, 0))
+        offsets(consumer, 3)
+        time.sleep(0.1)
+        consumer.poll(0)
+        topic = json.loads(reports[-1])["topics"].get("t") if reports else None
+        return topic and topic["partitions"]["0"]["app_offset"] == 3 and topic["partitions"]["0"]
+
+    reports, config = [], cluster.properties | {"statistics.interval.ms": 20}
+    with Consumer(config, stats_cb=reports.append) as consumer:
+        consumer.assign([T0])
+        found = until(row)
+    assert (found["fetchq_cnt"], found["next_offset"]) == (47, 50) and found["fetchq_size"] > 0
+
+
+def test_the_page_lists_the_constant_statistics():
+    page = Path("docs/consume/confluent.md").read_text()
+    for name, keys in vars(_statistics).items():
+        assert not name.startswith("OF_") or [key for key in keys if f"`{key}`" not in page] == []
+
+
+def test_a_cluster_that_dies_goes_to_error_cb():
+    with Cluster() as cluster:
+        cluster.produce()
+        config = cluster.properties | {"enable.auto.commit": False}
+        consumer = Consumer(config, error_cb=(errors := []).append)
+        consumer.assign([TopicPartition("t", 0, 0)])
+        assert len(offsets(consumer, 10)) == 10 and errors == []
+    with consumer:
+        until(lambda: KafkaError._ALL_BROKERS_DOWN in errors, lambda: consumer.poll(0.1))
+    assert errors[0] == KafkaError._TRANSPORT
+
+
 def test_an_unreachable_cluster_goes_to_error_cb():
     errors = []
     with socket.socket() as reserved:
@@ -255,7 +327,7 @@ def test_an_unreachable_cluster_goes_to_error_cb():
 @pytest.mark.parametrize(
     "name, value",
     [
-        ("throttle_cb", print),
+        ("commit.manual", False),
         ("enable.auto.commit", "yes"),
         ("grup.protocol", "x"),
     ],

@@ -115,6 +115,7 @@ class Assignment:
     def unread(self, messages: list[Message]) -> None:
         for place, offset in first_offsets(messages).items():
             self._move(place, offset)
+            self.offsets.stage(place)
 
     def read_again(self, place: Place) -> None:
         """After an error has stopped it."""

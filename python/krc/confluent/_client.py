@@ -43,7 +43,7 @@ class Client(Cursor):
     def __init__(self, settings: Settings) -> None:
         self.settings, self.handle, self.is_closed = settings, ctypes.c_void_p(), False
         self.is_closing = self.is_closed_by_exit = False
-        self.stats = Stats() if settings.on_error or settings.stats_interval else None
+        self.stats = Stats() if settings.stats_interval else None
         self.commit_result, self._event = _native.Error(), _native.Event()
         self.keep_commit_result = self.bind(
             *map(ctypes.addressof, (self.handle, self._event, self.commit_result))
@@ -76,6 +76,11 @@ class Client(Cursor):
         self._default_timeout: float = timeout_ms / 1000
         self._session_ms = int(lib.krc_config_get(config.pointer, b"session.timeout.ms"))
         self.is_slow = config.reads_bucket
+        if self.settings.stages:
+            interval_ms = min(round(self.settings.commit_interval * 1000), 2**31 - 1)
+            mode = _native.STAGE_PAST_MARKERS if self.settings.stores else _native.STAGE_EXACTLY
+            self.call(lib.krc_begin_staging, interval_ms, mode)
+            self.stages = self.settings.stores
         if self.settings.has_folders:  # a member gets an offset store, which assign() needs, too
             self.call(lib.krc_join_alone, None, 0)
             self.call(lib.krc_unsubscribe)
@@ -101,6 +106,8 @@ class Client(Cursor):
                 raise KafkaException(kafka_error(error)) from error
             finally:
                 self.users -= 1
+                if self.owes_staging:
+                    self.stage_returned()
                 if self.is_closed and not self.users:
                     self.give_back()
                     self._free()
@@ -183,7 +190,6 @@ class Client(Cursor):
         return bool(lib.krc_is_member(self.handle))
 
     def position(self, place: Place) -> _native.Position | None:
-        self.settle()
         found = _native.Position()
         return None if lib.krc_position(self.handle, text(place[0]), place[1], found) else found
 
@@ -196,6 +202,9 @@ class Client(Cursor):
     def tell(self, news: News) -> None:
         self._news.append(news)
         self.has_news = True
+
+    def count_news(self) -> int:
+        return len(self._news)
 
     def tell_in_message(
         self,

@@ -1,12 +1,9 @@
-"""What the cluster has, and how reading it goes.  All of it needs the handle."""
+"""What the cluster has: its topics, brokers and offsets.  All of it needs the handle."""
 
 import collections
 import contextlib
 import ctypes
-import functools
 import itertools
-import json
-import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -18,17 +15,6 @@ from .._native import lib
 from .._partitions import Place
 from ._client import Client
 from ._errors import failure, kafka_error
-from ._offsets import Offsets, Progress
-
-STATISTICS = {  # of a partition: librdkafka's name, the metric, and the value if that is unknown
-    "next_offset": ("position", OFFSET_INVALID),
-    "committed_offset": ("committed_offset", OFFSET_INVALID),
-    "lo_offset": ("log_start_offset", OFFSET_INVALID),
-    "ls_offset": ("last_stable_offset", OFFSET_INVALID),
-    "hi_offset": ("end_offset", OFFSET_INVALID),
-    "rxmsgs": ("delivered_offsets_total", 0),
-    "rxbytes": ("read_bytes_total", 0),
-}
 
 
 def ids_at(address: int | None, count: int) -> list[int]:
@@ -36,17 +22,15 @@ def ids_at(address: int | None, count: int) -> list[int]:
 
 
 class Cluster:
-    def __init__(self, client: Client, offsets: Offsets) -> None:
-        self.client, self.settings, self.offsets = client, client.settings, offsets
-        self._log_starts: dict[Place, int] = {}
+    def __init__(self, client: Client) -> None:
+        self.client, self.settings = client, client.settings
+        self.log_starts: dict[Place, int] = {}
         self._known: set[Place] = set()
-        self._failures = 0.0
-        self._opened = time.monotonic()
-        is_committed = (
+        self.reads_committed = (
             "uncommitted" not in self.settings.properties.get("isolation.level", "").lower()
         )
         last = _native.LOG_END_OFFSET if self.settings.has_folders else _native.HIGH_WATERMARK
-        self._end = _native.LAST_STABLE_OFFSET if is_committed else last
+        self._end = _native.LAST_STABLE_OFFSET if self.reads_committed else last
 
     # ---- Metadata
 
@@ -75,6 +59,13 @@ class Cluster:
         """Those in libkrc's metadata."""
         self._known = {(one.topic.decode(), one.partition) for one in self._partitions()}
         return {topic for topic, _ in self._known}
+
+    def leaders(self) -> dict[Place, tuple[int, int]]:
+        """The id and the epoch of each partition's leader."""
+        return {
+            (one.topic.decode(), one.partition): (one.leader, one.leader_epoch)
+            for one in self._partitions()
+        }
 
     def knows(self, place: Place) -> bool:
         return place in self._known or (place[0] in self.topics() and place in self._known)
@@ -134,13 +125,13 @@ class Cluster:
 
     def watermarks(self, place: Place) -> tuple[int, int]:
         low, high = self._ask([(place, _native.LOG_START_OFFSET, 0), (place, self._end, 0)])
-        self._log_starts[place] = low
+        self.log_starts[place] = low
         return low, high
 
     def cached_watermarks(self, place: Place) -> tuple[int, int]:
         at = self.client.position(place)
         high = -1 if at is None else max(at.high_watermark, at.log_end_offset)
-        return self._log_starts.get(place, OFFSET_INVALID), high if high >= 0 else OFFSET_INVALID
+        return self.log_starts.get(place, OFFSET_INVALID), high if high >= 0 else OFFSET_INVALID
 
     def offsets_for_times(self, times: list[tuple[Place, int]]) -> list[int]:
         """If no record is that new, libkrc answers with the end, librdkafka with OFFSET_END."""
@@ -153,66 +144,3 @@ class Cluster:
             offset if offset < end or ms in kinds else OFFSET_END
             for (_, ms), offset, end in zip(times, found, ends, strict=True)
         ]
-
-    # ---- Statistics
-
-    def _metrics(self) -> dict[Any, dict[str, float]]:
-        """By partition; the totals are at (None, None)."""
-        metrics: dict[Any, dict[str, float]] = collections.defaultdict(dict)
-        for sample in self.client.stats.samples() if self.client.stats else ():
-            metrics[sample.topic, sample.partition][sample.name] = sample.value
-        return metrics
-
-    def report_connections(self) -> None:
-        lib.krc_describe_brokers(
-            self.client.handle, why := ctypes.create_string_buffer(1024), len(why)
-        )
-        totals = self._metrics()[None, None] if why.value else {}
-        if (failures := totals.get("krc_connection_failures_total", 0)) > self._failures:
-            self._failures, reason = failures, why.value.decode(errors="replace")
-            self.client.tell(KafkaError(KafkaError._TRANSPORT, reason))
-            if not totals.get("krc_connections"):
-                self.client.tell(KafkaError(KafkaError._ALL_BROKERS_DOWN, reason))
-
-    def _statistics_of(self, place: Place, metrics: dict[str, float]) -> dict[str, int]:
-        row = {
-            name: int(metrics.get(f"krc_partition_{metric}", unknown))
-            for name, (metric, unknown) in STATISTICS.items()
-        }
-        self._log_starts[place] = row["lo_offset"]
-        end = row["ls_offset" if self._end == _native.LAST_STABLE_OFFSET else "hi_offset"]
-        progress = self.offsets.assigned.get(place, Progress(OFFSET_INVALID, OFFSET_INVALID))
-        committed, stored = row["committed_offset"], progress.stored[0]
-        return row | {
-            "partition": place[1],
-            "app_offset": progress.position[0],
-            "stored_offset": stored,
-            "consumer_lag": end - committed if 0 <= committed <= end else -1,
-            "consumer_lag_stored": end - stored if 0 <= stored <= end else -1,
-        }
-
-    def report_statistics(self) -> None:
-        self.offsets.update(self.offsets.assigned)
-        metrics = self._metrics()
-        totals = metrics.pop((None, None), {})
-        rows = {place: self._statistics_of(place, values) for place, values in metrics.items()}
-        topics: dict[str, Any] = {topic: {"topic": topic, "partitions": {}} for topic, _ in rows}
-        for (topic, partition), row in rows.items():
-            topics[topic]["partitions"][partition] = row
-        client_id, now = self.settings.properties["client.id"], time.monotonic()
-        report = {
-            "name": f"{client_id}#consumer-1",
-            "client_id": client_id,
-            "type": "consumer",
-            "ts": int(now * 1e6),
-            "age": int((now - self._opened) * 1e6),
-            "time": int(time.time()),
-            "brokers": {},
-            "topics": topics,
-            "cgrp": {"assignment_size": len(self.offsets.assigned)},
-            "rx": int(totals.get("krc_responses_total", 0)),
-            "rxmsgs": sum(row["rxmsgs"] for row in rows.values()),
-            "rxmsg_bytes": sum(row["rxbytes"] for row in rows.values()),
-        }
-        if self.settings.on_stats:
-            self.client.tell(functools.partial(self.settings.on_stats, json.dumps(report)))

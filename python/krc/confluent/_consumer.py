@@ -82,7 +82,7 @@ class Consumer(Base):  # type: ignore[misc]
         settings = Settings({**(config or {}), **more})
         self.__client = client = Client(settings)  # two underscores: programs derive classes
         self.__offsets = offsets = Offsets(client)
-        self.__cluster = cluster = Cluster(client, offsets)
+        self.__cluster = cluster = Cluster(client)
         self.__assignment = assignment = Assignment(client, offsets, cluster)
         self.__group = group = Group(assignment)
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
@@ -211,12 +211,14 @@ class Consumer(Base):  # type: ignore[misc]
             raise failure(
                 KafkaError._INVALID_ARG, "store_offsets() needs enable.auto.offset.store=false"
             )
-        assigned = self.__offsets.assigned
+        client, assigned = self.__client, self.__offsets.assigned
         if named and assigned.keys().isdisjoint(named):
             self.__client.use(self.__assignment.refuse_unassigned, [*named][-1])
         for place, offset in named.items():
             if progress := assigned.get(place):
                 progress.stored = offset
+                if client.settings.stages and not client.stage(place, offset[0], offset[1], False):
+                    client.use(self.__offsets.stage, place)
 
     def commit(
         self,

@@ -1,5 +1,6 @@
 """The subscription, and the callbacks of a rebalance."""
 
+import time
 from collections.abc import Callable, Collection, Mapping
 
 from confluent_kafka import OFFSET_STORED
@@ -23,6 +24,7 @@ class Group:
         self._missing: set[str] = set()
         self._running: EventType | None = None  # whose callback runs
         self._told: EventType | None = None  # whose callback was the last of this membership
+        self.last_rebalance = 0, 0.0, ""  # its number, its time, and what has happened
 
     # ---- These need the handle
 
@@ -70,6 +72,16 @@ class Group:
         _, member, instance, _ = values_of(found)
         return GroupMetadata(group, member, instance, found.generation_id)
 
+    def join_state(self) -> str:
+        """In the words of librdkafka's statistics."""
+        if self._running is not None:
+            assigns = self._running is EventType.ASSIGNED
+            return "wait-assign-call" if assigns else "wait-unassign-call"
+        if not self._topics:
+            return "init"
+        has_joined = self._told is EventType.ASSIGNED or self.assignment.owned
+        return "steady" if has_joined and self.metadata().generation_id != 0 else "wait-join"
+
     def _report_missing(self) -> None:
         cluster = self.assignment.cluster
         missing = {topic for topic in self._topics if topic[0] != "^"} - cluster.topics()
@@ -113,6 +125,7 @@ class Group:
             self.client.use_if_open(self._begin, event)
             if self._is_told(event):
                 self._told = event.type
+                self.last_rebalance = self.last_rebalance[0] + 1, time.monotonic(), event.message
                 if callback := self._callbacks.get(event.type):
                     callback([place for place in event.partitions if place in assignment.owned])
         finally:

@@ -2,6 +2,7 @@
 
 libkrc has the position: the cursor acknowledges what it returns.  But it commits only what is named
 here ("commit.manual").  Asynchronous commits that find one in progress share the next.
+Stored offsets are also staged in libkrc, whose thread makes the timed commits to a group.
 """
 
 import dataclasses
@@ -19,7 +20,7 @@ from confluent_kafka import (
     TopicPartition,
 )
 
-from .. import errors
+from .. import _native, errors
 from .._calls import exception_of
 from .._lists import Message
 from .._native import lib
@@ -80,6 +81,7 @@ class Offsets:
         self._waiting: list[Commit] = []
         self._sent: list[Commit] = []
         self._paused_until = 0.0
+        self._timed = _native.StagedCommit()
 
     # ---- Positions
 
@@ -91,6 +93,9 @@ class Offsets:
     def remove(self, places: Collection[Place]) -> None:
         self.update(places)
         last = {place: self.assigned[place].stored for place in places}
+        for place in places:
+            self.assigned[place].stored = NO_OFFSET
+            self.stage(place)
         if self._has_lost(places):  # the coordinator may be gone, and a poll must not wait for it
             waiting, self._waiting = self._waiting, []
             if waiting:
@@ -102,19 +107,23 @@ class Offsets:
         for place in places:
             del self.assigned[place]
 
+    def stage(self, place: Place) -> None:
+        if self.settings.stages and (progress := self.assigned.get(place)):
+            self.client.stage(place, progress.stored[0], progress.stored[1], True)
+
     def update(self, places: Iterable[Place]) -> None:
         """Also before a seek or pause, which begins libkrc's account anew."""
         firsts = first_offsets(one for some in [*self.unreturned.values()] for one in some)
         for place in self.assigned.keys() & places:
             progress = self.assigned[place]
-            if (at := self.client.position(place)) is None:
+            if (found := self.client.progress(place)) is None:
                 progress.position = NO_OFFSET
                 continue
-            if at.committed >= 0:
-                self._committed.setdefault(place, at.committed)
-            if at.account.delivered or at.account.control:
-                returned = min(at.acknowledged, firsts.get(place, at.acknowledged))
-                progress.position = (returned, None, at.leader_epoch)
+            returned, epoch, committed = found
+            if committed >= 0:
+                self._committed.setdefault(place, committed)
+            if returned >= 0:
+                progress.position = (min(returned, firsts.get(place, returned)), None, epoch)
                 if self.settings.stores:
                     progress.stored = progress.position
 
@@ -129,20 +138,29 @@ class Offsets:
         """After a truncation, the next commit may be lower.  A seek beyond the end is none."""
         if (progress := self.assigned.get(place)) and left != progress.target:
             progress.position = progress.stored = NO_OFFSET
+            self._take_timed_commits()
             self._committed[place] = -1
+        self.stage(place)
 
-    def _uncommitted(self) -> Commit:
-        self.update(self.assigned)
-        return {
-            place: one.stored if one.stored[0] > self._committed.get(place, -1) else NO_OFFSET
-            for place, one in self.assigned.items()
-        }
+    def _uncommitted(self) -> Commit | None:
+        """The stored offsets that are beyond the committed ones.  None: the partitions are lost."""
+        is_fenced = bool(self.assigned) and lib.krc_keep_alive(self.client.handle, None) < 0
+        if is_fenced or None in (returned := self.client.returned_offsets(self.assigned)):
+            return None
+        self._take_timed_commits()
+        assigned, committed = self.assigned.items(), self._committed
+        self.update([
+            place
+            for (place, one), offset in zip(assigned, returned, strict=True)
+            if (offset != one.position[0] if offset != -1 else one.stored is not NO_OFFSET)
+        ])
+        return {at: one.stored for at, one in assigned if one.stored[0] > committed.get(at, -1)}
 
     def _has_lost(self, places: Iterable[Place]) -> bool:
         """The program learns it later, in on_lost."""
         return bool(ours := self.assigned.keys() & places) and (
             lib.krc_keep_alive(self.client.handle, None) < 0
-            or any(self.client.position(place) is None for place in ours)
+            or None in self.client.returned_offsets(ours)
         )
 
     # ---- Commits; None stands for the stored offsets
@@ -165,7 +183,7 @@ class Offsets:
         ]
 
     def commit_now(self, named: Commit | None) -> list[TopicPartition]:
-        commit, objection = self._choose(named)
+        commit, objection = self._choose(named, True)
         if objection is not None and objection.code() == KafkaError._ASSIGNMENT_LOST:
             raise KafkaException(objection)
 
@@ -179,26 +197,27 @@ class Offsets:
         return partitions_of(commit)
 
     def commit_later(self, named: Commit | None) -> None:
-        commit, objection = self._choose(named)
+        commit, objection = self._choose(named, self.settings.on_commit is not None)
         if objection is not None:
             self._report([commit], objection)
         else:
-            self._waiting.append(commit)
+            if named is None and self._waiting and not self.settings.on_commit:
+                self._waiting[-1] = {**self._waiting[-1], **commit}  # nobody needs both results
+            else:
+                self._waiting.append(commit)
             self.client.wake_timers()
             self.advance()
 
     def commit_by_clock(self) -> None:
-        commit, objection = self._choose(None)
+        commit, objection = self._choose(None, True)
         if objection is None and not self.is_committing:
             self.commit_later(commit)
 
     def advance(self) -> None:
         if self.client.has_commit_result:
-            result = self.client.commit_result
             sent, self._sent, self.client.has_commit_result = self._sent, [], False
-            if result.code >= 0:
-                self._note(sent)
-            self._report(sent, self._failure(exception_of(result)) if result.code < 0 else None)
+            self._take_result(sent, self.client.commit_result)
+        self._take_timed_commits()
         if self._waiting and not self._sent and time.monotonic() >= self._paused_until:
             self._begin()
 
@@ -206,9 +225,9 @@ class Offsets:
         while self.is_committing:
             self._paused_until = 0
             self.advance()
-            if self._sent:  # a commit of nothing waits for that one, whose result has any error
+            if self.is_committing:  # a commit of nothing waits for the one in progress
                 self.client.limit_next_call()
-                lib.krc_commit_exactly(self.client.handle, None, 0, None)
+                lib.krc_commit_exactly(self.client.handle, None, 0, None)  # errors are in results
                 if not self.client.has_commit_result:  # a signal handler has raised in _begin
                     self._waiting, self._sent = self._sent + self._waiting, []
 
@@ -225,15 +244,35 @@ class Offsets:
             self.client.call(
                 lib.krc_commit_exactly_async, rows, len(rows), *self.client.keep_commit_result
             )
+            self._take_timed_commits()
+        except errors.BusyError:  # libkrc's timer was first
+            self._waiting, self._sent = self._sent + self._waiting, []
         except errors.Error as error:
             sent, self._sent = self._sent, []
             self._report(sent, self._failure(error))
 
-    def _choose(self, named: Commit | None) -> tuple[Commit, KafkaError | None]:
-        if named is None and self._has_lost(self.assigned):
+    def _take_timed_commits(self) -> None:
+        """It comes before a later result is noted, so that the newest committed offset counts."""
+        while self.settings.stages and lib.krc_next_staged_commit(self.client.handle, self._timed):
+            commit = dict.fromkeys(self.assigned, NO_OFFSET)
+            for row in self._timed.offsets[: self._timed.count]:
+                offset = row.offset, row.metadata.decode(), row.leader_epoch
+                commit[row.topic.decode(), row.partition] = offset
+            self._take_result([commit], self._timed.error.contents)
+
+    def _take_result(self, commits: list[Commit], result: _native.Error) -> None:
+        if result.code >= 0:
+            self._note(commits)
+        self._report(commits, self._failure(exception_of(result)) if result.code < 0 else None)
+
+    def _choose(self, named: Commit | None, is_shown: bool) -> tuple[Commit, KafkaError | None]:
+        """If the program sees a commit of the stored offsets, it lists all assigned partitions."""
+        if (commit := self._uncommitted() if named is None else named) is None:
             return {}, KafkaError(KafkaError._ASSIGNMENT_LOST)
-        commit = self._uncommitted() if named is None else named
-        return commit, None if valid_offsets([commit]) else KafkaError(KafkaError._NO_OFFSET)
+        has_offset = any(offset[0] >= 0 for offset in commit.values())
+        if named is None and is_shown:
+            commit = {**dict.fromkeys(self.assigned, NO_OFFSET), **commit}
+        return commit, None if has_offset else KafkaError(KafkaError._NO_OFFSET)
 
     def _rows(self, commits: list[Commit]) -> Any:
         """libkrc may have joined again, and would then overwrite the new owner's offsets."""
@@ -247,6 +286,7 @@ class Offsets:
             self.client.call(lib.krc_commit_exactly, rows, len(rows))
         except errors.Error as error:
             return self._failure(error)
+        self._take_timed_commits()
         self._note(commits)
         return None
 

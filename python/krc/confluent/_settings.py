@@ -33,10 +33,11 @@ class Settings:
         self._rest: dict[str, Any] = {name_of(k): v for k, v in merged.items() if v is not None}
         if not self._rest.get("group.id"):
             raise ValueError("cannot create a consumer: group.id must be set")
-        for name in {"throttle_cb", "garbage.collected", *FIXED} & self._rest.keys():
+        for name in {"garbage.collected", *FIXED} & self._rest.keys():
             raise unsupported(f"{name} in this class", "leave it out")
         self.on_error = self._callback("error_cb")
         self.on_commit = self._callback("on_commit")
+        self.on_throttle = self._callback("throttle_cb")
         self.on_stats = self._callback("stats_cb")
         self.logger: logging.Logger = self._rest.pop("logger", log)
         for name in "key.deserializer", "value.deserializer":
@@ -54,6 +55,11 @@ class Settings:
         self.has_store = self.has_folders or bool(self._rest.get("offset.store.file"))
         self.is_classic = str(self._rest.get("group.protocol", "classic")).lower() == "classic"
         self.properties = self._properties()
+        # Who makes the timed commits: libkrc, of the staged offsets, or else Python's timer.
+        has_timer = self.commits and self.commit_interval > 0
+        has_thread = self.properties["work.between.polls"].lower() == "true"
+        self.stages = has_timer and has_thread and not self.has_store
+        self.commits_in_python = has_timer and not self.stages
 
     def _callback(self, name: str) -> Callable[..., Any] | None:
         function: Callable[..., Any] | None = self._rest.pop(name, None)
@@ -108,6 +114,8 @@ class Settings:
         if trace := trace_of(given.pop("debug", "")):
             given.setdefault("trace", trace)
         properties = DEFAULTS | given | FIXED
+        has_thread = properties["heartbeat.thread"].lower() != "false"
+        properties.setdefault("work.between.polls", str(has_thread).lower())
         reset = properties["auto.offset.reset"]
         reset = RESETS.get(reset.lower(), reset)
         if self.has_folders:  # a test adds them to the service's own configuration

@@ -12,7 +12,9 @@ from types import BuiltinFunctionType
 from confluent_kafka import KafkaException
 
 from .._native import lib
+from ._brokers import Brokers
 from ._group import Group
+from ._statistics import Statistics
 
 # Seconds.
 TICK = 0.02  # until the first look for a response; later looks are rarer
@@ -23,11 +25,11 @@ GREENLET_INTERVAL = 0.1  # the longest time between two runs that polls make
 class Timers:
     def __init__(self, group: Group) -> None:
         self.client, self.assignment = group.client, group.assignment
-        self.offsets, cluster = self.assignment.offsets, self.assignment.cluster
+        self.offsets, self.brokers = self.assignment.offsets, Brokers(self.client)
         settings = self.client.settings
         self.intervals = {  # 0: never
-            self.offsets.commit_by_clock: settings.commit_interval if settings.commits else 0,
-            cluster.report_statistics: settings.stats_interval,
+            self.offsets.commit_by_clock: settings.commit_interval * settings.commits_in_python,
+            Statistics(group, self.brokers).report: settings.stats_interval,
             group.retry_refused: RETRY_INTERVAL,
         }
         self.due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
@@ -52,8 +54,8 @@ class Timers:
             self.due[job] = time.monotonic() + self.intervals[job]
         if self.offsets.is_committing or self.assignment.unlocated:
             self._do(self._take_answers)
-        if self.client.settings.on_error:
-            self._do(self.assignment.cluster.report_connections)
+        if self.client.settings.on_error or self.client.settings.on_throttle:
+            self._do(self.brokers.watch)
         return max(0, min(self.due.values()) - time.monotonic())
 
     def _do(self, job: Callable[[], None]) -> None:
