@@ -4,15 +4,18 @@ Without arguments, it lists the protocols and cases.
 """
 
 import base64
+import contextlib
 import json
 import random
+import socket
 import sys
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from confluent_kafka import OFFSET_END, OFFSET_STORED, KafkaError, Producer
+from confluent_kafka import OFFSET_END, OFFSET_STORED, KafkaError, KafkaException, Producer
 from confluent_kafka import TopicPartition as At
+from relay import Relay
 from topics import EPOCH_MS, await_leaders
 from transcript import PROTOCOLS, call, consumer_of, say, until
 
@@ -497,6 +500,44 @@ def statistics(program):
             [last[name] for name in ("name", "client_id", "type", "rxmsgs")],
             last["cgrp"]["assignment_size"],
         )
+        (broker,) = (one for one in last["brokers"].values() if one["nodeid"] >= 0)
+        for part in last, broker, broker["rtt"], last["topics"]["trimmed"], row(), last["cgrp"]:
+            say(sorted((key, type(value).__name__) for key, value in part.items()))
+        for part, names in (
+            (last["cgrp"], "state join_state rebalance_cnt"),
+            (broker, "name nodeid nodename source state toppars"),
+            (row(), "broker leader leader_epoch desired unknown fetch_state fetchq_cnt msgs"),
+        ):
+            say([part[name] for name in names.split()])
+        say(last["tx_bytes"] > last["tx"] >= broker["tx"] > 0, last["rx_bytes"] > row()["rxbytes"])
+
+
+@under("eager")
+def assign_right_after_subscribe(program):
+    """Another member delays the first rebalance, in which librdkafka forgets the offset."""
+    with program.consumer() as blocker, program.consumer({"client.id": "a"}) as c:
+        blocker.subscribe(["plain"])
+        take(blocker)
+        c.subscribe(["shared"])
+        call(c.assign, [At("shared", 0, 20)])
+        call(c.assignment)
+        got = c.consume(1, 3)
+        until(got.copy, lambda: (blocker.poll(0), got.extend(c.consume(1, 0.1))))
+        say(got)
+
+
+@under("eager")
+def one_bootstrap_server_is_dead(program):
+    """librdkafka itself now and then reports that all brokers are down, so only krc is asked."""
+    errors, far = [], Relay(program.cluster["bootstrap.servers"], delay=0.04)
+    with socket.socket() as dead:
+        dead.bind(("127.0.0.1", 0))
+        servers = {"bootstrap.servers": f"127.0.0.1:{dead.getsockname()[1]},{far.address}"}
+        for _ in range(8 if "krc" in program.library else 0):
+            with program.consumer(servers, error_cb=errors.append) as c:
+                c.assign([At("plain", 0, 0)])
+                take(c)
+    say(KafkaError._ALL_BROKERS_DOWN in errors)
 
 
 # ---- Security
@@ -510,6 +551,27 @@ def a_wrong_password(program):
         poll_until(c, lambda: KafkaError._ALL_BROKERS_DOWN in errors)
         poll_until(c, lambda: KafkaError._AUTHENTICATION in errors)
         say(sorted({error.name() for error in errors} - {"_TRANSPORT"}))
+
+
+@under("eager")
+def a_wrong_password_in_a_lookup(program):
+    with program.consumer(program.as_bob("wrong"), error_cb=(errors := []).append) as c:
+        with contextlib.suppress(KafkaException):
+            c.list_topics(timeout=10)
+        c.poll(0.1)
+        say(KafkaError._AUTHENTICATION in errors)
+
+
+@under("eager")
+def throttling(program):
+    """scenario.py gives this client a quota."""
+    program.create_topic()
+    program.produce("x" * 200_000)
+    with program.consumer({"client.id": "throttled"}, throttle_cb=(events := []).append) as c:
+        c.assign([At(program.name, 0, 0)])
+        until(events.copy, lambda: c.poll(0.1))
+        say(type(events[0]).__name__, events[0].broker_name, events[0].broker_id)
+        say(0 < events[0].throttle_time < 1000)
 
 
 @under("eager", "consumer")

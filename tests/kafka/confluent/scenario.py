@@ -1,6 +1,7 @@
 """confluent-kafka judges krc.confluent: the same program runs on both, and must say the same.
 
-SEEDS sequences, from FIRST_SEED on, run under each protocol.
+SEEDS sequences and half as many services, from FIRST_SEED on, run under each protocol.
+CONFLUENT_RUNS selects the runs whose names have one of its words.
 """
 
 import concurrent.futures
@@ -14,12 +15,14 @@ from common import KRC, check
 from kafka import Broker
 from processes import start
 from secure import OAUTH_MODULE, PLAIN_MODULE
+from tools import tool
 
 BUILD = os.path.dirname(KRC)
 LIBRARIES = "confluent_kafka", "krc.confluent"
 PROTOCOLS = "eager", "cooperative", "consumer"
 AT_A_TIME = 16  # they mostly wait
 RUN_SECONDS = 400
+QUOTA = "--alter --client throttled --add-config consumer_byte_rate=15000"
 SETTINGS = f"""\
 connections.max.idle.ms=600000
 transaction.max.timeout.ms=86400000
@@ -83,11 +86,16 @@ def check_confluent():
         Broker(folder, more=SETTINGS, listeners=["USERS"]) as broker,
         concurrent.futures.ThreadPoolExecutor(AT_A_TIME) as pool,
     ):
+        tool("kafka.admin.ConfigCommand", "--bootstrap-server", broker.bootstrap, *QUOTA.split())
         check("the topics", run("topics", broker.bootstrap)[1])
-        jobs = [("sequence", p, seed) for seed in range(first, first + count) for p in PROTOCOLS]
+        seeds = range(first, first + count)
+        jobs = [("service", p, seed) for seed in seeds[::2] for p in PROTOCOLS]
+        jobs += [("sequence", p, seed) for seed in seeds for p in PROTOCOLS]
         cases, problem = run("cases")
         check("the list of cases", problem)
         jobs += [("cases", *case.split(), broker.ports["USERS"]) for case in cases]
+        if words := set(os.environ.get("CONFLUENT_RUNS", "").split()):
+            jobs = [job for job in jobs if words.intersection(job)]
         verdicts = pool.map(lambda job: judge(broker.bootstrap, *job), jobs)
         for job, verdict in zip(jobs, verdicts, strict=True):
             check(" ".join(map(str, job[:3])), verdict)

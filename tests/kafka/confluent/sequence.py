@@ -7,7 +7,7 @@ over and each partition is at its end.  Only this depends on timing, and is norm
   So reading stops halfway only while one partition has records left.
 - The order in a rebalance's list, which is that of an assignor's hash table.
 - How often librdkafka repeats the end of a partition, as it does after its own pauses.
-- Commits by the clock are off; cases.py has them.
+- Commits by the clock are off; service.py has them.
 """
 
 import collections
