@@ -47,7 +47,7 @@ $B/krc_reader-before: $B/krc_reader.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $< $(BENCH_BEFORE)/libkrc.a -o $@ $(LIBS)
 
 # Each part has a target bench-PART, which prints its sections, or appends them to BENCH_APPEND.
-BENCH_PARTS := quick readers folders links \
+BENCH_PARTS := quick habits readers folders links \
               growth rebalances size workers connect groups migrate all-groups compare archives tables \
               restore restore-far restore-links s3 s3-read backup age checksums
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
@@ -70,6 +70,12 @@ bench-quick: ## the headline in ten minutes, as root: full and small batches, Py
 	@$(BENCH_PYTHON) bench/headlines.py $(BENCH_OUT)
 bench-traffic: ## only its small batches with headers, in C and Python, also live
 	@$(BENCH_PYTHON) bench/traffic.py $(BENCH_OUT)
+
+.PHONY: bench-habits bench-python
+bench-habits: $(BENCH_NEEDS) $(PEERS)/rdkafka-wheel ## programs that sleep or commit often, on krc.confluent and confluent-kafka
+	@$(BENCH_PYTHON) bench/habits.py $(BENCH_OUT)
+bench-python: bench-habits ## those, and a short run of the Python rows of bench-traffic
+	@BENCH_RUNS=1 $(BENCH_PYTHON) bench/traffic.py "krc's Python" krc.confluent confluent-kafka
 
 bench-readers: $(BENCH_NEEDS) ## codecs, sizes, TLS, latency and many partitions, beside other clients
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2

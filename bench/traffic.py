@@ -1,6 +1,6 @@
 """The traffic of services: a few records in a batch, with headers.  Prints Markdown.
 
-make bench-traffic; BENCH_BEFORE=DIR adds another build of krc.
+make bench-traffic; BENCH_BEFORE=DIR adds another build of krc.  The arguments select READERS.
 """
 
 import os
@@ -94,7 +94,8 @@ def seconds_of(broker: Broker, topic: str, records: int) -> dict[str, float]:
             bound.run([WALL, *map(str, Path(broker.logs).glob(f"{topic}-*/*.log"))], broker.folder)
         else:
             runs[name].run(command_of(name, broker.bootstrap, topic, records), broker.folder)
-    if len(said := {text for run in runs.values() for text in run.said}) != 2:
+    kinds = {command[0] == "env" for command in READERS.values()}  # Python prints another sum
+    if len(said := {text for run in runs.values() for text in run.said}) != len(kinds):
         raise SystemExit(f"the readers of {topic} disagree: {said}")
     if int(bound.said[0].split()[0]) != records:
         raise SystemExit(f"the bare loop has not read all of {topic}: {bound.said[0]}")
@@ -162,7 +163,9 @@ def measure_traffic() -> dict[str, dict[str, float]]:
 def traffic_section(costs: dict[str, dict[str, float]]) -> str:
     rows = [[name, *(f"{it[name]:.{0 if title == LIVE else 2}f}" for title, it in costs.items())]
             for name in costs[LIVE]]
-    rows.append(["krc × the limit", *(f"{it['krc'] / it[BOUND]:.2f}" for it in costs.values())])
+    if "krc" in READERS:
+        ratios = (f"{it['krc'] / it[BOUND]:.2f}" for it in costs.values())
+        rows.append(["krc × the limit", *ratios])
     return f"""## Small batches with headers
 
 CPU microseconds for a record of 200 bytes with a key and three headers, by the records in a batch
@@ -177,6 +180,7 @@ The lower limit is a bare loop of system calls, CRC and codec.
 
 
 if __name__ == "__main__":
+    READERS = {name: READERS[name] for name in sys.argv[1:] or READERS}
     try:
         print(traffic_section(measure_traffic()), end="")
     finally:
