@@ -138,7 +138,7 @@ demo: $(BUILD)/krc ## a replay that is killed and continued, with its account
 
 # make check builds these together, so that no processor waits for one large file.
 .PHONY: check-programs
-check-programs: all $(call in_release,$(PYTHON_NEEDS)) $(COMMAND_BIN) $(addprefix $(BUILD)/,model lives simulate) $(UNIT)
+check-programs: all $(call in_release,$(PYTHON_NEEDS)) $(COMMAND_BIN) $(BUILD)/lives $(BUILD)/simulate $(UNIT)
 
 # In "make demo check", the suites' makes must not build the same files as this one.
 check: | $(filter all core demo,$(MAKECMDGOALS))

@@ -11,9 +11,10 @@ LONG := $(BUILD)/tests/fault/test_alloc \
         $(addprefix $(BUILD)/tests/unit/,admin/migrate/test_copies admin/migrate/test_random \
             backup/points/test_cut backup/restore/test_slow_links consumer/test_closing \
             consumer/test_teardown kafka/cluster/test_backoff kafka/cluster/test_scale \
-            kafka/logdir/test_seek replay/test_new_outputs) \
-        $(patsubst %,tests/cli/%.sh,decode flags gaps growth hostile releases sequences stop) \
-        $(patsubst %,tests/unit/python/test_%.py,work_model) \
+            kafka/cluster/test_spread kafka/logdir/test_seek replay/test_new_outputs) \
+        $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth hostile https \
+            releases sequences stop) \
+        $(patsubst %,tests/unit/python/test_%.py,all_groups findings ordinary_copies times work_model) \
         tests/tooling/pip/quick.sh \
         $(filter-out $(QUICK_BACKUPS),$(wildcard tests/backup/test_*.py))
 
@@ -23,9 +24,9 @@ in_part = $(filter-out $(WITHOUT),$(call by_part,$(filter-out $(LONG),$1),$(filt
 
 in_release   = $(if $(filter release,$(VARIANT)),$1)
 SPLIT_SUITES := unit command $(call in_release,python) backups lives simulate
-QUICK_SUITES := check-programs layers documented header $(call in_release,hardening footprint) model \
+QUICK_SUITES := check-programs layers documented header $(call in_release,hardening footprint) \
                 examples $(SPLIT_SUITES)
-LONG_SUITES  := $(call in_release,abi) $(SPLIT_SUITES) corpora limits tooling faults
+LONG_SUITES  := $(call in_release,abi) model $(SPLIT_SUITES) corpora limits tooling faults
 
 # Each suite ends with "N passed, N failed".  scripts/tally then prints their times and the sum.
 suites_of   = $(foreach suite,$2,"$(MAKE) $(suite)$(if $(filter $(suite),check-programs $(SPLIT_SUITES)), PART=$1)")
