@@ -5,7 +5,7 @@ import signal
 
 import pytest
 from model import NOW_MS
-from scene import finish, krc, wait_until
+from scene import Scene, finish, krc, wait_until
 
 PLACE = "a", 0
 ALARM = "a-0: the log has other records than were read"
@@ -161,6 +161,33 @@ def test_a_repair_fills_no_hole_with_the_new_records(s):
     s.repair("--execute", status=3)
     s.back_up()
     assert s.check_points() == [False, True]
+
+
+@pytest.mark.parametrize("compression", ["zstd", "none"])
+@pytest.mark.parametrize("lost", [1, 2])
+def test_a_repair_notices_other_records_of_the_same_number_and_time(
+    s: Scene, compression: str, lost: int
+) -> None:
+    s.back_up("--compress", compression)
+    for _ in range(2):
+        s.cluster.produce(PLACE, "m", padding=200_000)
+        s.back_up()
+    s.cluster.roll_back(PLACE, 2)
+    for _ in range(2):
+        s.cluster.produce(PLACE, "x", padding=200_000)
+    s.files("a-0/*")[lost].unlink()
+    s.repair("--execute", status=3)
+    s.back_up()
+    assert s.check_points() == [True, lost == 2, False, True]
+
+
+def test_a_repair_says_when_it_could_not_check_the_records(s: Scene) -> None:
+    s.back_up("--compress", "none")
+    s.files("a-0/*")[0].unlink()
+    assert "could not check" not in s.repair("--execute", status=0).stderr
+    s.files("a-0/*")[0].unlink()
+    shutil.rmtree(s.archive / "_krc/commits/a-0")
+    assert "could not check" in s.repair("--execute", status=0).stderr
 
 
 def test_a_follower_goes_on_in_an_older_leader_epoch(s):

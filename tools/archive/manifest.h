@@ -7,6 +7,7 @@
 
 #include <stdatomic.h>
 
+#include "archive/anchors.h"
 #include "archive/commit.h"
 #include "archive/expiry.h"
 #include "store/compacted.h"
@@ -83,6 +84,8 @@ struct krc_manifest_history {
     struct krc_uuid topic_id;
     struct krc_account account; /* of a group's member: its last stretch */
     int32_t leader_epoch;       /* at the end of that; -1: unknown */
+    bool has_anchor;
+    struct krc_anchor anchor; /* the last batch that a backup has seen of the log */
 
     /* What the replay has read, ascending: the account's range without its losses, and without what
      * other members of a group have. */

@@ -140,12 +140,29 @@ static int keep_loss(void *arg, const struct krc_stored_loss *row, krc_error *er
     return KRC_OK;
 }
 
+static int keep_last_anchor(void *manifest, const char *group, const char *topic, int32_t partition,
+                            const struct krc_stored *row)
+{
+    struct krc_manifest_history *h = krc_manifest_find(manifest, topic, partition, row->history);
+    const struct krc_anchors anchors = krc_anchors_parse(row->metadata);
+    (void)group;
+    if (h != NULL && anchors.count > 0) {
+        h->has_anchor = true;
+        h->anchor = *krc_last_anchor(&anchors);
+    }
+    return KRC_OK;
+}
+
 int krc_manifest_take_histories(struct krc_manifest *m, struct krc_store *store, krc_error *error)
 {
     struct taking t = {m, store, .error = error};
     KRC_TRY(krc_store_hold_still(store, error));
     KRC_TRY(krc_store_each_history(store, keep_history, &t, error));
     KRC_TRY(krc_store_each_cause(store, keep_cause, &t, error));
+    /* Readers do not need the table of offsets, so damage there only costs the anchors. */
+    if (m->settings.has_segments &&
+        krc_store_each(store, NULL, keep_last_anchor, m, error) == KRC_E_NOMEM)
+        return KRC_E_NOMEM;
     for (size_t i = 0; i < m->history_count; i++) {
         struct krc_manifest_history *h = &m->histories[i];
         int policy = krc_store_load_policy(

@@ -90,7 +90,7 @@ static int keep_deleted(const struct saving *s, const struct due_topic *due, con
     krc_name_deleted_topic(&old.id, deleted);
     if (rc == KRC_E_CORRUPT || rc == KRC_E_INVALID)
         rc = KRC_OK;
-    else if (rc >= 0 && krc_uuid_differs(&old.id, &due->id))
+    else if (rc >= 0 && krc_is_other_topic(&old.id, &due->id))
         rc = put_saved(s, deleted, text, error);
     krc_saved_topic_free(&old);
     krc_arena_free(&arena);

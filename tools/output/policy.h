@@ -23,7 +23,7 @@ struct krc_replay_policy {
 
     /* The id of a cluster or topic that had none is stored as soon as it has one. */
     bool learns_ids;
-    /* Writers keep anchors, by which they recognise their logs (replay/anchors.h). */
+    /* Writers keep anchors, by which they recognise their logs (archive/anchors.h). */
     bool keeps_anchors;
     /* After a move to another cluster, old histories keep their topic ids. */
     bool moves_each_partition;

@@ -4,7 +4,6 @@
 #include "replay/anchor_check.h"
 
 #include "consumer/driver/client.h"
-#include "replay/anchors.h"
 #include "replay/writer_fetch.h"
 
 struct krc_anchor_check {
@@ -174,7 +173,8 @@ static int fetch_last_anchor(struct krc_partition_writer *w, int64_t position, k
                       "it is not compared with its backup: grant Read on the topic");
     pass_anchor(w, position);
     bool is_split = last->last >= position; /* no truncation does that */
-    if (is_split || (c->found.size > 0 && krc_differs_at_anchor(last, &c->found)))
+    if (is_split ||
+        (c->found.size > 0 && krc_is_other_log(krc_identity_at_anchor(last, &c->found))))
         c->state = KRC_ANCHOR_DIFFERS;
     return KRC_OK;
 }
@@ -267,9 +267,10 @@ static void check_next_batch(struct krc_anchor_check *c, const struct krc_item *
     const struct krc_anchor *last = krc_last_anchor(&c->anchors);
     if ((item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED) &&
         item->batch.bytes != NULL)
-        c->state = last != NULL && krc_differs_after_anchor(last, &item->batch.header)
-                       ? KRC_ANCHOR_DIFFERS
-                       : KRC_ANCHOR_CONTINUED;
+        c->state =
+            last != NULL && krc_is_other_log(krc_identity_after_anchor(last, &item->batch.header))
+                ? KRC_ANCHOR_DIFFERS
+                : KRC_ANCHOR_CONTINUED;
 }
 
 /* A rewrite of missing files has checksums of its own. */
@@ -319,7 +320,7 @@ int krc_writer_leave_replaced_log(struct krc_partition_writer *w, krc_error *err
                  ? krc_client_load_topics(w->client, &w->place.topic, 1, error)
                  : KRC_OK;
     w->tracker.source->ops->moved(w->tracker.source);
-    if (rc < 0 || f->new_epoch || !krc_uuid_equal(&f->topic->id, &f->seen_topic_id))
+    if (rc < 0 || f->new_epoch || !krc_same_or_both_unknown(&f->topic->id, &f->seen_topic_id))
         return rc == KRC_E_INTERRUPTED || rc == KRC_E_NOMEM ? rc : KRC_OK; /* it compares again */
     return krc_tracker_start_over(&w->tracker, cause_of_difference(w->anchor), error);
 }

@@ -152,7 +152,7 @@ static void learn_topic_id(struct krc_partition_writer *w, const struct krc_topi
         krc_uuid_is_zero(&topic->id))
         return;
     if (w->tracker.todo.ask == KRC_ASK_FETCH &&
-        krc_uuid_equal(&w->tracker.source->topic_id, &topic->id)) {
+        krc_same_or_both_unknown(&w->tracker.source->topic_id, &topic->id)) {
         w->place.topic_id = topic->id;
         w->has_unstored_identity = true;
     }

@@ -237,7 +237,7 @@ static int attach_health(struct krc_replay_job *job, struct krc_topic *topic,
         KRC_TRY(krc_stats_partition(job->run->config->stats, topic->name, h->place.partition,
                                     &h->stats, error));
     }
-    if (h->state == KRC_HEALTH_CLOSED && !krc_uuid_differs(&h->place.topic_id, &topic->id))
+    if (h->state == KRC_HEALTH_CLOSED && krc_same_or_unknown(&h->place.topic_id, &topic->id))
         writer->start = h->start;
     h->start = writer->start;
     h->until = writer->until;

@@ -37,7 +37,7 @@ static struct krc_account durable_account(const struct krc_partition_writer *w)
     if (w->run->protocol->settle == NULL)
         return w->committed;
     return w->confirmed.offset >= 0 && w->confirmed.tally.commits >= w->history_begun_commit &&
-                   !krc_uuid_differs(&w->confirmed.topic_id, &w->place.topic_id)
+                   krc_same_or_unknown(&w->confirmed.topic_id, &w->place.topic_id)
                ? w->confirmed.account
                : (struct krc_account){.to = -1};
 }

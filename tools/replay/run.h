@@ -6,6 +6,7 @@
 #ifndef KRC_REPLAY_RUN_H
 #define KRC_REPLAY_RUN_H
 
+#include "archive/identity.h"
 #include "consumer/driver/client.h"
 #include "replay/losses.h"
 #include "replay/protocol.h"

@@ -6,7 +6,7 @@ NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_
 # Of the last three, only the files below.  FILE chooses any other one.
 MUTATED_MODULES := $(WHOLE_MODULES) $(addprefix tools/,archive backup/points backup/prune)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
-                   $(patsubst %,tools/archive/%.c,carried commit descent expiry left_out manifest proof summary surplus) \
+                   $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # What judges such a file, besides the module's own unit tests.

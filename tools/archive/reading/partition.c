@@ -286,7 +286,7 @@ static int check_mergeable(const struct krc_manifest_history *a,
                            const struct krc_manifest_history *b, krc_error *error)
 {
     if (a->manifest->settings.has_segments || b->manifest->settings.has_segments ||
-        a->number != b->number || krc_uuid_differs(&a->topic_id, &b->topic_id))
+        a->number != b->number || krc_is_other_topic(&a->topic_id, &b->topic_id))
         return krc_fail(error, KRC_E_AMBIGUOUS, "%s-%d exists twice: name only one of %s and %s",
                         a->topic, (int)a->partition, a->manifest->storage->location,
                         b->manifest->storage->location);

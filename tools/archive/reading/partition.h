@@ -6,6 +6,7 @@
 #ifndef KRC_ARCHIVE_READING_PARTITION_H
 #define KRC_ARCHIVE_READING_PARTITION_H
 
+#include "archive/identity.h"
 #include "archive/reading/batches.h"
 
 struct krc_archived_partition {

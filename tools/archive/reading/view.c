@@ -37,8 +37,8 @@ static bool is_asked_for(const struct krc_history_choice *c, const struct krc_ma
 static bool was_deleted(const struct choosing *c, const struct krc_uuid *id)
 {
     for (const struct krc_manifest_history *h = c->first; h < c->end; h++)
-        if (h->cause == KRC_HISTORY_RECREATED && krc_uuid_equal(&h[-1].topic_id, id) &&
-            !krc_uuid_equal(
+        if (h->cause == KRC_HISTORY_RECREATED && krc_same_or_both_unknown(&h[-1].topic_id, id) &&
+            !krc_same_or_both_unknown(
                 &krc_manifest_find(h->manifest, h->topic, h->partition, INT32_MAX)->topic_id, id))
             return true;
     return false;
@@ -61,7 +61,7 @@ static struct krc_uuid choose_id(const struct choosing *c)
 
 static int rank_history(const struct choosing *c, const struct krc_manifest_history *h)
 {
-    return 4 * h->is_named + 2 * !krc_uuid_differs(&h->topic_id, &c->id) +
+    return 4 * h->is_named + 2 * krc_same_or_unknown(&h->topic_id, &c->id) +
            (h->number == c->choice->number);
 }
 
@@ -76,7 +76,7 @@ static int add_chosen(struct choosing *c, const struct krc_manifest_history *h, 
     v->partitions[v->count] = (struct krc_archived_partition){
         .config = v->archives->config,
         .prefetch = &v->prefetch,
-        .is_of_other_topic = !h->is_named && krc_uuid_differs(&h->topic_id, &c->id)};
+        .is_of_other_topic = !h->is_named && krc_is_other_topic(&h->topic_id, &c->id)};
     return krc_archived_add(&v->partitions[v->count++], h, error);
 }
 

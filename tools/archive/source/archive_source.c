@@ -220,7 +220,7 @@ static int check_history_of(const struct krc_archived_partition *p, int64_t offs
         return KRC_OK;
     for (const struct krc_manifest_history *h = p->history; h->cause != KRC_HISTORY_FIRST; h--)
         if (offset > h->account.from && offset <= h[-1].account.to &&
-            !krc_uuid_differs(&h[-1].topic_id, &p->history->topic_id))
+            krc_same_or_unknown(&h[-1].topic_id, &p->history->topic_id))
             return krc_fail(error, KRC_E_AMBIGUOUS,
                             "offset %lld of %s-%d may be from history %d, which has expired: read "
                             "from the beginning, or set archive.history=%d to use it there",

@@ -288,7 +288,8 @@ static bool is_log_overtaken(const struct krc_point_log *log, int64_t begun_ms,
     if (other == NULL)
         return false;
     if (log->is_unseen)
-        return !krc_uuid_differs(&other->topic_id, &log->topic_id) && krc_log_is_behind(log, other);
+        return krc_same_or_unknown(&other->topic_id, &log->topic_id) &&
+               krc_log_is_behind(log, other);
     return newest->id >= begun_ms && (other->history != log->history ? other->history > log->history
                                                                      : other->until > log->until);
 }

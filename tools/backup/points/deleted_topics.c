@@ -24,7 +24,7 @@ static bool find_deleted_log(struct krc_recorder *r, const struct krc_saved_poin
     if (!r->options.follows || krc_point_continues(later, log))
         return false;
     *report = krc_recorder_report_of(r, log);
-    return report->to >= 0 && !krc_uuid_differs(&report->topic_id, &log->topic_id);
+    return report->to >= 0 && krc_same_or_unknown(&report->topic_id, &log->topic_id);
 }
 
 bool krc_recorder_awaits_deleted(struct krc_recorder *r, const struct krc_saved_point *earlier,

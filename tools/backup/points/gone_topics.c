@@ -44,14 +44,14 @@ struct topic_histories {
 static bool has_saved_records(struct topic_histories all, const struct krc_uuid *id)
 {
     for (const struct krc_manifest_history *h = all.first; h < all.end; h++)
-        if (krc_uuid_equal(&h->topic_id, id) && h->account.delivered > 0)
+        if (krc_same_or_both_unknown(&h->topic_id, id) && h->account.delivered > 0)
             return true;
     return false;
 }
 
 static bool is_later_topic(const struct krc_manifest_history *h, const struct krc_uuid *id)
 {
-    for (; !krc_uuid_equal(&h->topic_id, id); h--)
+    for (; !krc_same_or_both_unknown(&h->topic_id, id); h--)
         if (h->cause == KRC_HISTORY_FIRST)
             return true;
     return false;
@@ -65,14 +65,13 @@ static bool is_gone_at(const struct krc_manifest_history *h, const struct krc_sa
     if (log != NULL)
         return log->history > 0 ? log->history > h->number : is_later_topic(h, &log->topic_id);
     return deleted != NULL &&
-           (!krc_uuid_differs(&deleted->id, &h->topic_id) || is_later_topic(h, &deleted->id));
+           (krc_same_or_unknown(&deleted->id, &h->topic_id) || is_later_topic(h, &deleted->id));
 }
 
 /* A truncation, or a new copy of a compacted partition, begins a history of the same topic. */
 static bool is_last_of_topic(const struct krc_manifest_history *h)
 {
-    return h->is_newest ||
-           (h[1].cause == KRC_HISTORY_RECREATED && krc_uuid_differs(&h->topic_id, &h[1].topic_id));
+    return h->is_newest || krc_beginning_of(h + 1) == KRC_BEGAN_BY_RECREATION;
 }
 
 static const struct krc_manifest_history *choose_gone_history(struct topic_histories all,
@@ -240,7 +239,7 @@ static int seek_truncated_histories(struct gone_search *s, struct topic_historie
             continue;
         const struct krc_point_log *log = krc_point_find_log(newest, h->topic, h->partition);
         if (log == NULL || log->history <= h->number ||
-            krc_uuid_differs(&log->topic_id, &h->topic_id))
+            krc_is_other_topic(&log->topic_id, &h->topic_id))
             continue;
         KRC_TRY(KRC_GROW(s->topics, s->count, error));
         s->topics[s->count++] = (struct sought_topic){h, .found = topic};
@@ -313,7 +312,7 @@ static int load_topics_digest(struct krc_point_topics *p, struct krc_storage *st
 static bool has_gone_since(const struct krc_point_log *then, const struct krc_saved_point *point)
 {
     const struct krc_point_log *now = krc_point_find_log(point, then->topic, 0);
-    return now != NULL ? krc_uuid_differs(&then->topic_id, &now->topic_id)
+    return now != NULL ? krc_is_other_topic(&then->topic_id, &now->topic_id)
                        : krc_point_find_deleted(point, then->topic) != NULL;
 }
 

@@ -124,7 +124,7 @@ static int read_journal_if_due(void *arg, size_t index, krc_error *error)
         krc_committed_find(r->offsets, r->all->group, log->topic, log->partition);
     int64_t group_offset = row != NULL ? row->offset : -1, now_ms = krc_monotonic_ms();
     bool lags = krc_journals_report(r->all, log).to < log->until ||
-                krc_uuid_differs(&j->durable.topic_id, &log->topic_id);
+                krc_is_other_topic(&j->durable.topic_id, &log->topic_id);
     bool may_have_moved = r->offsets == NULL || j->read_ms == 0 ||
                           group_offset != j->group_offset || now_ms - j->read_ms >= UNPROMPTED_MS;
     if (!(lags && may_have_moved) && !may_have_new_history(r->all, j, log))

@@ -58,7 +58,7 @@ int krc_known_topics_count(struct krc_known_topics *c, const struct krc_saved_po
         KRC_TRY(index);
         struct krc_counted_topic *t = &c->topics[index];
         t->state = TOPIC_IN_POINT;
-        if (log->partition < t->partitions && !krc_uuid_differs(&t->id, &log->topic_id))
+        if (log->partition < t->partitions && krc_same_or_unknown(&t->id, &log->topic_id))
             continue;
         t->id = log->topic_id;
         t->partitions = log->partition + 1;

@@ -108,7 +108,7 @@ bool krc_point_check_tombstones(const struct krc_saved_point *point, struct krc_
                                 struct krc_confirmation confirmed, int64_t now_ms)
 {
     const struct krc_point_log *then = krc_point_find_log(last, log->topic, log->partition);
-    if (then == NULL || then->until == 0 || krc_uuid_differs(&then->topic_id, &log->topic_id))
+    if (then == NULL || then->until == 0 || krc_is_other_topic(&then->topic_id, &log->topic_id))
         return false;
     log->may_lack_tombstones = then->may_lack_tombstones;
     bool has_new_gaps = log->absent > (then->history == log->history ? then->absent : 0);

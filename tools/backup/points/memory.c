@@ -60,7 +60,7 @@ static void recall_logs(struct krc_observer *o, struct krc_observed_memory *m)
         struct krc_remembered_log *then = at != NULL ? &m->logs[*at] : NULL;
         if (then == NULL || then->start != o->logs[i].start || then->leader_epoch < 0 ||
             then->leader_epoch != leader_epoch_of(o, log) ||
-            krc_uuid_differs(&then->topic_id, &log->topic_id))
+            krc_is_other_topic(&then->topic_id, &log->topic_id))
             continue;
         then->index = i;
         o->logs[i].position = then->position;

@@ -11,7 +11,7 @@ const struct krc_manifest_history *krc_history_of_log(const struct krc_manifest 
 {
     const struct krc_manifest_history *h =
         krc_manifest_find(m, log->topic, log->partition, INT32_MAX);
-    while (h != NULL && (krc_uuid_differs(&log->topic_id, &h->topic_id) ||
+    while (h != NULL && (krc_is_other_topic(&log->topic_id, &h->topic_id) ||
                          (log->history > 0 && log->history != h->number)))
         h = h->cause == KRC_HISTORY_FIRST ? NULL : h - 1;
     return h;
@@ -45,9 +45,9 @@ static bool was_replaced(const struct krc_saved_point *point, const struct krc_m
     for (bool is_other = false; !h->is_newest;) {
         h++;
         is_other |= h->cause == KRC_HISTORY_RECREATED;
-        if (is_other && (log != NULL ? h->number <= log->history
-                                     : deleted != NULL && !krc_uuid_is_zero(&deleted->id) &&
-                                           krc_uuid_equal(&deleted->id, &h->topic_id)))
+        if (is_other &&
+            (log != NULL ? h->number <= log->history
+                         : deleted != NULL && krc_is_same_topic(&deleted->id, &h->topic_id)))
             return true;
     }
     return false;
@@ -64,11 +64,11 @@ bool krc_point_outlives(const struct krc_saved_point *point, const struct krc_ma
     if (was_replaced(point, h))
         return true;
     if (krc_uuid_is_zero(&h->topic_id) ||
-        (log != NULL && !krc_uuid_differs(&log->topic_id, &h->topic_id)))
+        (log != NULL && krc_same_or_unknown(&log->topic_id, &h->topic_id)))
         return false;
-    if (deleted != NULL && krc_uuid_equal(&deleted->id, &h->topic_id))
+    if (deleted != NULL && krc_is_same_topic(&deleted->id, &h->topic_id))
         return true;
-    while (first != NULL && !krc_uuid_equal(&first->topic_id, &h->topic_id))
+    while (first != NULL && !krc_is_same_topic(&first->topic_id, &h->topic_id))
         first = first->cause == KRC_HISTORY_FIRST ? NULL : first - 1;
     return first != NULL && was_replaced(point, first);
 }
@@ -87,5 +87,5 @@ int64_t krc_point_floor(const struct krc_saved_point *point, const struct krc_ma
 bool krc_point_continues(const struct krc_saved_point *point, const struct krc_point_log *earlier)
 {
     const struct krc_point_log *log = krc_point_find_log(point, earlier->topic, earlier->partition);
-    return log != NULL && !krc_uuid_differs(&log->topic_id, &earlier->topic_id);
+    return log != NULL && krc_same_or_unknown(&log->topic_id, &earlier->topic_id);
 }

@@ -34,7 +34,7 @@ static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
         return true;
     return r->options.follows
                ? krc_monotonic_ms() - w->taken_ms >= krc_recorder_patience_ms(r)
-               : r->options.group == NULL && krc_uuid_differs(&report.topic_id, &log->topic_id);
+               : r->options.group == NULL && krc_is_other_topic(&report.topic_id, &log->topic_id);
 }
 
 static bool is_publishable(struct krc_recorder *r, const struct krc_waiting_point *w)
@@ -91,12 +91,12 @@ static int shorten_log(struct krc_recorder *r, struct krc_point_log *log,
     log->start = log->leader_epoch = -1;
     log->history = 0;
     log->until = log->absent = 0;
-    if (report.to >= 0 && !krc_uuid_differs(&report.topic_id, &log->topic_id)) {
+    if (report.to >= 0 && krc_same_or_unknown(&report.topic_id, &log->topic_id)) {
         log->history = report.history;
         log->until = report.to;
         log->absent = report.all_absent;
     }
-    if (then != NULL && !krc_uuid_differs(&then->topic_id, &log->topic_id) &&
+    if (then != NULL && krc_same_or_unknown(&then->topic_id, &log->topic_id) &&
         krc_log_is_behind(log, then)) {
         log->history = then->history;
         log->until = krc_point_needs(then);

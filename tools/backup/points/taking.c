@@ -103,7 +103,7 @@ static int note_reports_before(struct krc_recorder *r, struct krc_waiting_point 
     for (size_t i = 0; i < w->point.log_count; i++) {
         const struct krc_durable report = krc_recorder_report_of(r, &w->point.logs[i]);
         w->point.logs[i].history = report.history;
-        if (r->means.narrows && !krc_uuid_differs(&report.topic_id, &w->point.logs[i].topic_id))
+        if (r->means.narrows && krc_same_or_unknown(&report.topic_id, &w->point.logs[i].topic_id))
             w->point.logs[i].read_before = krc_greatest(report.position, report.to);
         w->since[i].absent_before = report.absent;
     }

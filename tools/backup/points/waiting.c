@@ -99,7 +99,7 @@ int64_t krc_recorder_patience_ms(const struct krc_recorder *r)
 static void replace_report(struct krc_partition_reports *reports, struct krc_durable d)
 {
     struct krc_durable *old = &reports->newest;
-    if (d.history == old->history + 1 && krc_uuid_differs(&d.topic_id, &old->topic_id)) {
+    if (d.history == old->history + 1 && krc_is_other_topic(&d.topic_id, &old->topic_id)) {
         if (d.to < 0)
             return; /* the last commit of the deleted topic may not be durable yet */
         old->to = old->position = krc_greatest(old->to, krc_least(old->position, d.earlier_to));
@@ -204,8 +204,9 @@ struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct k
     const size_t *index = krc_partition_map_find(&r->by_name, log->topic, log->partition);
     struct krc_durable report =
         index != NULL ? r->reports[*index].newest : (struct krc_durable){.to = -1};
-    if (r->options.follows && index != NULL && krc_uuid_differs(&report.topic_id, &log->topic_id) &&
-        krc_uuid_equal(&r->reports[*index].of_deleted.topic_id, &log->topic_id))
+    if (r->options.follows && index != NULL &&
+        krc_is_other_topic(&report.topic_id, &log->topic_id) &&
+        krc_same_or_both_unknown(&r->reports[*index].of_deleted.topic_id, &log->topic_id))
         report = r->reports[*index].of_deleted;
     pthread_mutex_unlock(&r->mutex);
     return report;
@@ -226,7 +227,8 @@ bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log)
     const struct krc_durable report = krc_recorder_report_of(r, log);
     if (log->is_unseen)
         return false;
-    return report.to < krc_point_needs(log) || krc_uuid_differs(&report.topic_id, &log->topic_id) ||
+    return report.to < krc_point_needs(log) ||
+           krc_is_other_topic(&report.topic_id, &log->topic_id) ||
            (log->history > 0 && log->history != report.history) || may_have_diverged(log, &report);
 }
 
@@ -295,5 +297,5 @@ bool krc_is_log_there(krc *handle, const struct krc_point_log *log)
 {
     struct krc_uuid id;
     return krc_source_has(handle, log->topic, log->partition, &id) &&
-           !krc_uuid_differs(&id, &log->topic_id);
+           krc_same_or_unknown(&id, &log->topic_id);
 }

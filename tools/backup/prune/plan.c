@@ -291,7 +291,7 @@ static int name_slow_groups(const struct prune_planner *p, const struct krc_mani
 {
     const struct krc_committed *group;
     int64_t end = krc_least(last_offset + 1, krc_history_kept_until(h, krc_last_of_log(h)));
-    if (krc_uuid_differs(&p->saved.id, &h->topic_id))
+    if (krc_is_other_topic(&p->saved.id, &h->topic_id))
         return KRC_OK;
     for (size_t i = 0; (group = krc_committed_at(p->saved.offsets, i)) != NULL; i++)
         if (group->partition == h->partition && group->offset >= 0 && group->offset < end)
@@ -337,7 +337,7 @@ static bool shows_compaction(const struct named_histories *all,
                              const struct krc_manifest_history *h)
 {
     for (const struct krc_manifest_history *other = all->first; other < all->end; other++)
-        if (other->account.absent > 0 && !krc_uuid_differs(&other->topic_id, &h->topic_id))
+        if (other->account.absent > 0 && krc_same_or_unknown(&other->topic_id, &h->topic_id))
             return true;
     return h->policy == KRC_POLICY_ONCE_COMPACT;
 }
@@ -359,7 +359,7 @@ static int load_topic_of(struct prune_planner *p, struct named_histories *all,
                          const struct krc_manifest_history *h)
 {
     if (all->loaded != NULL && all->loaded->is_newest == h->is_newest &&
-        krc_uuid_equal(&all->loaded->topic_id, &h->topic_id))
+        krc_same_or_both_unknown(&all->loaded->topic_id, &h->topic_id))
         return KRC_OK;
     krc_saved_topic_free(&p->saved);
     p->saved = (struct krc_saved_topic){0};

@@ -76,14 +76,14 @@ int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_hist
     char deleted[KRC_DELETED_NAME_SIZE];
     struct krc_partition live;
     if (h->is_newest && t->logs != NULL && krc_source_find(t->logs, h->topic, 0, &live) &&
-        !krc_uuid_differs(&live.topic_id, &h->topic_id)) {
+        krc_same_or_unknown(&live.topic_id, &h->topic_id)) {
         topic->id = live.topic_id;
         KRC_TRY(describe_live_topic(t, h->topic, topic, error));
         return 1;
     }
     KRC_TRY(read_saved_topic(t, h->manifest, h->topic, topic, error));
-    bool has_ids = !krc_uuid_is_zero(&topic->id) && !krc_uuid_is_zero(&h->topic_id);
-    if (has_ids ? krc_uuid_equal(&topic->id, &h->topic_id) : h->is_newest)
+    enum krc_identity identity = krc_identity_by_ids(&topic->id, &h->topic_id);
+    if (identity == KRC_LOG_SAME || (identity == KRC_LOG_UNKNOWN && h->is_newest))
         return (int)krc_least(add_groups_of(topic, h->topic, t->point.offsets, error), 0);
     krc_saved_topic_free(topic);
     *topic = (struct krc_saved_topic){0};

@@ -456,8 +456,7 @@ static int begin_unlisted(const struct history_walk *w)
     int64_t first = h->points.needs;
     (void)next_name(&ahead, INT64_MAX, &first);
     if (h > w->p->histories)
-        h->cause = krc_uuid_equal(&h[-1].topic_id, &h->topic_id) && !h->is_compacted &&
-                           !krc_uuid_is_zero(&h->topic_id)
+        h->cause = krc_is_same_topic(&h[-1].topic_id, &h->topic_id) && !h->is_compacted
                        ? KRC_HISTORY_TRUNCATED
                        : KRC_HISTORY_RECREATED;
     bool has_start = h->points.lowest_start >= 0 && h->cause != KRC_HISTORY_TRUNCATED;

@@ -38,7 +38,7 @@ static struct krc_mended_history *last_history_with(const struct krc_hole *hole,
 static struct krc_mended_history *history_in_cluster(const struct krc_hole *hole)
 {
     struct krc_mended_history *last = last_history_with(hole, hole->offsets.from);
-    return krc_uuid_differs(&hole->history->topic_id, &last->topic_id) ? last : hole->history;
+    return krc_is_other_topic(&hole->history->topic_id, &last->topic_id) ? last : hole->history;
 }
 
 static int clear_hole(const struct krc_hole *hole)
@@ -83,13 +83,21 @@ static int take_reread_files(struct krc_repairing *r, struct krc_mended_history 
     return KRC_OK;
 }
 
-static bool is_same_file(const struct krc_hole *hole, const struct krc_second_reading *x)
+static struct krc_file_evidence compare_file_bytes(const struct krc_hole *hole,
+                                                   const struct krc_second_reading *x)
 {
-    if (hole->file == NULL || x->history->file_count != 1)
-        return false;
-    const struct krc_stored_file *now = &x->history->files->row;
-    return hole->file->row.checksum.is_known && now->bytes == hole->file->row.bytes &&
-           now->checksum.value == hole->file->row.checksum.value;
+    struct krc_file_evidence e = {.bytes = KRC_BYTES_UNCHECKED};
+    if (hole->file == NULL || !hole->file->row.checksum.is_known || x->history->file_count != 1)
+        return e;
+    const struct krc_stored_file *saved = &hole->file->row, *now = &x->history->files->row;
+    const struct krc_account *a = &x->history->account;
+    bool is_reproducible = !hole->history->is_compacted && a->delivered == a->to - a->from;
+    bool may_be_zstd = saved->plain_bytes > 0 && saved->plain_bytes == now->plain_bytes;
+    if (now->bytes == saved->bytes && now->checksum.value == saved->checksum.value)
+        e.bytes = KRC_BYTES_EQUAL;
+    else if (a->from <= saved->first_offset)
+        e.bytes = is_reproducible && !may_be_zstd ? KRC_BATCHES_DIFFER : KRC_BYTES_DIFFER;
+    return e;
 }
 
 /* After a move, the cluster may have the same records in other batches. */
@@ -115,8 +123,8 @@ static bool has_other_times(const struct krc_stored_file *saved, const struct kr
     return false;
 }
 
-/* Another version of zstd gives other bytes. */
-static bool has_same_records(const struct krc_hole *hole, const struct krc_second_reading *x)
+/* Whether the records fit the hole by their offsets, their number and their timestamps. */
+static bool fits_hole(const struct krc_hole *hole, const struct krc_second_reading *x)
 {
     const struct krc_account *a = &x->history->account;
     if (!is_in_newest(hole) || a->to < hole->offsets.to || overlaps_other_files(hole, x))
@@ -156,28 +164,49 @@ static int has_epochs_of_points(struct krc_repairing *r, const struct krc_hole *
     return rc;
 }
 
-/* 1: the history has all of the hole from `from` on. */
-static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hole, int64_t from)
+/* Collects the evidence about a second reading of the hole.  Returns enum krc_identity. */
+static int identify_reread(struct krc_repairing *r, const struct krc_hole *hole,
+                           const struct krc_second_reading *x, struct krc_offset_range log)
 {
+    const struct krc_manifest_history *listed = hole->history->listed;
+    struct krc_file_evidence e = compare_file_bytes(hole, x);
+    if (krc_identity_by_file(&e) == KRC_LOG_SAME)
+        return KRC_LOG_SAME;
+    int rc = fits_hole(hole, x) ? has_epochs_of_points(r, hole, x) : 0;
+    KRC_TRY(rc);
+    e.has_other_records = rc == 0;
+    if (rc == 1 && listed != NULL && listed->has_anchor &&
+        listed->anchor.last >= x->history->account.from) {
+        KRC_TRY(rc = krc_repair_check_anchor(r, hole->history, listed->anchor, log));
+        e.anchor = (enum krc_identity)rc;
+        e.contains_anchor = listed->anchor.first < hole->offsets.to;
+    }
+    return (int)krc_identity_by_file(&e);
+}
+
+/* 1: the history has all of the hole from the log's start on. */
+static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hole,
+                             struct krc_offset_range log)
+{
+    int64_t from = krc_greatest(hole->offsets.from, log.from);
     struct krc_mended_history *h = hole->history;
     struct krc_second_reading x = {0};
     int rc = krc_reread(&x, r, history_in_cluster(hole),
                         (struct krc_offset_range){from, hole->offsets.to});
     if (rc >= 0)
-        rc = is_same_file(hole, &x)       ? 1
-             : has_same_records(hole, &x) ? has_epochs_of_points(r, hole, &x)
-                                          : 0;
-    bool is_filled = rc == 1;
+        rc = identify_reread(r, hole, &x, log);
+    bool is_unchecked = rc == KRC_LOG_UNKNOWN, is_filled = is_unchecked || rc == KRC_LOG_SAME;
     if (is_filled && (rc = clear_hole(hole)) >= 0) {
-        hole->partition->is_changed |= !is_same_file(hole, &x);
+        hole->partition->is_changed |= is_unchecked;
         rc = take_reread_files(r, h, &x);
     }
     krc_reread_free(&x);
     if (rc < 0 || !is_filled)
-        return rc;
+        return rc < 0 ? rc : 0;
     KRC_TRY(krc_repair_step(
-        r, spot_of_hole(r, hole), "read offsets %lld to %lld of %s-%d from the cluster again",
-        (long long)from, (long long)hole->offsets.to - 1, h->topic, (int)h->partition));
+        r, spot_of_hole(r, hole), "read offsets %lld to %lld of %s-%d from the cluster again%s",
+        (long long)from, (long long)hole->offsets.to - 1, h->topic, (int)h->partition,
+        is_unchecked ? "; krc could not check that they are the records that were saved" : ""));
     return 1;
 }
 
@@ -229,7 +258,7 @@ int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole)
     lost = hole.offsets;
     if (state == KRC_LOG_THERE && lost.to > log.from) {
         int64_t from = krc_greatest(lost.from, log.from);
-        KRC_TRY(rc = lost.to <= log.to ? fill_from_cluster(r, &hole, from) : 0);
+        KRC_TRY(rc = lost.to <= log.to ? fill_from_cluster(r, &hole, log) : 0);
         if (rc == 1)
             lost.to = from;
         last_history_with(&hole, from)->needs_successor |= rc == 0;
@@ -248,7 +277,7 @@ int krc_replace_file(struct krc_repairing *r, const struct krc_hole *hole, int64
     if (rc != KRC_LOG_THERE || log.from > remains_from || log.to < lost.to)
         return 0;
     lost.to = krc_greatest(lost.from, log.from);
-    if ((rc = fill_from_cluster(r, hole, lost.to)) == 1)
+    if ((rc = fill_from_cluster(r, hole, log)) == 1)
         KRC_TRY(krc_mended_lose(r, hole->history, lost));
     hole->partition->is_changed |= lost.from < lost.to;
     return rc;
@@ -261,7 +290,7 @@ int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap)
         return KRC_OK;
     int rc = krc_repair_find_log(r, history_in_cluster(&gap), &log);
     if (rc == KRC_LOG_THERE && log.from <= gap.offsets.from && gap.offsets.to <= log.to)
-        rc = fill_from_cluster(r, &gap, gap.offsets.from);
+        rc = fill_from_cluster(r, &gap, log);
     return rc < 0 ? rc : KRC_OK;
 }
 

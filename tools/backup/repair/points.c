@@ -53,7 +53,7 @@ static int take_moved_id(struct krc_repairing *r, struct krc_mended_partition *p
                          struct krc_mended_history *h, const struct krc_point_log *log)
 {
     if (h->listed == NULL || !h->listed->is_newest ||
-        !krc_uuid_differs(&h->topic_id, &log->topic_id))
+        krc_same_or_unknown(&h->topic_id, &log->topic_id))
         return KRC_OK;
     int rc = has_lost_its_move(r, p);
     if (rc == 1) {
@@ -88,7 +88,7 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
     }
     if (h->points.needs < 0)
         KRC_TRY(take_moved_id(r, p, h, log));
-    if (krc_uuid_differs(&h->topic_id, &log->topic_id))
+    if (krc_is_other_topic(&h->topic_id, &log->topic_id))
         return KRC_OK; /* after a lost commit, another topic has got the history's number */
     if (is_newest) {
         h->points.newest_start = krc_greatest(log->start, 0);
@@ -158,7 +158,7 @@ static struct krc_found_log find_mended_log(const void *repairing, const struct 
     const struct krc_mended_partition *p =
         &r->partitions[*krc_partition_map_find(&r->by_name, log->topic, log->partition)];
     for (const struct krc_mended_history *h = p->histories; h < p->histories + p->count; h++)
-        if (h->number == log->history && krc_uuid_differs(&h->topic_id, &log->topic_id))
+        if (h->number == log->history && krc_is_other_topic(&h->topic_id, &log->topic_id))
             return (struct krc_found_log){NULL, KRC_NO_LOG};
     return (struct krc_found_log){NULL, KRC_NO_END};
 }

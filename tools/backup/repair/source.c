@@ -8,8 +8,8 @@
 #include "backup/points/policy.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
-#include "consumer/config/config.h"
 #include "consumer/private.h"
+#include "consumer/scan.h"
 
 /* ---- The log --------------------------------------------------------------------------------- */
 
@@ -51,30 +51,54 @@ static int scan_without_proof(const struct krc_repairing *r, struct krc_storage 
     return rc;
 }
 
+static int keep_passed_header(void *header, void *owner, const struct krc_item *item,
+                              krc_error *error)
+{
+    (void)owner, (void)error;
+    if (item->batch.bytes != NULL)
+        *(struct krc_batch_header *)header = item->batch.header;
+    return KRC_OK;
+}
+
+static int keep_batch_header(void *header, void *owner, krc_batch *batch,
+                             const struct krc_batch_info *info, krc_error *error)
+{
+    (void)info;
+    return keep_passed_header(header, owner, &batch->item, error);
+}
+
+int krc_repair_check_anchor(struct krc_repairing *r, const struct krc_mended_history *h,
+                            struct krc_anchor anchor, struct krc_offset_range log)
+{
+    static const struct krc_scan_ops ops = {keep_batch_header, .passed = keep_passed_header};
+    struct krc_batch_header live = {0};
+    struct krc_scan scan = {krc_admin_source(r->admin), &ops, .arg = &live};
+    int64_t from = anchor.first < 0 ? anchor.last : krc_greatest(anchor.first, log.from);
+    if (anchor.last >= log.to)
+        return KRC_LOG_TRUNCATED;
+    int rc = krc_scan_add(&scan, h->topic, h->partition, from, from + 1, NULL, r->error);
+    if (rc >= 0)
+        rc = krc_scan_run(&scan, r->error);
+    krc_scan_clear(&scan);
+    KRC_TRY(rc);
+    return live.size > 0 ? (int)krc_identity_at_anchor(&anchor, &live) : KRC_LOG_UNKNOWN;
+}
+
 /* 1: the log should have the history's last sound batch, but does not; else 0. */
 static int lacks_saved_batch(struct krc_repairing *r, const struct krc_mended_history *h,
                              struct krc_offset_range log)
 {
     const struct krc_listing names = krc_mended_names(r, h);
-    struct krc_scanned_segment saved = {0}, live = {0};
+    struct krc_scanned_segment saved = {0};
     const struct krc_batch_header *batch = &saved.last_records;
-    struct krc_second_reading x = {0};
     struct krc_file_id id;
     for (size_t i = names.count; batch->size == 0 && i-- > 0;)
         if (krc_is_own_name(&r->naming, names.entries[i].name, &id))
             KRC_TRY(scan_without_proof(r, r->storage, &names.entries[i], id.first_offset, &saved));
     if (batch->size == 0 || batch->last_offset < log.from)
         return 0;
-    if (batch->last_offset >= log.to)
-        return 1;
-    int rc = krc_reread(&x, r, h,
-                        (struct krc_offset_range){krc_greatest(batch->base_offset, log.from),
-                                                  batch->last_offset + 1});
-    if (rc >= 0)
-        rc = krc_reread_scan_last(&x, r, &live);
-    krc_reread_free(&x);
-    KRC_TRY(rc);
-    return live.last_records.size != batch->size || live.last_records.crc != batch->crc;
+    int identity = krc_repair_check_anchor(r, h, krc_anchor_of(batch), log);
+    return identity < 0 ? identity : identity != KRC_LOG_SAME;
 }
 
 int krc_repair_find_log(struct krc_repairing *r, struct krc_mended_history *h,
@@ -91,8 +115,8 @@ int krc_repair_find_log(struct krc_repairing *r, struct krc_mended_history *h,
     int rc = krc_load_topics(source, &h->topic, 1, r->error);
     KRC_TRY(rc == KRC_E_NOT_FOUND ? KRC_OK : rc);
     bool is_there = rc >= 0 && krc_source_find(source, h->topic, h->partition, &now) &&
-                    !krc_uuid_differs(&now.topic_id, &h->topic_id);
-    if (!is_there || krc_uuid_is_zero(&h->topic_id) || krc_uuid_is_zero(&now.topic_id))
+                    krc_same_or_unknown(&now.topic_id, &h->topic_id);
+    if (!is_there || krc_identity_by_ids(&h->topic_id, &now.topic_id) == KRC_LOG_UNKNOWN)
         KRC_TRY(require_own_cluster(r, h));
     if (!is_there)
         return KRC_LOG_GONE;
@@ -149,7 +173,7 @@ int krc_reread(struct krc_second_reading *x, struct krc_repairing *r,
     int rc = config == NULL ? krc_fail_nomem(r->error, sizeof *config)
                             : replay_again(x, r, config, &partition);
     krc_config_free(config);
-    if (rc >= 0 && (x->history == NULL || krc_uuid_differs(&x->history->topic_id, &h->topic_id)))
+    if (rc >= 0 && (x->history == NULL || krc_is_other_topic(&x->history->topic_id, &h->topic_id)))
         rc = krc_fail(r->error, KRC_E_RECREATED, "the topic has changed meanwhile: repair again");
     if (rc < 0)
         krc_error_in(r->error, "cannot read %s-%d again", h->topic, (int)h->partition);

@@ -17,6 +17,10 @@ enum krc_live_log {
 int krc_repair_find_log(struct krc_repairing *r, struct krc_mended_history *h,
                         struct krc_offset_range *offsets) KRC_MUST_USE;
 
+/* Compares a saved batch with the log, which does not start after it.  Returns enum krc_identity. */
+int krc_repair_check_anchor(struct krc_repairing *r, const struct krc_mended_history *h,
+                            struct krc_anchor anchor, struct krc_offset_range log) KRC_MUST_USE;
+
 /* A temporary archive with one history, in the format of the one under repair.  All zero: none. */
 struct krc_second_reading {
     struct krc_workspace scratch;

@@ -7,8 +7,8 @@
 
 static bool is_new_full_copy(const struct krc_manifest_history *h)
 {
-    return h->cause == KRC_HISTORY_RECREATED && !krc_uuid_is_zero(&h->topic_id) &&
-           krc_uuid_equal(&h->topic_id, &h[-1].topic_id);
+    enum krc_beginning beginning = krc_beginning_of(h);
+    return beginning == KRC_BEGAN_AS_FULL_COPY || beginning == KRC_BEGAN_AS_REPAIR;
 }
 
 static int report_choice(const struct krc_backup *b, const struct krc_manifest_history *h,
@@ -162,7 +162,7 @@ static bool is_beyond_point(const struct krc_backup *b, const struct krc_manifes
         krc_point_find_log(&b->point, h->topic, h->partition) != NULL)
         return false;
     return (first->partitions > 0 && h->partition >= first->partitions) ||
-           krc_uuid_differs(&first->topic_id, &h->topic_id);
+           krc_is_other_topic(&first->topic_id, &h->topic_id);
 }
 
 static int add_viewed(struct krc_backup *b, const struct krc_archived_partition *p,

@@ -215,7 +215,7 @@ static int check_tombstones_of_part(struct krc_backup *b, const struct krc_backu
 static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, part->topic, part->partition);
-    if (log != NULL && !krc_uuid_differs(&log->topic_id, &part->topic_id) &&
+    if (log != NULL && krc_same_or_unknown(&log->topic_id, &part->topic_id) &&
         log->history <= part->history)
         part->in_point = log;
     if (!b->keeps_to_point)

@@ -197,7 +197,7 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
     if (!p->is_listed)
         KRC_TRY(krc_log_offsets(r->logs, t->to_name, index, &log, r->error));
     p->is_listed = false;
-    if (krc_source_has(r->logs, t->to_name, index, &id) && krc_uuid_differs(&id, &t->facts.id))
+    if (krc_source_has(r->logs, t->to_name, index, &id) && krc_is_other_topic(&id, &t->facts.id))
         return krc_fail(r->error, KRC_E_RECREATED,
                         "topic %s was recreated during the restore; run it again", t->to_name);
     KRC_TRY(check_start(r, t, p, log.log_start_offset));

@@ -132,7 +132,7 @@ static int report_mixed_topics(struct krc_backup *b, const struct krc_log_place 
                                const struct krc_log_place *other, krc_error *error)
 {
     if (one == NULL || strcmp(one->topic, other->topic) != 0 ||
-        !krc_uuid_differs(&one->topic_id, &other->topic_id))
+        krc_same_or_unknown(&one->topic_id, &other->topic_id))
         return KRC_OK;
     return krc_report(b->findings, KRC_FOUND_HISTORY_CHANGED, KRC_IN_TOPIC(one->topic), error,
                       "%s and %s have different topic ids: one may belong to a deleted topic",

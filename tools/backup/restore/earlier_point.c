@@ -83,7 +83,7 @@ static bool lacks_its_groups(const struct krc_saved_point *newest, const krc_res
             return false;
     for (size_t i = 0; i < trial->group_count; i++)
         has_groups |= trial->groups[i].topic == t;
-    return has_groups && log != NULL && krc_uuid_equal(&log->topic_id, &t->facts.id);
+    return has_groups && log != NULL && krc_same_or_both_unknown(&log->topic_id, &t->facts.id);
 }
 
 /* Whether a restore of the newest point would have left the topic like this, too.  If that point has the
@@ -92,7 +92,7 @@ static bool fits_newest_point(const krc_restore *r, const char *name)
 {
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         if (strcmp(t->name, name) == 0)
-            return krc_uuid_differs(&t->partitions->part->topic_id, &t->facts.id) &&
+            return krc_is_other_topic(&t->partitions->part->topic_id, &t->facts.id) &&
                    !has_other_records(r, t);
     return false;
 }

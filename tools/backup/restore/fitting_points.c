@@ -42,7 +42,7 @@ static enum point_fit fit_of_point(const struct fitting_search *s,
         const struct krc_restore_partition *p = &s->restore->partitions[i];
         const struct krc_point_log *log = krc_point_find_log(point, p->row.topic, p->row.partition);
         int64_t until =
-            log == NULL || krc_uuid_differs(&log->topic_id, &p->part->topic_id) ? 0 : log->until;
+            log == NULL || krc_is_other_topic(&log->topic_id, &p->part->topic_id) ? 0 : log->until;
         if (p->row.found > 0 && p->last_item.source >= until)
             return POINT_HAS_LESS;
         has_any |= p->row.found > 0;

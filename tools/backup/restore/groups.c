@@ -75,7 +75,7 @@ static int check_first_unread(krc_restore *r, const struct krc_restore_topic *t,
 static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
                       struct krc_restore_partition *p, const struct krc_committed *row)
 {
-    if (p->part->is_doubtful || krc_uuid_differs(&row->topic_id, &p->part->topic_id))
+    if (p->part->is_doubtful || krc_is_other_topic(&row->topic_id, &p->part->topic_id))
         return KRC_REPORT(r, GROUPS_MISSING, KRC_IN_TOPIC(t->name, .group = row->group),
                           "group %s is not restored in topic %s: its saved offsets may belong to "
                           "another history; set them with krc offsets reset",
@@ -390,7 +390,8 @@ int krc_restore_commit_groups(krc_restore *r)
 static bool is_original(const struct krc_restore_topic *t)
 {
     const struct krc_uuid *id = &t->partitions->part->topic_id;
-    return t->facts.partitions > 0 && !krc_uuid_is_zero(id) && !krc_uuid_differs(id, &t->facts.id);
+    return t->facts.partitions > 0 && !krc_uuid_is_zero(id) &&
+           krc_same_or_unknown(id, &t->facts.id);
 }
 
 /* A group cannot be ahead of records that the target still lacks. */

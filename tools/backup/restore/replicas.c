@@ -81,7 +81,7 @@ static const char *why_no_replicas(const struct disk_replica *a, const struct di
     if (*p->cluster_id != '\0' && *q->cluster_id != '\0' &&
         strcmp(p->cluster_id, q->cluster_id) != 0)
         return "in different clusters";
-    if (krc_uuid_differs(&p->topic_id, &q->topic_id))
+    if (krc_is_other_topic(&p->topic_id, &q->topic_id))
         return "with different topic ids";
     if (p->file != NULL || q->file != NULL || p->lacks_manifest || q->lacks_manifest ||
         (!(has_broker_files(a) && has_broker_files(b)) &&

@@ -8,7 +8,7 @@
 #include <krc-admin.h>
 #include <stdio.h>
 
-#include "archive/storage.h"
+#include "archive/identity.h"
 #include "backup/restore/topic_calls.h"
 #include "backup/points/saved_names.h"
 #include "base/uuid.h"

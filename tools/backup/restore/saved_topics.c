@@ -69,7 +69,7 @@ static int find_saved(struct krc_backup *b, const struct krc_backup_part *part,
                           name);
     if (rc == 0)
         return report_if_marked(b, part->topic, error);
-    if (rc < 0 || !krc_uuid_differs(&saved->id, &part->topic_id))
+    if (rc < 0 || krc_same_or_unknown(&saved->id, &part->topic_id))
         return rc;
     krc_saved_topic_free(saved);
     *saved = (struct krc_saved_topic){0};

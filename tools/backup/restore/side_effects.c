@@ -105,7 +105,7 @@ static int list_unselected_offsets(krc_restore *r, krc_committed_list *list)
         if (unselected++ == 0)
             KRC_TRY(krc_load_topics(r->logs, NULL, 0, r->error));
         if (krc_source_has(r->logs, row->topic, row->partition, &id) &&
-            !krc_uuid_differs(&id, &log->topic_id))
+            krc_same_or_unknown(&id, &log->topic_id))
             KRC_TRY(krc_committed_add(list, row, r->error));
     }
     return KRC_OK;

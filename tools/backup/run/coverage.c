@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "archive/identity.h"
 #include "base/bytes.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
@@ -158,7 +159,7 @@ bool krc_covered_keeps(const struct krc_covered_partitions *before,
 {
     const size_t *was = krc_partition_map_find(&before->by_name, topic, 0);
     const size_t *is = krc_partition_map_find(&now->by_name, topic, 0);
-    return was == NULL || (is != NULL && !krc_uuid_differs(&before->ids[*was], &now->ids[*is]));
+    return was == NULL || (is != NULL && krc_same_or_unknown(&before->ids[*was], &now->ids[*is]));
 }
 
 bool krc_covered_are_same(const struct krc_covered_partitions *before,

@@ -23,7 +23,7 @@ static int has_same_offsets(struct cluster_move *m, const struct krc_backup_part
                             krc_error *error)
 {
     struct krc_log_offsets live;
-    struct krc_saved_match match;
+    struct krc_record_evidence match;
     int64_t end = krc_saved_log_end(part);
     if (end < 0 || part->in_point == NULL ||
         krc_partition_map_find(&m->covered->by_name, part->topic, part->partition) == NULL)
@@ -35,8 +35,7 @@ static int has_same_offsets(struct cluster_move *m, const struct krc_backup_part
         return live.log_start_offset == 0;
     KRC_TRY(krc_saved_log_compare(&m->saved, part, m->cluster, &live, live.log_start_offset, &match,
                                   error));
-    return !match.differs && !match.lacks_last && match.equal_records > 0 &&
-           !match.ends_in_transaction;
+    return krc_identity_by_records(&match) == KRC_LOG_SAME && !match.ends_in_transaction;
 }
 
 /* All partitions of a topic share its id, so they continue together or not at all. */

@@ -13,7 +13,7 @@ static int note_if_reused(struct krc_reused_names *names, struct krc_storage *st
     struct krc_saved_topic saved = {0};
     struct krc_arena arena = {0};
     int rc = krc_saved_topic_get(&saved, storage, file, &arena, error);
-    if (rc >= 0 && saved.topic != NULL && (id == NULL || krc_uuid_differs(&saved.id, id)))
+    if (rc >= 0 && saved.topic != NULL && (id == NULL || krc_is_other_topic(&saved.id, id)))
         rc = krc_partition_map_add(&names->topics, saved.topic, 0, 0, error);
     krc_saved_topic_free(&saved);
     krc_arena_free(&arena);
@@ -41,7 +41,7 @@ int krc_is_name_reused(struct krc_reused_names *names, const struct krc_manifest
     char file[KRC_FILE_NAME_MAX];
     for (size_t i = 0; i < m->history_count; i++)
         if (strcmp(m->histories[i].topic, topic) == 0 &&
-            krc_uuid_differs(&m->histories[i].topic_id, id))
+            krc_is_other_topic(&m->histories[i].topic_id, id))
             return 1;
     snprintf(file, sizeof file, KRC_SAVED_NAME, topic);
     KRC_TRY(note_if_reused(names, m->storage, file, id, error));

@@ -55,7 +55,7 @@ struct log_comparison {
     struct krc_backup_cursor cursor;
     struct krc_index open_transactions; /* of the saved records so far, by producer */
     int64_t end;                        /* of the saved offsets */
-    struct krc_saved_match match;
+    struct krc_record_evidence match;
 };
 
 static int track_saved_transaction(struct log_comparison *log, krc_error *error)
@@ -138,13 +138,13 @@ static int compare_live_range(struct log_comparison *log, krc *cluster,
 
 int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_part *part,
                           krc *cluster, const struct krc_log_offsets *live, int64_t from,
-                          struct krc_saved_match *match, krc_error *error)
+                          struct krc_record_evidence *match, krc_error *error)
 {
     struct log_comparison log = {.end = krc_saved_log_end(part)};
     const struct krc_offset_range range = {
         from, krc_least(krc_greatest(from, log.end) + 1, live->last_stable_offset)};
-    *match = (struct krc_saved_match){.differs = range.to < log.end};
-    if (match->differs || range.from >= range.to)
+    *match = (struct krc_record_evidence){.is_shorter = range.to < log.end};
+    if (match->is_shorter || range.from >= range.to)
         return KRC_OK;
     match->differs = true; /* if the archive cannot be read */
     int rc = krc_backup_seek(&log.cursor, &saved->backup, part, krc_least(from, log.end), error);

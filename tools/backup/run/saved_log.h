@@ -35,18 +35,9 @@ static inline bool krc_starts_before_point(const struct krc_backup_part *part,
     return part->in_point != NULL && live->log_start_offset < part->in_point->start;
 }
 
-struct krc_saved_match {
-    bool differs;    /* the cluster has a record that is not saved, or its log is too short */
-    bool lacks_last; /* saved record */
-    int64_t equal_records;
-    int64_t removed_records; /* saved ones before those, as after compaction */
-    bool has_other_producers;
-    bool ends_in_transaction; /* whose marker is not saved */
-};
-
 /* From this offset to the saved end, and the batch after that.  `live` has the offsets of the cluster's log. */
 int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_part *part,
                           krc *cluster, const struct krc_log_offsets *live, int64_t from,
-                          struct krc_saved_match *match, krc_error *error) KRC_MUST_USE;
+                          struct krc_record_evidence *match, krc_error *error) KRC_MUST_USE;
 
 #endif

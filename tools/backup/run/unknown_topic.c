@@ -60,16 +60,15 @@ static int needs_whole_comparison(struct krc_backup *b, struct krc_backup_part *
 /* Only a point says how long a compacted log went unseen.  Without one, any record that the log has lost
  * may have gone with a tombstone that is not saved. */
 static enum log_likeness likeness_of(const struct krc_backup *b, const struct krc_backup_part *part,
-                                     const struct krc_saved_match *m)
+                                     struct krc_record_evidence *m)
 {
-    if (m->differs || (m->ends_in_transaction && m->has_other_producers))
+    m->is_compacted = part->in_point != NULL && krc_is_log_compacted(&b->point, part->in_point);
+    enum krc_identity identity = krc_identity_by_records(m);
+    if (krc_is_other_log(identity))
         return LOG_OTHER;
     if (!m->lacks_last && m->removed_records == 0)
-        return m->equal_records > 0 ? LOG_SAME : LOG_WITHOUT_EVIDENCE;
-    return m->equal_records > 0 && has_point_with_records(part) &&
-                   (!m->lacks_last || krc_is_log_compacted(&b->point, part->in_point))
-               ? LOG_SAME
-               : LOG_CHANGED;
+        return identity == KRC_LOG_UNKNOWN ? LOG_WITHOUT_EVIDENCE : LOG_SAME;
+    return identity == KRC_LOG_SAME && has_point_with_records(part) ? LOG_SAME : LOG_CHANGED;
 }
 
 /* Returns enum log_likeness. */
@@ -77,7 +76,7 @@ static int compare_unknown_log(struct krc_saved_logs *saved, struct krc_backup_p
                                krc *cluster, krc_error *error)
 {
     struct krc_log_offsets live;
-    struct krc_saved_match match;
+    struct krc_record_evidence match;
     if (!krc_source_has(cluster, part->topic, part->partition, NULL))
         return LOG_OTHER;
     KRC_TRY(krc_log_offsets(cluster, part->topic, part->partition, &live, error));
@@ -86,7 +85,7 @@ static int compare_unknown_log(struct krc_saved_logs *saved, struct krc_backup_p
     int64_t start = live.log_start_offset;
     int64_t from = krc_greatest(start, krc_saved_log_end(part) - IDENTIFYING_OFFSETS);
     KRC_TRY(krc_saved_log_compare(saved, part, cluster, &live, from, &match, error));
-    if (!match.differs && from > start) {
+    if (!match.differs && !match.is_shorter && from > start) {
         int needs_all = needs_whole_comparison(&saved->backup, part, start, error);
         KRC_TRY(needs_all);
         if (needs_all || match.equal_records == 0)

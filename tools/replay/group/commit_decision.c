@@ -25,7 +25,7 @@ static int find_topic(const struct krc_partition_writer *writer, struct krc_topi
     if (*topic == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d any more",
                         place->topic, (int)place->partition);
-    if (krc_uuid_differs(&(*topic)->id, &place->topic_id))
+    if (krc_is_other_topic(&(*topic)->id, &place->topic_id))
         return krc_fail(error, KRC_E_RECREATED,
                         "topic %s was recreated: offsets not committed to group %s", place->topic,
                         writer->run->config->group_id);

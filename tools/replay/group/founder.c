@@ -47,7 +47,7 @@ static int add_position(void *arg, const char *group, const char *name, int32_t 
         krc_topic_with_partition(&f->run->client->cluster.metadata, name, partition);
     struct krc_lineage lineage = {0};
     (void)group;
-    if (topic == NULL || krc_uuid_differs(&topic->id, &row->topic_id))
+    if (topic == NULL || krc_is_other_topic(&topic->id, &row->topic_id))
         return 0; /* nobody can read these records again */
     int lacks = compare_with_group(f, topic, partition, row->offset);
     if (lacks <= 0)

@@ -68,7 +68,7 @@ static int compare(const struct krc_partition_writer *writer, const struct krc_s
     int64_t offset = joined->start.offset, to = stored->found ? stored->offset : -1;
     int64_t reach = krc_lineage_reach(&joined->lineage, us, offset);
     const struct krc_ownership *owner = krc_lineage_owner(&joined->lineage, to - 1, offset);
-    if (stored->found && krc_uuid_differs(&stored->topic_id, &writer->place.topic_id))
+    if (stored->found && krc_is_other_topic(&stored->topic_id, &writer->place.topic_id))
         return refuse_topic(writer, error);
     if (stored->found && (!joined->start.found || offset < to))
         return refuse_back(writer, to, error);

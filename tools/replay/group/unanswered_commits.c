@@ -111,7 +111,7 @@ static int is_same_topic(struct krc_replay_run *run, const struct commit *l,
     struct krc_stored row;
     int rc = krc_store_load(run->output.db, krc_store_group(run->config), l->topic,
                             l->pending.partition, &row, error);
-    return rc <= 0 ? rc : !krc_uuid_differs(&topic->id, &row.topic_id);
+    return rc <= 0 ? rc : krc_same_or_unknown(&topic->id, &row.topic_id);
 }
 
 static struct krc_topic *find_topic(struct krc_replay_run *run, struct commit *l)

@@ -19,7 +19,7 @@ static struct krc_topic *topic_to_note(const struct krc_partition_writer *w)
     struct krc_topic *topic =
         krc_topic_with_partition(&cluster->metadata, w->place.topic, w->place.partition);
     bool may_commit =
-        topic != NULL && !krc_uuid_differs(&topic->id, &w->confirmed.topic_id) &&
+        topic != NULL && krc_same_or_unknown(&topic->id, &w->confirmed.topic_id) &&
         (cluster->member == NULL || krc_member_owns(cluster->member, topic, w->place.partition));
     return may_commit ? topic : NULL;
 }

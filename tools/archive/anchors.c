@@ -1,7 +1,7 @@
 /*
- * A difference costs an alarm and a new copy, so it must be one that no sound log has.
+ * Chooses the batches that become anchors, and converts anchors to and from text.
  */
-#include "replay/anchors.h"
+#include "archive/anchors.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 
 enum { LARGE_ANCHOR_BYTES = 8 << 10 };
 
-static struct krc_anchor anchor_of(const struct krc_batch_header *h)
+struct krc_anchor krc_anchor_of(const struct krc_batch_header *h)
 {
     return (struct krc_anchor){.first = h->base_offset,
                                .last = h->last_offset,
@@ -33,7 +33,7 @@ void krc_anchors_add(struct krc_anchors *a, const struct krc_batch_header *batch
         a->count--;
     else if (a->count == KRC_ANCHORS_MAX)
         memmove(a->list, a->list + 1, (size_t)--a->count * sizeof *a->list);
-    a->list[a->count++] = anchor_of(batch);
+    a->list[a->count++] = krc_anchor_of(batch);
 }
 
 struct krc_anchors krc_anchors_at_start(int64_t log_start)
@@ -47,38 +47,6 @@ void krc_anchors_cut(struct krc_anchors *a, int64_t offset)
 {
     while (a->count > 0 && krc_last_anchor(a)->first >= offset)
         a->count--;
-}
-
-/* ---- Comparing ------------------------------------------------------------------------------- */
-
-static bool has_earlier_epoch(const struct krc_anchor *saved, const struct krc_batch_header *batch)
-{
-    return batch->leader_epoch >= 0 && batch->leader_epoch < saved->epoch;
-}
-
-/* A cleaner may remove a batch, or rewrite it within its offsets.  A server that makes its batches for
- * each fetch may end one elsewhere. */
-bool krc_differs_at_anchor(const struct krc_anchor *saved, const struct krc_batch_header *batch)
-{
-    const struct krc_anchor live = anchor_of(batch);
-    if (saved->kind == KRC_ANCHOR_EXPIRED)
-        return true;
-    if (batch->magic != 2)
-        return false;
-    if (live.first < saved->first || has_earlier_epoch(saved, batch))
-        return true;
-    if (live.first > saved->first || live.kind == KRC_ANCHOR_CLEANED ||
-        saved->kind == KRC_ANCHOR_CLEANED)
-        return false;
-    return live.time_ms != saved->time_ms ||
-           (live.last == saved->last && live.kind == saved->kind && live.crc != saved->crc);
-}
-
-/* A log may start within a batch. */
-bool krc_differs_after_anchor(const struct krc_anchor *saved, const struct krc_batch_header *batch)
-{
-    return saved->kind != KRC_ANCHOR_EXPIRED &&
-           (batch->base_offset <= saved->last || has_earlier_epoch(saved, batch));
 }
 
 /* ---- As text --------------------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /*
- * Which batches become anchors, which ones contradict them, and their text.
+ * Which batches become anchors, and their text.
  */
-#include "replay/anchors.h"
+#include "archive/anchors.h"
 #include "tests/support/run.h"
 
 static struct krc_batch_header batch_of(int64_t first, int64_t last, int32_t epoch)
@@ -37,35 +37,6 @@ START_TEST(they_are_the_last_batch_and_the_first_of_recent_epochs)
 }
 END_TEST
 
-#define AT_ANCHOR(differs, change)                                    \
-    do {                                                              \
-        struct krc_batch_header live = batch_of(10, 19, 3);           \
-        change;                                                       \
-        ck_assert(krc_differs_at_anchor(&saved, &live) == (differs)); \
-    } while (0)
-
-START_TEST(only_what_no_sound_log_has_is_a_difference)
-{
-    struct krc_anchor saved = {10, 19, 3, KRC_ANCHOR_PLAIN, 5, 7, -1};
-    AT_ANCHOR(false, live.leader_epoch = -1);
-    AT_ANCHOR(true, live.leader_epoch--);
-    AT_ANCHOR(true, live.crc++);
-    AT_ANCHOR(true, live = batch_of(9, 19, 3));
-    AT_ANCHOR(true, live = batch_of(10, 15, 3); live.base_timestamp++);
-    AT_ANCHOR(false, live = batch_of(10, 25, 3); live.crc++);
-    AT_ANCHOR(false, live = batch_of(20, 25, 3); live.base_timestamp++);
-    AT_ANCHOR(false, live.count--; live.base_timestamp++);
-    AT_ANCHOR(false, live.has_delete_horizon = true; live.base_timestamp++);
-    AT_ANCHOR(false, live.magic = 1; live.crc++);
-    saved.kind = KRC_ANCHOR_TRANSACTIONAL;
-    AT_ANCHOR(false, live.crc++);
-    saved.kind = KRC_ANCHOR_CLEANED; /* but not yet in this replica */
-    AT_ANCHOR(false, live.base_timestamp--);
-    saved = krc_anchors_at_start(12).list[0];
-    AT_ANCHOR(true, live.count--);
-}
-END_TEST
-
 START_TEST(the_longest_text_returns_and_other_texts_have_none)
 {
     static const char *const others[] = {"",
@@ -92,7 +63,7 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {they_are_the_last_batch_and_the_first_of_recent_epochs,
-                                  only_what_no_sound_log_has_is_a_difference,
+
                                   the_longest_text_returns_and_other_texts_have_none};
     return run_tests("anchors", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

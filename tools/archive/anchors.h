@@ -1,13 +1,13 @@
 /*
  * If brokers go back to a snapshot of their disks, they use the same offsets and leader epochs for other
  * records.  Only the records show that.  So a backup keeps a few facts of some batches that it has read,
- * its *anchors*, and compares them with the log before it reads on (anchor_check.h).  No I/O.
+ * its *anchors*, and compares them with the log before it reads on (replay/anchor_check.h).
  *
  * The anchors are the last batch, and the first of each recent leader epoch.  So one is left to compare
  * after a truncation.
  */
-#ifndef KRC_REPLAY_ANCHORS_H
-#define KRC_REPLAY_ANCHORS_H
+#ifndef KRC_ARCHIVE_ANCHORS_H
+#define KRC_ARCHIVE_ANCHORS_H
 
 #include "kafka/records/batch.h"
 
@@ -36,6 +36,8 @@ static inline const struct krc_anchor *krc_last_anchor(const struct krc_anchors 
     return anchors->count > 0 ? &anchors->list[anchors->count - 1] : NULL;
 }
 
+struct krc_anchor krc_anchor_of(const struct krc_batch_header *batch);
+
 /* For each batch, in order.  It ignores the old message formats, which brokers convert. */
 void krc_anchors_add(struct krc_anchors *anchors, const struct krc_batch_header *batch);
 
@@ -44,12 +46,6 @@ struct krc_anchors krc_anchors_at_start(int64_t log_start);
 
 /* Keeps those that begin before this offset. */
 void krc_anchors_cut(struct krc_anchors *anchors, int64_t offset);
-
-/* Whether one log cannot have both the anchor and this batch, which a broker has returned for the anchor's
- * first offset, or for an offset after its last. */
-bool krc_differs_at_anchor(const struct krc_anchor *anchor, const struct krc_batch_header *batch);
-bool krc_differs_after_anchor(const struct krc_anchor *anchor,
-                              const struct krc_batch_header *batch);
 
 /* As the metadata of a committed offset (docs/reference/archive.md).  Any other text has none. */
 void krc_anchors_print(const struct krc_anchors *anchors, char text[KRC_ANCHORS_TEXT_SIZE]);
