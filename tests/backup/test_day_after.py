@@ -68,6 +68,34 @@ def test_all_points_restore_after_a_move(s, begun_by, offsets):
     krc("verify", "-d", s.archive, status=0)
 
 
+@pytest.mark.parametrize("form", ["jsonl", "segment", "parquet"])
+@pytest.mark.parametrize("is_shifted", [False, True])
+def test_a_replay_compares_its_output_with_a_restored_cluster(
+    s: Scene, form: str, is_shifted: bool
+) -> None:
+    replay = "replay", "-qta", "-b", s.source.address, "--to", s.folder / "out", "--format", form
+    if is_shifted:
+        s.cluster.produce(A0, "klm", producer=7)
+        s.cluster.end_transaction(7)
+    s.back_up()
+    krc(*replay, status=0)
+    replace_cluster(s)
+    restore_source(s)
+    s.cluster.produce(A0, "xyz", time=NOW_MS + 1)
+    said = krc(*replay, "--moved-cluster", status=int(is_shifted)).stderr
+    assert ("into a new output" in said) == is_shifted
+    assert ("cannot compare" in said) == (form == "parquet" and not is_shifted)
+    krc(*replay, status=int(is_shifted))
+
+
+def test_a_replay_into_a_table_warns_that_it_cannot_compare(s: Scene) -> None:
+    replay = "replay", "-qta", "-b", s.source.address, "--to", f"sqlite:{s.folder}/t.db"
+    krc(*replay, status=0)
+    s.source.tell("identify new")
+    assert "cannot compare" in krc(*replay, "--moved-cluster", status=0).stderr
+    assert not krc(*replay, "--moved-cluster", status=0).stderr
+
+
 def test_a_backup_continues_after_the_marker_of_a_restore(s):
     s.cluster.delete("b")
     s.back_up()

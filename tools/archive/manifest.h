@@ -108,7 +108,8 @@ struct krc_manifest_history {
 };
 
 struct krc_archive_settings {
-    const char *format; /* as in --format */
+    const char *format;     /* as in --format */
+    const char *cluster_id; /* "": unknown */
     bool has_segments, has_lines;
     bool is_base64, is_decoded, is_filtered, is_by_time;
     bool is_committed; /* it was read in read_committed */

@@ -68,6 +68,9 @@ int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, 
     KRC_TRY(take_setting(&t, "partition.by", "none", NULL, &s->is_by_time));
     KRC_TRY(take_setting(&t, "join", "no", NULL, &s->is_shared));
     KRC_TRY(take_setting(&t, "compression", "none", NULL, &s->is_compressed));
+    s->cluster_id = "";
+    KRC_TRY(krc_store_get_setting(store, "cluster.id", &s->cluster_id, error));
+    KRC_TRY(copy_text(&t, &s->cluster_id));
     KRC_TRY(take_setting(&t, "backup", "no", NULL, &s->is_backup));
     return 1;
 }

@@ -19,8 +19,8 @@ static inline void krc_writer_continue_if(bool is_same_log, struct krc_partition
     start->is_of_other_log = !is_same_log;
 }
 
-/* A replay takes the user's word that the offsets are the same.  A backup has compared them
- * (backup/run/moved_cluster.h). */
+/* A replay gets here only if it has found no difference (move_check.h).  A backup has listed the
+ * partitions that continue (backup/run/moved_cluster.h). */
 static inline void krc_writer_move(struct krc_partition_writer *w, struct krc_start *start)
 {
     const struct krc_partition_map *continued = krc_supervisor_of(w->run->config)->continued;

@@ -10,7 +10,9 @@
 #include "base/partition_map.h"
 #include "consumer/source/places.h"
 #include "output/file_guard.h"
+#include "output/policy.h"
 #include "replay/job.h"
+#include "replay/move_check.h"
 #include "replay/publish.h"
 #include "replay/reported.h"
 #include "store/filtered.h"
@@ -193,10 +195,14 @@ static int count_records(struct krc_replay_run *run, krc_error *error)
     return KRC_OK;
 }
 
+static struct krc_cluster_here cluster_of_run(const struct krc_replay_run *run)
+{
+    return (struct krc_cluster_here){run->client, &run->places, run->config->moved_cluster};
+}
+
 static int open_output(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_cluster_here here = {
-        .client = run->client, .places = &run->places, .moved = run->config->moved_cluster};
+    const struct krc_cluster_here here = cluster_of_run(run);
     int rc = krc_output_open(&run->output, run->config, run->options, run->decoder, &here, error);
     if (run->output.upgrade_note[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
@@ -351,11 +357,19 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
 
 static int run_all(struct krc_replay_run *run, krc_error *error)
 {
+    const struct krc_cluster_here here = cluster_of_run(run);
+    const char *cluster_id = krc_cluster_id_here(&here);
+    bool may_move =
+        here.moved && *cluster_id != '\0' && !krc_policy_of(run->config)->moves_each_partition;
+    int is_checked = may_move ? krc_check_move(run, cluster_id, error) : 1;
+    KRC_TRY(is_checked);
     raise_descriptor_limit();
     run->jobs = count_jobs(run->options);
     run->writers_per_commit = count_writers_per_commit(run);
     krc_committer_init(&run->committer, &run->output);
     int rc = open_output(run, error);
+    if (rc >= 0 && run->output.cluster.moved && !is_checked)
+        krc_warn_of_unchecked_move(run, "the output");
     bool stays = rc >= 0 && run->options->join; /* a member's output, for its next run */
     if (rc >= 0)
         rc = prepare_and_work(run, error);
