@@ -152,3 +152,20 @@ def test_a_copy_does_not_hide_that_a_stopped_follower_was_refused(s: Scene) -> N
     follower.send_signal(signal.SIGTERM)
     assert (done := finish(follower)).returncode == 3, done
     s.status(status=3)
+
+
+def test_readers_take_the_newest_copy_and_keep_their_offsets(s: Scene) -> None:
+    read = "read", "-q", "-d", s.archive, "-tb", "--strict", "-f", "%o "
+    store = "--store", s.folder / "reader.db", "-g", "g"
+    s.back_up()
+    assert krc(*read, *store, status=0).stdout == "0 1 "
+    s.cluster.produce(B0, "mn")
+    time.sleep(1.05)
+    s.back_up("--full-every", "1s")
+    assert "b-0.h2" in histories(s)
+    s.cluster.produce(B0, "o")
+    s.back_up()
+    done = krc(*read, status=0)
+    assert (done.stdout, done.stderr) == ("0 1 2 3 4 ", "")
+    assert krc(*read, *store, status=0).stdout == "2 3 4 "
+    krc("compare", "-d", s.archive, "-tb", "--to-bootstrap-server", s.source.address, status=0)

@@ -80,6 +80,16 @@ static int add_chosen(struct choosing *c, const struct krc_manifest_history *h, 
     return krc_archived_add(&v->partitions[v->count++], h, error);
 }
 
+/* A copy that is still being made does not count until it has caught up. */
+static const struct krc_manifest_history *newest_copy_of(const struct krc_manifest_history *h)
+{
+    const struct krc_manifest_history *newest = h;
+    while (!h->is_newest && krc_beginning_of(++h) == KRC_BEGAN_AS_FULL_COPY)
+        if (h->account.to >= newest->account.to)
+            newest = h;
+    return newest;
+}
+
 /* `h`: its first history. */
 static int choose_in_partition(struct choosing *c, const struct krc_manifest_history *h,
                                krc_error *error)
@@ -99,9 +109,11 @@ static int choose_in_partition(struct choosing *c, const struct krc_manifest_his
         c->id = pinned->topic_id;
         return add_chosen(c, pinned, error);
     }
-    if (c->choice->passes_expired && chosen->expired.count > 0)
+    if (c->choice->follows_log && chosen->expired.count > 0)
         while (chosen->file_count == 0 && !chosen->is_newest)
             chosen++;
+    if (c->choice->follows_log && !chosen->is_named)
+        chosen = newest_copy_of(chosen);
     return add_chosen(c, chosen, error);
 }
 

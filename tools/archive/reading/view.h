@@ -13,8 +13,8 @@ struct krc_history_choice {
     /* The partitions whose numbers count; NULL: all. */
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
-    bool mixes_topics;   /* only the numbers count, not the topic ids */
-    bool passes_expired; /* a history that has wholly expired gives way to the next */
+    bool mixes_topics; /* only the numbers count, not the topic ids */
+    bool follows_log;  /* a history gives way to its full copy, or to the next if it has expired */
     /* Outranks all but a path; NULL, or a result of NULL: none.  It gets a partition's first history. */
     const struct krc_manifest_history *(*pin)(const void *arg,
                                               const struct krc_manifest_history *first);

@@ -44,7 +44,7 @@ static int open_all_places(struct krc_log_places *places, const krc_config *conf
     const struct krc_history_choice choice = {
         .number = config->archive_history > 0 ? (int32_t)config->archive_history : 1,
         .mixes_topics = config->archive_history == 0,
-        .passes_expired = config->archive_history == 0};
+        .follows_log = config->archive_history == 0};
     struct krc_manifest_scope scope = config->archive_start_ms >= 0 ? KRC_ALL_FILES : KRC_NO_FILES;
     struct krc_archives *archives;
     scope.from_ms = config->archive_start_ms;

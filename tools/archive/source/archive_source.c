@@ -219,7 +219,8 @@ static int check_history_of(const struct krc_archived_partition *p, int64_t offs
     if (!p->is_default_history || offset <= p->start)
         return KRC_OK;
     for (const struct krc_manifest_history *h = p->history; h->cause != KRC_HISTORY_FIRST; h--)
-        if (offset > h->account.from && offset <= h[-1].account.to &&
+        if (krc_beginning_of(h) != KRC_BEGAN_AS_FULL_COPY && offset > h->account.from &&
+            offset <= h[-1].account.to &&
             krc_same_or_unknown(&h[-1].topic_id, &p->history->topic_id))
             return krc_fail(error, KRC_E_AMBIGUOUS,
                             "offset %lld of %s-%d may be from history %d, which has expired: read "
@@ -438,6 +439,14 @@ static bool remark_count(const struct archive_source *s, struct krc_event *event
     return true;
 }
 
+static const char *word_for_beginning(const struct krc_manifest_history *h)
+{
+    enum krc_beginning beginning = krc_beginning_of(h);
+    if (beginning == KRC_BEGAN_AS_FULL_COPY || beginning == KRC_BEGAN_AS_REPAIR)
+        return "saved anew";
+    return beginning == KRC_BEGAN_BY_TRUNCATION ? "truncated" : "recreated";
+}
+
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *first = s->partition->history, *h = first;
@@ -448,7 +457,7 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
              "this is the log before it was %s: set archive.history=%d to read the current one",
-             first[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated", (int)h->number);
+             word_for_beginning(first + 1), (int)h->number);
     krc_event_is(KRC_KIND_LEFT_OUT, event);
     return true;
 }
@@ -456,8 +465,11 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
 static bool remark_expired_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->partition->history;
-    snprintf(event->message, sizeof event->message,
-             "this is history %d, because the earlier ones have expired", (int)h->number);
+    snprintf(event->message, sizeof event->message, "this is history %d, because %s",
+             (int)h->number,
+             krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY
+                 ? "it is the newest full copy; archive.history chooses an earlier one"
+                 : "the earlier ones have expired");
     return s->partition->is_default_history && h->cause != KRC_HISTORY_FIRST;
 }
 
