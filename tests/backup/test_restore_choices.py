@@ -140,7 +140,8 @@ def test_a_start_among_transactions_is_unproven(s):
     for start in 3, f"@{now + 50}":
         assert "before the chosen start" in s.restore("-o", start, status=0).stderr
         s.restore("-o", start, "--strict", status=3)
-    s.restore("-o", 0, "--strict", status=0)
+    for start in 0, 1, 2:
+        s.restore("-o", start, "--strict", status=0)
     s.restore("-o", 1, "-t", "b", "--strict", status=0)
 
 

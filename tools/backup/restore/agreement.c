@@ -8,12 +8,13 @@
 #include "backup/points/catalog.h"
 #include "backup/points/judge.h"
 #include "backup/restore/at_point.h"
+#include "backup/restore/cursor.h"
 #include "backup/restore/torn.h"
 
 /* What the selected partitions add up to. */
 struct restored_state {
     size_t parts, topics;
-    bool has_transactions, starts_late;
+    bool has_transactions;
     bool is_short, is_beyond; /* of the point's records; of its transactions */
     bool has_other_groups;    /* than the point */
     bool has_end;             /* that the user has chosen */
@@ -40,11 +41,33 @@ static struct restored_state restored_state_of(const struct krc_backup *b)
         s.topics += strcmp(last_topic, part->topic) != 0;
         last_topic = part->topic;
         s.has_transactions |= part->transactions_end > 0;
-        s.starts_late |= part->starts_late;
         s.is_short |= krc_is_short_of_point(part);
         s.is_beyond |= part->has_later_transactions;
     }
     return s;
+}
+
+static int stop_at_transaction(void *arg, const struct krc_batch_header *header,
+                               const struct krc_record *record, krc_error *error)
+{
+    (void)arg, (void)record, (void)error;
+    return header->transactional;
+}
+
+/* Only the records before the start can rule that out.  The doubt stays if they are many, or unreadable. */
+static bool may_start_in_transaction(const struct krc_backup *b)
+{
+    enum { EARLIER_OFFSETS_MAX = 100000 };
+    krc_error ignored;
+    for (const struct krc_backup_part *p = b->parts; p < b->parts + b->count; p++) {
+        const struct krc_offset_range before = {krc_greatest(p->saved_from, p->expired_until),
+                                                p->late_start};
+        if (p->is_selected && p->late_start > 0 &&
+            (before.to - before.from > EARLIER_OFFSETS_MAX ||
+             krc_backup_read_range(b, p, before, stop_at_transaction, NULL, &ignored) != 1))
+            return true;
+    }
+    return false;
 }
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
@@ -139,7 +162,7 @@ int krc_backup_check_agreement(struct krc_backup *b, krc_error *error)
     bool is_the_point = b->point.id > 0 && b->point.reason[0] == '\0' && !s.is_short &&
                         !s.is_beyond && !s.has_other_groups;
     KRC_TRY(name_point_without_loss(b, error));
-    if (s.has_transactions && s.starts_late)
+    if (s.has_transactions && may_start_in_transaction(b))
         KRC_TRY(krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
                            "a transaction that began before the chosen start may be restored in "
                            "part; to rule that out, give no start"));

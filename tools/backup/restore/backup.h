@@ -45,7 +45,7 @@ struct krc_backup_part {
 
     /* what the survey has found there: */
     int64_t records, bytes;
-    bool starts_late; /* the range leaves out offsets at its start */
+    int64_t late_start; /* the range leaves out the saved offsets before this one; 0: none */
     int64_t read_until;
     int64_t purged_until; /* of a repartition topic: where its last lost offsets end */
     int32_t last_epoch;

@@ -207,34 +207,6 @@ int krc_restore_load_checkpoints(krc_restore *r)
 
 /* ---- Reading the records of a checkpoint again ---------------------------------------------------- */
 
-typedef int checkpoint_record_fn(void *arg, const struct krc_batch_header *header,
-                                 const struct krc_record *record, krc_error *error);
-
-/* Passes all committed records of a range.  0: the backup lacks some. */
-static int read_range(krc_restore *r, const struct krc_backup_part *part,
-                      struct krc_offset_range range, checkpoint_record_fn *each, void *arg)
-{
-    struct krc_findings findings = {0};
-    struct krc_backup backup = r->backup;
-    const struct krc_backup_part whole = {part->topic, part->partition, .until = range.to,
-                                          .place = part->place};
-    struct krc_backup_cursor c;
-    struct krc_record record;
-    backup.findings = &findings;
-    backup.is_surveyed = backup.keeps_to_point = false;
-    int rc = krc_backup_seek(&c, &backup, &whole, range.from, r->error);
-    while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 &&
-           (rc = krc_backup_unpack(&c, r->error)) >= 0)
-        while (rc >= 0 && krc_item_next_record(&c.item, &record))
-            if (record.offset >= range.from && record.offset < range.to)
-                rc = each(arg, &c.item.batch.header, &record, r->error);
-    bool is_whole =
-        !c.has_met_loss && c.purged_until == 0 && c.tracker.offsets.position >= range.to;
-    krc_backup_end(&c);
-    krc_findings_clear(&findings);
-    return rc < 0 ? rc : is_whole;
-}
-
 static int count_record(void *count, const struct krc_batch_header *header,
                         const struct krc_record *record, krc_error *error)
 {
@@ -269,9 +241,9 @@ static int overtakes_a_key(krc_restore *r, const struct krc_backup_part *part)
 {
     struct key_order order = {&part->checkpoint.log,
                               .now = r->backup.keeps_to_point ? part->in_point : NULL};
-    int rc =
-        read_range(r, part, (struct krc_offset_range){part->from, part->checkpoint.records_end},
-                   follow_key, &order);
+    int rc = krc_backup_read_range(
+        &r->backup, part, (struct krc_offset_range){part->from, part->checkpoint.records_end},
+        follow_key, &order, r->error);
     int64_t key, is_stale = 0;
     for (size_t at = 0; !is_stale && krc_index_next(&order.stale, &at, &key, &is_stale);)
         continue;
@@ -345,8 +317,9 @@ static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_part
     int64_t unread = mapping.to - krc_least(krc_greatest(stop->source, mapping.from), mapping.to);
     if (unread > 0 && stop->source > mapping.from && mapping.records < mapping.to - mapping.from) {
         unread = 0;
-        KRC_TRY(rc = read_range(r, p->part, (struct krc_offset_range){stop->source, mapping.to},
-                                count_record, &unread));
+        KRC_TRY(rc = krc_backup_read_range(&r->backup, p->part,
+                                           (struct krc_offset_range){stop->source, mapping.to},
+                                           count_record, &unread, r->error));
         unread = rc == 1 ? unread : mapping.records;
     }
     stop->target = mapping.target + mapping.records - krc_least(unread, mapping.records);

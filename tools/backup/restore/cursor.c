@@ -290,6 +290,32 @@ int krc_backup_unpack(struct krc_backup_cursor *c, krc_error *error)
     return rc;
 }
 
+int krc_backup_read_range(const struct krc_backup *b, const struct krc_backup_part *part,
+                          struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
+                          krc_error *error)
+{
+    struct krc_findings findings = {0};
+    struct krc_backup backup = *b;
+    const struct krc_backup_part whole = {part->topic, part->partition, .until = range.to,
+                                          .place = part->place};
+    struct krc_backup_cursor c;
+    struct krc_record record;
+    backup.findings = &findings;
+    backup.is_surveyed = backup.keeps_to_point = false;
+    int rc = krc_backup_seek(&c, &backup, &whole, range.from, error);
+    bool goes_on = true;
+    while (goes_on && rc >= 0 && (rc = krc_backup_next(&c, error)) == 1 &&
+           (rc = krc_backup_unpack(&c, error)) >= 0)
+        while (goes_on && krc_item_next_record(&c.item, &record))
+            if (record.offset >= range.from && record.offset < range.to)
+                goes_on = (rc = each(arg, &c.item.batch.header, &record, error)) == 0;
+    bool is_whole =
+        goes_on && !c.has_met_loss && c.purged_until == 0 && c.tracker.offsets.position >= range.to;
+    krc_backup_end(&c);
+    krc_findings_clear(&findings);
+    return rc < 0 ? rc : is_whole;
+}
+
 static bool is_same(struct krc_bytes a, struct krc_bytes b)
 {
     return (a.data == NULL) == (b.data == NULL) && krc_bytes_compare(a, b) == 0;

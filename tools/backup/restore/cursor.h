@@ -55,6 +55,14 @@ bool krc_backup_is_in_point(const struct krc_backup_cursor *cursor);
 /* Prepares the present item for krc_item_next_record. */
 int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
+/* Passes each committed record of a range to a function, until that returns other than 0.  It reports no
+ * findings.  Returns 1 if it has passed all, and 0 if it was stopped or the backup lacks some. */
+typedef int krc_saved_record_fn(void *arg, const struct krc_batch_header *header,
+                                const struct krc_record *record, krc_error *error);
+int krc_backup_read_range(const struct krc_backup *backup, const struct krc_backup_part *part,
+                          struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
+                          krc_error *error) KRC_MUST_USE;
+
 /* The first field in which a saved record and a cluster's differ; NULL: none.  `has_own_time`: the
  * cluster sets timestamps. */
 const char *krc_record_difference(const struct krc_record *a, const struct krc_record *b,

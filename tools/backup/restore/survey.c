@@ -77,8 +77,9 @@ static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_e
     if (range->from < 0 && range->from_ms < 0)
         return KRC_OK;
     KRC_TRY(apply_start(b, part, range, error));
-    part->starts_late = part->from > krc_greatest(part->saved_from, part->expired_until) &&
-                        (range->from_ms > 0 || part->from <= range->from);
+    if (part->from > krc_greatest(part->saved_from, part->expired_until) &&
+        (range->from_ms > 0 || part->from <= range->from))
+        part->late_start = part->from;
     return KRC_OK;
 }
 
