@@ -169,3 +169,22 @@ def test_readers_take_the_newest_copy_and_keep_their_offsets(s: Scene) -> None:
     assert (done.stdout, done.stderr) == ("0 1 2 3 4 ", "")
     assert krc(*read, *store, status=0).stdout == "2 3 4 "
     krc("compare", "-d", s.archive, "-tb", "--to-bootstrap-server", s.source.address, status=0)
+
+
+@pytest.mark.parametrize("later_keys", ["n", "nop"])
+def test_a_standby_reports_a_key_whose_tombstone_was_missed(s: Scene, later_keys: str) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    for key in "xm":
+        s.cluster.produce(B0, key)
+    s.back_up()
+    words = s.restore_words("--store", s.folder / "standby.db")
+    krc(*words, status=0)
+    for keys in "x", later_keys:
+        s.cluster.produce(B0, keys)
+    for offset in 2, 4:
+        s.source.tell("drop", *B0, offset)
+    s.back_up("--full-every", "30d")
+    for _ in range(2):
+        assert "delete topic b" in krc(*words, status=3).stderr
+    s.target.tell("delete b")
+    krc(*words, status=0)

@@ -239,6 +239,7 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
             rc >= 0 || rc == KRC_E_BUSY || rc == KRC_E_MISMATCH || rc == KRC_E_TRUNCATED;
         if (p->done.records > stored || !is_about_log)
             return rc;
+        p->has_earlier_copy = false;
         p->done = beginning.done;
         p->row.restored = beginning.row.restored;
         p->leaves_checkpoint = beginning.leaves_checkpoint;

@@ -318,6 +318,11 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
                             "of an earlier run",
                             t->to_name);
         KRC_TRY(rc);
+        if (p->has_earlier_copy)
+            KRC_TRY(KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
+                               "topic %s was saved anew, and the standby may keep keys that were "
+                               "deleted; delete topic %s there, and restore again",
+                               t->name, t->to_name));
     }
     return KRC_OK;
 }

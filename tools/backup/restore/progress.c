@@ -26,6 +26,22 @@ static struct key key_of(const struct krc_restore_topic *t, const struct krc_res
     return key;
 }
 
+/* The stored progress may be that of an earlier full copy.  The target then has records that the present
+ * copy lacks, and no tombstone will ever come for them. */
+static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
+                               struct krc_restore_place *place)
+{
+    struct krc_backup_cursor c;
+    int64_t records = 0;
+    int rc = krc_backup_seek(&c, &r->backup, p->part, p->part->from, r->error);
+    while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 && c.item.from < place->source)
+        records += c.item.count;
+    krc_backup_end(&c);
+    p->has_earlier_copy = records != place->records;
+    place->records = records;
+    return rc;
+}
+
 int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p)
 {
@@ -47,6 +63,8 @@ int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
         KRC_TRY(rc = krc_restore_load_mappings(r, t, p));
         p->leaves_checkpoint = rc == 1 || place.source < p->part->checkpoint.records_end;
     }
+    if (p->part->is_saved_anew && !krc_has_checkpoint(p->part))
+        KRC_TRY(recount_in_new_copy(r, p, &place));
     p->done = place;
     return 1;
 }
@@ -71,6 +89,8 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
         return KRC_OK;
     KRC_TRY(krc_restore_begin_storing(r));
     for (struct krc_restore_partition *p = first; rc >= 0 && p < first + count; p++) {
+        if (p->has_earlier_copy) /* so each later run reports it, too */
+            continue;
         if (p->done.records > p->part->checkpoint.records)
             rc = put_partition(r, t, p);
         if (rc >= 0)

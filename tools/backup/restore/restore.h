@@ -58,6 +58,7 @@ struct krc_restore_partition {
     struct krc_restore_place done;
     struct krc_restore_place last_item; /* where the last item before `done` begins */
     bool was_stored;                    /* the store shows that an earlier run has written to it */
+    bool has_earlier_copy;              /* that run has restored another full copy */
     bool is_complete;                   /* a round has found all records committed */
     int markers;                        /* that our commit has put after `done` */
     int64_t
