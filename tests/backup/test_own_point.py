@@ -180,3 +180,20 @@ def test_if_two_topics_of_a_name_begin_alike_both_points_are_named(s: Scene) -> 
         ids.append(back_up_more(s))
     s.restore("-tb", "--until", 1, "--no-groups")
     assert f"point {ids[1]} or {ids[0]}" in krc(*s.restore_words("-tb"), status=3).stderr
+
+
+@pytest.mark.parametrize("earlier", ["all", "one topic", "all, but a chosen point follows"])
+def test_only_a_standby_goes_on_to_the_newest_point(s: Scene, earlier: str) -> None:
+    words = s.restore_words("--store", s.folder / "standby.db")
+    s.back_up()
+    krc(*words, *["-ta"] * (earlier == "one topic"), status=0)
+    s.cluster.create("c")
+    own, state = back_up_more(s), s.cluster.snapshot()
+    choice = ["--point", own] * ("chosen" in earlier)
+    for responses in itertools.count(10):
+        assert s.trapped([*words, *choice], responses, at=s.target).returncode < 0
+        if str(own) in s.target.tell("restore-mark a 0"):
+            break
+    back_up_more(s)
+    krc(*words, status=0)
+    assert not fault_of(s.target.dump(), [s.cluster.topics if earlier == "all" else state], None)

@@ -4,6 +4,7 @@
 #include "admin/calls.h"
 #include "backup/restore/earlier_point.h"
 #include "backup/restore/own_point.h"
+#include "backup/restore/standby.h"
 #include "backup/restore/survey.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
@@ -183,6 +184,7 @@ static int plan(krc_restore *r)
     r->findings = krc_findings_for(r->admin->config);
     KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
+    KRC_TRY(krc_restore_recognise_standby(r));
     return r->resumed != NULL ? krc_restore_check_resumed_point(r)
                               : krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
@@ -250,7 +252,8 @@ static int execute(krc_restore *r)
     KRC_TRY(prepare_and_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
     KRC_TRY(krc_restore_configure_topics(r));
-    return krc_restore_unmark_point(r, NULL);
+    KRC_TRY(krc_restore_unmark_point(r, NULL));
+    return krc_restore_record_completion(r);
 }
 
 int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,

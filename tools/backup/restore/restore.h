@@ -105,6 +105,7 @@ struct krc_restore {
     bool forces, has_alter_api;
     bool needs_point;      /* so it must not be executed: earlier_point.h */
     bool has_chosen_point; /* by its id or time */
+    bool is_behind;        /* standby.h */
     struct krc_point_marks marks;
     int64_t marks_due_ms; /* when to renew its own; 0: it has none */
     int64_t settled_ms;   /* when the logs should have the settings that their topics show */
