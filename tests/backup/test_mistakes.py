@@ -84,5 +84,5 @@ def test_a_restore_into_its_own_compacted_result(s):
         s.cluster.produce(("b", 0), "kl")
     s.back_up()
     s.cluster.compact(("b", 0))
-    done = krc("restore", "-d", s.archive, "-b", s.source.address, "-tb", status=1)
-    assert "an earlier restore was compacted" in done.stderr
+    done = krc("restore", "-d", s.archive, "-b", s.source.address, "-tb", status=0)
+    assert "to restore 0 records" in done.stderr

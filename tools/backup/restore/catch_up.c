@@ -2,40 +2,67 @@
  * Compares the target's committed records with the backup, byte for byte.
  */
 #include "backup/restore/settings.h"
+#include "base/crc64.h"
 #include "consumer/scan.h"
-
-static const char *explain_difference(const struct krc_restore_topic *t,
-                                      const struct krc_restore_walk *w,
-                                      const struct krc_record *there)
-{
-    if (there->offset > w->at.records &&
-        krc_settings_contain(&t->settings, "cleanup.policy", "compact"))
-        return "somebody else has written there, or an earlier restore was compacted (then delete "
-               "the topic, and begin again)";
-    return w->at.records == 0 ? "a restore cannot append to other records"
-                              : "somebody else has written there, or records were deleted";
-}
-
-static int fail_different(krc_restore *r, const struct krc_restore_topic *t,
-                          const struct krc_restore_walk *w, const struct krc_record *there,
-                          const struct krc_record *wanted, const char *field)
-{
-    const struct krc_restored *row = &w->partition->row;
-    krc_fail(r->error, KRC_E_MISMATCH,
-             "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
-             "backup, after %lld equal records: %s; restore under another name, or leave the topic "
-             "out with %s",
-             row->to_topic, (int)row->partition, (long long)there->offset, field, r->backup.unit,
-             (long long)wanted->offset, (long long)w->at.records, explain_difference(t, w, there),
-             r->exclude_label);
-    krc_error_at(r->error, row->to_topic, row->partition, there->offset, -1);
-    return KRC_E_MISMATCH;
-}
 
 struct comparison {
     krc_restore *r;
     const struct krc_restore_topic *t;
+    struct krc_index
+        unexplained; /* the keys of missing records that no later record has replaced yet */
+    struct record_mismatch {
+        const char *field;
+        int64_t there, wanted; /* the offsets on both sides */
+        int64_t records;       /* before it */
+    } mismatch;                /* the last one */
 };
+
+static bool is_target_compacted(const struct comparison *c)
+{
+    return krc_settings_contain(&c->t->settings, "cleanup.policy", "compact");
+}
+
+static const char *explain_difference(const struct comparison *c)
+{
+    if (c->mismatch.there > c->mismatch.records && is_target_compacted(c))
+        return "somebody else has written there, or an earlier restore was compacted (then delete "
+               "the topic, and begin again)";
+    return c->mismatch.records == 0 ? "a restore cannot append to other records"
+                                    : "somebody else has written there, or records were deleted";
+}
+
+static int fail_different(const struct comparison *c, const struct krc_restored *row)
+{
+    const krc_restore *r = c->r;
+    const struct record_mismatch *m = &c->mismatch;
+    krc_fail(r->error, KRC_E_MISMATCH,
+             "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
+             "backup, after %lld equal records: %s; restore under another name, or leave the topic "
+             "out with %s",
+             row->to_topic, (int)row->partition, (long long)m->there, m->field, r->backup.unit,
+             (long long)m->wanted, (long long)m->records, explain_difference(c), r->exclude_label);
+    krc_error_at(r->error, row->to_topic, row->partition, m->there, -1);
+    return KRC_E_MISMATCH;
+}
+
+static uint64_t hash_of_key(const struct krc_record *record)
+{
+    return krc_crc64(0, record->key.data, record->key.len);
+}
+
+/* Passes a saved record that the target lacks, if Kafka may have removed it there.  Compaction leaves an
+ * unused offset, and removes only a tombstone or a record whose key comes again. */
+static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
+                               const struct krc_record *wanted, krc_error *error)
+{
+    if (w->at.target >= c->mismatch.there || wanted->key.data == NULL || !is_target_compacted(c))
+        return fail_different(c, &w->partition->row);
+    if (wanted->value.data == NULL)
+        krc_index_remove(&c->unexplained, hash_of_key(wanted));
+    else
+        KRC_TRY(krc_index_put_number(&c->unexplained, hash_of_key(wanted), 0, error));
+    return krc_restore_walk_pass(w, wanted->offset, w->at.target, 1, error);
+}
 
 /* Force accepts an append time.  If the holds should have prevented it, the user has not chosen it. */
 static int check_append_time(krc_restore *r, const struct krc_restore_topic *t)
@@ -52,7 +79,7 @@ static int check_append_time(krc_restore *r, const struct krc_restore_topic *t)
 static int compare_batch(void *arg, void *owner, krc_batch *batch,
                          const struct krc_batch_info *info, krc_error *error)
 {
-    const struct comparison *c = arg;
+    struct comparison *c = arg;
     krc_restore *r = c->r;
     struct krc_restore_walk *w = owner;
     struct krc_record there, wanted;
@@ -63,10 +90,19 @@ static int compare_batch(void *arg, void *owner, krc_batch *batch,
             w->partition->end_offset = there.offset;
             return KRC_SCAN_ENOUGH;
         }
-        const char *field = krc_record_difference(
-            &there, &wanted, r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME);
+        bool has_own_time = r->forces && info->timestamp_type == KRC_LOG_APPEND_TIME;
+        const char *field = krc_record_difference(&there, &wanted, has_own_time);
         if (field != NULL)
-            return fail_different(r, c->t, w, &there, &wanted, field);
+            c->mismatch =
+                (struct record_mismatch){field, there.offset, wanted.offset, w->at.records};
+        for (; field != NULL; field = krc_record_difference(&there, &wanted, has_own_time)) {
+            KRC_TRY(pass_removed_record(c, w, &wanted, error));
+            KRC_TRY(has_record = krc_restore_walk_record(w, &wanted, error));
+            if (!has_record)
+                return fail_different(c, &w->partition->row);
+        }
+        if (c->unexplained.count > 0)
+            krc_index_remove(&c->unexplained, hash_of_key(&wanted));
         if (there.timestamp_ms != wanted.timestamp_ms &&
             info->timestamp_type == KRC_LOG_APPEND_TIME)
             KRC_TRY(check_append_time(r, c->t));
@@ -91,7 +127,8 @@ static int compare(krc_restore *r, const struct krc_restore_topic *t,
                    struct krc_restore_partition *p, int64_t until)
 {
     static const struct krc_scan_ops ops = {compare_batch, .event = check_event};
-    struct krc_scan scan = {r->logs, &ops, .arg = &(struct comparison){r, t}};
+    struct comparison c = {r, .t = t};
+    struct krc_scan scan = {r->logs, &ops, .arg = &c};
     struct krc_restore_walk w;
     struct krc_position read = {0};
     int rc = krc_restore_walk_begin(r, p, &w);
@@ -100,6 +137,9 @@ static int compare(krc_restore *r, const struct krc_restore_topic *t,
                           r->error);
     if (rc >= 0 && (rc = krc_scan_run(&scan, r->error)) == KRC_E_TIMEOUT)
         krc_error_in(r->error, "cannot read topic %s", p->row.to_topic);
+    if (rc >= 0 && c.unexplained.count > 0)
+        rc = fail_different(&c, &p->row);
+    krc_index_free(&c.unexplained);
     (void)!krc_position(r->logs, p->row.to_topic, p->row.partition, &read);
     krc_scan_clear(&scan);
     krc_backup_end(&w.cursor);
