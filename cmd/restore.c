@@ -182,6 +182,7 @@ static int set_options(struct restore *r, krc_error *error)
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
                     {"exclude", NULL, "--exclude"}, {"no-groups", NULL, "--no-groups"},
                     {"as-it-was", NULL, "--as-it-was"},
+                    {"saved-retention", NULL, "--saved-retention"},
                     {"no-transactions", NULL, "--no-transactions"},
                     {"replication-factor", NULL, "--replication-factor"},
                     {"jsonl", NULL, "--jsonl"}, {"stay-connected", "true", NULL},
@@ -359,6 +360,10 @@ static const struct cmd_flag to_flags[] = {
      "write without transactions, and stop at the first unexpected offset", .set = set_option,
      .abbreviation = "no-"},
     {0, "no-groups", NULL, "neither read nor change any group, as in a drill", .set = set_option},
+    {0, "saved-retention", NULL,
+     "give topics their saved retention, even if it deletes records that were overdue and read at "
+     "the point",
+     .set = set_option},
     {0, "replication-factor", "N",
      "create topics with N replicas, or -1 for the target's default (default: as saved)",
      .set = set_option, .repeat = CMD_REPEAT_REFUSED},

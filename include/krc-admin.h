@@ -902,8 +902,10 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *                         unless there is a start, an end or a history.  Without those, the point
  *                         of an interrupted restore comes first
  *     as-it-was           only the records from each partition's log start offset at the point,
- *                         which is "latest" by default.  A saved retention that would delete some
- *                         at once still needs "force"
+ *                         which is "latest" by default
+ *     saved-retention     give topics their saved retention, and accept existing ones that have it,
+ *                         if it deletes only records that were overdue within a day of the point,
+ *                         and that no saved group has yet to read
  *     history             of a truncated or recreated log: 1 is the first (default: the newest)
  *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
  *     no-groups           neither read nor change any group

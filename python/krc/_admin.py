@@ -357,7 +357,8 @@ class Admin(Handle):
                      no_transactions: bool = False, history: int | None = None,
                      point: int | str | None = None, exclude: str | Iterable[str] = (),
                      no_groups: bool = False, as_it_was: bool = False,
-                     replication_factor: int | None = None) -> "Restore":
+                     replication_factor: int | None = None,
+                     saved_retention: bool = False) -> "Restore":
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
 
@@ -381,6 +382,8 @@ class Admin(Handle):
             no_groups           neither read nor change any group
             as_it_was           only the records from each partition's log start at the point
             replication_factor  of new topics; -1: the target's default; None: the saved one
+            saved_retention     give topics their saved retention, even if it deletes records that
+                                were overdue and read at the point
         """
         options = Options(
             log_dir=paths_of(log_dir), jsonl=paths_of(jsonl), base64=base64, start=start,
@@ -389,6 +392,7 @@ class Admin(Handle):
             force=force, transactional_id_prefix=transactional_id_prefix,
             no_transactions=no_transactions, history=history, point=point,
             exclude=names_of(exclude), no_groups=no_groups, as_it_was=as_it_was,
+            saved_retention=saved_retention,
             replication_factor=replication_factor).select(partitions)
         self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
         return Restore(self, plan)

@@ -174,7 +174,7 @@ static int plan(krc_restore *r)
                           KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
                           KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
                           KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
-                          KRC_USES(REPLICATION_FACTOR);
+                          KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(

@@ -51,10 +51,15 @@ static uint64_t hash_of_key(const struct krc_record *record)
 }
 
 /* Passes a saved record that the target lacks, if Kafka may have removed it there.  Compaction leaves an
- * unused offset, and removes only a tombstone or a record whose key comes again. */
+ * unused offset, and removes only a tombstone or a record whose key comes again.  Retention moves the
+ * log start past the record. */
 static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
                                const struct krc_record *wanted, krc_error *error)
 {
+    const struct krc_restore_partition *p = w->partition;
+    if (c->t->overdue.are_given_up && wanted->offset < p->overdue_until &&
+        w->at.target <= p->log_start && w->at.records < p->log_start)
+        return krc_restore_walk_pass(w, wanted->offset, w->at.records, 1, error);
     if (w->at.target >= c->mismatch.there || wanted->key.data == NULL || !is_target_compacted(c))
         return fail_different(c, &w->partition->row);
     if (wanted->value.data == NULL)
@@ -170,6 +175,8 @@ static int check_start(krc_restore *r, const struct krc_restore_topic *t,
                         "topic's retention, and delete the topic to begin again",
                         p->row.to_topic, (int)p->row.partition, (long long)start);
     p->done.target = krc_greatest(p->done.target, start);
+    if (t->overdue.are_given_up && p->overdue_until > 0)
+        return KRC_OK;
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(p->row.topic),
                       "topic %s has had records that are deleted now; if an earlier restore wrote "
                       "them, they are written again",

@@ -353,6 +353,9 @@ int krc_restore_make_plan(krc_restore *r)
     r->forces = krc_option_number(r->options, KRC_OPTION_FORCE);
     KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_FORCE), &r->force_label));
     KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_EXCLUDE), &r->exclude_label));
+    r->wants_saved_retention = krc_option_number(r->options, KRC_OPTION_SAVED_RETENTION);
+    KRC_TRY(
+        join(r, "", krc_option_label(r->options, KRC_OPTION_SAVED_RETENTION), &r->retention_label));
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));

@@ -73,6 +73,7 @@ struct krc_restore_partition {
     int64_t withheld_from;         /* where the point begins to leave transactions out */
     struct krc_log_offsets listed; /* of the target, for the next catching up */
     bool is_listed;
+    int64_t overdue_until; /* the saved retention may delete the records before this offset */
 };
 
 struct krc_restore_topic {
@@ -96,13 +97,18 @@ struct krc_restore_topic {
     int16_t replicas;    /* to create it with; -1: the target's default */
     struct krc_topic_preview preview; /* of a topic to create */
     struct krc_topic_call *call;
+    struct krc_overdue_records { /* overdue.h */
+        int64_t records;
+        bool are_given_up;
+        const char *objection; /* why they are not; NULL: there is none, or nobody has asked */
+    } overdue;
 };
 
 struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
-    const char *store_path, *force_label, *exclude_label; /* no store: NULL */
-    bool forces, has_alter_api;
+    const char *store_path, *force_label, *exclude_label, *retention_label; /* no store: NULL */
+    bool forces, wants_saved_retention, has_alter_api;
     bool needs_point;      /* so it must not be executed: earlier_point.h */
     bool has_chosen_point; /* by its id or time */
     bool is_behind;        /* standby.h */

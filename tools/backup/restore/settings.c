@@ -50,7 +50,7 @@ static bool exceeds(int64_t number, const struct krc_topic_settings *settings, c
 }
 
 /* Kafka's default policy is "delete". */
-static bool has_retention(const struct krc_topic_settings *settings)
+bool krc_settings_have_retention(const struct krc_topic_settings *settings)
 {
     return krc_settings_find(settings, POLICY) == NULL ||
            krc_settings_contain(settings, POLICY, "delete");
@@ -60,16 +60,25 @@ static bool has_retention(const struct krc_topic_settings *settings)
 static bool would_delete(const struct krc_restore_topic *t,
                          const struct krc_topic_settings *settings, const char *name)
 {
-    if (!has_retention(settings))
+    if (!krc_settings_have_retention(settings))
         return false;
     if (strcmp(name, "retention.ms") == 0)
         return exceeds(krc_now_ms() - extremes_of(t).oldest_ms, settings, name);
     return strcmp(name, "retention.bytes") == 0 && exceeds(extremes_of(t).bytes, settings, name);
 }
 
+/* The same, but overdue records that the restore gives up do not count. */
+static bool would_delete_needed(const struct krc_restore_topic *t,
+                                const struct krc_topic_settings *settings, const char *name)
+{
+    int64_t saved = krc_settings_number(&t->wanted, name);
+    return would_delete(t, settings, name) &&
+           (!t->overdue.are_given_up || saved < 0 || exceeds(saved, settings, name));
+}
+
 bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t)
 {
-    return would_delete(t, &t->settings, "retention.bytes");
+    return would_delete_needed(t, &t->settings, "retention.bytes");
 }
 
 static bool is_compacting(const struct krc_topic_settings *settings)
@@ -189,7 +198,7 @@ bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *na
     if (stage_of(name) == STAGE_POLICY)
         return stage_of(other) == STAGE_COMPACTION && is_compacting(&t->wanted);
     return stage_of(name) == STAGE_RETENTION && stage_of(other) == STAGE_POLICY &&
-           !has_retention(&t->wanted);
+           !krc_settings_have_retention(&t->wanted);
 }
 
 /* Whether records depend on it.  Then it is wanted even if the topic had it from its brokers. */
@@ -265,7 +274,8 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
         if (is_limited(s, LAG_MAX))
             KRC_TRY(propose(r, to, LAG_MAX, NO_LIMIT));
     }
-    if (has_retention(s) && !(holds == KRC_HOLDS_FORCED && r->forces))
+    if (krc_settings_have_retention(s) &&
+        !(holds == KRC_HOLDS_FORCED && (r->forces || t->overdue.are_given_up)))
         KRC_TRY(hold_retention(r, t, s, holds, to));
     if (has_setting(s, TIME_TYPE, "LogAppendTime"))
         KRC_TRY(propose(r, to, TIME_TYPE, "CreateTime"));
@@ -426,7 +436,8 @@ static bool may_delete_others(const struct krc_restore_topic *t, const char *nam
 {
     int64_t found = strcmp(name, "retention.ms") == 0 ? t->found_ms : t->found_bytes;
     return t->others != KRC_OTHERS_EMPTY && stage_of(name) == STAGE_RETENTION &&
-           has_retention(&t->wanted) && exceeds(found < 0 ? INT64_MAX : found, &t->wanted, name);
+           krc_settings_have_retention(&t->wanted) &&
+           exceeds(found < 0 ? INT64_MAX : found, &t->wanted, name);
 }
 
 static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
@@ -437,13 +448,19 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
                           "topic %s does not get its saved %s=%s, which may delete records in its "
                           "other partitions; set it later, or restore all partitions",
                           t->to_name, s->name, s->value);
-    if (r->forces || !would_delete(t, &t->wanted, s->name))
+    if (r->forces || !would_delete_needed(t, &t->wanted, s->name))
         return propose(r, &t->changes, s->name, s->value);
-    return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                      "topic %s does not get its saved %s=%s, which would delete restored "
-                      "records at once; set it after they are read; %s sets it now, and also "
-                      "rewinds groups that are further on",
-                      t->to_name, s->name, s->value, r->force_label);
+    if (t->overdue.objection != NULL)
+        return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                          "topic %s does not get its saved %s=%s, which would delete restored "
+                          "records at once, although %s; set it after they are read",
+                          t->to_name, s->name, s->value, t->overdue.objection);
+    return KRC_REPORT(
+        r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+        "topic %s does not get its saved %s=%s, which would delete restored "
+        "records at once; set it after they are read; %s sets it if they were overdue and read at "
+        "the point; %s sets it now, and also rewinds groups that are further on",
+        t->to_name, s->name, s->value, r->retention_label, r->force_label);
 }
 
 int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
@@ -478,7 +495,8 @@ bool krc_restore_holds_retention(const struct krc_restore_topic *t)
     static const char *const names[] = {"retention.ms", "retention.bytes"};
     bool holds = false;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        holds |= would_delete(t, &t->wanted, names[i]) && !would_delete(t, &t->settings, names[i]);
+        holds |= would_delete_needed(t, &t->wanted, names[i]) &&
+                 !would_delete(t, &t->settings, names[i]);
     return holds && t->converges;
 }
 
@@ -509,6 +527,17 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
                        const char *harm)
 {
     const char *value = krc_settings_find(&t->settings, name)->value;
+    if (!r->forces && r->wants_saved_retention && stage_of(name) == STAGE_RETENTION)
+        return KRC_REPORT(
+            r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+            "topic %s has %s=%s, which would %s, although %s; set it to -1 until they are read",
+            t->to_name, name, value, harm,
+            t->overdue.objection != NULL ? t->overdue.objection : "the saved retention keeps more");
+    if (!r->forces && stage_of(name) == STAGE_RETENTION && has_setting(&t->wanted, name, value))
+        KRC_TRY(KRC_REPORT(r, NOTE, KRC_NOWHERE,
+                           "%s accepts a topic's saved retention, if the records that it deletes "
+                           "were overdue and read at the point",
+                           r->retention_label));
     return r->forces
                ? KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                             "topic %s has %s=%s, which will %s", t->to_name, name, value, harm)
@@ -528,8 +557,8 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
         bool does_harm;
         const char *harm;
     } checks[] = {
-        {"retention.ms", would_delete(t, s, "retention.ms"), "delete old records at once"},
-        {"retention.bytes", would_delete(t, s, "retention.bytes"), "delete records at once"},
+        {"retention.ms", would_delete_needed(t, s, "retention.ms"), "delete old records at once"},
+        {"retention.bytes", would_delete_needed(t, s, "retention.bytes"), "delete records at once"},
         {TIME_TYPE, krc_settings_contain(s, TIME_TYPE, "LogAppendTime"), "replace the timestamps"},
         {BEFORE_MAX, exceeds(age, s, BEFORE_MAX), "reject old records"},
         {AFTER_MAX, exceeds(lead, s, AFTER_MAX), "reject timestamps in the future"},

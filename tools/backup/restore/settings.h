@@ -65,6 +65,8 @@ bool krc_restore_contradicts_settings(const struct krc_restore_topic *t, int16_t
 /* Whether a log that lacks one of `changes` may alter or delete records, and not just reject them. */
 bool krc_restore_changes_protect_records(const struct krc_restore_topic *t);
 
+bool krc_settings_have_retention(const struct krc_topic_settings *settings);
+
 /* The size of the largest batch that such a topic takes. */
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings);
 

@@ -4,6 +4,7 @@
 #include "admin/calls.h"
 #include "backup/restore/creation.h"
 #include "backup/restore/differences.h"
+#include "backup/restore/overdue.h"
 #include "backup/restore/own_point.h"
 #include "backup/restore/packing.h"
 #include "backup/restore/settings.h"
@@ -221,6 +222,7 @@ int krc_restore_look_up_topics(krc_restore *r)
     KRC_TRY(for_topics(r, check_existing));
     KRC_TRY(send_and_await_topics(r, false));
     KRC_TRY(for_topics(r, krc_restore_want_settings));
+    KRC_TRY(for_topics(r, krc_restore_judge_overdue));
     KRC_TRY(for_topics(r, look_at_others));
     KRC_TRY(for_topics(r, look_for_keyless));
     KRC_TRY(for_topics(r, learn_settings));
@@ -255,6 +257,11 @@ static int check_new(krc_restore *r, struct krc_restore_topic *t)
 
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
 {
+    if (t->overdue.are_given_up && t->overdue.records > 0)
+        KRC_TRY(KRC_REPORT(
+            r, NOTE, KRC_IN_TOPIC(t->name),
+            "topic %s has %lld overdue record%s, which its saved retention may delete at once",
+            t->to_name, (long long)t->overdue.records, t->overdue.records == 1 ? "" : "s"));
     if (krc_restore_creates(t))
         return check_new(r, t);
     if (krc_restore_lacks_records(t) && !may_alter(r, t)) {
@@ -413,6 +420,7 @@ static int queue_changes(krc_restore *r, struct krc_restore_topic *t)
 {
     if (!t->converges)
         return krc_restore_report_differences(r, t);
+    KRC_TRY(krc_restore_judge_overdue(r, t)); /* records have aged since the plan */
     KRC_TRY(watch_others(r, t));
     KRC_TRY(check_changes(r, t, &t->settings));
     if (t->changes.count > 0 && t->others == KRC_OTHERS_BUSY)

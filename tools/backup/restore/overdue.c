@@ -1,0 +1,102 @@
+/*
+ * Finds the records that a saved retention would delete now.  Kafka deletes only from the start of a log, so
+ * the search ends at the first record that stays.
+ */
+#include "backup/restore/overdue.h"
+
+#include "backup/restore/settings.h"
+#include "base/clock.h"
+
+enum { OVERDUE_GRACE_MS = 24 * 60 * 60 * 1000 };
+
+struct overdue_search {
+    struct krc_restore_topic *topic;
+    struct krc_restore_partition *partition;
+    int64_t retention_ms, retention_bytes; /* negative: unlimited */
+    int64_t now_ms, point_ms;
+    int64_t first_unread;
+    int64_t batch_end,
+        later_bytes; /* the last offset of the present batch, and the bytes after it */
+    bool has_ended;
+};
+
+/* A group below the log start had lost its place already. */
+static int64_t first_unread_offset(const struct krc_restore_topic *t,
+                                   const struct krc_backup_part *part)
+{
+    const struct krc_committed *row;
+    int64_t start = part->in_point != NULL ? krc_greatest(part->in_point->start, 0) : 0,
+            first = INT64_MAX;
+    for (size_t i = 0; (row = krc_committed_at(t->saved.offsets, i)) != NULL; i++)
+        if (row->partition == part->partition && row->offset >= start)
+            first = krc_least(first, row->offset);
+    return first;
+}
+
+static bool is_overdue_at(const struct overdue_search *s, int64_t record_ms, int64_t time_ms)
+{
+    return (s->retention_bytes >= 0 && s->later_bytes >= s->retention_bytes) ||
+           (s->retention_ms >= 0 && record_ms >= 0 && time_ms - record_ms > s->retention_ms);
+}
+
+static void give_up_until(struct overdue_search *s, int64_t until, int64_t record_ms)
+{
+    s->partition->overdue_until = until;
+    if (!is_overdue_at(s, record_ms, s->point_ms + OVERDUE_GRACE_MS))
+        s->topic->overdue.objection = "they were not overdue within a day of a restore point";
+    else if (until > s->first_unread)
+        s->topic->overdue.objection = "a saved group has yet to read them";
+}
+
+static int count_if_overdue(void *arg, const struct krc_batch_header *header,
+                            const struct krc_record *record, krc_error *error)
+{
+    struct overdue_search *s = arg;
+    (void)error;
+    s->later_bytes -= header->last_offset != s->batch_end ? header->size : 0;
+    s->batch_end = header->last_offset;
+    s->has_ended = !is_overdue_at(s, record->timestamp_ms, s->now_ms);
+    if (!s->has_ended) {
+        s->topic->overdue.records++;
+        give_up_until(s, record->offset + 1, record->timestamp_ms);
+    }
+    return s->has_ended || s->topic->overdue.objection != NULL;
+}
+
+/* A standby has the records of its earlier runs, too.  Those that only the point has are judged together. */
+static int judge_overdue_partition(krc_restore *r, struct krc_restore_topic *t,
+                                   struct krc_restore_partition *p)
+{
+    const struct krc_backup_part *part = p->part;
+    struct overdue_search s = {t,
+                               p,
+                               krc_settings_number(&t->wanted, "retention.ms"),
+                               krc_settings_number(&t->wanted, "retention.bytes"),
+                               krc_now_ms(),
+                               r->backup.point.time_ms,
+                               first_unread_offset(t, part),
+                               .batch_end = -1,
+                               .later_bytes = part->bytes};
+    struct krc_offset_range range = {part->from, krc_least(part->until, part->read_until)};
+    if (krc_has_checkpoint(part))
+        range.from =
+            krc_greatest(part->saved_from, part->in_point != NULL ? part->in_point->start : 0);
+    if (range.from >= part->until || !is_overdue_at(&s, part->oldest_ms, s.now_ms))
+        return KRC_OK;
+    if (range.from < range.to)
+        KRC_TRY(krc_backup_read_range(&r->backup, part, range, count_if_overdue, &s, r->error));
+    if (!s.has_ended && range.to < part->until && is_overdue_at(&s, part->newest_ms, s.now_ms))
+        give_up_until(&s, part->until, part->newest_ms);
+    return KRC_OK;
+}
+
+int krc_restore_judge_overdue(krc_restore *r, struct krc_restore_topic *t)
+{
+    t->overdue = (struct krc_overdue_records){0};
+    if (!r->wants_saved_retention || !krc_settings_have_retention(&t->wanted))
+        return KRC_OK;
+    for (size_t i = 0; i < t->count && t->overdue.objection == NULL; i++)
+        KRC_TRY(judge_overdue_partition(r, t, &t->partitions[i]));
+    t->overdue.are_given_up = t->overdue.objection == NULL;
+    return KRC_OK;
+}

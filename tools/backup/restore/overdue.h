@@ -1,0 +1,13 @@
+/*
+ * Decides whether the option saved-retention may give a topic its saved retention, although Kafka may then
+ * delete restored records at once.
+ */
+#ifndef KRC_BACKUP_RESTORE_OVERDUE_H
+#define KRC_BACKUP_RESTORE_OVERDUE_H
+
+#include "backup/restore/restore.h"
+
+/* Sets the topic's `overdue`, and each partition's `overdue_until`.  The result depends on the time. */
+int krc_restore_judge_overdue(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
+
+#endif
