@@ -47,6 +47,7 @@ static void print_status_json(const struct krc_backup_status *s)
         krc_line_text(&line, "failure", s->failure);
         krc_line_text(&line, "loss", s->loss);
         krc_line_count(&line, "lossTime", s->loss_ms);
+        krc_line_count(&line, "checked", s->checked_ms);
     }
     krc_line_end(&line);
 }
@@ -107,6 +108,9 @@ static void print_status(const struct krc_backup_status *s)
     else
         puts("size          unknown until krc backup has counted it");
     print_last_run(s);
+    cmd_format_datetime(s->checked_ms, time);
+    if (s->checked_ms < s->run_begun_ms || s->is_running)
+        printf("files checked %s\n", s->checked_ms >= 0 ? time : "not all of them yet");
     cmd_format_datetime(s->loss_ms, time);
     if (s->loss != NULL)
         printf("last loss     %s, %s\n", time, s->loss);

@@ -775,6 +775,7 @@ struct krc_backup_status {
     const char *failure; /* of that run, or of the one before it while it runs; NULL: none */
     const char *loss;    /* the last one that a run or a repair has found; NULL: none */
     int64_t loss_ms;     /* when */
+    int64_t checked_ms;  /* runs have looked for every file since this time */
     /* may grow */
 };
 

@@ -129,7 +129,7 @@ class BackupStatus(Structure):
                 *fields(c_int64, "confirmed_ms oldest_point oldest_point_ms topics partitions"),
                 *fields(c_int64, "groups files bytes run_begun_ms run_ended_ms"),
                 ("is_running", c_bool), ("failure", c_char_p), ("loss", c_char_p),
-                ("loss_ms", c_int64)]
+                ("loss_ms", c_int64), ("checked_ms", c_int64)]
 
 
 class Pruned(Structure):

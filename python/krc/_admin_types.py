@@ -266,6 +266,7 @@ class BackupStatus:
     failure: str | None  # of the last run
     loss: str | None = None  # the last one that a run or a repair has found
     loss_ms: int | None = None
+    checked_ms: int | None = None  # runs have looked for every file since this time
 
     def __bool__(self) -> bool:
         return self.is_ok

@@ -108,6 +108,9 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
     krc_build(head, ",\"cause\":\"%s\",\"checked\":%lld,\"lossTime\":%lld,\"loss\":",
               failure_causes[r->cause], (long long)r->checked_ms, (long long)r->loss_ms);
     krc_build_json(head, r->loss);
+    if (r->pass.position > 0)
+        krc_build(head, ",\"passBegun\":%lld,\"passPosition\":%lld", (long long)r->pass.begun_ms,
+                  (long long)r->pass.position);
     if (r->mended_ms > 0)
         krc_build(head, ",\"mended\":%lld", (long long)r->mended_ms);
     krc_build(head, ",\"lastingBytes\":%lld,\"damage\":[", (long long)r->size.lasting_bytes);
@@ -158,6 +161,8 @@ static void parse_optional_fields(struct krc_run_record *r, const struct krc_jso
     r->loss_ms = krc_greatest(krc_json_natural_of(head, "lossTime", INT64_MAX), 0);
     r->size.lasting_bytes = krc_greatest(krc_json_natural_of(head, "lastingBytes", INT64_MAX), 0);
     r->mended_ms = krc_greatest(krc_json_natural_of(head, "mended", INT64_MAX), 0);
+    r->pass.begun_ms = krc_greatest(krc_json_natural_of(head, "passBegun", INT64_MAX), 0);
+    r->pass.position = krc_greatest(krc_json_natural_of(head, "passPosition", UINT16_MAX), 0);
     r->checked_ms = krc_greatest(krc_json_natural_of(head, "checked", INT64_MAX), 0);
 }
 

@@ -59,7 +59,10 @@ struct krc_run_record {
     char loss[1024];                /* the last one that a run or a repair has found; "": none */
     int64_t loss_ms;
     struct krc_damage_list damage; /* as backup/run/file_check.h finds it */
-    int64_t checked_ms;            /* when a run last looked for all files; 0: unknown */
+    int64_t checked_ms;            /* since when runs have looked for all files; 0: unknown */
+    struct {
+        int64_t begun_ms, position; /* where its next slice begins; 0: no pass is under way */
+    } pass;                         /* over the files of a large archive */
 };
 
 /* 1: there is one.  KRC_E_CORRUPT.  After an error, it is all zero. */

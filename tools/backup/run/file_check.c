@@ -4,21 +4,26 @@
 #include "backup/run/file_check.h"
 
 #include "archive/load.h"
+#include "base/crc.h"
 #include "consumer/config/config.h"
 
 struct damage_search {
+    struct krc_file_slice slice;
+    const struct krc_damage_list *known;
     struct krc_damage_list found;
     struct krc_partition_map partitions; /* of that */
     krc_error *error;
 };
 
-static bool had_damage(const void *list, const char *topic, int32_t partition)
+static bool is_to_check(const void *search, const char *topic, int32_t partition)
 {
-    const struct krc_damage_list *damage = list;
+    const struct damage_search *s = search;
+    const struct krc_damage_list *damage = s->known;
     for (size_t i = 0; i < damage->count; i++)
         if (damage->ranges[i].partition == partition && strcmp(damage->ranges[i].topic, topic) == 0)
             return true;
-    return false;
+    int64_t hash = krc_crc32((uint32_t)partition, topic, strlen(topic)) % KRC_SLICE_END;
+    return hash >= s->slice.from && hash < s->slice.to;
 }
 
 static int keep_first_damage(void *arg, const struct krc_flaw *f)
@@ -82,15 +87,15 @@ static int search_manifest(struct damage_search *s, const struct krc_saved_point
     return rc;
 }
 
-int krc_check_files(struct krc_damage_list *damage, enum krc_checked_files which,
+int krc_check_files(struct krc_damage_list *damage, struct krc_file_slice which,
                     const struct krc_saved_point *point, const char *archive,
                     const krc_config *config, krc_error *error)
 {
-    struct damage_search s = {.error = error};
+    struct damage_search s = {which, damage, .error = error};
     struct krc_manifest_scope scope = KRC_ALL_FILES;
-    scope.selects = which == KRC_CHECK_DAMAGED ? had_damage : NULL;
-    scope.selection = damage;
-    int rc = which == KRC_CHECK_ALL || damage->count > 0;
+    scope.selects = which.to - which.from < KRC_SLICE_END ? is_to_check : NULL;
+    scope.selection = &s;
+    int rc = which.from < which.to || damage->count > 0;
     while (rc == 1) {
         struct krc_manifest *m;
         if ((rc = krc_manifest_open_part(&m, archive, config->store_file, config, &scope, error)) >=

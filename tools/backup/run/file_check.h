@@ -6,14 +6,17 @@
 
 #include "backup/points/judge.h"
 
-enum krc_checked_files {
-    KRC_CHECK_DAMAGED, /* those of the partitions that had damage */
-    KRC_CHECK_ALL,     /* this reads every commit */
+/* The partitions whose names hash into this range.  Those that had damage are checked in any case. */
+enum { KRC_SLICE_END = 1 << 16 };
+struct krc_file_slice {
+    int64_t from, to;
 };
+#define KRC_CHECK_DAMAGED ((struct krc_file_slice){0, 0})
+#define KRC_CHECK_ALL ((struct krc_file_slice){0, KRC_SLICE_END}) /* this reads every commit */
 
 /* Replaces `damage` by the first that each log of the point has now, and by the first missing file of
  * each history that only earlier points have. */
-int krc_check_files(struct krc_damage_list *damage, enum krc_checked_files which,
+int krc_check_files(struct krc_damage_list *damage, struct krc_file_slice which,
                     const struct krc_saved_point *point, const char *archive,
                     const krc_config *config, krc_error *error) KRC_MUST_USE;
 

@@ -27,7 +27,7 @@ enum {
     DAY_IN_MS = 24 * HOUR_IN_MS,
     FEW_FILES = 3000,    /* are counted each time; more, once a day */
     FEW_PAGES = 3,       /* list those */
-    MANY_FILES = 100000, /* are left to verify, unless damage is known */
+    MANY_FILES = 100000, /* are checked by one run, roughly */
 };
 
 static bool is_record_late(void *arg)
@@ -189,8 +189,8 @@ static bool is_of_other_day(const struct krc_archive_size *size)
 }
 
 /* Unless that is cheap, files are checked once a day, after a failure, and before the points that were
- * good at the last check expire. */
-static enum krc_checked_files files_to_check(const struct krc_maintenance *s)
+ * good at the last check expire.  Such a pass over many files takes several runs. */
+static struct krc_file_slice files_to_check(const struct krc_maintenance *s)
 {
     const struct krc_run_record *r = &s->record;
     bool is_due = r->checked_ms / DAY_IN_MS != krc_now_ms() / DAY_IN_MS ||
@@ -199,10 +199,22 @@ static enum krc_checked_files files_to_check(const struct krc_maintenance *s)
     if (!s->layout.exists && r->size.measured_ms == 0 &&
         krc_outcome_is_harmless(s->outcome, INT64_MAX))
         return KRC_CHECK_DAMAGED; /* this run has just written them, and has met no loss */
-    return is_check_cheap(s) || (is_due && r->size.files < MANY_FILES) ||
-                   r->cause == KRC_FAILED_ARCHIVE
-               ? KRC_CHECK_ALL
-               : KRC_CHECK_DAMAGED;
+    if (is_check_cheap(s) || r->cause == KRC_FAILED_ARCHIVE)
+        return KRC_CHECK_ALL;
+    if (!is_due && r->pass.position == 0)
+        return KRC_CHECK_DAMAGED;
+    int64_t width = KRC_SLICE_END / (r->size.files / MANY_FILES + 1) + 1;
+    return (struct krc_file_slice){r->pass.position,
+                                   krc_least(r->pass.position + width, KRC_SLICE_END)};
+}
+
+static void advance_pass(struct krc_run_record *r, struct krc_file_slice checked)
+{
+    if (checked.from == 0)
+        r->pass.begun_ms = krc_now_ms();
+    if (checked.to == KRC_SLICE_END)
+        r->checked_ms = r->pass.begun_ms;
+    r->pass.position = checked.to % KRC_SLICE_END;
 }
 
 /* The round has reported the doubts. */
@@ -231,9 +243,11 @@ static int check_and_prune(struct krc_maintenance *s, const struct krc_saved_poi
                            int64_t memory_ms, krc_error *error)
 {
     struct krc_damage_list *damage = &s->record.damage;
-    enum krc_checked_files which = files_to_check(s);
+    struct krc_file_slice which = files_to_check(s);
     KRC_TRY(krc_check_files(damage, which, newest, s->archive, s->config, error));
-    if (which == KRC_CHECK_ALL || s->record.size.measured_ms == 0)
+    if (which.to > 0)
+        advance_pass(&s->record, which);
+    if (s->record.size.measured_ms == 0)
         s->record.checked_ms = krc_now_ms();
     if (s->keep_ms == 0 || !krc_outcome_is_harmless(s->outcome, memory_ms))
         return KRC_OK;

@@ -90,6 +90,7 @@ static int check_last_run(struct backup_check *c)
     s->is_running = r->ended_ms == 0 && !krc_run_note_kill(r);
     s->loss = r->loss_ms > 0 ? r->loss : NULL;
     s->loss_ms = r->loss_ms > 0 ? r->loss_ms : -1;
+    s->checked_ms = r->checked_ms > 0 ? r->checked_ms : -1;
     s->failure = r->failure[0] != '\0' ? r->failure : NULL;
     if (!has_failed_by_itself(r))
         return KRC_OK;
@@ -288,7 +289,8 @@ int krc_check_backup(const krc_config *config, const char *archive, const krc_op
                                                   .oldest_point_ms = -1,
                                                   .run_begun_ms = -1,
                                                   .run_ended_ms = -1,
-                                                  .loss_ms = -1};
+                                                  .loss_ms = -1,
+                                                  .checked_ms = -1};
     int rc = check_whole_backup(&c, archive);
     krc_saved_point_free(&c.point);
     krc_storage_close(c.storage);
