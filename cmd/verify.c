@@ -28,7 +28,7 @@ struct verifying {
     int64_t faults, remarks;      /* of those, in the histories that were reported */
     struct cmd_progress progress;
     int64_t checked, total, records; /* partitions, and their records */
-    bool json;
+    bool json, saves_result;
 };
 
 /* ---- The log and its other files ------------------------------------------------------------- */
@@ -131,7 +131,7 @@ static bool is_to_be_verified(const void *source, const char *topic, int32_t par
 static int verify_all(struct verifying *v, krc_error *error)
 {
     const struct krc_archive_checks checks = {is_to_be_verified, &v->source, &v->findings,
-                                              report_history, v};
+                                              report_history,    v,          v->saves_result};
     size_t kept = 0;
     v->total = (int64_t)v->count;
     for (size_t i = 0; i < v->count; i++) {
@@ -275,6 +275,9 @@ static const struct cmd_flag flags[] = {
      .set = set_dump, .least = KRC_DUMP_BATCHES},
     {0, "records", NULL, "also print records, those of internal topics decoded", .set = set_dump,
      .least = KRC_DUMP_RECORDS},
+    {0, "save-result", NULL,
+     "store the damage that is found in the backup, so that krc status reports it until a repair",
+     .set = cmd_set_true, .at = offsetof(struct verifying, saves_result)},
     {'J', "json", NULL,
      "print each finding as a line of JSON, and nothing else, on standard output",
      .set = cmd_set_true, .at = offsetof(struct verifying, json)},

@@ -1050,9 +1050,10 @@ KRC_API bool krc_verification_is_sound(const krc_verification *verification);
 
 /*
  * Reads all files, and checks them and the saved groups against the manifest, as krc verify does.  A
- * damaged or missing file does not fail the call: check krc_verification_is_sound.  Option:
+ * damaged or missing file does not fail the call: check krc_verification_is_sound.  Options:
  *
  *     log-dir     a place to which finished files were moved, or another member's archive; repeatable
+ *     save-result store the damage in the backup, so that krc_check_backup reports it until a repair
  */
 KRC_API int krc_verify_archive(const krc_config *config, const char *archive,
                                const krc_options *options, krc_verification **verification,

@@ -28,3 +28,30 @@ def test_runs_check_a_large_backup_in_turn(s: Scene, partition: str) -> None:
     s.back_up(status=None)
     assert partition in s.back_up(status=3).stderr
     assert s.status(status=3)["checked"] > 1
+
+
+def test_status_knows_a_saved_result_until_the_repair(s: Scene) -> None:
+    verify = "verify", "-d", s.archive
+    s.back_up("--compress", "none")
+    path, before = s.files("a-0/*")[0], s.files()
+    path.write_bytes(path.read_bytes()[:-2] + b"XX")
+    krc(*verify, status=1)
+    assert s.status()["ok"] and s.files() == before
+    krc(*verify, "--save-result", status=1)
+    s.back_up()
+    krc(*verify, "--save-result", "-tb", status=0)
+    s.repair("--execute", "-tb", status=0)
+    s.repair()
+    assert path.name in krc("status", s.archive, status=3).stdout
+    s.status("-tb")
+    s.repair("--execute", status=0)
+    s.status()
+
+
+def test_a_damaged_result_is_reported_and_replaced(s: Scene) -> None:
+    s.back_up()
+    (s.archive / "_krc/verified").write_text("{")
+    s.status(status=3)
+    krc("verify", "-d", s.archive / "a-0", "--save-result", status=1)
+    krc("verify", "-d", s.archive, "--save-result", status=0)
+    s.status()

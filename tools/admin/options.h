@@ -64,6 +64,7 @@ enum krc_option {
     KRC_OPTION_JOIN,
     KRC_OPTION_MAX_AGE_MS,
     KRC_OPTION_IGNORE_POINTS,
+    KRC_OPTION_SAVE_RESULT,
     /* these have setters of their own */
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,

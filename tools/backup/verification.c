@@ -78,8 +78,9 @@ static int by_verified_history(const void *left, const void *right)
 static int verify_open(krc_verification *v, struct krc_archives *set, const char *archive,
                        const krc_options *options, krc_error *error)
 {
-    const struct krc_archive_checks checks = {krc_options_cover, options, &v->findings,
-                                              add_verified, v};
+    const struct krc_archive_checks checks = {
+        krc_options_cover, options, &v->findings,
+        add_verified,      v,       krc_option_number(options, KRC_OPTION_SAVE_RESULT)};
     if (set->count == 0 || set->other_count > 0)
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "%s is no archive, and has no files of one; if the replay kept its store "
@@ -120,8 +121,9 @@ int krc_verify_archive(const krc_config *config, const char *archive, const krc_
 {
     krc_error why = {0};
     *verification = NULL;
-    KRC_TRY(krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(LOG_DIR),
-                              __func__, error));
+    KRC_TRY(krc_options_check(
+        options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(LOG_DIR) | KRC_USES(SAVE_RESULT),
+        __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to verify: name an archive");
     krc_verification *result = calloc(1, sizeof *result);

@@ -100,7 +100,7 @@ def test_python_has_all_of_the_admin_header():
 def test_python_has_all_options():
     rows = re.findall(r'^    ROW\(\w+, "([\w-]+)"', Path("tools/admin/options.c").read_text(), re.M)
     methods = [*vars(krc.Admin).values(), krc.Offsets.from_text, krc.Offsets.to_text, krc.prune,
-               krc.list_files, krc.run_backup, krc.check_backup]
+               krc.list_files, krc.run_backup, krc.check_backup, krc.verify_archive]
     keywords = {name for one in methods for name in getattr(one, "__kwdefaults__", None) or ()}
     assert rows and {name.replace("-", "_") for name in rows} - keywords \
         == {"no_json", "stay_connected"}

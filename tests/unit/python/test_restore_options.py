@@ -1,6 +1,9 @@
 """The choices of a restore reach the library."""
 
+from pathlib import Path
+
 from logs import TIME
+from scripted import Scripted
 
 import krc
 
@@ -27,3 +30,19 @@ def test_a_drill_of_one_topic_as_it_was(brokers, tmp_path):
     assert [(row.to_topic, row.restored) for row in restore] == [("drill.t", 1)]
     assert restore.changes == () and brokers.tell("replicas drill.t") == "1"
     assert restore.point_time_ms == krc.list_points(tmp_path)[-1].time_ms
+
+
+def test_saved_retention_and_a_saved_result(brokers: Scripted, tmp_path: Path) -> None:
+    servers = {"bootstrap.servers": brokers.address}
+    brokers.tell("create t 1")
+    brokers.tell("set t retention.ms 1000")
+    brokers.tell("produce t 0 0 1 k overdue")
+    krc.run_backup(servers, to=tmp_path)
+    brokers.tell("clear")
+    with krc.Admin(servers) as admin:
+        admin.plan_restore(log_dir=tmp_path, saved_retention=True).apply()
+    assert "retention.ms=1000" in brokers.tell("dump")
+    next(tmp_path.glob("t-0/*")).unlink()
+    assert (status := krc.check_backup(tmp_path)) and status.checked_ms >= status.run_begun_ms
+    krc.verify_archive(tmp_path, save_result=True)
+    assert not krc.check_backup(tmp_path)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "backup/points/run_record.h"
+#include "backup/points/verified.h"
 #include "backup/repair/repair.h"
 #include "base/clock.h"
 
@@ -132,5 +133,8 @@ int krc_repair_record(struct krc_repairing *r)
             r, NOTE, KRC_NOWHERE,
             "back up next: until a run succeeds, krc status repeats why the last one failed");
     krc_run_record_free(&record);
+    if (rc >= 0 && krc_repair_failure(r) == NULL &&
+        krc_listing_find(&r->listing, KRC_VERIFIED) != NULL)
+        rc = krc_verified_save(r->storage, krc_options_cover, r->options, NULL, r->error);
     return rc;
 }

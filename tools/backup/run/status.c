@@ -10,6 +10,7 @@
 #include "backup/points/catalog.h"
 #include "backup/points/judge.h"
 #include "backup/points/run_record.h"
+#include "backup/points/verified.h"
 #include "backup/run/layout.h"
 #include "base/clock.h"
 #include "consumer/config/config.h"
@@ -257,6 +258,7 @@ static int check_whole_backup(struct backup_check *c, const char *archive)
     KRC_TRY(check_last_run(c));
     KRC_TRY(check_points_of_backup(c));
     KRC_TRY(report_damage_of_run(c));
+    KRC_TRY(krc_verified_report(c->storage, c->options, &c->result->findings, c->error));
     KRC_TRY(check_age(c));
     if (size->measured_ms == 0)
         KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));

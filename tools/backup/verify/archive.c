@@ -5,6 +5,7 @@
 
 #include "archive/source/archive_source.h"
 #include "backup/points/catalog.h"
+#include "backup/points/verified.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/at_point.h"
 #include "backup/restore/saved_topics.h"
@@ -480,7 +481,11 @@ static int prove(struct proving *v)
     KRC_TRY(krc_config_set(v->config, "skip.corrupt.batches", "true", v->error));
     KRC_TRY(krc_config_set(v->config, "log.gaps", "compacted", v->error));
     KRC_TRY(check_all_histories(v));
-    return check_as_backup(v);
+    KRC_TRY(check_as_backup(v));
+    return v->checks.saves_result
+               ? krc_verified_save(v->archives->manifests[0]->storage, v->checks.selects,
+                                   v->checks.selection, v->checks.findings, v->error)
+               : KRC_OK;
 }
 
 void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks)
@@ -492,6 +497,10 @@ void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error)
 {
+    if (checks->saves_result && (archives->count != 1 || !archives->manifests[0]->is_whole ||
+                                 !archives->manifests[0]->settings.has_segments))
+        return krc_fail(error, KRC_E_INVALID,
+                        "cannot save the result: name the top directory of exactly one backup");
     struct proving v = {*checks,
                         archives,
                         krc_config_copy(archives->config),

@@ -29,6 +29,7 @@ struct krc_archive_checks {
     int (*checked)(void *arg, const struct krc_archive_summary *summary,
                    krc_error *error); /* or NULL */
     void *arg;
+    bool saves_result; /* in the backup, for krc status */
 };
 
 /* Lets krc_open look up no more of an archive than these checks need. */

@@ -1,0 +1,104 @@
+/*
+ * Reads and writes the saved result of a verification.  It keeps the first finding of each partition.
+ */
+#include "backup/points/verified.h"
+
+#include "archive/sealed.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/partition_map.h"
+
+static int read_verified(struct krc_storage *storage, struct krc_json **head, krc_error *error)
+{
+    struct krc_buffer text = {0};
+    int rc = krc_sealed_get(storage, KRC_VERIFIED, &text, head, error);
+    krc_buffer_free(&text);
+    return rc;
+}
+
+static struct krc_finding parse_verified(const struct krc_json *item)
+{
+    const char *topic = krc_json_text_of(item, "topic"),
+               *message = krc_json_text_of(item, "message");
+    return (struct krc_finding){.topic = topic != NULL ? topic : "",
+                                .message = message != NULL ? message : "",
+                                .partition =
+                                    (int32_t)krc_json_natural_of(item, "partition", INT32_MAX)};
+}
+
+static void print_verified(struct krc_strbuf *head, const struct krc_finding *f)
+{
+    krc_build_comma(head);
+    krc_build(head, "{\"topic\":");
+    krc_build_json(head, f->topic);
+    krc_build(head, ",\"partition\":%d,\"message\":", (int)f->partition);
+    krc_build_json(head, f->message);
+    krc_build(head, "}");
+}
+
+/* Damage outside all topics concerns every selection. */
+static bool concerns_selection(const struct krc_finding *f, krc_restore_selects_fn *selects,
+                               const void *selection)
+{
+    return *f->topic == '\0' || selects(selection, f->topic, f->partition < 0 ? 0 : f->partition);
+}
+
+/* krc status finds the other kinds by itself, and notices when a later run has cured them. */
+static int print_found_damage(struct krc_strbuf *head, const krc_findings *found, krc_error *error)
+{
+    struct krc_partition_map seen = {0};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && found != NULL && i < found->count; i++) {
+        struct krc_finding f = *krc_finding_at(found, i);
+        f.topic = f.topic != NULL ? f.topic : "";
+        if ((f.kind == KRC_FOUND_FILE_DAMAGED || f.kind == KRC_FOUND_FILE_MISSING ||
+             f.kind == KRC_FOUND_MANIFEST_OUTDATED) &&
+            (rc = krc_partition_map_add(&seen, f.topic, f.partition, 0, error)) == 0)
+            print_verified(head, &f);
+    }
+    krc_partition_map_free(&seen);
+    return rc;
+}
+
+int krc_verified_save(struct krc_storage *storage, krc_restore_selects_fn *selects,
+                      const void *selection, const krc_findings *found, krc_error *error)
+{
+    struct krc_strbuf head = {0};
+    struct krc_json *old;
+    int rc = read_verified(storage, &old, error);
+    krc_build(&head, "\"written\":%lld,\"damage\":[", (long long)krc_now_ms());
+    for (const struct krc_json *item = krc_json_items(krc_json_member(old, "damage")); item != NULL;
+         item = item->next) {
+        const struct krc_finding f = parse_verified(item);
+        if (!concerns_selection(&f, selects, selection))
+            print_verified(&head, &f);
+    }
+    if (rc >= 0 || rc == KRC_E_CORRUPT)
+        rc = print_found_damage(&head, found, error);
+    krc_build(&head, "]");
+    if (rc >= 0)
+        rc = krc_sealed_put(storage, KRC_VERIFIED, &head, "", KRC_REPLACE, error);
+    krc_json_free(old);
+    krc_strbuf_free(&head);
+    return rc;
+}
+
+int krc_verified_report(struct krc_storage *storage, const krc_options *options,
+                        krc_findings *findings, krc_error *error)
+{
+    struct krc_json *head;
+    int rc = read_verified(storage, &head, error);
+    const struct krc_json *item = rc > 0 ? krc_json_items(krc_json_member(head, "damage")) : NULL;
+    if (rc == KRC_E_CORRUPT)
+        rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_NOWHERE, error,
+                        "%s/" KRC_VERIFIED " is damaged: run krc verify --save-result again",
+                        storage->location);
+    for (; rc >= 0 && item != NULL; item = item->next) {
+        const struct krc_finding f = parse_verified(item);
+        if (concerns_selection(&f, krc_options_cover, options))
+            rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_IN_PARTITION(f.topic, f.partition),
+                            error, "krc verify has found damage, so run krc repair: %s", f.message);
+    }
+    krc_json_free(head);
+    return rc;
+}
