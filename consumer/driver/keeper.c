@@ -13,7 +13,8 @@ enum {
     STEP_MAX_MS = 50,       /* then between turns of the loop */
     RACE_STEP_MS = 20,      /* see is_racing; the owner waits that long at most */
     TASK_PATIENCE_MS = 2,   /* with a task, an owner counts as busy after this time */
-    TASK_LOOK_MAX_MS = 128, /* and the thread looks for that at least so often */
+    TASK_LOOK_MIN_MS = 4,   /* the time between two looks at the owner doubles from this... */
+    TASK_LOOK_MAX_MS = 128, /* ...to this */
     NOTES_MAX = 16,         /* the newest are kept; a lasting trouble is noted again and again */
 };
 
@@ -150,7 +151,7 @@ static void work(struct keeper *k)
 {
     if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS) && stand_in(k)) {
         k->ops.owner = KRC_OWNER_HAS_NEWS;
-        k->look_ms = TASK_PATIENCE_MS;
+        k->look_ms = TASK_LOOK_MIN_MS;
         await_responses(k);
     } else {
         k->look_ms = krc_sooner(2 * k->look_ms, TASK_LOOK_MAX_MS);
@@ -249,7 +250,7 @@ int krc_keeper_start_task(struct krc_keeper **keeper, struct krc_cluster *cluste
                          .loop = loop,
                          .task = task,
                          .own_turn_ms = -1,
-                         .look_ms = TASK_PATIENCE_MS};
+                         .look_ms = TASK_LOOK_MIN_MS};
     init_locking(k);
     *keeper = &k->ops; /* first, because the task may read it */
     int rc = krc_thread_start(&k->thread, run, k, error);

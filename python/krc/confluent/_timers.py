@@ -14,7 +14,6 @@ from confluent_kafka import KafkaException
 from .._native import lib
 from ._brokers import Brokers
 from ._group import Group
-from ._statistics import Statistics
 
 # Seconds.
 TICK = 0.02  # until the first look for a response; later looks are rarer
@@ -29,9 +28,12 @@ class Timers:
         settings = self.client.settings
         self.intervals = {  # 0: never
             self.offsets.commit_by_clock: settings.commit_interval * settings.commits_in_python,
-            Statistics(group, self.brokers).report: settings.stats_interval,
             group.retry_refused: RETRY_INTERVAL,
         }
+        if settings.stats_interval:
+            from ._statistics import Statistics  # here, because most programs need no JSON
+
+            self.intervals[Statistics(group, self.brokers).report] = settings.stats_interval
         self.due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
 
     def start(self, consumer: object) -> Callable[[], None]:
