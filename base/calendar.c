@@ -1,5 +1,5 @@
 /*
- * Dates of days.
+ * Converts a count of days to a date.
  */
 #include "base/calendar.h"
 

@@ -1,5 +1,6 @@
 /*
- * A text is a row of pieces with an escaped NUL between them.
+ * Converts the metadata of a commit to a C string and back.  A text is a row of pieces with an
+ * escaped NUL between them.
  */
 #include "base/commit_metadata.h"
 

@@ -1,5 +1,6 @@
 /*
- * With ISA-L if it is installed, else with a table.  No plain consumer links this file.
+ * Computes CRC-64, with ISA-L if it is installed, and otherwise with a table.  No plain consumer
+ * links this file.
  */
 #include "base/crc64.h"
 

@@ -1,5 +1,5 @@
 /*
- * Questions to the file system, where an error must not pass for "there is nothing".
+ * Looks at files and directories, and never mistakes an error for a missing file.
  */
 #ifndef KRC_BASE_FILES_H
 #define KRC_BASE_FILES_H

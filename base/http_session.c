@@ -1,5 +1,5 @@
 /*
- * A session is one of libcurl's easy handles.
+ * Sends HTTP requests on a connection that stays open.  A session is one of libcurl's easy handles.
  */
 #include "base/http_session.h"
 

@@ -1,5 +1,6 @@
 /*
- * Open addressing with linear probing; removal leaves no tombstones.
+ * Implements the hash table.  It uses open addressing with linear probing; removal leaves no
+ * tombstones.
  */
 #include "base/index.h"
 

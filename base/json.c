@@ -1,6 +1,7 @@
 /*
- * A recursive descent that checks a text, and on the way either copies it or builds its tree.  A
- * document is read twice: first to check it and count its values, then to fill their memory.
+ * Parses JSON.  A recursive descent checks a text, and on the way either copies it or builds its
+ * tree.  A document is read twice: first to check it and count its values, then to fill their
+ * memory.
  */
 #include "base/json.h"
 

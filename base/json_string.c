@@ -1,5 +1,5 @@
 /*
- * Most of this code makes the escaping of strings fast.
+ * Writes JSON strings.  Most of this code makes the escaping of strings fast.
  */
 #include "base/json_string.h"
 

@@ -1,5 +1,5 @@
 /*
- * Lines of JSON.
+ * Writes lines of JSON.
  */
 #include "base/json_writer.h"
 

@@ -1,5 +1,6 @@
 /*
- * Writes and reads kinds.
+ * Stores the kind of an error or an event in the last bytes of its message, and reads it from
+ * there.
  */
 #include "base/kind.h"
 

@@ -1,5 +1,6 @@
 /*
- * A balanced tree of the C library: names come from outside, and cannot make it slow.
+ * Maps topics and partitions to numbers.  It uses a balanced tree of the C library: names come from
+ * outside, and cannot make it slow.
  */
 #include "base/partition_map.h"
 

@@ -1,5 +1,6 @@
 /*
- * A file of its own, because a plain consumer never blocks between attempts.
+ * Sleeps between two attempts.  This is a file of its own, because a plain consumer never blocks
+ * between attempts.
  */
 #include <limits.h>
 

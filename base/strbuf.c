@@ -1,5 +1,5 @@
 /*
- * The buffer always has a NUL after its length.
+ * Builds a text from pieces.  The buffer always has a NUL after its length.
  */
 #include "base/strbuf.h"
 

@@ -1,5 +1,5 @@
 /*
- * Uses the best call that the system has.
+ * Hides the differences between operating systems, by using the best call that each has.
  */
 #include "base/system.h"
 

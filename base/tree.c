@@ -1,3 +1,6 @@
+/*
+ * Removes a directory with all that is below it.
+ */
 #include "base/tree.h"
 
 #include <ftw.h>

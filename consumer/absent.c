@@ -1,5 +1,6 @@
 /*
- * Partitions that the checkpoints of log directories list, and that have no directory.
+ * Reports partitions that the checkpoints of a log directory list, but whose directories are
+ * missing.
  */
 #include <stdio.h>
 

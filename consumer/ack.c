@@ -1,5 +1,5 @@
 /*
- * Acknowledgements: all records below an offset are finished.
+ * Implements krc_ack and its variants, which mark all records below an offset as finished.
  */
 #include "consumer/private.h"
 

@@ -1,5 +1,6 @@
 /*
- * The list of assigned partitions: found by their names, and those that a commit has to look at.
+ * Keeps the list of assigned partitions, finds them by name, and tracks which of them may have
+ * something to commit.
  */
 #include <stdlib.h>
 #include <string.h>

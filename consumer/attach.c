@@ -1,5 +1,5 @@
 /*
- * The offset store in the application's own database.
+ * Lets a consumer keep its offsets in the application's own database.
  */
 #include "consumer/private.h"
 

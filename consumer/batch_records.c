@@ -1,6 +1,6 @@
 /*
- * Which offsets of a batch have records, also after the records are freed.  The account of an
- * acknowledgement inside the batch needs that.
+ * Counts which offsets of a batch have records, even after krc_drop_records has freed them.  The
+ * account of an acknowledgement inside the batch needs that.
  */
 #include <stdlib.h>
 

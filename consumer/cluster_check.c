@@ -1,5 +1,6 @@
 /*
- * Whether the offsets in a store are of the cluster that is read: by its id, else by topic ids.
+ * Checks that a store's offsets belong to the cluster that is read.  It compares cluster ids, or
+ * topic ids if the store has no cluster id.
  */
 #include "consumer/cluster_check.h"
 

@@ -1,6 +1,6 @@
 /*
- * Whether the offsets in a store are of the cluster that is read: those of another one mean
- * nothing.
+ * Checks that a store's offsets belong to the cluster that is read, because the same offset means
+ * another record in another cluster.
  */
 #ifndef KRC_CONSUMER_CLUSTER_CHECK_H
 #define KRC_CONSUMER_CLUSTER_CHECK_H

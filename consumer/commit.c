@@ -1,6 +1,6 @@
 /*
- * Commits: what is acknowledged goes to the offset store, with its account and the resets that led to
- * it, in one transaction; or to the group.
+ * Implements krc_commit.  An offset store gets the acknowledged offsets, their accounts and their
+ * resets in one transaction.  Without a store, the offsets go to the group.
  */
 #include "base/clock.h"
 #include "consumer/private.h"

@@ -1,6 +1,6 @@
 /*
- * krc_commit_async.  Calls that find a commit in progress, or a seek whose target is not known yet, wait in
- * a queue, and share the next commit.
+ * Implements krc_commit_async.  Calls that find a commit in progress, or a seek whose target is not
+ * known yet, wait in a queue, and share the next commit.
  */
 #include <stdlib.h>
 

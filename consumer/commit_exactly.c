@@ -1,6 +1,7 @@
 /*
- * Commits of the offsets that the application names.  They change only what is committed.  A partition
- * that is not assigned takes the same way: it is assigned until the call returns.
+ * Commits the offsets that the application names, for krc_commit_exactly.  Such a commit changes
+ * only what is committed.  A partition that is not assigned takes the same way: it is assigned
+ * until the call returns.
  */
 #include "base/names.h"
 #include "consumer/private.h"

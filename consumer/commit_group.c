@@ -1,7 +1,7 @@
 /*
- * Commits to a group of the cluster: offsets are copied, sent, and noted when the answer has come.
- * The group is first asked for its present offsets if some are tentative (offsets/work.h), and before
- * it gets the first copy of a partition's offset from an offset store.
+ * Commits offsets to a group in the cluster, and records the result when the response has arrived.
+ * The group is first asked for its present offsets if some are tentative (offsets/work.h), and
+ * before it gets the first copy of a partition's offset from an offset store.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,6 @@
 /*
- * krc_set_commit_offset is a seek before the first batch, and afterwards an acknowledgement.
+ * Implements krc_set_commit_offset, which seeks if no batch was delivered yet, and otherwise
+ * acknowledges.
  */
 #include "consumer/private.h"
 

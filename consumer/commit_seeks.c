@@ -1,6 +1,6 @@
 /*
- * A commit that is asked for stores the targets of seeks.  Polls look those up, but none may have come
- * since, and they leave out partitions that are paused.
+ * Finds the offsets that seeks have led to, so that krc_commit can store them.  Polls look those
+ * up, but none may have come since, and they leave out partitions that are paused.
  */
 #include "consumer/private.h"
 

@@ -1,5 +1,6 @@
 /*
- * Asks the work of each partition what a commit stores, and tells it the result.
+ * Chooses the offset that a commit stores for each partition, and records the commit's result
+ * there.
  */
 #include "base/list.h"
 #include "consumer/private.h"

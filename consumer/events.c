@@ -1,5 +1,5 @@
 /*
- * Events: kept in a ring until the application reads them.
+ * Keeps events in a ring buffer until the application reads them.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /*
- * The only member of a group without a coordinator.  It gets all partitions of its topics, and
- * rebalances as under the eager protocol when they change.
+ * Implements krc_join_alone, for a consumer that is the only member of a group without a
+ * coordinator.  It gets all partitions of its topics, and rebalances as under the eager protocol
+ * when they change.
  */
 #include "base/names.h"
 #include "consumer/private.h"

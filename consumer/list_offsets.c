@@ -1,6 +1,6 @@
 /*
- * What there is, and where it begins and ends: answered by folders at once, by a cluster after
- * asking it.
+ * Lists topics, partitions and brokers, and looks up offsets in their logs, for both log
+ * directories and clusters.
  */
 #include <stdio.h>
 #include <stdlib.h>

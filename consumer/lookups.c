@@ -1,5 +1,5 @@
 /*
- * Offsets of a consumer that may have to be waited for: what is committed, and where reading goes on.
+ * Looks up a consumer's committed offsets and positions, which may mean waiting for a broker.
  */
 #include "base/names.h"
 #include "consumer/private.h"

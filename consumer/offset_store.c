@@ -1,5 +1,6 @@
 /*
- * The handle's offset store: whether its offsets are of this cluster, and free to be moved.
+ * Opens a consumer's offset store, and checks that its offsets belong to this cluster, and not to a
+ * replay.
  */
 #include "consumer/private.h"
 

@@ -1,6 +1,7 @@
 /*
- * A member that needs too long for a batch loses its partitions, and would get the same batch again
- * for ever.  So its batches become smaller, and grow again once it has been quick for a while.
+ * Makes batches smaller for a slow member.  A member that needs too long for a batch loses its
+ * partitions, and would get the same batch again for ever.  So its batches become smaller, and grow
+ * again once it has been quick for a while.
  */
 #ifndef KRC_CONSUMER_PACE_H
 #define KRC_CONSUMER_PACE_H

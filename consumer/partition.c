@@ -1,5 +1,5 @@
 /*
- * An assigned partition: its source is opened, read, and closed.
+ * Opens, reads and closes one assigned partition.
  */
 #include <stdlib.h>
 

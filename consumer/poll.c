@@ -1,5 +1,6 @@
 /*
- * Polling: which partitions can be opened, and which one is read next.
+ * Implements krc_poll, which opens the partitions that metadata has, and chooses the one to read
+ * next.
  */
 #include <poll.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * What the application may ask about its assigned partitions.
+ * Reports the assigned partitions and their offsets to the application.
  */
 #include "consumer/private.h"
 

@@ -1,5 +1,5 @@
 /*
- * How a member gets partitions and gives them up, whoever decides which.
+ * Assigns and revokes a member's partitions, both with a coordinator and without one.
  */
 #include <stdio.h>
 

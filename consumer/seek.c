@@ -1,5 +1,5 @@
 /*
- * Pauses and seeks.
+ * Implements krc_seek, krc_pause and krc_resume.
  */
 #include "consumer/private.h"
 

@@ -1,6 +1,6 @@
 /*
- * Batches that other threads return.  A worker only pushes its batch onto a stack; the thread that
- * uses the handle takes them all at once.
+ * Implements krc_done and krc_retry, which any thread may call.  A worker only pushes its batch
+ * onto a stack; the thread that uses the handle takes them all at once.
  */
 #include "consumer/private.h"
 

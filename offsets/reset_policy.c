@@ -1,5 +1,5 @@
 /*
- * Converts answers to events, with the reset policy.
+ * Applies auto.offset.reset: it turns the result of a look-up into the state machine's next event.
  */
 #include "offsets/offsets.h"
 

@@ -1,5 +1,6 @@
 /*
- * Deliveries: their lists, their table, and what a jump of the position does to them.
+ * Keeps the lists of batches that were delivered but are not acknowledged, and updates them when
+ * the position jumps.
  */
 #include "offsets/work.h"
 

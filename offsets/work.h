@@ -1,6 +1,7 @@
 /*
- * The work of one partition: which batches are out, which are finished, and what a commit may store.
- * It has no I/O, clock or allocation, and serves groups and offset stores alike.
+ * Tracks, for one partition, which batches the application holds, which it has finished, and so
+ * which offset a commit may store.  It has no I/O, clock or allocation, and serves groups and
+ * offset stores alike.
  *
  * The machine of the position (offsets.h) begins anew at each jump: a seek, a retry, or a new history.
  * This one outlasts jumps.  It keeps a *delivery* for each batch that is not acknowledged, whose

@@ -1,5 +1,5 @@
 /*
- * What a commit may store, and what holds it back.
+ * Chooses the offset that a commit may store, and finds the batch that keeps it from going further.
  */
 #include "offsets/work.h"
 

@@ -1,5 +1,6 @@
 /*
- * What the application does with its batches: acknowledge, finish, seek and retry.
+ * Applies the application's acknowledgements, seeks, retries and rollbacks to its unfinished
+ * batches.
  */
 #include "offsets/work.h"
 

@@ -1,5 +1,6 @@
 /*
- * A file of its own, because no consumer needs it.
+ * Lists all histories in a replay's store.  This is a file of its own, because no consumer needs
+ * it.
  */
 #include "store/histories.h"
 

@@ -1,6 +1,7 @@
 /*
- * SQLite opens a database in memory, but not with its write-ahead log.  A replay that was killed, or
- * copied while it ran, has its newest commits there (https://sqlite.org/fileformat2.html#walformat):
+ * Opens a store from its bytes in memory.  SQLite opens a database in memory, but not with its
+ * write-ahead log.  A replay that was killed, or copied while it ran, has its newest commits there
+ * (https://sqlite.org/fileformat2.html#walformat):
  *
  *     log      MAGIC(4) VERSION(4) PAGE-SIZE(4) SEQUENCE(4) SALTS(8) SUMS(8) FRAME...
  *     FRAME    PAGE-NUMBER(4) PAGES(4) SALTS(8) SUMS(8) PAGE

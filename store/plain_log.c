@@ -1,5 +1,6 @@
 /*
- * A run that has not ended may have begun one more segment, and has not written its last markers.
+ * Checks whether an archive's segments can be read like a broker's log.  A run that has not ended
+ * may have begun one more segment, and has not written its last markers.
  */
 #include "store/plain_log.h"
 

@@ -1,5 +1,5 @@
 /*
- * The little of an archive's manifest that every consumer can afford to check.
+ * Gives a consumer that links no code for archives a minimal check of an archive's manifest.
  */
 #ifndef KRC_STORE_PLAIN_LOG_H
 #define KRC_STORE_PLAIN_LOG_H

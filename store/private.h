@@ -1,5 +1,6 @@
 /*
- * Shared by the store's files.  Only these, the SQLite sink and output/decode/ include sqlite3.h.
+ * Declares what the store's files share.  Only these, the SQLite sink and output/decode/ include
+ * sqlite3.h.
  */
 #ifndef KRC_STORE_PRIVATE_H
 #define KRC_STORE_PRIVATE_H

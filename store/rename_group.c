@@ -1,5 +1,5 @@
 /*
- * A file of its own, because a plain consumer never does this.
+ * Renames a group in a store.  This is a file of its own, because a plain consumer never does this.
  */
 #include "store/rename_group.h"
 

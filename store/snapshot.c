@@ -1,6 +1,6 @@
 /*
- * Rows are copied by the names of their columns, without those of the key.  The only blob is a topic
- * id, which is written in base64.
+ * Converts a store's rows to JSON and back.  Rows are copied by the names of their columns, without
+ * those of the key.  The only blob is a topic id, which is written in base64.
  */
 #include "store/snapshot.h"
 

@@ -1,5 +1,5 @@
 /*
- * The past of an offset store, for krc report.
+ * Reads the accounts, resets and throughput in an offset store, for krc report.
  */
 #ifndef KRC_STORE_SURVEY_H
 #define KRC_STORE_SURVEY_H

@@ -1,5 +1,6 @@
 /*
- * Gap, marker, aborted batch or records: the order of the checks for a batch.
+ * Classifies a batch.  It checks for a gap before the batch, then for a marker, and then for an
+ * aborted transaction.
  */
 #include "txnfilter/batch_filter.h"
 

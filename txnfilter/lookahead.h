@@ -1,9 +1,9 @@
 /*
- * Decides transactions in a log folder.  A scanner reads batch headers ahead of the reader, until
- * it finds the marker of the transaction.  If there is none before the end of the log, the
- * transaction is open, and the last stable offset is where it began.  After missing offsets that
- * compaction does not explain, or a corrupt batch, open transactions are doubtful: their markers
- * may have been there.
+ * Finds out whether the transactions in a log directory were committed or aborted.  A scanner reads
+ * batch headers ahead of the reader, until it finds the marker of the transaction.  If there is
+ * none before the end of the log, the transaction is open, and the last stable offset is where it
+ * began.  After missing offsets that compaction does not explain, or a corrupt batch, open
+ * transactions are doubtful: their markers may have been there.
  */
 #ifndef KRC_TXNFILTER_LOOKAHEAD_H
 #define KRC_TXNFILTER_LOOKAHEAD_H

@@ -1,5 +1,6 @@
 /*
- * Decides transactions of a cluster: by markers first, by the list of aborted ones otherwise.
+ * Finds out whether a transaction in a cluster was committed: by its marker if that has arrived,
+ * and otherwise by the broker's list of aborted transactions.
  */
 #include "txnfilter/txn_fates.h"
 

@@ -1,5 +1,6 @@
 /*
- * Each finding is one allocation with its texts, so that it stays in place while the list grows.
+ * Collects findings, and computes their verdict.  Each finding is one allocation with its texts, so
+ * that it stays in place while the list grows.
  */
 #include "base/findings/findings.h"
 

@@ -1,5 +1,5 @@
 /*
- * Creates rows.
+ * Creates the rows that hold the values of metrics.
  */
 #include "base/metrics/stats.h"
 

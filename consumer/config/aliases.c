@@ -1,5 +1,5 @@
 /*
- * The table of aliases.
+ * Maps other clients' names of properties to krc's own.
  */
 #include "consumer/config/aliases.h"
 

@@ -1,5 +1,6 @@
 /*
- * Notes reach the list through the configuration's own function for them.
+ * Connects a configuration to a list of findings.  Notes reach the list through the configuration's
+ * own function for them.
  */
 #include "consumer/config/findings.h"
 

@@ -1,5 +1,5 @@
 /*
- * Where Kerberos tickets come from, as Java's and librdkafka's users say it.
+ * Reads where Kerberos tickets come from, in the settings of both Java and librdkafka.
  */
 #include "consumer/config/kerberos_settings.h"
 

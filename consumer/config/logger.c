@@ -1,5 +1,5 @@
 /*
- * Events and errors as lines of the application's log.
+ * Turns events and errors into lines for the application's log.
  */
 #include <stdio.h>
 

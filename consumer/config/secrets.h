@@ -1,5 +1,5 @@
 /*
- * Values that may be file:PATH or env:NAME, and the memory that holds what they stand for.
+ * Resolves values of the form file:PATH or env:NAME, and holds the secrets that they refer to.
  */
 #ifndef KRC_CONSUMER_CONFIG_SECRETS_H
 #define KRC_CONSUMER_CONFIG_SECRETS_H

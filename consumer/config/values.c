@@ -1,5 +1,5 @@
 /*
- * Values of properties, each kind with a function of its own.
+ * Parses the values of properties, with one function for each type.
  */
 #include "consumer/config/values.h"
 

@@ -1,5 +1,5 @@
 /*
- * A cluster with its event loop: settings, and waiting.
+ * Sets up the client of a cluster with its event loop, and runs that loop while a call waits.
  */
 #include "consumer/driver/client.h"
 #include "base/random.h"

@@ -1,5 +1,5 @@
 /*
- * Calls that wait for a cluster's answers: requests, metadata, queries.
+ * Sends requests and queries to a cluster, and waits for their responses.
  */
 #include "base/names.h"
 #include "consumer/driver/client.h"

@@ -1,5 +1,6 @@
 /*
- * A TLS context is slow to make, and has the sessions to resume, so it stays until a file changes.
+ * Loads a client's secrets and certificates, and loads them again when their files change.  A TLS
+ * context is slow to make, and has the sessions to resume, so it stays until a file changes.
  */
 #include "consumer/driver/identity.h"
 

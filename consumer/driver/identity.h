@@ -1,5 +1,6 @@
 /*
- * What a client shows to brokers, and trusts: its secrets and certificates, as their files had them.
+ * Holds a client's secrets, its own certificate and the certificates that it trusts, as they were
+ * last read from their files.
  */
 #ifndef KRC_CONSUMER_DRIVER_IDENTITY_H
 #define KRC_CONSUMER_DRIVER_IDENTITY_H

@@ -1,5 +1,5 @@
 /*
- * Between connections that wait for a credential, and where it comes from.
+ * Gets tokens and tickets, and hands them to the connections that wait for them.
  */
 #include "consumer/driver/login.h"
 

@@ -1,5 +1,5 @@
 /*
- * A thread that tells the loop when it has ended.
+ * Runs a function in a thread of its own, and tells the loop when that has ended.
  */
 #include "consumer/driver/work.h"
 

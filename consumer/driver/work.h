@@ -1,6 +1,7 @@
 /*
- * Work that blocks, beside a libuv loop.  Each piece has a thread of its own.  libuv's pool would stay
- * for the life of the process, and libuv 1.44 crashes when a forked child of such a process exits.
+ * Runs blocking work in another thread, so that a libuv loop can go on.  Each piece has a thread of
+ * its own.  libuv's pool would stay for the life of the process, and libuv 1.44 crashes when a
+ * forked child of such a process exits.
  */
 #ifndef KRC_CONSUMER_DRIVER_WORK_H
 #define KRC_CONSUMER_DRIVER_WORK_H

@@ -1,6 +1,6 @@
 /*
- * The item at a position of a cluster's partition, from completed fetches: batch by batch, and what
- * to do if there is none.
+ * Takes a partition's next batch from the fetch responses that have arrived, and decides what to do
+ * if they have none.
  */
 #include <stdio.h>
 #include <string.h>

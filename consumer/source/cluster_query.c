@@ -1,5 +1,5 @@
 /*
- * What a cluster's source asks of brokers: one query at a time, answered by a later call.
+ * Sends a partition's queries to brokers, one at a time.  A later call collects the result.
  */
 #include <stdlib.h>
 

@@ -1,5 +1,6 @@
 /*
- * The operations of a cluster's source, but the fetch.
+ * Implements the operations of source.h for a partition in a cluster, except fetching, which is in
+ * cluster_fetch.c.
  */
 #include "consumer/source/cluster_source.h"
 

@@ -1,6 +1,7 @@
 /*
- * Without the code of archives, a directory of segments is read as a broker's, but only where its store
- * shows that this gives the same records.
+ * Opens what "log.dirs" names, which may be log directories of brokers or archives.  Without the
+ * code of archives, a directory of segments is read as a broker's, but only where its store shows
+ * that this gives the same records.
  */
 #include "consumer/source/places.h"
 

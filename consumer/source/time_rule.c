@@ -1,5 +1,5 @@
 /*
- * What records, markers and gaps mean to a scan for a time.
+ * Decides how records, markers and gaps affect the search for a time's offset.
  */
 #include "consumer/source/time_rule.h"
 

@@ -1,5 +1,5 @@
 /*
- * The sentences of a partition's events.
+ * Raises the events of a partition, and writes their messages.
  */
 #include <stdarg.h>
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /*
- * Headers lead to the batch of a time, and its records to the offset.
+ * Finds the offset for a time: first its batch by the headers, and then the record in that batch.
  */
 #include "kafka/logdir/times.h"
 

@@ -1,5 +1,5 @@
 /*
- * The layouts are described where they are read: batch.c and records.c.
+ * Writes record batches.  The layouts are described where they are read: batch.c and records.c.
  */
 #include "kafka/records/builder.h"
 

@@ -1,5 +1,6 @@
 /*
- * For walks over many small batches that need little of each header.  batch.c has the layout.
+ * Reads only a few fields of a batch's header, for quick walks over many small batches.  batch.c
+ * has the layout.
  */
 #ifndef KRC_KAFKA_RECORDS_OUTLINE_H
 #define KRC_KAFKA_RECORDS_OUTLINE_H

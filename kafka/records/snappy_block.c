@@ -1,6 +1,7 @@
 /*
- * A block has its decoded size as an unsigned varint, and then elements.  An element is a literal,
- * or a copy of bytes that were decoded before.  Its first byte is the tag:
+ * Decodes a raw snappy block.  A block has its decoded size as an unsigned varint, and then
+ * elements.  An element is a literal, or a copy of bytes that were decoded before.  Its first byte
+ * is the tag:
  *
  *     nnnnnn00  a literal of n + 1 bytes; n from 60 to 63: the next 1 to 4 bytes have the real n
  *     dddnnn01  a copy of n + 4 bytes; the next byte has the lower bits of the distance d

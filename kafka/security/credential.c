@@ -1,5 +1,5 @@
 /*
- * The time to renew a credential.
+ * Computes when a credential has to be renewed.
  */
 #include "kafka/security/credential.h"
 

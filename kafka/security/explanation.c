@@ -1,5 +1,5 @@
 /*
- * The bodies of failures:
+ * Extracts the reason from an authorization server's error response.  The bodies of failures:
  *      {"error":"invalid_client","error_description":"..."}    RFC 6749, section 5.2
  *      {"errorCode":"invalid_client","errorSummary":"..."}     Okta
  *      {"message":"..."}                                       gateways

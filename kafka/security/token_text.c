@@ -1,5 +1,6 @@
 /*
- * The forms in which tokens come.  krc reads a JWT's times, but only the broker validates it.
+ * Extracts a bearer token from each of the forms in which tokens come.  krc reads a JWT's times,
+ * but only the broker validates it.
  */
 #include "kafka/security/token_text.h"
 

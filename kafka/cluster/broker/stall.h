@@ -1,6 +1,6 @@
 /*
- * What keeps reading from going on: noted once it has lasted for five seconds, and then every half
- * a minute.
+ * Reports what keeps a reader from making progress: after five seconds, and then every half a
+ * minute.
  *
  * Where something goes wrong, its place keeps the error (a connection its text, a partition its
  * code).  A look goes through all places and finds what lasts.

@@ -1,5 +1,5 @@
 /*
- * Over how many connections to fetch from one broker.
+ * Decides how many connections to use for fetching from one broker.
  *
  * A connection carries at most the broker's send buffer in a round trip, so on a long link a large
  * response takes many round trips to arrive.  But so it does on a narrow link, where further

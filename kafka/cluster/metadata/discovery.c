@@ -1,5 +1,6 @@
 /*
- * A topic only gains partitions, so a count for each topic says which ones were reported.
+ * Reports the partitions that are new in the metadata.  A topic only gains partitions, so a count
+ * for each topic says which ones were reported.
  */
 #include "kafka/cluster/metadata/discovery.h"
 

@@ -1,6 +1,6 @@
 /*
- * A Fetch without a session.  Its response is examined at once and not kept, so memory does not
- * grow with the number of partitions.
+ * Queries a partition's records with a Fetch outside any fetch session.  Its response is examined
+ * at once and not kept, so memory does not grow with the number of partitions.
  */
 #include "kafka/cluster/metadata/records_query.h"
 

@@ -1,6 +1,6 @@
 /*
- * The first place that is configured decides.  If it fails, no other is tried: krc would act as
- * somebody else.
+ * Looks for AWS credentials in each of their usual places.  The first place that is configured
+ * decides.  If it fails, no other is tried: krc would act as somebody else.
  */
 #include "kafka/security/aws/credentials.h"
 

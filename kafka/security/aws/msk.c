@@ -1,5 +1,6 @@
 /*
- * A client of MSK signs a request for kafka-cluster:Connect, and hands it to the broker:
+ * Implements the IAM authentication of Amazon MSK.  A client of MSK signs a request for
+ * kafka-cluster:Connect, and hands it to the broker:
  *
  *     AWS_MSK_IAM    for the broker's host; a JSON object of the parameters, in lower case
  *     OAUTHBEARER    for kafka.REGION.amazonaws.com; the URL, in base64url without padding

@@ -1,5 +1,6 @@
 /*
- * Both files have this form.  In the file of credentials, a section is just [NAME].
+ * Reads profiles from ~/.aws/config and ~/.aws/credentials.  Both files have this form.  In the
+ * file of credentials, a section is just [NAME].
  *
  *     [profile NAME]             or [default], or [services NAME]
  *     region = eu-west-1         # a comment

@@ -1,5 +1,6 @@
 /*
- * No message quotes a response that may have keys.
+ * Requests AWS credentials from the places that issue them.  No message quotes a response that may
+ * have keys.
  */
 #include "kafka/security/aws/providers.h"
 

@@ -1,6 +1,7 @@
 /*
- * The canonical request is these lines: method, path, query, sorted headers, an empty line, the
- * headers' names, and the hash of the body.  Its hash is signed with a key derived from the scope.
+ * Signs requests with AWS's Signature Version 4.  The canonical request is these lines: method,
+ * path, query, sorted headers, an empty line, the headers' names, and the hash of the body.  Its
+ * hash is signed with a key derived from the scope.
  */
 #include "kafka/security/aws/signature.h"
 

@@ -1,5 +1,6 @@
 /*
- * Servers write all characters beyond ASCII as they are, so only ASCII has entities.
+ * Finds elements in the XML of S3 and STS.  Servers write all characters beyond ASCII as they are,
+ * so only ASCII has entities.
  */
 #include "kafka/security/aws/xml.h"
 
