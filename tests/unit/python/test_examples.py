@@ -18,6 +18,7 @@ MEMBER = ("bootstrap.servers={address} group.id=g group.protocol=classic group.i
 PRINTING = {"follow": "{address} t {db}", "member": f"t {MEMBER}", "worker_pool": f"t {MEMBER}",
             "worker_service.py": f"t {{db}}.dead {MEMBER}"}
 COUNTING = {"own_database": "{address} t {db}", "member_database": f"t {{db}} {MEMBER}"}
+SAVING = {"daemon": "{db} {db}.properties t"}
 STATELESS = {"embedded": "{address} t", "raii": "{address} t", "read.py": "{address} t"}
 WITHOUT_A_LIVE_TOPIC = {"checksum", "to_csv", "move_group", "move_group.py"}
 signals = pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=["TERM", "KILL"])
@@ -36,7 +37,7 @@ class Site(Cluster):
     @contextlib.contextmanager
     def running(self, name):
         program = command_of(name)
-        arguments = (PRINTING | COUNTING | STATELESS)[name].format(**vars(self)).split()
+        arguments = (PRINTING | COUNTING | SAVING | STATELESS)[name].format(**vars(self)).split()
         with self.out.open("w") as out, subprocess.Popen(program + arguments, stdout=out) as it:
             try:
                 yield it
@@ -68,7 +69,7 @@ def site(tmp_path):
 def test_no_example_is_left_out():
     names = {path.name if path.suffix == ".py" else path.stem for path in Path("examples").iterdir()
              if path.suffix in (".c", ".cc", ".py")}
-    assert names == {*PRINTING, *COUNTING, *STATELESS, *WITHOUT_A_LIVE_TOPIC}
+    assert names == {*PRINTING, *COUNTING, *SAVING, *STATELESS, *WITHOUT_A_LIVE_TOPIC}
 
 
 @signals
@@ -101,6 +102,25 @@ def test_each_record_is_counted_once(site, name, number):
     with site.running(name):
         until(lambda: site.counted() >= len(site.records))
     assert site.counted() == len(site.records)
+
+
+@signals
+@pytest.mark.parametrize("name", SAVING)
+def test_each_record_is_saved_once(site, name, number):
+    def saved():
+        return [offset for (offset,) in site.query("SELECT offset FROM records")]
+
+    site.query("CREATE TABLE records (topic, partition, offset, value)")
+    Path(f"{site.db}.properties").write_text(f"bootstrap.servers={site.address}")
+    with site.running(name) as process:
+        until(saved, site.stay_busy)
+        site.produce(20)
+        process.send_signal(number)
+        assert process.wait(60) == (0 if number == signal.SIGTERM else -number)
+    site.produce()
+    with site.running(name):
+        until(lambda: site.records[-1] in saved())
+    assert saved() == site.records
 
 
 @signals
