@@ -1,27 +1,60 @@
 /*
  * krc.h - read Apache Kafka topics exactly as committed.
  *
- * A consumer (`krc`) reads any number of partitions and returns batches of records.  With
- * read_committed, the default, it leaves out aborted transactions and stops at the last stable
- * offset.  An account (struct krc_account) counts what became of every offset: nothing is skipped
- * silently.
+ * A consumer (`krc`) reads any number of partitions, and returns batches of records.  By default it
+ * leaves out aborted transactions, and stops before open ones.  It never skips records silently: if
+ * Kafka has deleted some before you read them, you get an event.
  *
- *     int rc = krc_config_set(config, "log.dirs", "/var/lib/kafka", &error);
- *     if (rc >= 0)
- *         rc = krc_open(&krc, config, &error);
- *     if (rc >= 0)
- *         rc = krc_assign(krc, "orders", 0, KRC_EARLIEST, KRC_NO_END, &error);
- *     while (rc >= 0 && (rc = krc_poll(krc, -1, &batch)) != 0) {
- *         if (rc < 0)
- *             error = *krc_last_error(krc);
- *         while (rc > 0 && krc_next(batch, &record) == 1)
+ * Most programs need only these calls, in about this order:
+ *
+ *     krc_config_new, krc_config_free  create and free a configuration
+ *     krc_config_set                   set a property, such as "bootstrap.servers" or "group.id"
+ *     krc_open                         create a consumer
+ *     krc_join                         share topics with the other members of a group, or:
+ *     krc_subscribe                    read all partitions of a topic without joining, or:
+ *     krc_assign                       read one partition
+ *     krc_poll, krc_last_error         wait for the next batch, and find out why that has failed
+ *     krc_event_next                   after each poll, learn of lost records and of rebalances
+ *     krc_next, krc_batch_info         get a batch's records, and its topic and partition
+ *     krc_done                         mark a batch as finished, and free it, or:
+ *     krc_retry                        free it, and have it delivered again, or:
+ *     krc_release                      only free it
+ *     krc_commit                       store the offsets of all finished work
+ *     krc_stop, krc_ended              end the loop, for example from a signal handler
+ *     krc_leave                        commit, and leave the group
+ *     krc_close                        free the consumer; this commits nothing
+ *
+ * krc commits only records that you have marked as finished, which is also called acknowledging
+ * them.  Choose the row that describes your program:
+ *
+ *     your program                 finishes work with        and commits with
+ *     ---------------------------  ------------------------  -------------------------------------
+ *     only reads                   krc_release               nothing
+ *     handles batch after batch    krc_done                  "enable.auto.commit", or krc_commit
+ *     hands batches to threads     krc_done or krc_retry     "enable.auto.commit"
+ *     may stop inside a batch      krc_ack_batch, and then   krc_commit
+ *                                  krc_release
+ *     buffers its output           krc_release, and krc_ack  krc_commit
+ *                                  after each flush
+ *     must never block             krc_done                  krc_commit_async
+ *     writes to SQLite, and needs  krc_done                  krc_commit inside its transaction; see
+ *     each record exactly once                               krc_store_sqlite_attach
+ *     tracks offsets itself        krc_release               krc_commit_exactly
+ *
+ * Offsets are committed to the group "group.id" in Kafka, or else to an offset store: the SQLite file
+ * "offset.store.file", or your own database.  This is the loop of a member of a group:
+ *
+ *     while (!krc_ended(krc)) {
+ *         if (krc_poll(krc, 1000, &batch) < 0)
+ *             fail(krc_last_error(krc)->message);
+ *         while (krc_event_next(krc, &event) == 1)
+ *             report(krc_event_level(&event), event.message);
+ *         while (batch != NULL && krc_next(batch, &record) == 1)
  *             use(record.offset, record.key, record.value);
- *         krc_release(batch);
+ *         krc_done(batch);
  *     }
- *     if (rc < 0)
+ *     if (krc_leave(krc, &error) < 0)
  *         fail(error.message);
- *
- * Offsets that were lost are not an error, but an event: see krc_event_next.
  *
  * Conventions
  *   - A function that can fail returns a negative code of enum krc_code, else 0 or what its comment
@@ -82,8 +115,8 @@ extern "C" {
 
 /* ---- Version ------------------------------------------------------------------------------- */
 
-/* Of this header; krc_version is that of the library, with the optional parts that it was built
- * with: "0.5.0 (ISA-L, no libcurl, Kerberos)". */
+/* KRC_VERSION is the version of this header.  krc_version returns that of the library, with the
+ * optional parts that it was built with: "0.5.0 (ISA-L, no libcurl, Kerberos)". */
 #define KRC_VERSION "0.5.0"
 KRC_API const char *krc_version(void);
 
@@ -133,7 +166,7 @@ typedef struct krc_error {
     char message[1024];
 } krc_error;
 
-/* The name of a code ("KRC_E_CORRUPT") and its meaning; never NULL. */
+/* Return the name of a code ("KRC_E_CORRUPT") and its meaning; never NULL. */
 KRC_API const char *krc_code_name(int code);
 KRC_API const char *krc_code_text(int code);
 
@@ -176,7 +209,7 @@ enum krc_level {
     X(KRC_KIND_FILE_MISSING, KRC_LEVEL_ERROR, "an archive lacks a file")                         \
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
     X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
-    X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a replay ignores a start, or rewinds a group")
+    X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a start is ignored, or a group is rewound")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -184,7 +217,8 @@ enum krc_kind {
 #undef KRC_KIND_ENUM
 };
 
-/* Of an error that krc has filled, or of a copy of the whole struct. */
+/* Return the cause and the severity of an error.  Pass an error that krc has filled, or a copy of
+ * the whole struct. */
 KRC_API enum krc_kind krc_error_kind(const krc_error *error);
 KRC_API enum krc_level krc_error_level(const krc_error *error);
 
@@ -251,10 +285,10 @@ typedef struct krc_config krc_config;
 KRC_API krc_config *krc_config_new(void); /* NULL: out of memory */
 KRC_API void krc_config_free(krc_config *config);
 
-/* Sets a property.  One that only tunes librdkafka, or asks for what krc does anyway, is accepted, and
- * krc_open notes that it has no effect.  KRC_E_INVALID: an unknown property (the message names the
- * nearest one), another property of Kafka's clients that does not apply to krc, or an invalid value.
- * KRC_E_UNSUPPORTED: krc does not support it, and it must not be ignored. */
+/* Sets a property.  A property that only tunes librdkafka, or asks for what krc does anyway, is
+ * accepted, and krc_open notes that it has no effect.  KRC_E_INVALID: an unknown property (the
+ * message names the nearest one), another property of Kafka's clients that does not apply to krc,
+ * or an invalid value.  KRC_E_UNSUPPORTED: krc does not support it, and it must not be ignored. */
 KRC_API int krc_config_set(krc_config *config, const char *name, const char *value,
                            krc_error *error) KRC_MUST_USE;
 
@@ -311,36 +345,39 @@ KRC_API void krc_use_aws(void);
 KRC_API void krc_use_work_between_polls(void);
 
 /*
- * The same for reading archives through "log.dirs".  Without it, a consumer reads only a local directory
- * of segments whose krc.db shows that nothing is missing, and checks no file's checksum; any other archive
- * is KRC_E_UNSUPPORTED.  The flags of pkg-config and CMake add this code anyway (but see
+ * Adds the reading of archives through "log.dirs" to a program that links libkrc.a.  Call it once,
+ * before krc_open.  Without it, a consumer reads only a local directory of segments whose krc.db
+ * shows that nothing is missing, and checks no file's checksum; any other archive is
+ * KRC_E_UNSUPPORTED.  The flags of pkg-config and CMake add this code anyway (but see
  * KRC_WITHOUT_ARCHIVES), and so does a call of krc_replay, krc_check_archives or krc_admin_open.
  */
 KRC_API void krc_use_archives(void);
 
 /*
- * Receives notes (KRC_EVENT_NOTE) about the cluster, the folders or whole topics at once, even
- * while a call is waiting, instead of through krc_event_next.  They include what blocks progress:
- * after five seconds, then twice a minute.  `note` must not call functions of the handle.
- * Applies to handles that are opened with this configuration later (krc_replay has a callback of
- * its own); NULL: krc_event_next returns all notes.
+ * Sets a function that receives notes (KRC_EVENT_NOTE) about the cluster, the folders or whole
+ * topics at once, even while a call is waiting, instead of through krc_event_next.  They include
+ * what blocks progress: after five seconds, then twice a minute.  `note` must not call functions of
+ * the handle.  Applies to handles that are opened with this configuration later (krc_replay has a
+ * callback of its own); NULL: krc_event_next returns all notes.
  */
 struct krc_event;
 typedef void krc_note_fn(void *arg, const struct krc_event *event);
 KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *arg);
 
 /*
- * Receives a line for each event of a consumer or a replay, and for each error of krc_poll, when it
- * occurs; they are also reported as usual.  `log` runs in the thread that uses the handle, and must
- * not call functions of it.  Applies to what is opened with this configuration later; NULL: none.
+ * Sets a function that receives a line for each event of a consumer or a replay, and for each error
+ * of krc_poll, when it occurs; they are also reported as usual.  `log` runs in the thread that uses
+ * the handle, and must not call functions of it.  Applies to what is opened with this configuration
+ * later; NULL: none.
  */
 typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
 KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
 
 /*
- * Receives the lines that the property "trace" selects: one for each connection, request, response and
- * change of state.  A line begins with the time of day in UTC and its category.  It is safe for a
- * terminal, and never has a secret, a key, a value or a header.  Its wording may change in any release.
+ * Sets a function that receives the lines that the property "trace" selects: one for each
+ * connection, request, response and change of state.  A line begins with the time of day in UTC and
+ * its category.  It is safe for a terminal, and never has a secret, a key, a value or a header.
+ * Its wording may change in any release.
  *
  * `trace` runs in the calling thread, and must not call functions of the handle.  The heartbeat thread
  * never calls it: the lines of that thread arrive in the application's next call.  Only replays and the
@@ -351,33 +388,37 @@ typedef void krc_trace_fn(void *arg, const char *line);
 KRC_API void krc_config_set_trace(krc_config *config, krc_trace_fn *trace, void *arg);
 
 /*
- * Supplies the tokens of "sasl.mechanism" OAUTHBEARER, instead of a URL or a command.  `token` writes
- * one to `text`, with a NUL, and returns true.  It sets `*expires_ms` unless the token is a JWT; krc
- * asks again before that time.  If it has none, it writes the reason and returns false; krc reports
- * that, and asks again later.  It runs in a thread of krc's, and may block, but krc_close waits for
- * it.  Applies to what is opened with this configuration later; NULL: none.
+ * Sets a function that supplies the tokens of "sasl.mechanism" OAUTHBEARER, instead of a URL or a
+ * command.  `token` writes one to `text`, with a NUL, and returns true.  It sets `*expires_ms`
+ * unless the token is a JWT; krc asks again before that time.  If it has none, it writes the reason
+ * and returns false; krc reports that, and asks again later.  It runs in a thread of krc's, and may
+ * block, but krc_close waits for it.  Applies to what is opened with this configuration later;
+ * NULL: none.
  */
 typedef bool krc_token_fn(void *arg, char *text, size_t size, int64_t *expires_ms);
 KRC_API void krc_config_set_token(krc_config *config, krc_token_fn *token, void *arg);
 
-/* Lets `config` use the OAuth tokens of `other`, where it would get them in the same way. */
+/* Lets `config` use the OAuth tokens of `other`, if both have the same settings for getting
+ * tokens. */
 KRC_API void krc_config_share_tokens(krc_config *config, const krc_config *other);
 
-/* Why krc_config_set accepts this value of a property of Kafka's clients without any effect; NULL: it
- * is no such property. */
+/* Explains why a property of other Kafka clients is not needed with krc.  Returns NULL unless
+ * krc_config_set accepts this name and value without any effect. */
 KRC_API const char *krc_config_needless(const char *name, const char *value);
 
-/* Whether "auto.offset.reset" lets a partition without an offset begin after its first record. */
+/* Returns whether "auto.offset.reset" may skip existing records in a partition that has no
+ * committed offset, as latest and by_duration do. */
 KRC_API bool krc_config_skips_existing(const krc_config *config);
 
-/* The value of a property; "[hidden]" for passwords, private keys and sasl.jaas.config; NULL: the
- * property has no value, or does not exist. */
+/* Returns the value of a property, or NULL if it has no value or does not exist.  For passwords,
+ * private keys and sasl.jaas.config, it returns "[hidden]". */
 KRC_API const char *krc_config_get(const krc_config *config, const char *name);
 
-/* Whether other users can read a file with a secret; `text` then names the file. */
+/* Returns whether other users can read a configured file that has a secret; `text` then names the
+ * file. */
 KRC_API bool krc_config_warning(const krc_config *config, char *text, size_t size);
 
-/* The i-th property, to list them all; false: there are no more. */
+/* Describes the i-th of all properties.  Returns false if there are no more. */
 struct krc_property {
     const char *name;
     const char *type;          /* "int", "string", "one of: a, b", ... */
@@ -389,20 +430,22 @@ KRC_API bool krc_config_property(size_t i, struct krc_property *property);
 /* ---- Metrics ------------------------------------------------------------------------------- */
 
 /*
- * Counters and gauges of partitions, connections, groups, commits and outputs; docs/reference/metrics.md
- * lists them.  Any thread may read them at any time, also while a consumer or a replay is blocked,
- * or after it has ended.  That never makes either wait; so two values may be of different moments.
+ * Counters and gauges of partitions, connections, groups, commits and outputs;
+ * docs/reference/metrics.md lists them.  Any thread may read them at any time, also while a
+ * consumer or a replay is blocked, or after it has ended.  Reading them never makes a consumer or a
+ * replay wait, so two values may be from different moments.
  */
 typedef struct krc_stats krc_stats;
 
 KRC_API krc_stats *krc_stats_new(void); /* NULL: out of memory */
 KRC_API void krc_stats_free(krc_stats *stats);
 
-/* Handles and replays that are opened with this configuration later count in `stats`, which must
- * outlive them; NULL: nothing is counted.  Readers of different partitions may share it. */
+/* Makes the consumers and replays that are opened with this configuration later record their
+ * metrics in `stats`, which must outlive them; NULL: nothing is counted.  Readers of different
+ * partitions may share it. */
 KRC_API void krc_config_set_stats(krc_config *config, krc_stats *stats);
 
-/* The i-th metric, to list them all; false: there are no more. */
+/* Describes the i-th of all metrics.  Returns false if there are no more. */
 struct krc_metric {
     const char *name; /* "krc_partition_lag_offsets" */
     const char *unit; /* "seconds", "bytes", "offsets" or "" */
@@ -443,13 +486,14 @@ typedef struct krc krc;
  */
 KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* Closes the consumer and releases all batches.  Commits nothing; the callback of a
- * krc_commit_async in progress is not called.  With "enable.auto.commit", a note warns if finished
- * work is not committed. */
+/* Closes the consumer and releases all batches.  It commits nothing new, but may wait some
+ * seconds to copy an attached database's offsets to the group ("commit.to.group"); the callback
+ * of a krc_commit_async in progress is not called.  With "enable.auto.commit", a note warns if
+ * finished work is not committed. */
 KRC_API void krc_close(krc *krc);
 
-/* Lets a consumer without assigned partitions count in other metrics (NULL: none), and returns the
- * former ones. */
+/* Makes a consumer record its metrics in `stats` (NULL: nowhere), and returns its former
+ * krc_stats.  The consumer must have no assigned partitions. */
 KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
 
 /* Replaces "default.api.timeout.ms" of a consumer, and returns the former value.  That timeout limits
@@ -478,8 +522,8 @@ KRC_API int krc_load_topics(krc *krc, const char *const *topics, size_t count,
  * they stay unknown).  Errors as krc_load_topics. */
 KRC_API int krc_load_eligible_leaders(krc *krc, krc_error *error) KRC_MUST_USE;
 
-/* The i-th partition of the folders or the cluster, sorted by topic and number; false: there are no
- * more. */
+/* Describes the i-th partition of the log directories or the cluster, sorted by topic and number.
+ * Returns false if there are no more. */
 struct krc_partition {
     const char *topic; /* valid until krc_close */
     int32_t partition;
@@ -497,7 +541,7 @@ struct krc_partition {
 };
 KRC_API bool krc_source_partition(const krc *krc, size_t i, struct krc_partition *partition);
 
-/* The i-th known broker of the cluster; false: there are no more. */
+/* Describes the i-th known broker of the cluster.  Returns false if there are no more. */
 struct krc_broker {
     int32_t id;
     const char *host; /* as `rack`, valid until the next call that waits or polls */
@@ -506,7 +550,7 @@ struct krc_broker {
 };
 KRC_API bool krc_source_broker(const krc *krc, size_t i, struct krc_broker *broker);
 
-/* The cluster id; "": not known (yet). */
+/* Returns the cluster id, or "" while it is not known. */
 KRC_API const char *krc_cluster_name(const krc *krc);
 
 /* A query for krc_list_offsets. */
@@ -547,20 +591,22 @@ struct krc_log_offsets {
     int64_t log_end_offset;
 };
 
-/* For a folder, this reads the batch headers of the whole log to find the last stable offset.
- * KRC_E_NOT_FOUND: no such partition.  KRC_E_CORRUPT, KRC_E_IO: the log cannot be read.  For a
- * cluster: errors as krc_list_offsets; the log end offset is -1. */
+/* Looks up where a partition's log starts and ends.  For a log directory, this reads the batch
+ * headers of the whole log to find the last stable offset.  KRC_E_NOT_FOUND: no such partition.
+ * KRC_E_CORRUPT, KRC_E_IO: the log cannot be read.  For a cluster: errors as krc_list_offsets;
+ * the log end offset is -1. */
 KRC_API int krc_log_offsets(krc *krc, const char *topic, int32_t partition,
                             struct krc_log_offsets *offsets, krc_error *error) KRC_MUST_USE;
 
 /*
- * The offset from which the first record to be delivered is the log's first with a timestamp at or
- * after `timestamp_ms`; if there is none, the end that is visible at the isolation level.  Markers do
- * not count, nor aborted records with read_committed.  Errors as krc_log_offsets.
+ * Finds the offset at which to start reading for a time.  From there, the first record that krc
+ * delivers is the log's first one with a timestamp at or after `timestamp_ms`.  If there is no such
+ * record, the result is the end that is visible at the isolation level.  Markers do not count, nor
+ * aborted records with read_committed.  Errors as krc_log_offsets.
  *
- * Kafka's own look-up counts both, so krc reads on from its result, and keeps that if no older record
- * follows.  The search stops at lost offsets.  Notes tell of that, of a long search, and of a missing
- * right to read, without which the result is Kafka's.
+ * Kafka's own look-up counts both, so krc checks Kafka's result by reading on from it.  The search
+ * stops at lost offsets.  Without the right to read the topic, krc returns Kafka's result
+ * unchecked.  A note reports each of these cases, and also a long search.
  */
 KRC_API int krc_offset_for_time(krc *krc, const char *topic, int32_t partition,
                                 int64_t timestamp_ms, int64_t *offset,
@@ -651,10 +697,11 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
 /*
- * krc_join without a coordinator: the consumer is the only member, and gets all partitions.  All events
- * and calls of a member apply.  It commits to the offset store; log directories without one get a store
- * in memory.  Their partitions begin at the log start if nothing is committed, and end as usual.
- * KRC_E_STATE: a cluster without an offset store.  KRC_E_NOT_FOUND: the folders have none of the topics.
+ * Makes the consumer the only member of a group that has no coordinator, so that it gets all
+ * partitions of these topics.  All events and calls of a member apply.  It commits to the offset
+ * store; log directories without one get a store in memory.  Their partitions begin at the log
+ * start if nothing is committed, and end as usual.  KRC_E_STATE: a cluster without an offset store.
+ * KRC_E_NOT_FOUND: the folders have none of the topics.
  */
 KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
                            krc_error *error) KRC_MUST_USE;
@@ -666,7 +713,8 @@ KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
  */
 KRC_API int krc_unsubscribe(krc *krc, krc_error *error) KRC_MUST_USE;
 
-/* From krc_join until the consumer has given up its partitions after krc_unsubscribe, or has left. */
+/* Returns whether the consumer is a member: from krc_join until it has given up its partitions
+ * after krc_unsubscribe, or has left. */
 KRC_API bool krc_is_member(const krc *krc);
 
 /* Replaces the topics of krc_join.  Partitions are revoked and assigned as in any rebalance.
@@ -680,8 +728,8 @@ KRC_API int krc_set_topics(krc *krc, const char *const *topics, size_t count,
  * KRC_E_STATE: the consumer is embedded. */
 KRC_API int krc_keep_alive(krc *krc, krc_error *error) KRC_MUST_USE;
 
-/* What a transactional producer needs to commit offsets for a member.  Get it for each transaction.
- * The strings are valid until the next call of this function, or krc_close.
+/* Returns what a transactional producer needs to commit offsets for a member.  Get it for each
+ * transaction.  The strings are valid until the next call of this function, or krc_close.
  * KRC_E_STATE: no group was joined.  KRC_E_FENCED: the consumer is not a member at present. */
 struct krc_group_metadata {
     const char *group_id, *member_id;
@@ -702,10 +750,13 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
                                    size_t capacity);
 
 /*
- * With "rebalance.sets", a poll raises at most one KRC_EVENT_ASSIGNED, _REVOKED or _FENCED of a group,
- * without topic and partition.  This lists the partitions of the last one, as krc_list_assignment does.
- * A rebalance first revokes, and ends with an assigned set, which may be empty.  An eager one revokes
- * all, even if that is nothing; the others name only what moves.
+ * Lists the partitions of the last KRC_EVENT_ASSIGNED, _REVOKED or _FENCED, as krc_list_assignment
+ * does.  It is for "rebalance.sets", with which a poll raises at most one such event, without topic
+ * and partition.
+ *
+ * A rebalance first revokes, and ends with an assigned set, which may be empty.  An eager rebalance
+ * revokes all partitions, and raises that event even if the member has none.  Other rebalances name
+ * only the partitions that move.
  */
 KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *entries,
                                   size_t capacity);
@@ -727,11 +778,13 @@ KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUS
  * Continues at an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED; `until` stays.  Fetches and resets
  * in progress have no effect any more, and the account starts again.
  *
- * A seek acknowledges nothing.  krc_commit stores the new position, and waits for it if it is an end of
- * the log; but a rebalance, a timed commit and krc_leave do so only once a later batch is finished.
- * No commit passes a batch below that position while it is out: not released, acknowledged or done.
- * Records below it that are not out are skipped, unless their batch is released while the partition is
- * revoked.
+ * A seek acknowledges nothing.  krc_commit stores the new position, and waits for it if it is an
+ * end of the log; but a rebalance, a timed commit and krc_leave do so only once a later batch is
+ * finished.
+ *
+ * If you seek past a batch that you still hold, commits stop before that batch until you finish or
+ * release it.  All other records below the new position are skipped.  As an exception, a batch that
+ * you release while its partition is revoked is left for the next owner.
  *
  * If an offset store has no offset for the partition yet, a seek to KRC_STORED returns to the offset
  * that "auto.offset.reset" chose at first.  With an attached database, it returns to where reading began.
@@ -742,9 +795,9 @@ KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUS
 KRC_API int krc_seek(krc *krc, const char *topic, int32_t partition, int64_t offset,
                      krc_error *error) KRC_MUST_USE;
 
-/* While a partition is paused, krc neither fetches nor returns records of it.  What was fetched
- * is kept, unless other partitions need the memory.  A revoked partition stays paused.
- * KRC_E_NOT_FOUND: not assigned. */
+/* Pause and resume a partition.  While it is paused, krc neither fetches nor returns records of
+ * it.  What was fetched is kept, unless other partitions need the memory.  A revoked partition
+ * stays paused.  KRC_E_NOT_FOUND: not assigned. */
 KRC_API int krc_pause(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 KRC_API int krc_resume(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
 
@@ -768,15 +821,18 @@ typedef struct krc_batch krc_batch;
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
 
-/* A krc_poll that neither waits nor delivers, for an application that cannot take another batch yet.
- * It follows the group, and counts for "max.poll.interval.ms".  Returns 0, or an error of krc_poll. */
+/* Serves the connections and raises events, without waiting and without delivering a batch.  Call
+ * it instead of krc_poll while you cannot take another batch.  It follows the group, and counts
+ * for "max.poll.interval.ms".  Returns 0, or an error of krc_poll. */
 KRC_API int krc_poll_events(krc *krc) KRC_MUST_USE;
 
-/* Whether all assigned partitions have reached their ends or failed, and no krc_retry is due; or the
- * consumer has stopped or left its group. */
+/* Returns whether there is nothing more to read.  That is so if all assigned partitions have
+ * reached their ends or failed, and no krc_retry is pending; and also after krc_stop or
+ * krc_leave. */
 KRC_API bool krc_ended(const krc *krc);
 
-/* Why no records arrive: the last error of each broker, as a sentence in `text`; "": no error. */
+/* Writes the last error of each broker to `text`, to explain why no records arrive.  Without
+ * errors, the text is empty. */
 KRC_API void krc_describe_brokers(const krc *krc, char *text, size_t size);
 
 enum krc_broker_state {
@@ -814,13 +870,14 @@ struct krc_fetched {
 KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
                                   struct krc_fetched *fetched);
 
-/* The error of the last krc_poll; valid until the next call with this handle. */
+/* Returns the error of the last krc_poll, which is valid until the next call with this handle. */
 KRC_API const krc_error *krc_last_error(const krc *krc);
 
-/* The next record of a batch: 1 a record, 0 no more.  Cannot fail: krc_poll has checked the whole
- * batch. */
+/* Gets the next record of a batch.  Returns 1, or 0 if there are no more.  It cannot fail,
+ * because krc_poll has checked the whole batch. */
 KRC_API int krc_next(krc_batch *batch, struct krc_record *record) KRC_MUST_USE;
 
+/* krc_batch_info says which partition and which offsets a batch is from. */
 struct krc_batch_info {
     const char *topic; /* valid until krc_close */
     int32_t partition;
@@ -832,8 +889,9 @@ struct krc_batch_info {
 };
 KRC_API void krc_batch_info(const krc_batch *batch, struct krc_batch_info *info);
 
-/* The id of the batch's topic, valid until the batch is released.  Keep it beside an offset that you
- * store yourself: a topic that is deleted and created again has another id. */
+/* Returns the id of the batch's topic, which is valid until the batch is released.  Keep it
+ * beside an offset that you store yourself: a topic that is deleted and created again has another
+ * id. */
 KRC_API const struct krc_uuid *krc_batch_topic_id(const krc_batch *batch);
 
 /* A record as positions in the bytes of its batch: [start, end).  Both -1: null. */
@@ -846,20 +904,25 @@ struct krc_record_spans {
 };
 
 /*
- * For languages in which a call for each record is slow: describes all records that krc_next has
- * not returned yet, and returns the bytes that they are in, valid until the batch is released.
- * `spans` needs room for krc_batch_info.records.  krc_next still returns these records.
+ * Describes many records at once, for languages in which a call for each record is slow.  It covers
+ * all records that krc_next has not returned yet, and returns the bytes that they are in, valid
+ * until the batch is released.  `spans` needs room for krc_batch_info.records.  krc_next still
+ * returns these records.
  */
 KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans);
 
-/* Releases a batch and its records.  Batches may be released in any order. */
+/* Frees a batch and its records, without marking them as finished.  Batches may be released in
+ * any order. */
 KRC_API void krc_release(krc_batch *batch);
 
 /*
- * For workers: both release the batch, from any thread and in any order, so do not call krc_release,
- * too.  They take effect in the handle's next poll, commit, seek or krc_keep_alive, and a retry also
- * before any later krc_ack.  They have none if the partition is gone, or if the batch is delivered again
- * anyway.
+ * krc_done marks a batch as finished, and krc_retry has it delivered again.  Both free the batch,
+ * so do not call krc_release, too.  Both accept NULL, and may be called from any thread and in any
+ * order.
+ *
+ * They take effect in the handle's next poll, commit, seek or krc_keep_alive, and a retry also
+ * before any later krc_ack.  They have no effect if the partition is gone, or if the batch is
+ * delivered again anyway.
  *
  * krc_done acknowledges the batch as soon as all earlier batches of its partition are done.  So after
  * a batch that was only released, nothing more is committed until a seek or a rebalance.
@@ -868,17 +931,19 @@ KRC_API void krc_release(krc_batch *batch);
 KRC_API void krc_done(krc_batch *batch);
 KRC_API void krc_retry(krc_batch *batch);
 
-/* Frees the records, for applications that have copied them.  The batch stays out, for krc_done or
- * krc_retry, but no longer counts for "buffered.max.bytes".  It uses the handle, as krc_release. */
+/* Frees the records, for applications that have copied them.  You still hold the batch, and can
+ * pass it to krc_done or krc_retry, but it no longer counts for "buffered.max.bytes".  It uses
+ * the handle, as krc_release. */
 KRC_API void krc_drop_records(krc_batch *batch);
 
 /*
- * Acknowledges all records below `next_offset`; krc_commit commits only acknowledged offsets.
- * Offsets after the last acknowledged batch that have nothing to deliver (markers, aborted
- * transactions) are acknowledged with it.
+ * Marks all records of a partition below `next_offset` as finished, so that the next commit stores
+ * that offset.  It frees no batch.  Offsets after the last acknowledged batch that have nothing to
+ * deliver (markers, aborted transactions) are acknowledged with it.
  *
- * An offset that a krc_retry is still to deliver again acknowledges only what is before the retried batch.
- * Once it is delivered again, only krc_ack_batch can tell the old copy from the new one.
+ * You cannot acknowledge past a pending krc_retry: the call then covers only the records before the
+ * retried batch.  In a program that retries, prefer krc_ack_batch, which can tell an old copy of a
+ * batch from the new one.
  *
  * An offset inside a released batch is committed, although krc_position counts only whole released
  * batches.  If the records there can no longer be counted for an offset store (krc_set_commit_offset),
@@ -890,16 +955,18 @@ KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next
                     krc_error *error) KRC_MUST_USE;
 
 /*
- * krc_ack for an application that keeps records for long, with the krc_batch_topic_id and the leader
- * epoch of their batch.  It returns 1 and acknowledges nothing if those records are no longer in the
- * log, because the topic was recreated or truncated.  An offset that is acknowledged already is no error.
+ * Acknowledges records as krc_ack does, after checking that they are still in the log.  Use it if
+ * you keep records for long, and pass the krc_batch_topic_id and the leader epoch of their batch.
+ * It returns 1 and acknowledges nothing if those records are no longer in the log, because the
+ * topic was recreated or truncated.  An offset that is acknowledged already is no error.
  */
 KRC_API int krc_ack_checked(krc *krc, const char *topic, int32_t partition, int64_t next_offset,
                             const struct krc_uuid *topic_id, int32_t leader_epoch,
                             krc_error *error) KRC_MUST_USE;
 
-/* krc_ack_checked for an offset in a batch that is still out, or at its end.  It acknowledges nothing
- * that a krc_retry has gone back to since the batch was delivered. */
+/* Acknowledges all records below `next_offset`, which is inside a batch that you still hold, or
+ * at its end.  It checks the log as krc_ack_checked does.  If a krc_retry has gone back since
+ * this batch was delivered, the records that are delivered again stay unfinished. */
 KRC_API int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -920,15 +987,17 @@ KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition
 
 /*
  * Commits the acknowledged offsets of all partitions.  A partition that krc_poll has not begun to
- * read has none, unless it was sought; if there is nothing to commit, the call returns 0.  To
- * commit a given offset, see krc_commit_exactly, and krc_admin_set_offsets in krc-admin.h.
- * With "enable.auto.commit", krc_poll and krc_ack also commit acknowledged offsets at intervals.
+ * read has nothing to commit, unless you called krc_seek.  Having nothing to commit is not an
+ * error.  To commit a given offset, see krc_commit_exactly, and krc_admin_set_offsets in
+ * krc-admin.h.  With "enable.auto.commit", krc_poll and krc_ack also commit acknowledged offsets at
+ * intervals.
  *
- * To an offset store, if there is one: offsets, accounts and resets in one transaction on disk.
- * With "commit.to.group" krc then commits the same offsets to the group in the cluster; if that
- * fails, there is only a KRC_EVENT_NOTE.  Without an offset store, to the group: offsets and leader
- * epochs, but no accounts.  Only offsets that have changed are committed, so Kafka may let that of
- * an idle partition expire (offsets.retention.minutes, 7 days) unless a member subscribes to it.
+ * If there is an offset store, krc writes the offsets, accounts and resets to it in one
+ * transaction.  With "commit.to.group" krc then commits the same offsets to the group in the
+ * cluster; if that fails, there is only a KRC_EVENT_NOTE.  Without an offset store, the group gets
+ * the offsets and leader epochs, and no accounts are kept.  Only offsets that have changed are
+ * committed, so Kafka may let that of an idle partition expire (offsets.retention.minutes, 7 days)
+ * unless a member subscribes to it.
  *
  * KRC_E_STATE: neither an offset store nor "group.id" with a cluster, or a replay uses the store.
  * KRC_E_MISMATCH: the stored offset is not the one that this handle has read or committed last:
@@ -1070,15 +1139,17 @@ struct krc_staged_commit {
 };
 KRC_API bool krc_next_staged_commit(krc *krc, struct krc_staged_commit *commit);
 
-/* krc_commit_exactly to a group; it waits only for the metadata of a topic that is not known yet.  The
- * offsets are copied, and `done` is as in krc_commit_async.
- * KRC_E_BUSY: a commit is in progress.  KRC_E_STATE: there is an offset store. */
+/* Commits these offsets to the group, as krc_commit_exactly does, but in the background.  It
+ * waits only for the metadata of a topic that is not known yet.  The offsets are copied, and
+ * `done` is as in krc_commit_async.  KRC_E_BUSY: a commit is in progress.  KRC_E_STATE: there is
+ * an offset store. */
 KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *offsets, size_t count,
                                      krc_committed_fn *done, void *arg,
                                      krc_error *error) KRC_MUST_USE;
 
-/* krc_stop, and then krc_leave without waiting.  A later krc_poll, or the application's loop, calls
- * `done` with its result.  KRC_E_STATE: no group was joined.  KRC_E_BUSY: it is in progress already. */
+/* Stops reading, commits and leaves the group, as krc_stop and krc_leave do, but without waiting.
+ * A later krc_poll, or the application's loop, calls `done` with its result.  KRC_E_STATE: no
+ * group was joined.  KRC_E_BUSY: it is in progress already. */
 KRC_API int krc_leave_async(krc *krc, krc_committed_fn *done, void *arg,
                             krc_error *error) KRC_MUST_USE;
 
@@ -1101,13 +1172,14 @@ struct krc_position {
     struct krc_account read; /* of [start, position) */
     struct krc_account account; /* of [start, acknowledged) */
 };
-/* KRC_E_NOT_FOUND: not assigned. */
+/* Gets these offsets, without asking a broker.  KRC_E_NOT_FOUND: the partition is not assigned. */
 KRC_API int krc_position(const krc *krc, const char *topic, int32_t partition,
                          struct krc_position *position) KRC_MUST_USE;
 
-/* The next offset to read.  Where krc_position still has -1, after a start or a seek at KRC_EARLIEST,
- * KRC_LATEST or KRC_STORED, this looks it up, also for a paused partition.  Errors as krc_load_topics.
- * KRC_E_NOT_FOUND also: not assigned, or nothing is committed and "auto.offset.reset" is none. */
+/* Finds the next offset to read.  Where krc_position still has -1, after a start or a seek at
+ * KRC_EARLIEST, KRC_LATEST or KRC_STORED, this looks it up, also for a paused partition.  Errors
+ * as krc_load_topics.  KRC_E_NOT_FOUND also: not assigned, or nothing is committed and
+ * "auto.offset.reset" is none. */
 KRC_API int krc_locate(krc *krc, const char *topic, int32_t partition, int64_t *position,
                        krc_error *error) KRC_MUST_USE;
 
@@ -1147,26 +1219,27 @@ struct krc_event {
     char message[512];          /* one sentence */
 };
 
-/* "reset", "lost" and so on. */
+/* Returns the name of a type of event, such as "reset" or "lost". */
 KRC_API const char *krc_event_name(enum krc_event_type type);
 
-/* Of an event that krc has filled, or of a copy of the whole struct.  Notes have kinds, and so do the
- * losses in an archive. */
+/* Return the subject and the severity of an event.  Pass an event that krc has filled, or a copy
+ * of the whole struct.  Notes have kinds, and so do the losses in an archive. */
 KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
 KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
-/* The next event: 1 an event, 0 no more.  krc_poll raises them; read them after each call.  Of unread
- * events, krc keeps up to 1,024 of NOTE and CAUGHT_UP, and at least four others for each partition;
- * a NOTE says how many it has dropped. */
+/* Gets the next event.  Returns 1, or 0 if there are no more.  krc_poll raises events, so read
+ * them after each poll.  Of unread events, krc keeps up to 1,024 of NOTE and CAUGHT_UP, and at
+ * least four others for each partition; a NOTE says how many it has dropped. */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */
 
 /*
- * For any event loop (epoll, GLib, asyncio), with a consumer of krc_open.  Call krc_poll with a
- * timeout of 0 until it returns 0, then this function.  Poll again when the returned descriptor is
- * readable, after `*timeout_ms` (-1: no limit), or after any call that changes the consumer.
- * While you cannot take a batch, call krc_poll_events instead of krc_poll.
+ * Returns a file descriptor with which any event loop (epoll, GLib, asyncio) can wait for a
+ * consumer of krc_open.  Call krc_poll with a timeout of 0 until it returns 0, then this function.
+ * Poll again when the returned descriptor is readable, after `*timeout_ms` (-1: no limit), or after
+ * any call that changes the consumer.  While you cannot take a batch, call krc_poll_events instead
+ * of krc_poll.
  *
  * The descriptor stays the same until krc_close; neither read nor close it.  Returns -1 and a
  * timeout of 0 if there is nothing to wait for: log directories, or an embedded consumer.
@@ -1254,8 +1327,8 @@ struct krc_replay_result {
     int64_t undecided;
 };
 
-/* How many of the delivered records the property "record.filter" has left out.  Pass the pointer
- * that the callback `result` got, during that call. */
+/* Returns how many of the delivered records the property "record.filter" has left out.  Pass the
+ * pointer that the callback `result` got, during that call. */
 KRC_API int64_t krc_replay_filtered(const struct krc_replay_result *result);
 
 typedef struct krc_replay_options {
@@ -1300,8 +1373,9 @@ typedef struct krc_replay_options {
     void (*failure)(void *arg, const krc_error *error); /* for each partition that fails */
 } krc_replay_options;
 
-/* A replay of a cluster calls `caught_up` several times a second, like the callbacks of its options and
- * with their `arg`: whether it has read all of its partitions to their present ends.  NULL: none. */
+/* Sets a function that learns whether a replay of a cluster has read all of its partitions to
+ * their present ends.  It is called several times a second, like the callbacks of the replay's
+ * options and with their `arg`.  NULL: none. */
 typedef void krc_caught_up_fn(void *arg, bool is_caught_up);
 KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caught_up);
 
@@ -1335,9 +1409,9 @@ KRC_API int krc_replay(const krc_config *config, const krc_replay_options *optio
                        krc_error *error) KRC_MUST_USE;
 
 /*
- * Tells in advance what a reader would report as KRC_EVENT_LOST when it gets there.
- * KRC_E_INCOMPLETE: one of "log.dirs" is an archive, and its manifest lists a file of these topics
- * (none: of any) that is missing or too short.
+ * Checks, before reading, that archives have all their files.  A reader would report a missing one
+ * as KRC_EVENT_LOST only when it gets there.  KRC_E_INCOMPLETE: one of "log.dirs" is an archive,
+ * and its manifest lists a file of these topics (none: of any) that is missing or too short.
  */
 KRC_API int krc_check_archives(const krc_config *config, const char *const *topics, size_t count,
                                krc_error *error) KRC_MUST_USE;
@@ -1387,17 +1461,18 @@ struct krc_finding {
     /* may grow */
 };
 
-/* The list must outlive all that is opened with the configuration; NULL: none.  Unless
- * krc_config_set_note names a function, the list also gets those notes. */
+/* Makes replays and the calls of krc-admin.h add their findings to this list.  The list must
+ * outlive all that is opened with the configuration; NULL: none.  Unless krc_config_set_note
+ * names a function, the list also gets those notes. */
 KRC_API void krc_config_set_findings(krc_config *config, krc_findings *findings);
 
-/* `listener` gets each finding when it is added: in any thread, one at a time.  It must not add
- * to the list, or call krc_finding_at.  Set it before the list is used. */
+/* Sets a function that gets each finding when it is added: in any thread, one at a time.  It must
+ * not add to the list, or call krc_finding_at.  Set it before the list is used. */
 typedef void krc_finding_fn(void *arg, const struct krc_finding *finding);
 KRC_API void krc_findings_listen(krc_findings *findings, krc_finding_fn *listener, void *arg);
 
-/* For a consumer: each event, each error, and at the end each account.  An account counts only if it
- * shows a loss that the list does not know, as after dropped events. */
+/* Add what a consumer has reported.  Pass each event, each error, and at the end each account.
+ * An account counts only if it shows a loss that the list does not know, as after dropped events. */
 KRC_API void krc_findings_add_event(krc_findings *findings, const struct krc_event *event);
 KRC_API void krc_findings_add_error(krc_findings *findings, const krc_error *error);
 KRC_API void krc_findings_add_account(krc_findings *findings, const char *topic, int32_t partition,
@@ -1410,16 +1485,18 @@ typedef bool krc_wants_fn(void *arg, const char *topic, int32_t partition);
 KRC_API void krc_findings_add_absent(krc_findings *findings, const krc *krc, krc_wants_fn *wants,
                                      void *arg, int64_t until);
 
-/* The i-th that is kept, valid until the list is freed; NULL: there are no more. */
+/* Returns the i-th finding that the list has kept, or NULL if there are no more.  It is valid
+ * until the list is freed. */
 KRC_API const struct krc_finding *krc_finding_at(const krc_findings *findings, size_t i);
 
-/* How many of a kind were added; -1: there is no such kind. */
+/* Returns how many findings of a kind were added, or -1 if there is no such kind. */
 KRC_API int64_t krc_findings_count_of(const krc_findings *findings, const char *name);
 
 /* The values are the command's exit statuses. */
 enum krc_outcome { KRC_OUTCOME_COMPLETE = 0, KRC_OUTCOME_FAILED = 1, KRC_OUTCOME_INCOMPLETE = 3 };
 
-/* The worst finding decides.  With `is_strict`, what is unproven counts as incomplete. */
+/* Returns the outcome of the whole job, which the worst finding decides.  With `is_strict`, what
+ * is unproven counts as incomplete. */
 KRC_API enum krc_outcome krc_findings_verdict(const krc_findings *findings, bool is_strict);
 
 /* Lets krc_stats_text count the findings of this list by kind.  Call it before the metrics are read. */
@@ -1449,20 +1526,22 @@ KRC_API int krc_arrow_new(krc_arrow **arrow, const krc_config *config,
                           krc_error *error) KRC_MUST_USE;
 KRC_API void krc_arrow_free(krc_arrow *arrow);
 
-/* Notes how many keys and values stayed bytes since the last call, if any.  krc_arrow_free does, too. */
+/* Raises a note that says how many keys and values could not be decoded since the last call, if
+ * any.  krc_arrow_free does, too. */
 KRC_API void krc_arrow_report(krc_arrow *arrow);
 
 /*
- * If records name their schemas, the columns are those of the batches that are previewed first, as
- * krc_batch_spans describes them, and of all versions of their topics' subjects.  Each call below these
- * two fixes the columns; a field that does not fit them is null, and "value_bytes" has its record.
+ * Choose the columns from sample batches.  If records name their schemas, the columns are those of
+ * the batches that are previewed first, as krc_batch_spans describes them, and of all versions of
+ * their topics' subjects.  Each call below these two fixes the columns; a field that does not fit
+ * them is null, and "value_bytes" has its record.
  */
 KRC_API bool krc_arrow_needs_preview(const krc_arrow *arrow);
 KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *info,
                               const uint8_t *data, const struct krc_record_spans *spans,
                               krc_error *error) KRC_MUST_USE;
 
-/* Adds the records of such a batch. */
+/* Adds the records of a batch, as krc_batch_spans describes them. */
 KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
                           const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;
 
@@ -1471,8 +1550,9 @@ KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, c
 KRC_API int krc_arrow_fill(krc_arrow *arrow, krc *consumer, int timeout_ms,
                            krc_error *error) KRC_MUST_USE;
 
-/* The columns, as a struct; and the records that were added since the last call, which are dropped if
- * `array` is NULL.  The caller releases both, and may keep them after krc_arrow_free. */
+/* krc_arrow_schema returns the columns, as a struct.  krc_arrow_take returns the records that
+ * were added since the last call, which are dropped if `array` is NULL.  The caller releases
+ * both, and may keep them after krc_arrow_free. */
 KRC_API int krc_arrow_schema(krc_arrow *arrow, struct ArrowSchema *schema,
                              krc_error *error) KRC_MUST_USE;
 KRC_API int krc_arrow_take(krc_arrow *arrow, struct ArrowArray *array,
