@@ -96,9 +96,9 @@ struct krc_config {
     int64_t queues_commits, commits_manually, reports_sets; /* 0 or 1 */
     int64_t is_collected;                                   /* 0 or 1 */
     int64_t max_poll_records;
-    bool works_between_polls;
-    int64_t heartbeat_thread; /* enum krc_heartbeat_thread */
-    int64_t group_protocol;   /* 0 classic, 1 consumer */
+    int64_t works_between_polls; /* 0 or 1 */
+    int64_t heartbeat_thread;    /* enum krc_heartbeat_thread */
+    int64_t group_protocol;      /* 0 classic, 1 consumer */
     int64_t heartbeat_interval_ms, session_timeout_ms, max_poll_interval_ms;
 
     /* connections; no time is longer than KRC_LONGEST_MS */
