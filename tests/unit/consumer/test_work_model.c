@@ -587,8 +587,11 @@ static void step(void)
 static bool is_any(bool wants_note)
 {
     bool any = false;
-    for (int64_t at = m.committed < 0 || m.names || !wants_note ? 0 : m.committed; at < m.end; at++)
-        any |= wants_note ? m.offsets[at].was_noted : m.offsets[at].is_dropped;
+    for (int64_t at = 0; at < m.end; at++) {
+        const struct offset *o = &m.offsets[at];
+        bool may_hold = at >= m.committed || m.names || o->is_dropped; /* also after a seek back */
+        any |= wants_note ? o->was_noted && may_hold : o->is_dropped;
+    }
     return any;
 }
 
