@@ -855,12 +855,13 @@ struct krc_broker_traffic {
     int64_t throttles, throttle_ms; /* how often, and how long in all, a quota has delayed krc */
 };
 
-/* Fills in at most `capacity` entries, and returns how many there are. */
+/* Describes the traffic with each broker.  It fills in at most `capacity` entries,
+ * and returns how many there are. */
 KRC_API size_t krc_list_traffic(const krc *krc, struct krc_broker_traffic *entries,
                                 size_t capacity);
 
-/* What was fetched of an assigned partition, and no poll has returned yet.  False: the partition is not
- * being read from a cluster. */
+/* krc_describe_fetched says what krc has fetched of an assigned partition that no poll has returned
+ * yet.  It returns false if the partition is not being read from a cluster. */
 struct krc_fetched {
     int32_t broker;      /* that it is fetched from; -1: none */
     int64_t next_offset; /* where the next fetch begins; -1: not known yet */
@@ -1113,7 +1114,7 @@ KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
                              krc_error *error) KRC_MUST_USE;
 
 /*
- * Timed commits of offsets that the application names, like librdkafka's stored offsets.  After this
+ * Starts timed commits of offsets that you name, like librdkafka's stored offsets.  After this
  * call, each staged offset that is beyond the committed one goes to the group every `interval_ms`.  Polls
  * make these commits, and so does the thread of "work.between.polls".
  * KRC_E_STATE: there is no group, or there is an offset store or "enable.auto.commit".
