@@ -439,12 +439,14 @@ static void copy_entries(struct krc_group_job *job, const struct krc_commit_entr
 }
 
 int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size_t count,
-                       krc_error *error)
+                       krc_committed_fn *done, void *arg, krc_error *error)
 {
     struct krc_group_job *job = NULL;
     handle->group_job_ops = &ops;
     int rc = new_job(handle, count, &job, error);
     if (rc >= 0) {
+        job->done = done;
+        job->arg = arg;
         copy_entries(job, entries, count);
         rc = check_or_send(job, error);
     }

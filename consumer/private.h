@@ -196,7 +196,7 @@ int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_
 
 /* Begins to commit the given offsets, except negative ones.  No commit may be in progress. */
 int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size_t count,
-                       krc_error *error) KRC_MUST_USE;
+                       krc_committed_fn *done, void *arg, krc_error *error) KRC_MUST_USE;
 
 int krc_group_job_wait(krc *handle, krc_error *error) KRC_MUST_USE;
 

@@ -276,6 +276,22 @@ START_TEST(the_next_call_sends_the_offset)
 }
 END_TEST
 
+START_TEST(a_refused_commit_is_repeated_without_new_records)
+{
+    set("commit.to.group", "true");
+    append(1);
+    serve_lock();
+    world_fail(KRC_API_OFFSET_COMMIT, 0, KRC_KAFKA_GROUP_AUTHORIZATION_FAILED, 1);
+    serve_unlock();
+    start_at(KRC_STORED);
+    take(0, "COMMIT");
+    OK(krc_commit(handle, &error));
+    ck_assert_int_eq(group_offset(0), -1);
+    close_consumer();
+    ck_assert_int_eq(group_offset(0), 10);
+}
+END_TEST
+
 START_TEST(a_frozen_coordinator_delays_no_transaction)
 {
     struct krc_committed_query asked = {.topic = "t"};
@@ -363,6 +379,7 @@ int main(void)
     tcase_add_test(tc, a_missing_table_ends_the_partition_until_a_rollback);
     tcase_add_test(tc, the_group_gets_no_offset_that_is_rolled_back);
     tcase_add_loop_test(tc, the_next_call_sends_the_offset, 0, 4);
+    tcase_add_test(tc, a_refused_commit_is_repeated_without_new_records);
     tcase_add_test(tc, a_frozen_coordinator_delays_no_transaction);
     tcase_add_test(tc, back_pressure_lets_the_loop_sleep);
     tcase_add_test(tc, a_connection_of_another_sqlite_is_refused);
