@@ -20,6 +20,7 @@ enum {
     QUEUE_MAX = 64,     /* the most batches in one transaction */
     LOCK_WAIT_MS = 50,  /* the whole loop stands still while SQLite waits for a lock */
     RETRY_MS = 500,     /* the pause after the database has failed */
+    TRIAL_MS = 5000,    /* the longest that a reload waits for the cluster */
     RESTART_MS = 10000, /* the pause before a partition that has failed is read again */
 };
 
@@ -49,6 +50,12 @@ static void log_line(void *arg, enum krc_level level, const char *line)
     (void)arg;
     if (level <= KRC_LEVEL_INFO)
         warnx("%s", line);
+}
+
+/* Receives the lines that the property "trace" selects. */
+static void trace_line(void *arg, const char *line)
+{
+    log_line(arg, KRC_LEVEL_INFO, line);
 }
 
 static void give_up(struct daemon *d)
@@ -185,24 +192,36 @@ static void fill_queue(struct daemon *d)
 
 /* ---- Starting and reloading ------------------------------------------------------------------ */
 
+/* krc_open does not connect, so only a request shows a wrong address or password. */
+static int try_cluster(krc *consumer, const char *topic, krc_error *error)
+{
+    int usual_ms = krc_swap_timeout(consumer, TRIAL_MS);
+    int rc = krc_load_topics(consumer, &topic, 1, error);
+    krc_swap_timeout(consumer, usual_ms);
+    return rc == KRC_E_NOT_FOUND ? KRC_OK : rc; /* the topic may be created later */
+}
+
 static int open_consumer(const struct daemon *d, krc **consumer, krc_error *error)
 {
     krc_config *config = krc_config_new();
     if (config == NULL)
         errx(1, "out of memory");
     krc_config_set_log(config, log_line, NULL);
+    krc_config_set_trace(config, trace_line, NULL);
     int rc = krc_config_load(config, d->properties, NULL, NULL, error);
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
     if (rc >= 0)
         rc = krc_store_sqlite_attach(*consumer, d->db, error);
+    if (rc >= 0 && d->consumer != NULL)
+        rc = try_cluster(*consumer, d->topic, error);
     if (rc >= 0)
         rc = krc_subscribe(*consumer, d->topic, KRC_STORED, KRC_NO_END, error);
     krc_config_free(config);
     return rc;
 }
 
-/* The old consumer goes on if the new properties are invalid.  Returns false to be called again. */
+/* The old consumer goes on if the new properties do not work.  Returns false to be called again. */
 static bool reload(struct daemon *d)
 {
     krc *consumer = NULL;
@@ -210,7 +229,8 @@ static bool reload(struct daemon *d)
     int unused_ms, rc = open_consumer(d, &consumer, &error);
     d->must_reload = rc == KRC_E_BUSY || rc == KRC_E_NO_SPACE;
     if (rc < 0) {
-        warnx("cannot %s: %s", d->consumer == NULL ? "start" : "reload", error.message);
+        warnx("cannot %s%s: %s", d->consumer == NULL ? "start" : "reload",
+              d->must_reload ? " yet" : "", error.message);
         krc_close(consumer);
         if (d->consumer == NULL && !d->must_reload)
             give_up(d);

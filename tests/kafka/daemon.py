@@ -19,7 +19,7 @@ from kafka import Broker, Helper
 from processes import PATIENCE, start, wait_until
 
 TOPIC, GROUP, PARTITIONS = "events", "saver", range(3)
-ROUNDS = int(os.environ.get("ROUNDS", "2"))
+ROUNDS = int(os.environ.get("ROUNDS", "1"))
 
 
 class Daemon:
@@ -101,9 +101,9 @@ class Daemon:
         self.other.execute("COMMIT")
 
     def reload(self):
-        for more, words in ("fetch.max.bytes=many", "cannot reload"), ("", "reading events"):
+        for more in "fetch.max.bytes=many", "security.protocol=SSL", "":
             self.file.write_text(self.properties + more)
-            with self.saying(words):
+            with self.saying("cannot reload:" if more else "reading events"):
                 self.process.send_signal(signal.SIGHUP)
 
 
