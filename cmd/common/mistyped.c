@@ -84,6 +84,7 @@ static const struct {
     {" --from-timestamp --to-timestamp ", "use -o @TIME and --until @TIME"},
     {" --key-encoding --value-encoding ", "use -J --encoding base64"},
     {" --separator ", "use -K DELIMITER after keys, and -D DELIMITER after values"},
+    {" --debug ", "use --trace all"},
     {" --regex ", "use -t ^REGEX"},
     {" --reset-offsets ", "use krc offsets reset"},
     {" --delete --delete-offsets ", "use krc offsets delete"},

@@ -240,8 +240,8 @@ int cmd_add_log_dir(void *target, const struct cmd_flag *flag, const char *typed
     (void)flag;
     source->log_dir = path;
     if (access(path, F_OK) != 0 && is_debug_list(path))
-        return cmd_usage("%s \"%s\": no such log folder; for debug messages use --log-level debug",
-                         typed, path);
+        return cmd_usage("%s \"%s\": no such log folder; for debug messages use --trace all", typed,
+                         path);
     if (krc_config_add_log_dir(source->config, path, &error) < 0)
         return refuse(&error);
     return CMD_DONE;

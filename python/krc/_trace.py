@@ -52,8 +52,10 @@ class Trace:
             self._lock.release()
 
     def _write(self, line: str) -> None:
-        """Without any handler, the module logging would drop what the user has asked for."""
-        if self.logger is logging.getLogger("krc") and not self.logger.hasHandlers():
+        """The user has asked for these lines, so the defaults of logging must not drop them."""
+        logger = self.logger
+        is_hidden = logger.level == logging.NOTSET and not logger.isEnabledFor(logging.DEBUG)
+        if logger is logging.getLogger("krc") and (is_hidden or not logger.hasHandlers()):
             print(f"krc: {line}", file=sys.stderr)
         else:
             self.logger.log(logging.DEBUG, "%s", line)

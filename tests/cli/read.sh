@@ -435,7 +435,7 @@ expect 2 '' "krc: read: no topic: name one with -t, or all that match with -t ^R
 expect 2 '' "krc: -b and -d exclude each other: read from a cluster or from log folders$more" \
     read -b 127.0.0.1:1 -d "$LOGS"
 for names in fetch msg,fetch all; do
-    expect 2 '' "krc: -d \"$names\": no such log folder; for debug messages use --log-level debug$more" \
+    expect 2 '' "krc: -d \"$names\": no such log folder; for debug messages use --trace all$more" \
         read -d $names
 done
 expect 1 '' 'krc: cannot find /nowhere/at/all: No such file or directory' read -d /nowhere/at/all

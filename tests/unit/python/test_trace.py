@@ -45,8 +45,9 @@ def test_the_logger_gets_it(cluster: Cluster, caplog: pytest.LogCaptureFixture) 
     assert "Metadata" not in caplog.text
 
 
-def test_ctrl_c_works_and_stderr_is_the_default(cluster: Cluster) -> None:
-    program = "import signal; signal.signal(2, signal.default_int_handler)" + INTERRUPTED
+@pytest.mark.parametrize("setup", ["pass", "import logging; logging.basicConfig(level=20)"])
+def test_ctrl_c_works_and_stderr_is_the_default(cluster: Cluster, setup: str) -> None:
+    program = f"{setup}; import signal; signal.signal(2, signal.default_int_handler)" + INTERRUPTED
     done = subprocess.run(
         [sys.executable, "-c", program, cluster.address], capture_output=True, check=True
     )
