@@ -53,7 +53,7 @@ enum krc_reset_cause {
     KRC_CAUSE_BEYOND_END,  /* the position is after the log end offset, and has no leader epoch */
     KRC_CAUSE_TRUNCATED,   /* the position's leader epoch ends before it */
     KRC_CAUSE_RECREATED,   /* the topic was deleted and created again */
-    KRC_CAUSE_REPLACED,    /* the log has other records before the position (replay/anchors.h) */
+    KRC_CAUSE_REPLACED,    /* the log has other records before the position (archive/anchors.h) */
     KRC_CAUSE_UNDELETED,   /* nothing was read yet, and the log starts earlier than it did */
 };
 
