@@ -288,7 +288,7 @@ static int note_result(struct krc_group_job *job, krc_error *error)
         if (job->mirrors)
             continue;
         krc_history_committed(&assigned->history, &assigned->history,
-                              &(struct krc_point){.offset = job->entries[i].offset});
+                              &(struct krc_commit_position){.offset = job->entries[i].offset});
         int noted =
             krc_assigned_committed(assigned, job->stamps[i], job->entries[i].offset, &illegal);
         if (noted < 0 && rc >= 0)

@@ -14,7 +14,7 @@ struct stored_partition {
     struct krc_assigned_partition *assigned;
     struct krc_topic_partition place;
     struct krc_history history; /* a copy */
-    struct krc_point point;
+    struct krc_commit_position point;
     struct krc_commit_stamp stamp;
     bool settled;
 };

@@ -50,14 +50,14 @@ size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope)
     return count;
 }
 
-struct krc_point krc_assigned_point(const struct krc_assigned_partition *assigned)
+struct krc_commit_position krc_assigned_point(const struct krc_assigned_partition *assigned)
 {
     const struct krc_work_mark *mark = &assigned->committing.mark;
-    struct krc_point point = {.topic_id = assigned->place.topic_id,
-                              .offset = mark->offset,
-                              .epoch = mark->epoch,
-                              .epochs = assigned->tracker.offsets.epochs,
-                              .account = mark->account};
+    struct krc_commit_position point = {.topic_id = assigned->place.topic_id,
+                                        .offset = mark->offset,
+                                        .epoch = mark->epoch,
+                                        .epochs = assigned->tracker.offsets.epochs,
+                                        .account = mark->account};
     krc_epochs_cut(&point.epochs, point.offset);
     return point;
 }

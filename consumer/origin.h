@@ -46,7 +46,7 @@ static inline void krc_origin_free(struct krc_reading_origin *origin)
  * call counts.  A start at a stored offset needs no origin, because that row is still there. */
 static inline void krc_origin_locate(struct krc_reading_origin *origin,
                                      const struct krc_tracker *tracker,
-                                     const struct krc_point *reached)
+                                     const struct krc_commit_position *reached)
 {
     if (origin->offset >= 0 || tracker->stored.found)
         return;

@@ -203,7 +203,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         batch->place = assigned->place;
         batch->seeks = assigned->seeks;
         krc_chunk_hold(item->batch.chunk);
-        const struct krc_point *before = &assigned->tracker.before;
+        const struct krc_commit_position *before = &assigned->tracker.before;
         krc_work_deliver(&assigned->work,
                          &(struct krc_work_mark){before->offset, before->epoch, before->account},
                          batch, &batch->delivery);

@@ -163,7 +163,7 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
 size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
 
 /* What an offset store gets for `committing`. */
-struct krc_point krc_assigned_point(const struct krc_assigned_partition *assigned);
+struct krc_commit_position krc_assigned_point(const struct krc_assigned_partition *assigned);
 bool krc_assigned_settled(const struct krc_assigned_partition *assigned);
 
 /* A partition as it was when a commit began.  It ignores the result as far as it has moved since. */

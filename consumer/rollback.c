@@ -54,7 +54,7 @@ void krc_assigned_locate_origin(struct krc_assigned_partition *assigned)
 {
     if (assigned->opening == 0)
         return;
-    struct krc_point reached = krc_tracker_point(&assigned->tracker);
+    struct krc_commit_position reached = krc_tracker_point(&assigned->tracker);
     krc_origin_locate(&assigned->origin, &assigned->tracker, &reached);
 }
 

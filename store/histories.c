@@ -10,7 +10,7 @@
 #include "store/private.h"
 #include "store/query.h"
 
-int krc_store_hold_still(struct krc_store *store, krc_error *error)
+int krc_store_begin_snapshot(struct krc_store *store, krc_error *error)
 {
     KRC_TRY(krc_store_execute(store, "BEGIN", "read", error));
     return krc_store_refuse_found(store,

@@ -7,7 +7,7 @@
 #include "store/store.h"
 
 /* From now on the store shows one moment, whatever a replay commits.  KRC_E_STORE: it is damaged. */
-int krc_store_hold_still(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+int krc_store_begin_snapshot(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* Sorted by topic, partition, history and offsets, and without the effects of pending commits.  A
  * member of a group has a row for each of its stretches.  It sets only `history`, `topic_id`,

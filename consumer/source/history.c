@@ -98,7 +98,8 @@ void krc_history_move(struct krc_history *history, struct krc_start *start)
 /* ---- What is to be stored ------------------------------------------------------------------ */
 
 void krc_history_reset(struct krc_history *history, const struct krc_event *event,
-                       const struct krc_offset_update *update, const struct krc_point *left)
+                       const struct krc_offset_update *update,
+                       const struct krc_commit_position *left)
 {
     struct krc_account ended = krc_history_account(history, &event->account);
     int32_t ended_history = history->number;

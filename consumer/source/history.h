@@ -50,7 +50,8 @@ bool krc_history_unprotected(const struct krc_history *history, const struct krc
 /* Keeps a reset for the next commit.  If it begins a new history, so does the account;
  * event->account, of the old history, is stored with the reset. */
 void krc_history_reset(struct krc_history *history, const struct krc_event *event,
-                       const struct krc_offset_update *update, const struct krc_point *left);
+                       const struct krc_offset_update *update,
+                       const struct krc_commit_position *left);
 
 /* The account of the history, with that of this run. */
 struct krc_account krc_history_account(const struct krc_history *history,
@@ -59,12 +60,12 @@ struct krc_account krc_history_account(const struct krc_history *history,
 /* Stores a point and the resets, inside a transaction.  KRC_E_MISMATCH: the stored offset is not
  * the one that was read or committed here last, so somebody else has changed it. */
 int krc_history_put(struct krc_history *history, struct krc_store *store, const char *group,
-                    const struct krc_point *point, int64_t commit_time_ms, bool settled,
+                    const struct krc_commit_position *point, int64_t commit_time_ms, bool settled,
                     krc_error *error) KRC_MUST_USE;
 
 /* The point is committed.  `put`: the history, or the copy of it, that was stored. */
 void krc_history_committed(struct krc_history *history, const struct krc_history *put,
-                           const struct krc_point *point);
+                           const struct krc_commit_position *point);
 
 /* A copy that another thread can store; to be freed. */
 int krc_history_copy(struct krc_history *copy, const struct krc_history *history,

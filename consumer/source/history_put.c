@@ -45,7 +45,7 @@ static int rows_of_epochs(const struct krc_epochs *epochs, int64_t offset,
 
 /* Epochs rarely change: writes them only if they do. */
 static int put_epochs(const struct krc_history *history, struct krc_store *store, const char *group,
-                      const struct krc_point *point, krc_error *error)
+                      const struct krc_commit_position *point, krc_error *error)
 {
     const struct krc_topic_partition *place = history->place;
     struct krc_stored_epoch rows[KRC_EPOCH_ROWS], before[KRC_EPOCH_ROWS];
@@ -88,7 +88,7 @@ static int check_unmoved(const struct krc_history *history, struct krc_store *st
 }
 
 int krc_history_put(struct krc_history *history, struct krc_store *store, const char *group,
-                    const struct krc_point *point, int64_t commit_time_ms, bool settled,
+                    const struct krc_commit_position *point, int64_t commit_time_ms, bool settled,
                     krc_error *error)
 {
     const struct krc_topic_partition *place = history->place;
@@ -110,7 +110,7 @@ int krc_history_put(struct krc_history *history, struct krc_store *store, const 
 }
 
 void krc_history_committed(struct krc_history *history, const struct krc_history *put,
-                           const struct krc_point *point)
+                           const struct krc_commit_position *point)
 {
     size_t reset_count = put->reset_count;
     history->epochs = point->epochs;

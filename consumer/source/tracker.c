@@ -31,7 +31,7 @@ KRC_COLD void krc_tracker_close(struct krc_tracker *tracker)
 }
 
 /* In place, because it runs for each batch. */
-static void take_point(const struct krc_tracker *tracker, struct krc_point *point)
+static void take_point(const struct krc_tracker *tracker, struct krc_commit_position *point)
 {
     const struct krc_offsets *o = &tracker->offsets;
     point->topic_id = tracker->place->topic_id;
@@ -41,9 +41,9 @@ static void take_point(const struct krc_tracker *tracker, struct krc_point *poin
     point->account = o->account;
 }
 
-struct krc_point krc_tracker_point(const struct krc_tracker *tracker)
+struct krc_commit_position krc_tracker_point(const struct krc_tracker *tracker)
 {
-    struct krc_point point = {0};
+    struct krc_commit_position point = {0};
     take_point(tracker, &point);
     return point;
 }
@@ -128,7 +128,7 @@ KRC_COLD static void note_lost(struct krc_tracker *t)
         t->lost_to = log.log_start_offset;
 }
 
-KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_point *before)
+KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_commit_position *before)
 {
     t->left = *before;
     t->reported_end = -1;
@@ -139,7 +139,7 @@ KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_point 
 }
 
 /* `before`: the present point. */
-static inline int step_from(struct krc_tracker *t, const struct krc_point *before,
+static inline int step_from(struct krc_tracker *t, const struct krc_commit_position *before,
                             struct krc_offset_event *event, krc_error *error)
 {
     event->match = t->todo.generation;
@@ -159,7 +159,7 @@ static inline int step_from(struct krc_tracker *t, const struct krc_point *befor
 
 KRC_COLD static int step(struct krc_tracker *t, struct krc_offset_event event, krc_error *error)
 {
-    struct krc_point before = krc_tracker_point(t);
+    struct krc_commit_position before = krc_tracker_point(t);
     enum krc_offset_state state = t->offsets.state;
     KRC_TRY(step_from(t, &before, &event, error));
     if (t->offsets.state != state || t->offsets.position != before.offset)

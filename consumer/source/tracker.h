@@ -15,7 +15,7 @@ typedef void krc_tracker_event_fn(void *arg, const struct krc_event *event,
                                   const struct krc_offset_update *reset);
 
 /* A position, with all that a commit stores. */
-struct krc_point {
+struct krc_commit_position {
     struct krc_uuid topic_id;
     int64_t offset;
     int32_t epoch;
@@ -50,10 +50,10 @@ struct krc_tracker {
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;
-    struct krc_point
+    struct krc_commit_position
         before; /* the begin of the last item (but END), after a reset if there was one */
     struct krc_offset_event item_event; /* reused: clearing one for each batch is slow */
-    struct krc_point left;              /* the point before the last reset */
+    struct krc_commit_position left;    /* the point before the last reset */
     int64_t reported_end;               /* the offset of the last CAUGHT_UP event; -1: none */
     int64_t lost_from,
         lost_to; /* the range that the last reset has lost, and that is not available again */
@@ -64,7 +64,7 @@ const struct krc_event *krc_unprotected(struct krc_event *note,
                                         const struct krc_topic_partition *place, int64_t offset);
 
 /* The present position. */
-struct krc_point krc_tracker_point(const struct krc_tracker *tracker);
+struct krc_commit_position krc_tracker_point(const struct krc_tracker *tracker);
 
 /* The tracker owns the source from now on. */
 void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,

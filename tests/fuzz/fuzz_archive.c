@@ -71,7 +71,7 @@ static void open_with_log(struct krc_buffer *image, struct krc_cursor content)
     int rc =
         krc_store_open_image(&store, "image", image, (struct krc_bytes){log, sizeof log}, &error);
     if (fuzz_succeeded(rc, &error))
-        (void)fuzz_succeeded(krc_store_hold_still(store, &error), &error);
+        (void)fuzz_succeeded(krc_store_begin_snapshot(store, &error), &error);
     krc_store_close(store);
 }
 

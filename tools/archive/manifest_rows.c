@@ -159,7 +159,7 @@ static int keep_last_anchor(void *manifest, const char *group, const char *topic
 int krc_manifest_take_histories(struct krc_manifest *m, struct krc_store *store, krc_error *error)
 {
     struct taking t = {m, store, .error = error};
-    KRC_TRY(krc_store_hold_still(store, error));
+    KRC_TRY(krc_store_begin_snapshot(store, error));
     KRC_TRY(krc_store_each_history(store, keep_history, &t, error));
     KRC_TRY(krc_store_each_cause(store, keep_cause, &t, error));
     /* Readers do not need the table of offsets, so damage there only costs the anchors. */

@@ -21,7 +21,7 @@ struct krc_incidents {
 
 struct krc_commit {
     struct krc_history *history;
-    struct krc_point point;
+    struct krc_commit_position point;
     struct krc_sink *sink; /* prepared */
     struct krc_incidents incidents;
     bool settled;

@@ -67,7 +67,8 @@ static void report_base64(struct krc_partition_writer *writer, int field, const 
 
 /* ---- Committing ---------------------------------------------------------------------------- */
 
-static struct krc_point point_of(const struct krc_tracker *tracker, enum krc_commit_reason reason)
+static struct krc_commit_position point_of(const struct krc_tracker *tracker,
+                                           enum krc_commit_reason reason)
 {
     switch (reason) {
     case KRC_COMMIT_NEW_FILE:
@@ -86,7 +87,7 @@ static int64_t filtered_of(const struct krc_partition_writer *writer)
 }
 
 static struct krc_origin origin_of(const struct krc_partition_writer *writer,
-                                   const struct krc_point *point)
+                                   const struct krc_commit_position *point)
 {
     struct krc_account now = krc_history_account(&writer->history, &point->account);
     const struct krc_account *then = &writer->committed;
@@ -126,7 +127,7 @@ static int run_steps(struct krc_partition_writer *first, struct krc_commit *comm
 static int after_commit(struct krc_partition_writer *writer, const struct krc_commit *commit,
                         enum krc_commit_reason reason, krc_error *error)
 {
-    const struct krc_point *point = &commit->point;
+    const struct krc_commit_position *point = &commit->point;
     struct krc_tracker *tracker = &writer->tracker;
     struct krc_account account = krc_history_account(&writer->history, &point->account);
     krc_trace_stored(writer->run->config, &writer->place, point->offset);
@@ -210,7 +211,7 @@ static void become_writer(struct krc_partition_writer *writer)
     writer->run->inserting = writer;
 }
 
-static void announce(struct krc_partition_writer *writer, const struct krc_point *point)
+static void announce(struct krc_partition_writer *writer, const struct krc_commit_position *point)
 {
     if (writer->run->protocol->announce != NULL)
         writer->run->protocol->announce(writer, point);
@@ -221,7 +222,7 @@ static int commit(struct krc_partition_writer *writer, enum krc_commit_reason re
 {
     if (reason == KRC_COMMIT_NOT_DUE)
         return KRC_OK;
-    struct krc_point point = point_of(&writer->tracker, reason);
+    struct krc_commit_position point = point_of(&writer->tracker, reason);
     become_writer(writer);
     krc_writers_commit(&writer, 1, reason);
     if (writer->rc >= 0 && reason != KRC_COMMIT_HISTORY_END)
@@ -408,7 +409,7 @@ bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
 /* Commits also where a broken log ended the reading: what lies before is replayed. */
 int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 {
-    struct krc_point now = krc_tracker_point(&writer->tracker);
+    struct krc_commit_position now = krc_tracker_point(&writer->tracker);
     KRC_TRY(failed_before(writer, error));
     if (krc_writer_has_uncommitted(writer))
         return commit(writer, KRC_COMMIT_ASKED, error);

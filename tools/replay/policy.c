@@ -21,7 +21,7 @@ enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *
     const struct krc_topic *topic = w->policy.topic;
     if (topic == NULL || w->run->output.kind.target == NULL)
         return KRC_POLICY_UNKNOWN;
-    const struct krc_point point = krc_tracker_point(&w->tracker);
+    const struct krc_commit_position point = krc_tracker_point(&w->tracker);
     if (krc_is_other_topic(&topic->id, &point.topic_id))
         return KRC_POLICY_UNKNOWN;
     if (topic->cleanup == KRC_CLEANUP_COMPACT && w->stored_policy != KRC_POLICY_COMPACT)

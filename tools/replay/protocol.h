@@ -38,7 +38,7 @@ struct krc_commit_ops {
     int (*submit)(struct krc_partition_writer *writer, const struct krc_commit *commit,
                   krc_error *error);
     /* Tells a group that does not decide. */
-    void (*announce)(struct krc_partition_writer *writer, const struct krc_point *point);
+    void (*announce)(struct krc_partition_writer *writer, const struct krc_commit_position *point);
     /* Only if `submit` returns before the decision: waits for all, keeps a failure in the writer's
      * `rc`, and takes the result back to what counts. */
     void (*settle)(struct krc_partition_writer *writer, struct krc_account *account,

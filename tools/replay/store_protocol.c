@@ -17,7 +17,7 @@ static int claim(struct krc_replay_run *run, const char *topic, int32_t partitio
     return run->output.cluster.moved;
 }
 
-static void note_group(struct krc_partition_writer *writer, const struct krc_point *point)
+static void note_group(struct krc_partition_writer *writer, const struct krc_commit_position *point)
 {
     krc_error error;
     struct krc_commit_entry entry = {.offset = point->offset, .epoch = point->epoch};

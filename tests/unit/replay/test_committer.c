@@ -79,7 +79,7 @@ static void add_resets(struct krc_history *history, int64_t from, int count)
     memset(event.message, 'x', sizeof event.message - 1);
     for (int64_t i = from; i < from + count; i++) {
         struct krc_offset_update update = {.reset = true, .from = i, .to = i + 1};
-        krc_history_reset(history, &event, &update, &(struct krc_point){0});
+        krc_history_reset(history, &event, &update, &(struct krc_commit_position){0});
     }
 }
 

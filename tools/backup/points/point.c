@@ -141,7 +141,7 @@ const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *
     return NULL;
 }
 
-size_t krc_point_look_away(struct krc_saved_point *point)
+size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point)
 {
     size_t count = 0;
     for (struct krc_point_log *log = point->logs; log < point->logs + point->log_count; log++)

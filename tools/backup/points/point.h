@@ -155,7 +155,7 @@ static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, c
 }
 
 /* Leaves the topics with a doubt out of the proof.  Returns how many logs that are new. */
-size_t krc_point_look_away(struct krc_saved_point *point);
+size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point);
 
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
 

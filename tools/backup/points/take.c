@@ -175,7 +175,7 @@ static bool leave_out_unlisted(const struct taking *t)
     for (size_t i = 0; i < e->offset_count; i++)
         if (is_unlisted_piece(t, &e->pieces[e->offsets[i].piece]))
             doubt_topic_of(t, e->offsets[i].log, e->pieces[e->offsets[i].piece].producer);
-    return krc_point_look_away(t->point) > 0;
+    return krc_point_exclude_unproven_topics(t->point) > 0;
 }
 
 static void explain_doubts(const struct taking *t, bool is_proven)

@@ -75,7 +75,7 @@ static void leave_out_troubled(krc *handle, struct krc_saved_point *point,
         if (krc_source_find(handle, log->topic, log->partition, &p) && p.leader < 0)
             krc_point_doubt_topic(point, log->topic, KRC_CURABLE, "%s-%d has no leader", log->topic,
                                   (int)log->partition);
-    krc_point_look_away(point);
+    krc_point_exclude_unproven_topics(point);
 }
 
 /* Whether the failure is one topic's alone, so that another attempt can leave that out. */

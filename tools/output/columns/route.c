@@ -208,7 +208,7 @@ static bool plan_schema(struct destination to, const struct krc_writer_schema *s
 static int add_route(struct krc_column_routes *r, const struct krc_writer_schema *schema,
                      krc_error *error)
 {
-    struct krc_arena *arena = schema->is_passing ? &r->passing : &r->arena;
+    struct krc_arena *arena = schema->is_temporary ? &r->passing : &r->arena;
     if (r->arena.total > ROUTES_BYTES_MAX)
         krc_routes_free(r);
     krc_arena_reset(&r->passing);
@@ -216,7 +216,7 @@ static int add_route(struct krc_column_routes *r, const struct krc_writer_schema
     if (made == NULL || !plan_schema((struct destination){arena, r->type, r->column}, schema, made))
         return krc_fail_nomem(error, sizeof *made);
     r->last = made;
-    if (schema->is_passing)
+    if (schema->is_temporary)
         return KRC_OK;
     made->schema = schema->self;
     return krc_index_put(&r->by_schema, (uintptr_t)schema->self, made, error);

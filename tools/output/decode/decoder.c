@@ -123,7 +123,7 @@ bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field whic
     if (schema->self == NULL && rule->row->format == KRC_SCHEMA_JSON)
         schema->self = &krc_any_json;
     schema->describe = rule->row->describe;
-    schema->is_passing = false;
+    schema->is_temporary = false;
     return true;
 }
 

@@ -94,7 +94,7 @@ struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
 struct krc_writer_schema {
     const void *self; /* identifies it */
     void (*describe)(const void *self, struct krc_types *types, struct krc_type *type);
-    bool is_passing; /* it lives only while its record is decoded; else as long as the decoder */
+    bool is_temporary; /* it lives only while its record is decoded; else as long as the decoder */
 };
 
 /* Schemas of one field each, which live as long as the decoder.  Together they have all that a passing

@@ -65,7 +65,7 @@ static int send_commit(struct krc_partition_writer *writer, const struct krc_com
                        krc_error *error)
 {
     struct krc_replay_run *run = writer->run;
-    const struct krc_point *point = &commit->point;
+    const struct krc_commit_position *point = &commit->point;
     writer->journal->next.mark = (struct krc_journal_mark){
         point->offset,    point->epoch,
         point->topic_id,  krc_history_account(commit->history, &point->account),
