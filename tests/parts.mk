@@ -9,11 +9,14 @@ $(if $(filter-out quick long,$(PART)),$(error PART is quick or long: not "$(PART
 QUICK_BACKUPS := $(patsubst %,tests/backup/test_%.py,foreign_files mistakes page redpanda)
 LONG := $(BUILD)/tests/fault/test_alloc \
         $(addprefix $(BUILD)/tests/unit/,admin/migrate/test_copies admin/migrate/test_random \
-            backup/points/test_cut backup/restore/test_slow_links consumer/test_closing \
-            consumer/test_teardown kafka/cluster/test_backoff kafka/cluster/test_scale \
-            kafka/cluster/test_spread kafka/logdir/test_seek replay/test_new_outputs) \
-        $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth hostile https \
-            releases sequences stop) \
+            backup/points/test_cut backup/restore/test_late_settings backup/restore/test_slow_links \
+            backup/test_points consumer/test_closing consumer/test_database_model \
+            consumer/test_fixtures consumer/test_slow consumer/test_teardown \
+            consumer/test_work_model kafka/cluster/test_backoff kafka/cluster/test_scale \
+            kafka/cluster/test_spread kafka/logdir/test_seek \
+            replay/group/test_member replay/test_new_outputs) \
+        $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth guesses hostile https \
+            releases sequences stop terminal) \
         $(patsubst %,tests/unit/python/test_%.py,all_groups findings ordinary_copies times work_model) \
         tests/tooling/pip/quick.sh \
         $(filter-out $(QUICK_BACKUPS),$(wildcard tests/backup/test_*.py))
