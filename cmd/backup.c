@@ -152,8 +152,8 @@ static const struct cmd_flag backup_flags[] = {
      "everything)",
      .set = cmd_set_period, AT(keep_ms), .repeat = CMD_REPEAT_REFUSED},
     {0, "full-every", "DURATION",
-     "save a compacted partition anew when its last full copy is that old, or has missed "
-     "tombstones",
+     "copy a compacted partition again in full if its last full copy is older than this, or has "
+     "missed tombstones",
      .set = cmd_set_period, AT(full_every_ms), .repeat = CMD_REPEAT_REFUSED},
     {'t', "topic", "TOPIC|^REGEX", "save only these topics; repeatable (default: all but __*)",
      .set = pass_flag},
@@ -179,7 +179,7 @@ static const struct cmd_flag other_backup_flags[] = {
      .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
     {0, "moved-cluster", NULL, "continue from another cluster, such as a restored one",
      .set = cmd_set_common, .property = "offset.store.moved.cluster"},
-    {0, "timeout-ms", "N", "give up what has not responded for N ms (default 60000)",
+    {0, "timeout-ms", "N", "give up if there is no response for N ms (default 60000)",
      .set = cmd_set_common},
     {0, "strict", NULL, "exit with 3 if krc cannot prove that nothing is missing (always on)",
      .set = cmd_set_common},
@@ -202,7 +202,7 @@ static const struct cmd_note backup_notes[] = {
     {"Exit status",
      "0 all is saved and proven, 1 failed, 2 wrong usage, 3 the cluster has deleted records before "
      "they were saved, groups or settings may be missing, or there is no consistent restore point. "
-     "After 1 or 3, the topics without trouble are still saved.\n"},
+     "After 1 or 3, the unaffected topics are still saved.\n"},
     {0},
 };
 
@@ -210,13 +210,12 @@ const struct cmd_command cmd_backup = {
     .name = "backup",
     .summary = "save topics, groups and settings, with a restore point",
     .usage = "-b HOST:PORT --to DIR|s3://BUCKET/PREFIX [--keep DURATION] [flags]",
-    .text =
-        "Save the committed records of a cluster, the settings of its topics, and the offsets of "
-        "its groups. Each run adds what is new, and a restore point at which all of that "
-        "agrees. After any interruption, run the same command again.\n"
-        "\n"
-        "krc status says whether the backup is well, and krc restore writes it into a "
-        "cluster.\n",
+    .text = "Save the committed records of a cluster, the settings of its topics, and the offsets "
+            "of its groups. Each run adds the new records and a restore point, which is a "
+            "consistent snapshot of records, settings and offsets. After any interruption, run the "
+            "same command again.\n\n"
+            "krc status says whether the backup is healthy, and krc restore writes it into a "
+            "cluster.\n",
     .examples = "  krc backup -b localhost:9092 --to s3://backups/kafka --keep 30d",
     .sections = backup_sections,
     .notes = backup_notes,

@@ -163,9 +163,8 @@ const struct cmd_command cmd_files = {
             "never written again: you may move or delete it, and the replay goes on. It stays in "
             "the list as missing until krc prune expires it, and the exit status is then 3, except "
             "with --finished.\n"
-            "Parquet files, those of --partition-by and those in a bucket are finished when they "
-            "appear. Other files "
-            "are finished by --rotate.\n",
+            "Parquet files, files written with --partition-by, and files in a bucket are finished "
+            "as soon as they appear. Other files are finished by --rotate.\n",
     .examples = "  krc files archive\n"
                 "  krc files archive --finished | xargs -r mv -t /mnt/cold",
     .sections = sections,

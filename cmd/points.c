@@ -145,12 +145,10 @@ const struct cmd_command cmd_points = {
     .name = "points",
     .summary = "list the restore points of a backup",
     .usage = "DIR|s3://BUCKET/PREFIX [flags]",
-    .text =
-        "List the restore points that krc backup has saved, oldest first. A "
-        "consistent "
-        "point has each transaction whole or not at all, and group offsets that agree with that. "
-        "krc restore --point restores one. GONE-TOPICS were deleted or recreated since the point "
-        "before. With -t NAME, list only those that cover this topic.\n",
+    .text = "List the restore points that krc backup has saved, oldest first. A consistent point "
+            "has each transaction whole or not at all, and group offsets that match its records. "
+            "krc restore --point restores a point. GONE-TOPICS were deleted or recreated since the "
+            "previous point. -t NAME lists only the points that cover this topic.\n",
     .examples = "  krc points archive",
     .sections = sections,
     .notes = notes,

@@ -206,19 +206,23 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define SWITCH(field) .set = cmd_set_true, .at = offsetof(struct prune, field)
 
 static const struct cmd_flag flags[] = {
-    {0, "before", "@TIME", "expire the finished files whose records are all older",
+    {0, "before", "@TIME", "expire the finished files whose records are all older than this time",
      .set = set_before},
     {0, "keep", "DURATION",
      "expire the restore points that are this much older than the newest, and the files that only "
      "they need: 30d, 12w",
      .set = cmd_set_period, .at = offsetof(struct prune, keep_ms), .repeat = CMD_REPEAT_REFUSED},
-    {0, "execute", NULL, "do it; without this, only show the plan", SWITCH(execute)},
+    {0, "execute", NULL, "carry out the plan; without this flag, krc only shows it",
+     SWITCH(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", SWITCH(dry_run)},
-    {0, "missing-only", NULL, "delete nothing: expire only such files as are gone",
+    {0, "missing-only", NULL, "delete nothing; only mark files that are already missing as expired",
      SWITCH(missing_only)},
-    {0, "force", NULL, "include compacted topics, and missing files whose times are unknown",
+    {0, "force", NULL,
+     "also expire files of compacted topics, which may hold a key's only value, and files whose "
+     "age is unknown",
      SWITCH(force)},
-    {0, "ignore-points", NULL, "with --before, also expire what a backup's newest point needs",
+    {0, "ignore-points", NULL,
+     "with --before, also delete files that a backup's newest restore point needs",
      SWITCH(ignore_points)},
     {'J', "json", NULL, "print one JSON object per line", SWITCH(json)},
     {0},
@@ -241,8 +245,8 @@ const struct cmd_command cmd_prune = {
     .summary = "expire the old files of an archive",
     .usage = "DIR|s3://BUCKET/PREFIX --keep DURATION [--execute] [flags]\n"
              "DIR|s3://BUCKET/PREFIX --before @TIME [--execute] [flags]",
-    .text = "Record that old files have expired, and then delete them, with the restore points "
-            "from before that time. Readers start after them, and do not count them as lost. The "
+    .text = "Mark old files as expired, and then delete them and the restore points of the same "
+            "age. Readers start after the expired records, and do not count them as lost. The "
             "replay may be running. If a prune is interrupted, run it again.\n"
             "With -b, the cluster says which topics are compacted, and where the groups are.\n",
     .examples = "  krc prune backup --keep 30d\n"

@@ -50,8 +50,8 @@ static int set_format(void *target, const struct cmd_flag *flag, const char *typ
 static const struct cmd_flag flags[] = {
     {'J', "json", NULL, "print one JSON object per line", .set = set_json, .least = READ_JSON},
     {0, "encoding", "base64|json",
-     "print all keys, values and headers in base64; or values that are JSON as they are, as "
-     "valueJson (--json)",
+     "base64 encodes all keys, values and headers; json embeds each value that is valid JSON in "
+     "the field valueJson (--json)",
      .set = cmd_set_choice, AT(encoding), .least = KRC_JSON_BASE64},
     {0, "csv", NULL, "print CSV with a header, for spreadsheets", .set = set_output,
      .least = READ_CSV},
@@ -78,7 +78,8 @@ static const struct cmd_flag flags[] = {
      "CRC-32C of offsets, times, keys and values",
      .set = set_output, .least = READ_DIGEST},
     {0, "commit", NULL,
-     "commit to the cluster's group (-g); with --store, after the store, which decides",
+     "commit to the cluster's group (-g); with --store, the group gets a copy, and the next run "
+     "still starts at the store's offsets",
      .set = cmd_set_true, AT(commits)},
     {0, "join", NULL,
      "read as a member of the group (-g), which assigns partitions, and commit to it",
@@ -223,10 +224,10 @@ const struct cmd_command cmd_read = {
     .summary = "print records",
     .usage = "-b HOST:PORT -t TOPIC [flags]\n"
              "-d DIR [-t TOPIC] [flags]",
-    .text =
-        "Print records: by default the value and a newline. A cluster is followed until Ctrl-C, "
-        "or until where -e or --until says. With --store or --commit, positions are committed "
-        "after standard output took the records: at least once.\n",
+    .text = "Print records: by default the value and a newline. krc waits for new records from a "
+            "cluster until Ctrl-C, unless -e or --until sets an end. With --store or --commit, it "
+            "commits offsets after it has printed the records, so each record is printed at least "
+            "once.\n",
     .examples = "  krc read -b localhost:9092 -t orders -e\n"
                 "  krc read -b localhost:9092 -t orders -o @-10m -J | jq .value\n"
                 "  krc read -d /var/lib/kafka -t orders -f '%p %o %k %s\\n'",

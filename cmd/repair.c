@@ -91,8 +91,8 @@ static int start_repair(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_flag repair_flags[] = {
-    {0, "execute", NULL, "do it; without this, only show the plan", .set = cmd_set_true,
-     .at = offsetof(struct repair, execute)},
+    {0, "execute", NULL, "carry out the plan; without this flag, krc only shows it",
+     .set = cmd_set_true, .at = offsetof(struct repair, execute)},
     {'b', "bootstrap-server", "HOST:PORT[,...]", "read missing records from this cluster again",
      .set = cmd_set_common, .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
     {'t', "topic", "TOPIC|^REGEX",
@@ -121,13 +121,13 @@ static const struct cmd_section repair_sections[] = {
 
 static const struct cmd_note repair_notes[] = {
     {"Exit status", "0 nothing is lost, 1 failed, 2 wrong usage, 3 records or a restore point are "
-                    "gone. A plan has the status that the repair will have.\n"},
+                    "gone. Without --execute, the status is the one that the repair would have.\n"},
     {0},
 };
 
 const struct cmd_command cmd_repair = {
     .name = "repair",
-    .summary = "mend a backup whose files are damaged or missing",
+    .summary = "repair a backup whose files are damaged or missing",
     .usage = "DIR|s3://BUCKET/PREFIX [-b HOST:PORT] [--execute] [flags]",
     .text =
         "Check every file of a backup. Rebuild its metadata from what survives, read damaged or "

@@ -313,9 +313,9 @@ static const struct cmd_flag flags[] = {
      "a SQLite file, or into s3://BUCKET/PREFIX, which then holds all state",
      .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED},
     {0, "format", &KRC_FORMATS(CHOICE)[1],
-     "write JSON lines; values, each with the delimiter of -D after it; log segments without "
-     "aborted batches, whole batches only: they end before one that reaches past -c or --until; or "
-     "Parquet files in DIR/TOPIC/",
+     "write JSON lines, raw values with the delimiter of -D, log segments, or Parquet files in "
+     "DIR/TOPIC/. Segments hold whole committed batches, so they stop before a batch that crosses "
+     "-c or --until",
      .set = set_format, AT(options.format)},
     {0, "portable", NULL,
      "write only types and encodings that Spark, Iceberg, Delta and other engines all read, and "
@@ -327,8 +327,8 @@ static const struct cmd_flag flags[] = {
     {0, "encoding", "base64", "write all keys, values and headers in base64 (--format jsonl)",
      .set = cmd_set_constant, AT(options.base64)},
     {0, "compress", "gzip|zstd|lz4|none",
-     "compress the files, at the fastest level, or at another: gzip:1 to gzip:9, zstd:1 to "
-     "zstd:19. Parquet has zstd by default, and only it has lz4",
+     "compress the files at the fastest level, or at the level that you name: gzip:1 to gzip:9, "
+     "zstd:1 to zstd:19. Parquet uses zstd by default. lz4 is only for Parquet",
      .set = set_compression},
     {0, "partition-by", "day|hour",
      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
@@ -339,39 +339,38 @@ static const struct cmd_flag flags[] = {
      "a batch's time enters a later period of N minutes, hours or days (m, h, d; UTC)",
      .set = set_rotation},
     {0, "jobs", "N",
-     "use N threads (default 1); those without a partition of their own decompress and compress "
-     "for the others",
+     "use N threads (default 1); if there are more threads than partitions, the extra threads help "
+     "with compression",
      .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "follow", NULL,
-     "go on after the present end of a cluster, until Ctrl-C or --until @TIME; commit each record "
-     "within 5 s, or within 10 minutes for Parquet, --partition-by and buckets "
+     "keep waiting for new records from a cluster, until Ctrl-C or --until @TIME; commit each "
+     "record within 5 s, or within 10 minutes for Parquet, --partition-by and buckets "
      "(commit.max.delay.ms)",
      .set = cmd_set_true, AT(options.follow)},
     {0, "new-history", NULL,
-     "go on into TOPIC-PARTITION.h2... where the log was truncated below what was written, or the "
-     "topic was recreated",
+     "continue in new files (TOPIC-PARTITION.h2...) if the topic was recreated, or the log was "
+     "truncated below the offsets already written",
      .set = cmd_set_true, AT(options.new_history), .abbreviation = "new-"},
-    {0, "new-losses-only", NULL, "exit with 3 for a loss only until one run has reported it",
+    {0, "new-losses-only", NULL, "exit with 3 only for losses that no earlier run has reported",
      .set = cmd_set_property, AT(source.config), .property = "replay.new.losses.only"},
     {0, "with-groups", NULL,
      "also save the topics' settings, all groups' offsets and restore points, for krc restore "
      "(--format segment)",
      .set = cmd_set_true, AT(with_groups)},
-    {0, "commit", NULL, "also commit to the cluster's group (-g); the store decides",
+    {0, "commit", NULL,
+     "also commit to the cluster's group (-g); the next run still starts at the store's offsets",
      .set = cmd_set_true, AT(commits)},
     {0, "join", NULL,
-     "replay as a member of the group (-g), whose members share the topics, each with an output of "
-     "its own (--to). The group's committed offset decides, so that each record is in exactly one "
-     "output, whichever member crashes; a partition has a new file each time it is assigned. After "
-     "a crash, start it again with the same --to: it takes the place of its former member at once. "
-     "In a bucket, all members have the same --to. There, or if the output is lost, the group "
-     "waits for session.timeout.ms, unless -X group.instance.id=NAME gives each member a name of "
-     "its own. Without --follow, status 0 covers only this member's partitions: a killed member's "
-     "may be unfinished",
+     "share the partitions with the other members of the group (-g), and commit to that group. "
+     "Each member needs its own --to, except in a bucket, which all members share. Each record "
+     "ends up in exactly one output, even after a crash. Each assignment of a partition starts a "
+     "new file. A member that restarts with the same --to gets its partitions back at once. With a "
+     "bucket or a lost output, that takes session.timeout.ms, unless each member sets -X "
+     "group.instance.id=NAME. Without --follow, status 0 covers only this member's partitions",
      .set = cmd_set_true, AT(options.join)},
     {0, "recover", NULL,
-     "only publish what a killed run has committed, and end; this needs no cluster, but a "
-     "member's directory asks its group whether the last commits succeeded",
+     "finish the files that a killed run has committed, and exit; this needs the cluster only "
+     "after --join, to check the last commits",
      .set = cmd_set_true, AT(options.recover)},
     {0},
 };
@@ -542,13 +541,12 @@ const struct cmd_command cmd_replay = {
     .usage = "--to DIR|sqlite:FILE -b HOST:PORT -t TOPIC [flags]\n"
              "--to s3://BUCKET/PREFIX -b HOST:PORT -t TOPIC [flags]\n"
              "--to DIR|sqlite:FILE -d DIR [-t TOPIC] [flags]",
-    .text =
-        "Write each record once, whatever happens: killed at any instant and started again with "
-        "the same flags, a replay goes on where it was, and the result is that of one "
-        "undisturbed run; with --follow or --join it has the same records, but compressed bytes "
-        "may differ. The store is DIR/krc.db, unless --store names another. -o says where "
-        "partitions start that no earlier run has begun; -c N ends the replay when its output has "
-        "N records, over all partitions.\n",
+    .text = "Write each record exactly once. If a replay is killed, run the same command again: it "
+            "continues where it stopped, and the output is the same as that of an uninterrupted "
+            "run. With --follow or --join, the records are the same, but compressed bytes may "
+            "differ. The offset store is DIR/krc.db, unless --store names another file. -o applies "
+            "only to partitions that no earlier run has started. -c N ends the replay when its "
+            "output has N records, over all partitions.\n",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"
                 "  krc replay -b localhost:9092 -t orders --to lake --format parquet --portable\n"

@@ -316,7 +316,7 @@ static const struct cmd_flag from_flags[] = {
      "repeatable",
      .set = add_backup, AT(has_lines)},
     {0, "encoding", "text|base64",
-     "read lines that were written with this --encoding; a replay's directory knows it",
+     "read lines that were written with this --encoding; not needed for a replay's directory",
      .set = cmd_set_choice, AT(encoding), .abbreviation = "e" /* must not become --execute */},
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
@@ -331,14 +331,15 @@ static const struct cmd_flag from_flags[] = {
      "stop before end (default), offset N, @TIME, or hwm, the checkpointed high watermark",
      .set = cmd_set_common},
     {0, "point", "latest|ID|@TIME",
-     "restore whole transactions, and groups that agree with them, as of this point of krc points; "
-     "for a time, the last one not after it (default for an archive of krc backup: latest)",
+     "restore whole transactions and matching group offsets as of this restore point (see krc "
+     "points); a time selects the last point at or before it (default for an archive of krc "
+     "backup: latest)",
      .set = set_point, AT(has_point), .repeat = CMD_REPEAT_REFUSED},
     {0, "as-it-was", NULL, "leave out the records that Kafka had deleted before the point",
      .set = add_backup, AT(as_it_was)},
     {0, "history", "N",
-     "restore a truncated or recreated log as it was in this history of replay --new-history: 1 is "
-     "the first (default: the newest)",
+     "choose which history of a truncated or recreated log to restore: 1 is the oldest (default: "
+     "the newest)",
      .set = set_option, .repeat = CMD_REPEAT_REFUSED},
     {0, "skip-corrupt", NULL, "skip batches of -d that fail their checks", .set = cmd_set_common},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7", .set = cmd_set_common},
@@ -352,7 +353,8 @@ static const struct cmd_flag to_flags[] = {
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
     {0, "map-topic", "OLD=NEW", "restore topic OLD as NEW; repeatable", .set = set_option},
-    {0, "topic-prefix", "P", "put this before the names of the other topics", .set = set_option},
+    {0, "topic-prefix", "P", "add this prefix to each topic that --map-topic does not rename",
+     .set = set_option},
     {0, "transactional-id-prefix", "P",
      "write each topic with the transactional id P + its name (default krc-restore-)",
      .set = set_option, .repeat = CMD_REPEAT_REFUSED},
@@ -361,8 +363,8 @@ static const struct cmd_flag to_flags[] = {
      .abbreviation = "no-"},
     {0, "no-groups", NULL, "neither read nor change any group, as in a drill", .set = set_option},
     {0, "saved-retention", NULL,
-     "give topics their saved retention, even if it deletes records that were overdue and read at "
-     "the point",
+     "give topics their saved retention, even if Kafka then deletes records that were already past "
+     "it, and consumed, at the restore point",
      .set = set_option},
     {0, "replication-factor", "N",
      "create topics with N replicas, or -1 for the target's default (default: as saved)",
@@ -440,9 +442,9 @@ static const struct cmd_section sections[] = {
 
 static const struct cmd_note notes[] = {
     {"Exit status",
-     "0 done, 1 failed, or the plan has an obstacle, 2 wrong usage, 3 done, but the "
-     "backup lacks records, the target has others, transactions and groups disagree with a point, "
-     "or a group or a setting was not restored.\n"},
+     "0 done, 1 failed, or the plan cannot be carried out, 2 wrong usage, 3 done, but the backup "
+     "lacks records, the target has different records, transactions and groups disagree with a "
+     "point, or a group or a setting was not restored.\n"},
     {0},
 };
 
@@ -452,13 +454,11 @@ const struct cmd_command cmd_restore = {
     .usage = "-d DIR --to-bootstrap-server HOST:PORT [flags]\n--jsonl PATH --to-bootstrap-server "
              "HOST:PORT [flags]",
     .text = "Write the committed records of a backup into a cluster, with their partitions, order, "
-            "timestamps, keys, values and headers. "
-            "Missing topics are created. Groups and settings that krc backup has "
-            "saved come back, too.\n"
-            "\n"
+            "timestamps, keys, values and headers. Missing topics are created. Group offsets and "
+            "topic settings that krc backup has saved are restored, too.\n\n"
             "Without --execute, krc only checks the backup and the target, and prints its plan. "
-            "After any interruption, the same command "
-            "continues: FOUND counts the records that the target has already.\n",
+            "After any interruption, the same command continues: FOUND counts the records that the "
+            "target has already.\n",
     .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
     .sections = sections,
     .notes = notes,

@@ -1,5 +1,5 @@
 /*
- * krc status: whether a backup is well, on one screen.
+ * krc status: whether a backup is healthy, on one screen.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -191,7 +191,8 @@ static const struct cmd_flag status_flags[] = {
      .set = cmd_set_period, .at = offsetof(struct status, max_age_ms),
      .repeat = CMD_REPEAT_REFUSED},
     {'t', "topic", "TOPIC|^REGEX",
-     "require these topics, and ignore doubts about others; repeatable", .set = cmd_set_common},
+     "require these topics, and ignore problems of other topics; repeatable",
+     .set = cmd_set_common},
     {'F', "command-config", "FILE", "load a Java properties file", .set = cmd_set_common},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = cmd_set_common, .repeat = CMD_REPEAT_BY_NAME},
@@ -210,14 +211,14 @@ static const struct cmd_section status_sections[] = {
 };
 
 static const struct cmd_note status_notes[] = {
-    {"Exit status", "0 the backup is well, 1 it cannot be read, 2 wrong usage, 3 its last run has "
-                    "failed, its newest point would not restore in full, or that is too old.\n"},
+    {"Exit status", "0 the backup is healthy, 1 it cannot be read, 2 wrong usage, 3 its last run "
+                    "has failed, or its newest point is too old or would not restore in full.\n"},
     {0},
 };
 
 const struct cmd_command cmd_status = {
     .name = "status",
-    .summary = "say whether a backup is well",
+    .summary = "say whether a backup is healthy",
     .usage = "DIR|s3://BUCKET/PREFIX [--max-age DURATION] [flags]",
     .text =
         "Show the newest and the oldest restore point of a backup, what it covers, its size, and "

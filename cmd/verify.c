@@ -273,10 +273,10 @@ static int set_dump(void *target, const struct cmd_flag *flag, const char *typed
 static const struct cmd_flag flags[] = {
     {0, "batches", NULL, "print batches as Kafka's DumpLogSegments does; faults go to stderr",
      .set = set_dump, .least = KRC_DUMP_BATCHES},
-    {0, "records", NULL, "also print records, those of internal topics decoded", .set = set_dump,
-     .least = KRC_DUMP_RECORDS},
+    {0, "records", NULL, "also print the records, and decode those of internal topics",
+     .set = set_dump, .least = KRC_DUMP_RECORDS},
     {0, "save-result", NULL,
-     "store the damage that is found in the backup, so that krc status reports it until a repair",
+     "save the result in the backup, so that krc status reports any damage until it is repaired",
      .set = cmd_set_true, .at = offsetof(struct verifying, saves_result)},
     {'J', "json", NULL,
      "print each finding as a line of JSON, and nothing else, on standard output",

@@ -780,7 +780,7 @@ struct krc_backup_status {
 };
 
 /*
- * Tells whether a backup is well, as krc status does: its last run has not failed, and its newest point
+ * Tells whether a backup is healthy, as krc status does: its last run has not failed, and its newest point
  * restores in full, by what runs have recorded.  This reads a few small files, and no records:
  * krc_verify_archive does that.  Option:
  *

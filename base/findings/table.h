@@ -13,21 +13,23 @@
       "Nothing has to be done. -q hides notes.") \
     \
     X(WARNING, "warning", WARNING, \
-      "Something is unusual, and has no kind of its own. Nothing is missing.", \
+      "Something is unusual, and no more specific finding applies. Nothing is missing.", \
       "Read the message.") \
     X(STALLED, "stalled", WARNING, \
       "krc cannot make progress, and keeps trying. A broker may be down, a right may be missing, " \
       "or an open transaction may hold a partition back.", \
-      "Remove the cause that the message names. krc then goes on by itself.") \
+      "Remove the cause that the message names. krc then continues by itself.") \
     X(STORE_UPGRADED, "store-upgraded", WARNING, \
-      "krc has converted a store of an earlier release, which can no longer open it.", \
+      "krc has converted a store to a newer format. The release that created the store can no " \
+      "longer open it.", \
       "Upgrade the other programs that use this store.") \
     X(NULL_FIELDS, "null-fields", WARNING, \
       "A key or value could not be decoded, or a field did not fit its column, so it is null. " \
       "The row still has the original bytes.", \
       "Select the rows in which value_error or key_error is set. It says what went wrong.") \
     X(COLUMNS_CHANGED, "columns-changed", WARNING, \
-      "The schema of a topic has changed, so its new files have other columns than the old ones.", \
+      "The schema of a topic has changed, so its new files and its old files have different " \
+      "columns.", \
       "Query them with union_by_name in DuckDB, or mergeSchema in Spark.") \
     X(FILE_UNCHECKED, "file-unchecked", WARNING, \
       "An earlier release wrote the file, and stored no checksum for it.", \
@@ -41,19 +43,19 @@
       "soon as it has processed them.", \
       "Nothing has to be done. If a group still needs those records, krc also reports a loss.") \
     X(TARGET_DIFFERS, "target-differs", WARNING, \
-      "A restored topic will not be quite like the original, or the target limits how safely " \
-      "krc can write it. All records are restored.", \
+      "A restored topic will differ from the original in its settings or layout, or the target " \
+      "limits how safely krc can write it. All records are restored.", \
       "If the difference matters, change the target before you add --execute.") \
     X(GROUP_OFFSET, "group-offset", WARNING, \
-      "A group will continue at another offset than you may expect, or has not read records " \
-      "that expire.", \
+      "A group will continue at another offset than you may expect, or has not yet read records " \
+      "that are about to expire.", \
       "Check the group with krc offsets lag. krc offsets reset moves it.") \
     X(FILES_SPARED, "files-spared", WARNING, \
       "A prune keeps old files, because their topic is compacted, or their age is unknown.", \
       "Check them with krc verify, and back up compacted topics with --full-every. --force " \
       "deletes them, even if they have the only value of a key.") \
     X(REPAIR_STEP, "repair-step", WARNING, \
-      "A repair has changed a file of a backup, or its plan would.", \
+      "A repair has changed a file of a backup, or plans to change it.", \
       "Add --execute to carry out a plan. Delete _krc/damaged/ once you no longer need it.") \
     \
     X(LOG_UNPROVEN, "log-unproven", UNPROVEN, \
@@ -62,16 +64,17 @@
       "same.", \
       "Name all disks of the broker with -d, or compare the log with another replica.") \
     X(ARCHIVE_UNPROVEN, "archive-unproven", UNPROVEN, \
-      "The archive's list of files is elsewhere, or does not cover all that is there. So krc " \
-      "cannot tell whether files are missing.", \
+      "The archive's list of files is stored elsewhere, or does not include all files of the " \
+      "archive. So krc cannot tell whether files are missing.", \
       "If the replay had --store, name that file with -X archive.store.file=FILE. Keep different " \
       "archives in different directories.") \
     X(NO_POINT, "no-point", UNPROVEN, \
-      "A backup has saved its records, but could not prove a restore point for them.", \
+      "A backup has saved its records, but could not create a restore point that is proven to " \
+      "be consistent.", \
       "Remove the cause that the message names, and run the backup again.") \
     X(RESTORE_UNPROVEN, "restore-unproven", UNPROVEN, \
       "krc cannot prove that the restored transactions, groups and settings belong to one " \
-      "moment. They do if the applications stood still during the backup.", \
+      "moment. They are consistent if no application wrote or committed during the backup.", \
       "Restore with --point latest. krc points lists the points of a backup.") \
     X(TARGET_WEAKER, "target-weaker", UNPROVEN, \
       "A restored topic may lose records that the original kept: it has fewer replicas, or " \
@@ -79,7 +82,7 @@
       "Start all brokers, or change the topic, before you add --execute. To accept fewer " \
       "replicas, name their number with --replication-factor.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
-      "krc cannot tell whether a migrated or translated offset passes records that only the copy " \
+      "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
       "has, or it has not compared all unread records.", \
       "Read the evidence of that partition. If the search was cut short, raise --unread-max.") \
     X(POLICY_UNKNOWN, "policy-unknown", UNPROVEN, \
@@ -88,16 +91,16 @@
       "Name the cluster with -b, so that krc can ask.") \
     \
     X(OFFSETS_LOST, "offsets-lost", INCOMPLETE, \
-      "Records are gone before krc has read them. Usually retention has deleted them. A gap also " \
-      "counts as lost if krc cannot show that compaction has made it.", \
+      "Records were deleted before krc could read them, usually by retention. A gap also counts " \
+      "as lost if krc cannot show that compaction has caused it.", \
       "Read them from an archive or another replica, if there is one. To prevent it, read more " \
       "often or raise the retention. For a compacted topic, " \
       "grant DescribeConfigs. With log.gaps=compacted, krc counts no gap as lost.") \
     X(OFFSETS_SKIPPED, "offsets-skipped", INCOMPLETE, \
-      "krc has skipped a corrupt batch, or a transaction whose marker may be in one.", \
+      "krc has skipped a corrupt batch, or a transaction whose marker may be in a corrupt batch.", \
       "Read those offsets from another replica.") \
     X(OFFSET_RESET, "offset-reset", INCOMPLETE, \
-      "The offset to read is not in the log, so krc has gone on at another one.", \
+      "The offset to read is out of range, so krc has continued at another offset.", \
       "Check the range in the message. With --auto-offset-reset none, krc fails instead.") \
     X(HISTORY_CHANGED, "history-changed", INCOMPLETE, \
       "The log was truncated below what krc has read, or the topic was recreated. The same " \
@@ -123,10 +126,11 @@
     X(MANIFEST_OUTDATED, "manifest-outdated", INCOMPLETE, \
       "The archive has newer files or points than its list of files knows. It was probably " \
       "copied while a replay wrote to it.", \
-      "Copy krc.db or _krc/ again from the original. If that is gone, krc repair mends a backup.") \
+      "Copy krc.db or _krc/ again from the original. If that is gone, run krc repair on a " \
+      "backup.") \
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
-      "The restore would tear a transaction, or its groups would not agree with its records, or " \
-      "its point is not proven.", \
+      "The restore would write only a part of a transaction, or group offsets that do not match " \
+      "the records, or its restore point is not proven to be consistent.", \
       "Choose a point that krc points lists as consistent.") \
     X(POINT_DAMAGED, "point-damaged", INCOMPLETE, \
       "A restore point is missing, or cannot be read.", \
@@ -137,7 +141,7 @@
       "or missing, run krc repair first.") \
     X(BACKUP_STALE, "backup-stale", INCOMPLETE, \
       "A backup has no restore point, or no run has confirmed its newest one within --max-age.", \
-      "Check that krc backup is still started, and that it ends.") \
+      "Check that your scheduler still starts krc backup, and that the runs finish.") \
     X(GROUPS_MISSING, "groups-missing", INCOMPLETE, \
       "The offsets of a group were not saved, restored or moved, or the brokers may have left " \
       "groups out of their list: for lack of a right, or because a coordinator is down.", \
@@ -150,8 +154,8 @@
       "A copy or a replica does not have the same records as the original.", \
       "krc compare names the first difference in each partition.") \
     X(OFFSET_UNSAFE, "offset-unsafe", INCOMPLETE, \
-      "A migrated or translated offset has no safe place in the copy: it was not found, or the " \
-      "consumer would miss records there.", \
+      "A migrated or translated offset is not safe: its record was not found in the copy, or " \
+      "the consumer would miss records.", \
       "Read the evidence of that partition. If the copy is behind, let the copier catch up, and " \
       "run the command again.") \
     \

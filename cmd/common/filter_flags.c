@@ -21,15 +21,15 @@ static int add_term(void *target, const struct cmd_flag *flag, const char *typed
 }
 
 const struct cmd_flag cmd_filter_flags[] = {
-    {0, "key", "KEY", "select records with exactly this key; repeat it for any of several",
+    {0, "key", "KEY", "select records with exactly this key; repeat it to accept several keys",
      .set = add_term},
     {0, "header", "NAME[=VALUE]",
-     "select records that have this header; repeat it for all of several names, or for any of "
-     "several values",
+     "select records that have this header; repeat it to require several headers, or to accept "
+     "several values of one header",
      .set = add_term},
     {0, "grep", "TEXT",
-     "select records whose value contains these bytes, before any decoding; repeat it for any of "
-     "several",
+     "select records whose value contains these bytes, before any decoding; repeat it to accept "
+     "any of several texts",
      .set = add_term},
     {0},
 };

@@ -12,7 +12,7 @@
 
 extern const struct cmd_flag cmd_filter_flags[];
 
-#define CMD_FILTER_TITLE "Which records (different flags must all hold)"
+#define CMD_FILTER_TITLE "Filters (a record must match each kind of filter that you give)"
 
 /* Says so if a filter seems to be meant for decoded data, or to apply before --tail. */
 void cmd_explain_filters(const krc_config *config, const struct cmd_offset_spec *from);

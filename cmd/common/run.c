@@ -11,18 +11,17 @@
 #include "cmd/common/trace.h"
 #include "cmd/common/verdict.h"
 
-#define ENVIRONMENT_NOTE                                                                  \
-    {"Environment",                                                                       \
-     "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source, KRC_CONFIG a " \
-     "properties file if -F does not."}
+#define ENVIRONMENT_NOTE                                                                    \
+    {"Environment", "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source. " \
+                    "KRC_CONFIG names a properties file if -F is not given."}
 
-#define EXIT_NOTE                                                                              \
-    {"Exit status",                                                                            \
-     "0 done, 1 failed, 2 wrong usage, 3 done, but something is missing: standard error says " \
-     "what, "                                                                                  \
-     "and krc help findings lists the kinds. With --strict, 3 also if krc cannot tell. "       \
-     "Ctrl-C, SIGTERM and SIGHUP end krc cleanly. If the reader of standard output "           \
-     "goes away (krc ... | head), it exits at once with status 1 and no message."}
+#define EXIT_NOTE                                                                                \
+    {"Exit status",                                                                              \
+     "0 done, 1 failed, 2 wrong usage, 3 done, but something is missing: standard error says "   \
+     "what, and krc help findings lists the kinds. With --strict, the status is also 3 if krc "  \
+     "cannot tell whether something is missing. Ctrl-C, SIGTERM and SIGHUP end krc cleanly. If " \
+     "the reader of standard output goes away (krc ... | head), it exits at once with status 1 " \
+     "and no message."}
 
 const struct cmd_note cmd_exit_notes[] = {ENVIRONMENT_NOTE, EXIT_NOTE, {NULL, NULL}};
 

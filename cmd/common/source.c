@@ -349,8 +349,8 @@ const struct cmd_flag cmd_log_flags[] = {
     {'d', "log-dir", "DIR",
      "read a broker's log directory, a part of it, or an archive, also s3://...; repeatable",
      .set = cmd_add_log_dir, .not_in = ON_ARCHIVE "|txns abort"},
-    {'d', "log-dir", "DIR", "name the archive, instead of the operand", .set = cmd_add_log_dir,
-     .repeat = CMD_REPEAT_WARNS, .only_in = ON_ARCHIVE},
+    {'d', "log-dir", "DIR", "name the archive with a flag instead of an argument",
+     .set = cmd_add_log_dir, .repeat = CMD_REPEAT_WARNS, .only_in = ON_ARCHIVE},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
      .set = set_kafka_07, .not_in = ON_ARCHIVE "|txns abort"},
     {'t', "topic", "TOPIC",
@@ -370,31 +370,32 @@ const struct cmd_flag cmd_log_flags[] = {
 
 const struct cmd_flag cmd_reading_flags[] = {
     {'o', "offset", "WHERE",
-     "start at stored (default with --store, -g and in replay), earliest (else the default; or "
-     "beginning), latest (end), N, -N (N before the end), @MS, @now, @-10m (s, m, h, d) or "
-     "@YYYY-MM-DD[Thh:mm:ss[+hh:mm]], by default UTC (also s@...); if no record has that time yet, "
-     "at the present end",
+     "start at stored, earliest (or beginning), latest (or end), offset N, -N (N before the end), "
+     "or a time: @MS, @now, @-10m (s, m, h, d) or @YYYY-MM-DD[Thh:mm:ss[+hh:mm]], by default in "
+     "UTC (also s@...). A time after the last record means the end. The default is stored with "
+     "--store, with -g and in a replay, and earliest otherwise",
      .set = set_from, .only_in = READERS, .narrows = true, .widest = "earliest|beginning|0"},
     {0, "from-beginning", NULL, "start at the earliest offset, as -o earliest", .set = set_from,
      .only_in = READERS},
     {0, "tail", "N", "start at the last N records of each partition", .set = set_tail, .least = 1,
      .most = 10000000, .only_in = READERS, .narrows = true},
     {0, "until", "WHERE",
-     "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; a cluster "
-     "is followed until a time in the future",
+     "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; if the "
+     "time is in the future, wait for new records until then",
      .set = set_until, .only_in = READERS, .narrows = true, .widest = "end"},
     {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
      .set = set_until, .only_in = READERS},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),
      .least = 1, .only_in = READERS, .narrows = true},
     {'g', "group", "GROUP",
-     "use the offsets of a group: in the store (default: \"default\"), or without one in the "
-     "cluster",
+     "use this group's offsets: those in the store if there is a store (default group: "
+     "\"default\"), otherwise those in the cluster",
      CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr", .only_in = READERS},
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
      .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st", .only_in = READERS "|files|prune"},
     {0, "moved-cluster", NULL,
-     "use the store's offsets although they were read from another cluster",
+     "use the store's offsets although they belong to another cluster; this is safe only if both "
+     "clusters have the same offsets",
      CONFIG("offset.store.moved.cluster"), .only_in = READERS},
     {0, "auto-offset-reset", "POLICY",
      "choose what to do if an offset is out of range: nearest, earliest, latest, none or "

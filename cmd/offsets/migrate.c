@@ -65,7 +65,7 @@ static const struct cmd_flag from_flags[] = {
      .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st"},
     {'g', "group", "GROUP", "select a group (default in a store: \"default\"); repeatable",
      .set = set_group},
-    {0, "all-groups", NULL, "select all groups; those with members are named, and left alone",
+    {0, "all-groups", NULL, "select all groups; groups with members are reported, and not moved",
      .set = cmd_set_true, AT(all_groups), .abbreviation = "a"},
     {0, "skip-corrupt", NULL, "skip batches of the source that fail their checks",
      .set = cmd_set_property, AT(from.source.config), .property = "skip.corrupt.batches"},
@@ -73,11 +73,12 @@ static const struct cmd_flag from_flags[] = {
 };
 
 static const struct cmd_flag to_log_flags[] = {
-    {0, "to-bootstrap-server", "HOST:PORT[,...]", "write to a cluster's group; it has the logs",
-     .set = cmd_set_servers, .repeat = CMD_REPEAT_REFUSED},
+    {0, "to-bootstrap-server", "HOST:PORT[,...]",
+     "find the copied topics in this cluster, and commit to its group", .set = cmd_set_servers,
+     .repeat = CMD_REPEAT_REFUSED},
     {0, "to-log-dir", "DIR", "find the logs in a log directory or an archive; repeatable",
      .set = cmd_add_log_dir},
-    {0, "to-command-config", "FILE", "load a Java properties file for that side",
+    {0, "to-command-config", "FILE", "load a Java properties file for the target",
      .set = cmd_load_properties},
     {0},
 };
@@ -91,8 +92,8 @@ static const struct cmd_flag to_flags[] = {
     {0, "to-group", "GROUP", "write to another group (default: the same)", .set = cmd_set_text,
      AT(to_group), .repeat = CMD_REPEAT_REFUSED},
     {0, "moved-cluster", NULL,
-     "accept a group in --to-store that was read from another cluster: from now on it is of this "
-     "one",
+     "accept a group in --to-store that belongs to another cluster, and assign it to the target "
+     "cluster",
      .set = cmd_set_property, AT(to.source.config), .property = "offset.store.moved.cluster"},
     {0},
 };
@@ -102,23 +103,25 @@ const struct cmd_flag migrate_copy_flags[] = {
      .set = cmd_set_servers, .repeat = CMD_REPEAT_REFUSED},
     {0, "to-log-dir", "DIR", "find the copies in a log directory or an archive; repeatable",
      .set = cmd_add_log_dir},
-    {0, "to-command-config", "FILE", "load a Java properties file for that side",
+    {0, "to-command-config", "FILE", "load a Java properties file for the target",
      .set = cmd_load_properties},
     {0},
 };
 
 const struct cmd_flag migrate_name_flags[] = {
-    {0, "map-topic", "OLD=NEW", "find topic OLD as NEW there; repeatable", .set = rename_topics},
+    {0, "map-topic", "OLD=NEW", "look for topic OLD under the name NEW in the target; repeatable",
+     .set = rename_topics},
     {0, "topic-prefix", "P",
-     "find other topics with this prefix there: MirrorMaker 2 uses us-west. for a cluster us-west",
+     "expect this prefix on the other topics in the target, such as \"us-west.\" from MirrorMaker "
+     "2",
      .set = rename_topics},
     {0},
 };
 
 const struct cmd_flag migrate_ignore_flags[] = {
     {0, "ignore-header", "NAME",
-     "ignore this header when comparing records; repeatable. Those that known copiers add are "
-     "always ignored",
+     "ignore this header when comparing records; repeatable. Headers that known replication tools "
+     "add are always ignored",
      .set = set_option},
     {0, "ignore-headers", NULL, "ignore all headers when comparing records", .set = cmd_set_true,
      AT(ignores_headers)},
@@ -126,18 +129,20 @@ const struct cmd_flag migrate_ignore_flags[] = {
 };
 
 static const struct cmd_flag flags[] = {
-    {0, "execute", NULL, "commit what was found; the group there must have no members",
+    {0, "execute", NULL,
+     "commit the offsets that were found; the target group must have no members",
      .set = cmd_set_true, AT(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", .set = cmd_set_true, AT(dry_run)},
     {0, "force", NULL, "rewind the target group even if it is ahead", .set = cmd_set_true,
      AT(force)},
     {0, "report", "FILE",
-     "append a JSON line for each partition as soon as it is found; an existing file is continued: "
-     "what was committed is left alone, and the rest is searched again",
+     "append a JSON line for each partition as soon as it is found; if the file exists, skip the "
+     "partitions that it lists as committed",
      .set = cmd_set_text, AT(report), .repeat = CMD_REPEAT_WARNS},
     {0, "undo", "REPORT", "put back the offsets that the target had before the runs in this report",
      .set = cmd_set_text, AT(undo), .repeat = CMD_REPEAT_REFUSED},
-    {'J', "json", NULL, "print these lines instead of a table", .set = cmd_set_true, AT(json)},
+    {'J', "json", NULL, "print a JSON line for each partition instead of a table",
+     .set = cmd_set_true, AT(json)},
     {0},
 };
 
@@ -146,11 +151,11 @@ const struct cmd_flag migrate_search_flags[] = {
      "expect timestamps to go back by at most N ms within a log (default 120000: a producer "
      "retries for two minutes)",
      .set = cmd_set_number, AT(window_ms)},
-    {0, "timeout-ms", "N", "exit if no answer arrives for N ms", .set = cmd_set_number,
+    {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
      AT(from.source.timeout_ms), .most = INT32_MAX},
     {0, "ignore-timestamps", NULL,
      "expect other timestamps in the copies (detected for LogAppendTime). This reads the whole "
-     "logs, here and there",
+     "logs of both source and target",
      .set = cmd_set_true, AT(ignores_timestamps), .abbreviation = "ignore-"},
     {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
      .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX, .abbreviation = "un"},
@@ -158,11 +163,11 @@ const struct cmd_flag migrate_search_flags[] = {
      "copy the offsets as they are; the default if cluster and topic have the same ids",
      .set = cmd_set_true, AT(same_offsets), .abbreviation = "sa"},
     {0, "safe-offsets", NULL,
-     "continue before the records that only the copy has, such as those of a producer that has "
-     "moved first; processed records after them are read again",
+     "choose offsets that skip no record which only the target has, for example from a producer "
+     "that switched clusters early; some records may be read again",
      .set = cmd_set_true, AT(safe_offsets)},
     {0, "strict", NULL,
-     "exit with 3, not 0, if krc cannot prove that no record is passed or missing",
+     "exit with 3, not 0, if krc cannot prove that no record is skipped or missing",
      .set = cmd_set_property, AT(from.source.config), .property = "strict"},
     {0},
 };
@@ -301,20 +306,19 @@ static const struct cmd_section sections[] = {
 
 static const struct cmd_note notes[] = {
     {"Verdicts", "  exact         the next record was found (at the log end, the previous one),\n"
-                 "                and no unread record is known to be passed or missing there\n"
-                 "  by timestamp  an offset that skips no copy of an unread record; the evidence\n"
-                 "                says why it is not exact, and what is passed or missing\n"
-                 "  not found     nothing is changed; also if the partition there has none of\n"
-                 "                this one's records, because keys are routed differently, as\n"
-                 "                samples of both sides show\n"
-                 "  same          offsets are the same there\n"},
+                 "                and no unread record is known to be skipped or missing\n"
+                 "  by timestamp  a safe offset, at which some records may repeat; the evidence\n"
+                 "                says why it is not exact, and what is skipped or missing\n"
+                 "  not found     nothing is changed; this also happens if samples show that\n"
+                 "                the target sends the same keys to other partitions than\n"
+                 "                the source does\n"
+                 "  same          the target has the same offsets as the source\n"},
     {"Reprocessed",
      "An upper bound of the records that the group will read a second time, with either isolation "
      "level; - if it is unknown.\n"},
-    {"Exit status",
-     "0 all were found, 1 failed, 2 wrong usage, 3 some were not found or not moved, unread "
-     "records are or may be missing there, an offset passes records that only the copy has, or a "
-     "copy is behind the group.\n"},
+    {"Exit status", "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found or "
+                    "not moved, unread records are or may be missing in the target, an offset "
+                    "skips records that only the copy has, or a copy is behind the group.\n"},
     {0},
 };
 
@@ -322,14 +326,13 @@ const struct cmd_command cmd_offsets_migrate = {
     .name = "offsets migrate",
     .summary = "move groups to another cluster, whose topics are copies",
     .usage = "-g GROUP|--all-groups FROM TO [flags]\n--undo REPORT TO [flags]",
-    .text = "Move a group's committed offsets to another cluster, whose topics are copies of those "
-            "here (by MirrorMaker, for example), so that the group goes on there where it was "
-            "here.\n"
-            "\n"
-            "The record at the committed offset is searched there near its timestamp, by key, "
-            "value, headers and timestamp; its neighbours decide between records that are alike. "
-            "Then the unread records "
-            "are compared with the copy, to count those that are missing or repeated.\n",
+    .text =
+        "Move a group's committed offsets to another cluster, whose topics are copies of the "
+        "source's (made by MirrorMaker, for example), so that the group continues at the same "
+        "record.\n\n"
+        "krc searches the target for the record at the committed offset, by key, value, headers "
+        "and timestamp. It tells identical records apart by their neighbours. Then the unread "
+        "records are compared with the copy, to count those that are missing or repeated.\n",
     .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092\n"
                 "  krc offsets migrate --undo moved.jsonl --to-bootstrap-server new:9092",
     .sections = sections,

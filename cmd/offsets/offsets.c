@@ -127,21 +127,21 @@ static int add_group(void *target, const struct cmd_flag *flag, const char *type
      AT(source.config),                                                       \
      .property = "isolation.level",                                           \
      .not_in = "offsets list|offsets lag"}
-#define MOVED_CLUSTER                                                       \
-    {0,                                                                     \
-     "moved-cluster",                                                       \
-     NULL,                                                                  \
-     "accept the store's offsets, read from another cluster, for this one", \
-     .set = cmd_set_property,                                               \
-     AT(source.config),                                                     \
+#define MOVED_CLUSTER                                                   \
+    {0,                                                                 \
+     "moved-cluster",                                                   \
+     NULL,                                                              \
+     "use the store's offsets although they belong to another cluster", \
+     .set = cmd_set_property,                                           \
+     AT(source.config),                                                 \
      .property = "offset.store.moved.cluster"}
-#define TIMEOUT                            \
-    {0,                                    \
-     "timeout-ms",                         \
-     "N",                                  \
-     "exit if no answer arrives for N ms", \
-     .set = cmd_set_number,                \
-     AT(source.timeout_ms),                \
+#define TIMEOUT                              \
+    {0,                                      \
+     "timeout-ms",                           \
+     "N",                                    \
+     "exit if no response arrives for N ms", \
+     .set = cmd_set_number,                  \
+     AT(source.timeout_ms),                  \
      .most = INT32_MAX}
 
 /* ---- Checks ---------------------------------------------------------------------------------- */
@@ -222,13 +222,13 @@ static int start(const struct cmd_command *self, int argc, char **argv)
     "groups (-b), or in a log directory's __consumer_offsets (-d)."
 #define UNDECIDED                                                                                \
     "Lag ends at the last stable offset; offsets beyond it, in or after open transactions, are " \
-    "undecided. Lag is 0 if only markers and the like are left."
-#define MARKS                                                                                    \
-    "Offsets are marked that are below the start or beyond the end of the log, or have a newer " \
-    "commit pending in an open transaction."
-#define INSIDE                                                                                   \
-    "Offsets are kept inside the log if -b or -d names it: one outside is moved to the nearest " \
-    "end, with a warning and status 0. A group with active members is not changed in a cluster."
+    "undecided. Lag is 0 if no deliverable record is left, for example only transaction markers."
+#define MARKS                                                                                \
+    "krc marks an offset if it is outside the log, or if an open transaction holds a newer " \
+    "commit for it."
+#define INSIDE                                                                                    \
+    "With -b or -d, an offset that is out of range is moved to the nearest end of the log, with " \
+    "a warning and status 0. krc refuses to change a cluster's group while it has members."
 
 static const struct cmd_flag list_flags[] = {
     STORE,
@@ -243,10 +243,11 @@ static const struct cmd_section list_sections[] = {{"Flags", list_flags, 0}, LOG
 
 const struct offsets_action cmd_offsets_list = {
     .command = {.name = "offsets list",
-                .summary = "list committed offsets; with the log, also its range and the lag",
+                .summary = "list committed offsets; with -b or -d, also log offsets and lag",
                 .usage = "--store FILE|-b HOST:PORT|-d DIR [flags]",
-                .text = "List each partition's committed offset; with the log, also its range and "
-                        "the lag.\n\n" PLACES "\n\n" UNDECIDED " " MARKS "\n",
+                .text = "List each partition's committed offset. With -b or -d, also show the "
+                        "start and end offsets of the log, and the lag.\n\n" PLACES "\n\n" UNDECIDED
+                        " " MARKS "\n",
                 .examples = "  krc offsets list -b localhost:9092 -g billing\n"
                             "  krc offsets list --store krc.db -b localhost:9092",
                 .sections = list_sections,
@@ -274,8 +275,8 @@ const struct offsets_action cmd_offsets_lag = {
     .command = {.name = "offsets lag",
                 .summary = "show how far groups are behind the log",
                 .usage = "--store FILE|-b HOST:PORT|-d DIR [flags]",
-                .text = "Show each partition's lag: needs the log.\n\n" PLACES "\n\n" UNDECIDED
-                        " " MARKS "\n",
+                .text = "Show each partition's lag. This needs -b or -d.\n\n" PLACES
+                        "\n\n" UNDECIDED " " MARKS "\n",
                 .examples = "  krc offsets lag -b localhost:9092\n"
                             "  krc offsets lag -b localhost:9092 -g billing --exact",
                 .sections = lag_sections,
@@ -310,11 +311,11 @@ const struct offsets_action cmd_offsets_export = {
 
 static const struct cmd_flag import_flags[] = {
     STORE,
-    GROUP("take this group of the file, or rename its only one (default: that of the file; in a "
-          "store: \"default\")"),
+    GROUP("import only this group; if the file has a single group, import it under this name "
+          "(default: the file's group; in a store: \"default\")"),
     {0, "add-tables", NULL, "create krc's tables if --store names an application's database",
      .set = cmd_set_property, AT(source.config), .property = "offset.store.add.tables"},
-    {0, "execute", NULL, "commit them (the default)", .set = cmd_set_true, AT(execute)},
+    {0, "execute", NULL, "commit the offsets (the default)", .set = cmd_set_true, AT(execute)},
     DRY_RUN("change nothing, only show the plan"),
     ISOLATION,
     MOVED_CLUSTER,
@@ -325,23 +326,23 @@ static const struct cmd_section import_sections[] = {
     {"Flags", import_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_import = {
-    .command = {.name = "offsets import",
-                .summary = "commit the offsets of a CSV or JSON file",
-                .usage = "--store FILE|-b HOST:PORT [FILE] [flags]",
-                .text =
-                    "Commit the offsets of a CSV or JSON file, also Spark's or a Connect sink's, "
-                    "or of a Spark checkpoint; without FILE, or if it is -, of "
-                    "standard input. " INSIDE "\n",
-                .examples = "  krc offsets import -b localhost:9092 --dry-run billing.csv\n"
-                            "  krc offsets import --store krc.db billing.csv",
-                .sections = import_sections,
-                .operand = offsetof(struct offsets_options, file),
-                RUN},
+    .command =
+        {.name = "offsets import",
+         .summary = "commit the offsets of a CSV or JSON file",
+         .usage = "--store FILE|-b HOST:PORT [FILE] [flags]",
+         .text =
+             "Commit the offsets in a CSV file, a JSON file (also from Spark or a Connect sink), "
+             "or a Spark checkpoint. If FILE is missing or is -, read standard input. " INSIDE "\n",
+         .examples = "  krc offsets import -b localhost:9092 --dry-run billing.csv\n"
+                     "  krc offsets import --store krc.db billing.csv",
+         .sections = import_sections,
+         .operand = offsetof(struct offsets_options, file),
+         RUN},
     .act = offsets_import,
     .writes = true,
 };
 
-#define LOG " (needs the log)"
+#define LOG " (needs -b or -d)"
 
 static const struct cmd_flag targets[] = {
     {0, "to-earliest", NULL, "move to the log start offset" LOG, .set = set_target,
@@ -400,12 +401,11 @@ const struct offsets_action cmd_offsets_at = {
                 .summary = "show where topics begin and end, or their offsets at a time",
                 .usage = "[WHERE] -b HOST:PORT|-d DIR [-t TOPIC] [flags]",
                 .text = "Show offsets of each partition, without a group, as kafka-get-offsets.sh "
-                        "does. Without WHERE, show the first five:\n"
-                        "\n"
+                        "does. Without WHERE, show the first five:\n\n"
                         "  earliest        the log start offset\n"
                         "  latest          the high watermark; in a log directory the log end\n"
                         "  max-timestamp   the record with the largest timestamp\n"
-                        "  earliest-local  where the broker's disks begin to have the log\n"
+                        "  earliest-local  the first offset on the broker's own disks\n"
                         "  latest-tiered   the last record in tiered storage\n"
                         "  @TIME           the first record at or after @MS, @now, @-10m or\n"
                         "                  @YYYY-MM-DD[Thh:mm:ss]; without one, the end\n",
@@ -430,17 +430,17 @@ static const struct cmd_section delete_sections[] = {
     {"Flags", delete_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_delete = {
-    .command = {.name = "offsets delete",
-                .summary = "delete a group, or its offsets of some topics",
-                .usage = "--store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
-                .text = "Show which committed offsets a group would lose; --execute deletes them. "
-                        "Without -t, the whole group is deleted. A group with active members is "
-                        "not changed in a cluster, and the position of a replay's output is not "
-                        "deleted from its store.\n",
-                .examples = "  krc offsets delete -b localhost:9092 -g billing\n"
-                            "  krc offsets delete -b localhost:9092 -g billing -t orders --execute",
-                .sections = delete_sections,
-                RUN},
+    .command =
+        {.name = "offsets delete",
+         .summary = "delete a group, or its offsets of some topics",
+         .usage = "--store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
+         .text = "Show which committed offsets a group would lose; --execute deletes them. Without "
+                 "-t, the whole group is deleted. krc refuses to change a cluster's group while it "
+                 "has members, and to delete the offsets that a replay needs to continue.\n",
+         .examples = "  krc offsets delete -b localhost:9092 -g billing\n"
+                     "  krc offsets delete -b localhost:9092 -g billing -t orders --execute",
+         .sections = delete_sections,
+         RUN},
     .act = offsets_delete,
     .writes = true,
 };

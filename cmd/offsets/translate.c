@@ -244,16 +244,15 @@ static const struct cmd_note notes[] = {
     {"Forms", "  Spark          startingOffsets, or a Structured Streaming checkpoint\n"
               "  Kafka Connect  a sink's GET /connectors/NAME/offsets\n"
               "  CSV and JSON   all that krc offsets import reads\n"},
-    {"Exit status",
-     "0 all were found, 1 failed, 2 wrong usage, 3 some were not found, and nothing was written; "
-     "or the output was written, but a copy is behind or may lack unread records, or an offset "
-     "passes records that only the copy has.\n"},
+    {"Exit status", "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found, and "
+                    "nothing was written; or the output was written, but a copy is behind or may "
+                    "lack unread records, or an offset skips records that only the copy has.\n"},
     {0},
 };
 
 const struct cmd_command cmd_offsets_translate = {
     .name = COMMAND,
-    .summary = "translate offsets that are kept outside Kafka for a copy",
+    .summary = "translate the offsets in a file to those of a copied topic",
     .usage = "--from-file PATH SOURCE TARGET [flags]",
     .text = "Find the record of each offset in a copy of its topic, and write the input again with "
             "the copy's offsets and topic names. The input is never changed. The verdicts are "

@@ -306,19 +306,18 @@ const struct cmd_flag gather_flags[] = {
      .property = "group.id", .repeat = CMD_REPEAT_REFUSED},
     {0, "store", "FILE", "show the groups of an offset store, such as a replay's DIR/krc.db",
      .set = cmd_set_text, AT(store), .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED},
-    {0, "moved-cluster", NULL,
-     "accept the store's offsets, read from another cluster, for this one", .set = cmd_set_property,
-     AT(source.config), .property = "offset.store.moved.cluster"},
-    {0, "skip-corrupt", NULL, "go on after a batch that fails its checks", .set = cmd_set_property,
+    {0, "moved-cluster", NULL, "use the store's offsets although they belong to another cluster",
+     .set = cmd_set_property, AT(source.config), .property = "offset.store.moved.cluster"},
+    {0, "skip-corrupt", NULL, "skip batches that fail their checks", .set = cmd_set_property,
      AT(source.config), .property = "skip.corrupt.batches"},
-    {0, "timeout-ms", "N", "wait at most N ms for each answer of the cluster",
+    {0, "timeout-ms", "N", "wait at most N ms for each response from the cluster",
      .set = cmd_set_number, AT(source.timeout_ms), .most = INT32_MAX},
     {0},
 };
 
 const struct cmd_note gather_notes[] = {
-    {"Environment", "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source, "
-                    "KRC_CONFIG a properties file if -F does not."},
+    {"Environment", "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source. "
+                    "KRC_CONFIG names a properties file if -F is not given."},
     {"Exit status", "0 done, whatever lag and losses it shows; 1 failed, or the output lacks "
                     "something that could not be read; 2 wrong usage."},
     {NULL, NULL},

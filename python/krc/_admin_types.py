@@ -246,7 +246,7 @@ class RestorePoint:
 
 @dataclass(frozen=True, kw_only=True)
 class BackupStatus:
-    """The result of check_backup().  It is true if the backup is well.  None: unknown."""
+    """The result of check_backup().  It is true if the backup is healthy.  None: unknown."""
     is_ok: bool
     problem: str | None  # the first reason why it is not
     point: int | None  # the id of the newest restore point

@@ -1,4 +1,4 @@
-"""Backs up a cluster, says whether the backup is well, and repairs it."""
+"""Backs up a cluster, says whether the backup is healthy, and repairs it."""
 
 import ctypes
 import threading
@@ -128,7 +128,7 @@ def check_backup(
     config_file: Path | None = None,
     findings: Findings | None = None,
 ) -> BackupStatus:
-    """Whether a backup is well, as `krc status` says it.  The result is true if it is.
+    """Whether a backup is healthy, as `krc status` says it.  The result is true if it is.
 
     With `max_age_ms`, a run must have confirmed the newest point within that time.  The other
     arguments are those of list_files().
