@@ -28,7 +28,10 @@ struct krc_epochs {
     int64_t end;     /* end of the offsets read in the last epoch */
 };
 
-/* For a committed offset without stored epochs: one entry, the epoch of the record before it. */
+/*
+ * Returns the epochs for a committed offset that was stored without them.  The only entry is the
+ * epoch of the record before the offset.
+ */
 struct krc_epochs krc_epochs_of_offset(int32_t epoch, int64_t offset);
 
 /* Adds [from, to), read in `epoch` after all others.  Ignores an epoch lower than the last one. */
@@ -37,9 +40,11 @@ void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int6
 /* Removes everything at or after `offset`. */
 void krc_epochs_cut(struct krc_epochs *epochs, int64_t offset);
 
-/* Returns the highest epoch read that is at most `epoch`; -1: none.  `*end`: where that epoch
- * ended in the offsets read; if there is none, where the known ones begin; INT64_MAX: nothing is
- * known. */
+/*
+ * Returns the highest epoch read that is at most `epoch`, or -1.  Sets `*end` to where the returned
+ * epoch ended in the offsets read.  If the result is -1, `*end` is where the known epochs begin, or
+ * INT64_MAX if no epoch is known.
+ */
 int32_t krc_epochs_floor(const struct krc_epochs *epochs, int32_t epoch, int64_t *end);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * The table of gaps.  Evidence comes before log.gaps, and log.gaps before a default.  No default
- * calls a gap harmless, and none moves the position over offsets that may still have records.
+ * The rules that decide what a gap means.  Evidence takes precedence over log.gaps, and log.gaps
+ * over the defaults.  A default never treats a gap as harmless, and never moves the position past
+ * offsets that may still have records.
  */
 #include "offsets/gaps.h"
 

@@ -1,6 +1,7 @@
 /*
- * What missing offsets mean.  A source collects facts about a gap, and one table turns them into a
- * verdict, for clusters and log directories alike.  docs/reference/gaps.md is generated from that table.
+ * Decides what missing offsets mean.  A source collects facts about a gap, and one table turns them
+ * into a verdict, for clusters and log directories alike.  docs/reference/gaps.md is generated from
+ * that table.
  */
 #ifndef KRC_OFFSETS_GAPS_H
 #define KRC_OFFSETS_GAPS_H
@@ -64,25 +65,25 @@ enum krc_gap_verdict {
     KRC_GAP_EXPIRED,   /* retention has deleted them: the log starts after them */
     KRC_GAP_ASK,       /* the source has to find out more, and ask again */
     KRC_GAP_WAIT,      /* records may still come */
-    KRC_GAP_UNKNOWN,   /* the position stays; reading that has an end gives up */
+    KRC_GAP_UNKNOWN,   /* the position stays; a read with an end offset gives up */
 };
 
 struct krc_gap_rule {
     enum krc_gap_place place;
     unsigned facts; /* the gap has all of these */
     enum krc_gap_verdict verdict;
-    const char *why; /* continues a message about the offsets; NULL: they need none */
+    const char *why; /* the reason, for a message about the offsets; NULL: no message */
 };
 
-/* In the order in which they are tried.  The last rule of each place needs no facts. */
+/* The rules, in the order in which they are tried.  The last rule of each place needs no facts. */
 extern const struct krc_gap_rule krc_gap_rules[];
 extern const size_t krc_gap_rule_count;
 
-/* The first rule that applies.  `facts`: those that the source has found. */
+/* Returns the first rule that applies to the `facts` that the source has found. */
 const struct krc_gap_rule *krc_gap_decide(enum krc_gap_place place, unsigned facts,
                                           enum krc_gap_setting setting);
 
-/* How the account counts offsets that are passed: COMPACTED, HIDDEN or LOST. */
+/* Returns the fate that the account counts for a verdict of COMPACTED, HIDDEN or LOST. */
 enum krc_fate krc_gap_fate(enum krc_gap_verdict verdict);
 
 #endif

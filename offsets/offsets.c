@@ -18,7 +18,7 @@ static void ask(struct krc_offsets *o, struct krc_offset_update *u, enum krc_ask
     u->epoch = o->asked_epoch;
 }
 
-/* The position was set anew: begins an empty account at `offset`. */
+/* Sets a new position, and begins an empty account at it. */
 static void begin_seek_generation(struct krc_offsets *o, int64_t offset, int32_t epoch)
 {
     o->seek_generation++;

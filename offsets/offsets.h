@@ -123,45 +123,54 @@ struct krc_offsets {
 
 void krc_offsets_init(struct krc_offsets *offsets);
 
-/* KRC_E_STATE: the event is invalid in this state; the state is now FAILED. */
+/*
+ * Applies an event.  Returns KRC_E_STATE, and enters FAILED, if the event is invalid in this state.
+ */
 int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event *event,
                      struct krc_offset_update *update, krc_error *error) KRC_MUST_USE;
 
-/* The leader epoch of the last record read, also if lost offsets follow it; -1: unknown. */
+/* Returns the leader epoch of the last record read, even if lost offsets follow; -1: unknown. */
 int32_t krc_offsets_last_epoch(const struct krc_offsets *offsets);
 
-/* The leader epoch of the record before an offset; -1: not known, or merged with a later one. */
+/*
+ * Returns the leader epoch of the record before `offset`, or -1 if the epoch is unknown or may have
+ * been merged with a later epoch.
+ */
 int32_t krc_offsets_epoch_before(const struct krc_offsets *offsets, int64_t offset);
 
-/* NULL, or the invariant that is broken. */
+/* Returns a description of the violated invariant, or NULL if all invariants hold. */
 const char *krc_offsets_invariant(const struct krc_offsets *offsets);
 
 /* The sum of all fates.  In a complete account it equals to - from. */
 int64_t krc_account_sum(const struct krc_account *account);
 
-/* Both together if `later` begins where `earlier` ends; else `later`. */
+/* Returns the sum of both accounts if `later` begins where `earlier` ends; otherwise `later`. */
 struct krc_account krc_account_join(const struct krc_account *earlier,
                                     const struct krc_account *later);
 
 /* ---- From answers to events ---------------------------------------------------------------- */
 
-/* For KRC_ASK_STORED: whether a committed offset was `found`, and whether it is of the same topic.
- * `epoch` is -1 if it has none. */
+/*
+ * Returns the event that answers KRC_ASK_STORED.  `found` says whether there is a committed offset,
+ * and `same_topic` whether it belongs to the current topic.  `epoch` is -1 if the offset has no
+ * leader epoch.
+ */
 struct krc_offset_event krc_offset_event_for_stored(enum krc_reset_policy policy, bool found,
                                                     bool same_topic, int64_t offset, int32_t epoch);
 
-/* For KRC_ASK_RANGE: the log has offsets [log_start, log_end). */
+/* Returns the event that answers KRC_ASK_RANGE, for a log with offsets [log_start, log_end). */
 struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *offsets,
                                                    enum krc_reset_policy policy, int64_t log_start,
                                                    int64_t log_end);
 
 /*
- * For KRC_ASK_EPOCH_END: `found` is the log's highest epoch that is at most the requested one, and
- * ends at `end`; -1: unknown.
+ * Returns the event that answers KRC_ASK_EPOCH_END.  `found` is the log's highest epoch that is at
+ * most the requested one, and ends at `end`; -1: unknown.
  *
  * If the requested epoch was not found, this log has none of its records.  Then the histories
  * diverge at the lower of two offsets: `end`, and where `found` ended in the records read.  If no
- * record of `found` was read, the driver has to ask for the last epoch before it that was.
+ * record of `found` was read, the driver has to ask for the last earlier epoch in which records
+ * were read.
  */
 struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets *offsets,
                                                        enum krc_reset_policy policy, int32_t found,
@@ -169,7 +178,7 @@ struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets 
 
 const char *krc_offset_state_name(enum krc_offset_state state);
 const char *krc_offset_event_name(enum krc_offset_event_type type);
-/* Whether the offsets have other records after it. */
+/* Returns whether the same offsets may hold different records after a reset with this cause. */
 bool krc_cause_starts_history(enum krc_reset_cause cause);
 
 const char *krc_reset_cause_text(enum krc_reset_cause cause);

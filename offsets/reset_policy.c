@@ -58,7 +58,7 @@ struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *off
     return event;
 }
 
-/* The histories diverge at `offset`, after a record of `epoch`. */
+/* Returns the event for histories that diverge at `offset`, after a record of `epoch`. */
 static struct krc_offset_event parts_at(enum krc_reset_policy policy, int64_t offset, int32_t epoch,
                                         enum krc_offset_event_type nearest)
 {

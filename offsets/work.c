@@ -118,7 +118,10 @@ bool krc_work_needs_memory(struct krc_work *work, size_t kept)
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
-/* If the event overtakes the delivery, `place` is where it belongs in that list. */
+/*
+ * Applies an event to a delivery.  If the event overtakes the delivery, it is inserted at `place`
+ * in the list of overtaken deliveries.
+ */
 static void step_at(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event,
                     struct krc_delivery **place)
 {
@@ -154,7 +157,7 @@ void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
     const struct krc_offsets *o = work->offsets;
     struct krc_delivery *d = *holder = work->spare;
     work->spare = d->next;
-    d->holder = holder; /* one by one: clearing it first is slow */
+    d->holder = holder; /* set each field: clearing the struct first is slow */
     d->records = records;
     d->state = KRC_DELIVERY_OUT;
     d->epoch = o->epoch;
@@ -183,7 +186,7 @@ void krc_work_release(struct krc_work *work, struct krc_delivery *d, bool is_rev
         krc_work_step(work, d, is_revoked ? KRC_DELIVERY_ON_GIVE_UP : KRC_DELIVERY_ON_RELEASE);
 }
 
-/* Of two copies of a record, only the newer one counts. */
+/* If a record was delivered twice, only the newer delivery counts. */
 void krc_work_jump(struct krc_work *work, const struct krc_account *read,
                    enum krc_delivery_event event)
 {
@@ -207,7 +210,7 @@ void krc_work_jump(struct krc_work *work, const struct krc_account *read,
     work->last_ack = 0;
 }
 
-/* The accounts so far end with the old history. */
+/* Resets the accounts and offsets that belong to the old history. */
 static void begin_history(struct krc_work *work)
 {
     work->base = no_account;

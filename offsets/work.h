@@ -3,9 +3,10 @@
  * which offset a commit may store.  It has no I/O, clock or allocation, and serves groups and
  * offset stores alike.
  *
- * The machine of the position (offsets.h) begins anew at each jump: a seek, a retry, or a new history.
- * This one outlasts jumps.  It keeps a *delivery* for each batch that is not acknowledged, whose
- * states are in work_table.h, and it alone acknowledges in the machine of the position.
+ * The position's state machine (offsets.h) restarts at each jump: a seek, a retry, or a new
+ * history.  The state in this file survives jumps.  It has a *delivery* for each batch that is not
+ * acknowledged; work_table.h lists a delivery's states.  Only this module sends acknowledgements to
+ * the position's state machine.
  *
  *     work.c          deliver, release, jumps: what every reader needs
  *     work_finish.c   acknowledge, done, seek, retry
@@ -39,8 +40,9 @@ struct krc_work_mark {
 
 struct krc_delivery {
     struct krc_delivery *next, **back;
-    struct krc_delivery **holder; /* set to NULL when the delivery is gone; NULL: it is released */
-    const void *records;          /* for krc_count_fn; NULL: it is released */
+    /* `*holder` is set to NULL when the delivery is removed.  NULL: the batch was released. */
+    struct krc_delivery **holder;
+    const void *records; /* for krc_count_fn; NULL: the batch was released */
     enum krc_delivery_state state;
     int32_t epoch;
     int64_t from, to;
@@ -54,16 +56,18 @@ typedef int64_t krc_count_fn(const void *records, int64_t from, int64_t to);
 
 /* What krc may commit without being asked. */
 enum krc_progress_state {
-    KRC_PROGRESS_NONE,        /* nothing is finished: the start, if the group has no other offset */
-    KRC_PROGRESS_SOUGHT,      /* the same after a seek, whose target is no progress */
-    KRC_PROGRESS_FOREIGN,     /* nothing is finished, and another client commits: nothing */
-    KRC_PROGRESS_BEFORE_SEEK, /* all finished work is from before the last seek: up to `limit` */
-    KRC_PROGRESS_SINCE_SEEK,  /* all that is acknowledged */
+    /* Nothing is finished: commit the start offset, if the group has no other offset. */
+    KRC_PROGRESS_NONE,
+    KRC_PROGRESS_SOUGHT,  /* like NONE, but after a seek, whose target does not count as progress */
+    KRC_PROGRESS_FOREIGN, /* nothing is finished, and another client commits: commit nothing */
+    /* All finished work is from before the last seek: commit up to `limit`. */
+    KRC_PROGRESS_BEFORE_SEEK,
+    KRC_PROGRESS_SINCE_SEEK, /* commit everything that is acknowledged */
 };
 
 struct krc_work {
     struct krc_offsets *offsets;
-    struct krc_delivery *current, **last; /* since the last jump, in their order */
+    struct krc_delivery *current, **last; /* deliveries since the last jump, in order */
     struct krc_delivery *overtaken;       /* sorted by `from` */
     struct krc_delivery *spare;
     size_t count, merge_at; /* of `current` */
@@ -72,13 +76,18 @@ struct krc_work {
     bool has_delivered;
     bool has_workers;           /* a batch was returned as done, or to be retried */
     struct krc_work_mark limit; /* how far the work had come at the last seek */
-    struct krc_account base;    /* of what retries have left behind since the last seek */
-    int64_t origin;             /* SOUGHT: the start, if none was stored; else -1 */
-    int64_t last_ack;           /* as the application gave it, since the last jump */
-    int64_t committed;          /* also before the last jump; -1: unknown */
-    int64_t
-        pinned; /* the same, if the machine of the position could not take it, because it is not the
-                       acknowledged offset; else -1.  Until a seek, commits only go forward from it */
+    /* The account from the last seek up to where the last retry restarted. */
+    struct krc_account base;
+    int64_t origin; /* SOUGHT: the start offset, if no offset was committed; otherwise -1 */
+    /* The last offset that the application has acknowledged since the last jump. */
+    int64_t last_ack;
+    int64_t committed; /* the committed offset, which survives jumps; -1: unknown */
+    /*
+         * The committed offset if the position's state machine could not record it, because it is
+         * not the acknowledged offset; otherwise -1.  Until a seek, commits only move forward from
+         * this offset.
+         */
+    int64_t pinned;
     struct {
         int64_t from, to;
     } retried;       /* what retries deliver again; it matters while the position is before `to` */
@@ -94,29 +103,34 @@ struct krc_work {
 /* The struct must not move afterwards. */
 void krc_work_init(struct krc_work *work, struct krc_offsets *offsets);
 
-/* NULL, or the invariant that is broken. */
+/* Returns a description of the violated invariant, or NULL if all invariants hold. */
 const char *krc_work_check(const struct krc_work *work);
 
-/* Whether the next delivery needs memory from krc_work_give.  Released neighbours are merged first
- * if there are more than `kept`, so that an application that never acknowledges needs a bounded number. */
+/*
+ * Returns whether the next delivery needs memory from krc_work_give.  If there are more than `kept`
+ * deliveries, adjacent released deliveries are merged first, so that memory stays bounded for an
+ * application that never acknowledges.
+ */
 bool krc_work_needs_memory(struct krc_work *work, size_t kept);
 void krc_work_give(struct krc_work *work, struct krc_delivery *memory);
 
 /* Ends all deliveries, and returns all memory as a list. */
 struct krc_delivery *krc_work_close(struct krc_work *work);
 
-/* The position has just passed a batch that began at `before`.  `*holder` refers to its delivery for
- * as long as that matters. */
+/*
+ * Records the delivery of a batch that began at `before`, and that the position has just passed.
+ * `*holder` points to the delivery until it is removed or the batch is released.
+ */
 void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
                       const void *records, struct krc_delivery **holder);
 
 void krc_work_release(struct krc_work *work, struct krc_delivery *delivery, bool is_revoked);
 
-/* The log was truncated, and the position has jumped.  `read`: what was read before. */
+/* Handles the jump after a log truncation.  `read` is the account from before the jump. */
 void krc_work_truncated(struct krc_work *work, const struct krc_account *read);
 void krc_work_recreated(struct krc_work *work);
 
-/* For the machine's other files. */
+/* These functions are for work_finish.c and work_commit.c. */
 void krc_work_step(struct krc_work *work, struct krc_delivery *delivery,
                    enum krc_delivery_event event);
 void krc_work_remove(struct krc_work *work, struct krc_delivery *delivery);
@@ -128,8 +142,10 @@ static inline bool krc_delivery_is_current(const struct krc_delivery *delivery)
     return delivery->state <= KRC_DELIVERY_DONE;
 }
 
-/* Where the position has jumped to.  While that is being looked up, the end of the log counts as
- * beyond all batches, and any other target as before them. */
+/*
+ * Returns the target of the last jump.  While the target is being looked up, the end of the log
+ * counts as beyond all batches, and any other target as before them.
+ */
 static inline int64_t krc_work_target(const struct krc_work *work)
 {
     const struct krc_offsets *o = work->offsets;
@@ -137,8 +153,10 @@ static inline int64_t krc_work_target(const struct krc_work *work)
                                                                                 : o->start;
 }
 
-/* Since the last jump, all below it is finished.  Inside a released batch, that is more than the machine
- * of the position has acknowledged. */
+/*
+ * Returns the offset below which everything delivered since the last jump is finished.  Inside a
+ * released batch, this offset is higher than the acknowledged offset in krc_offsets.
+ */
 static inline int64_t krc_work_finished(const struct krc_work *work)
 {
     return work->current != NULL ? work->current->unfinished : work->offsets->acknowledged;
@@ -161,23 +179,31 @@ static inline void krc_work_mark_move(struct krc_work_mark *mark, int64_t offset
 
 /* ---- work_finish.c -------------------------------------------------------------------------- */
 
-/* All below `offset` is finished, except what a retry is still to deliver again.  KRC_E_INVALID, without
- * a message: it is outside what was delivered and is not acknowledged yet. */
+/*
+ * Marks everything below `offset` as finished, except records that a pending retry will deliver
+ * again.  Returns KRC_E_INVALID, without a message, if `offset` is outside the range of delivered
+ * but unacknowledged offsets.
+ */
 int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count,
                  krc_error *error) KRC_MUST_USE;
 
-/* After krc_work_ack, which stops before a released batch: acknowledges inside it if
- * each of its offsets had a record.  1: some had none. */
+/*
+ * Acknowledges an offset inside a released batch.  Call it after krc_work_ack, which stops before
+ * such a batch.  Returns 1, and does nothing, unless every offset of the batch had a record.
+ */
 int krc_work_ack_released(struct krc_work *work, int64_t offset, krc_error *error) KRC_MUST_USE;
 
 int krc_work_done(struct krc_work *work, struct krc_delivery *delivery,
                   krc_error *error) KRC_MUST_USE;
 
-/* Call it before the position jumps.  `is_collected`: the application cannot release batches, so
- * unless it has workers, it no longer needs the newest one. */
+/*
+ * Records a seek; call it before the position jumps.  `is_collected` means that the application
+ * cannot release batches explicitly.  Unless it has workers, it is then assumed to no longer need
+ * the newest batch.
+ */
 void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected);
 
-/* The store has lost commits, so all work since then is void.  Call it before the position jumps. */
+/* Discards all work, because the store has lost commits.  Call it before the position jumps. */
 void krc_work_roll_back(struct krc_work *work);
 
 /* Returns the offset that the position must jump to; -1: the batch is delivered again anyway. */
@@ -186,20 +212,26 @@ int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *delivery);
 /* ---- work_commit.c -------------------------------------------------------------------------- */
 
 struct krc_commit_rules {
-    bool is_asked;      /* by the application, which may mean a start or the target of a seek */
-    bool needs_account; /* it goes to an offset store */
+    /*
+     * The application asked for the commit, so it may store a start offset or the target of a seek.
+     */
+    bool is_asked;
+    bool needs_account; /* the commit goes to an offset store */
     bool keeps_start;   /* the reset policy would choose another start each time */
     bool keeps_passed;  /* offsets without records count as progress by themselves */
 };
 
 struct krc_choice {
     struct krc_work_mark mark; /* offset -1: there is nothing to commit */
-    bool is_tentative;         /* only if the group still has krc_work_committed_offset */
+    bool is_tentative;         /* commit only if the group still has krc_work_committed_offset */
 };
 
 struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit_rules rules);
 
-/* For an offset that the application has named.  It has the account up to there if that is known. */
+/*
+ * Returns the mark for an offset that the application has named.  The mark includes the account up
+ * to the offset, if it is known.
+ */
 struct krc_work_mark krc_work_mark_at(const struct krc_work *work, int64_t offset,
                                       krc_count_fn *count);
 
@@ -216,22 +248,22 @@ enum krc_commit_origin {
     KRC_NAMED, /* by the application */
 };
 
-/* A commit has succeeded.  True: the machine of the position has to be told, too. */
+/* Records a successful commit.  Returns true if krc_offsets must be told about it, too. */
 bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_origin origin);
 
-/* The check of a tentative commit has found another offset. */
+/* Records that the check before a tentative commit found another client's offset in the group. */
 void krc_work_foreign(struct krc_work *work);
 
-/* Whether nothing is out, and nothing is left to commit. */
+/* Returns whether no current delivery is unacknowledged, and nothing is left to commit. */
 bool krc_work_is_settled(const struct krc_work *work);
 
 /* What keeps commits from reaching the position. */
 struct krc_hold {
     enum {
         KRC_HOLD_NONE,
-        KRC_HOLD_OUT,       /* a batch that the application has */
-        KRC_HOLD_OVERTAKEN, /* the same, although the position has jumped past it */
-        KRC_HOLD_RELEASED,  /* a batch that it has released unfinished */
+        KRC_HOLD_OUT,       /* a batch that the application holds */
+        KRC_HOLD_OVERTAKEN, /* a held batch that the position has jumped past */
+        KRC_HOLD_RELEASED,  /* a batch that was released unfinished */
         KRC_HOLD_SEEK,      /* nothing is finished since a seek */
         KRC_HOLD_UNCOUNTED, /* an acknowledgement in a released batch, whose account is unknown */
     } cause;
@@ -239,7 +271,7 @@ struct krc_hold {
 };
 struct krc_hold krc_work_hold(const struct krc_work *work, bool needs_account);
 
-/* Whether a batch after that hold is finished. */
+/* Returns whether a finished batch is waiting behind `hold`. */
 bool krc_work_is_waiting(const struct krc_work *work, struct krc_hold hold);
 
 #endif

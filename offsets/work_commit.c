@@ -5,7 +5,10 @@
 
 static const struct krc_choice nothing = {.mark.offset = -1};
 
-/* A skip that is committed stands, because only a seek moves a commit back. */
+/*
+ * Returns whether a seek has skipped the batch.  A committed skip is final, because only a seek
+ * moves the committed offset back.
+ */
 static bool is_skipped(const struct krc_work *work, const struct krc_delivery *d)
 {
     if (d->state == KRC_DELIVERY_DOUBTFUL)
@@ -21,7 +24,8 @@ static const struct krc_delivery *first_overtaken(const struct krc_work *work)
     for (const struct krc_delivery *d = work->overtaken; d != NULL && d->from < below; d = d->next)
         if (!is_skipped(work, d) && d->unfinished < below) {
             first = d;
-            below = d->unfinished + 1; /* of two copies of that offset, the later one is newer */
+            /* If the offset was delivered twice, the later entry is newer. */
+            below = d->unfinished + 1;
         }
     return first;
 }
@@ -62,13 +66,13 @@ struct krc_work_mark krc_work_mark_at(const struct krc_work *work, int64_t offse
     return mark;
 }
 
-/* Whether it is unknown how many of its finished offsets had records. */
+/* Returns whether the number of records in the finished part of a batch is unknown. */
 static bool is_uncounted(const struct krc_delivery *d)
 {
     return d != NULL && d->unfinished > d->marked.offset && krc_delivery_has_gaps(d);
 }
 
-/* All below it is finished or skipped. */
+/* Returns the mark below which every offset is finished or skipped. */
 static struct krc_work_mark frontier(const struct krc_work *work, const struct krc_delivery *held,
                                      bool needs_account)
 {
@@ -86,8 +90,11 @@ static struct krc_choice forward_only(const struct krc_work *work, struct krc_wo
                                                          : nothing;
 }
 
-/* An application that finishes nothing may commit through a transactional producer, so these offsets
- * must not replace any that it has committed. */
+/*
+ * Chooses the commit for a partition with no finished batch.  The application may be committing
+ * through a transactional producer, so the choice is tentative: it must not replace the
+ * application's offset.
+ */
 static struct krc_choice without_work(const struct krc_work *work, struct krc_work_mark mark,
                                       struct krc_commit_rules rules)
 {
@@ -104,7 +111,10 @@ static struct krc_choice without_work(const struct krc_work *work, struct krc_wo
     return choice;
 }
 
-/* The end of the log is still being looked up, but the work before that seek is known. */
+/*
+ * Chooses the commit while a seek to the log end is still looking up its target.  Only the work
+ * from before the seek counts.
+ */
 static struct krc_choice before_seek_to_end(const struct krc_work *work, bool needs_account)
 {
     const struct krc_delivery *held = first_overtaken(work);

@@ -25,7 +25,7 @@ static void finish_part(struct krc_delivery *d, int64_t offset, krc_count_fn *co
         krc_work_mark_move(&d->marked, offset, d->epoch, offset - d->marked.offset);
 }
 
-/* Acknowledges all before the oldest delivery's mark, after those that are done. */
+/* Removes the leading DONE deliveries, and acknowledges up to the mark of the next delivery. */
 static int advance(struct krc_work *work, krc_error *error)
 {
     struct krc_offsets *o = work->offsets;
@@ -44,7 +44,10 @@ static int advance(struct krc_work *work, krc_error *error)
     return mark.offset > o->acknowledged ? krc_offsets_step(o, &event, &nothing, error) : KRC_OK;
 }
 
-/* A batch that is finished after a jump is progress of the time in which it was delivered. */
+/*
+ * Updates `progress` for a batch that is finished after a jump.  The batch counts for the period in
+ * which it was delivered.
+ */
 static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
 {
     if (d->state == KRC_DELIVERY_REWOUND)
@@ -53,8 +56,11 @@ static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
         work->progress = KRC_PROGRESS_BEFORE_SEEK;
 }
 
-/* An offset beyond the target of the jump is of a newer batch, whose worker knows nothing of older
- * ones that are still out.  False: it concerns none. */
+/*
+ * Applies an acknowledgement to the overtaken deliveries, and returns whether it affected any.  An
+ * offset beyond the jump's target belongs to a newer batch, whose worker knows nothing of older
+ * batches, so it does not finish batches that the application still holds.
+ */
 static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *count)
 {
     bool any = false, is_beyond_target = offset > krc_work_target(work);
@@ -84,7 +90,7 @@ int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count, krc
     if (krc_work_target(work) == INT64_MAX)
         return offset <= work->read_to && ack_overtaken(work, offset, count) ? KRC_OK
                                                                              : KRC_E_INVALID;
-    if (offset > o->start && offset < o->acknowledged) /* markers may have followed the last one */
+    if (offset > o->start && offset < o->acknowledged) /* markers may follow last_ack */
         return offset == work->last_ack ? KRC_OK : KRC_E_INVALID;
     if (offset > o->position)
         return KRC_E_INVALID;
@@ -104,7 +110,8 @@ int krc_work_ack_released(struct krc_work *work, int64_t offset, krc_error *erro
     struct krc_delivery *d = work->current;
     if (d == NULL || offset <= d->marked.offset || krc_delivery_has_gaps(d))
         return 1;
-    int32_t epoch = krc_offsets_epoch_before(work->offsets, offset); /* it may be a merged one */
+    /* The delivery may have been merged from batches with different epochs. */
+    int32_t epoch = krc_offsets_epoch_before(work->offsets, offset);
     krc_work_mark_move(&d->marked, offset, epoch, offset - d->marked.offset);
     return advance(work, error);
 }
@@ -146,7 +153,7 @@ static struct krc_work_mark whole_mark(const struct krc_work *work, const struct
     return mark;
 }
 
-/* Whether the seek before has skipped offsets that no finished work has confirmed since. */
+/* Returns whether the previous seek skipped offsets, and no work was finished since then. */
 static bool keeps_limit(const struct krc_work *work)
 {
     bool has_earlier_work = work->progress == KRC_PROGRESS_BEFORE_SEEK ||

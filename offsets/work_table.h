@@ -1,6 +1,4 @@
-/*
- * What becomes of a delivered batch.  offsets/work.h is the machine that uses this table.
- */
+/* The state transitions of a delivered batch, for the state machine in offsets/work.h. */
 #ifndef KRC_OFFSETS_WORK_TABLE_H
 #define KRC_OFFSETS_WORK_TABLE_H
 
