@@ -25,7 +25,7 @@ void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *
                  (long long)item->from, (long long)to - 1, are, where, rule->why);
 }
 
-/* The records of the batch are corrupt. */
+/* Handles a batch that cannot be decoded: skips it if corruption may be skipped, or fails. */
 static int pass_broken(struct krc_filter *f, struct krc_source *s, struct krc_item *item,
                        int64_t to, int rc, krc_error *error)
 {
@@ -75,7 +75,10 @@ static int filter(struct krc_filter *f, struct krc_source *s, struct krc_item *i
     return KRC_ANSWERED;
 }
 
-/* The first offset of a compressed batch of magic 0 or 1 is known only after this. */
+/*
+ * Opens the records of a batch.  For a compressed batch of magic 0 or 1, the first offset is known
+ * only afterwards.
+ */
 static inline int open_records(struct krc_filter *f, const struct krc_batch_view *batch,
                                struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
@@ -90,7 +93,10 @@ static bool is_wrapper(const struct krc_batch_header *h)
     return (h->magic == 0 || h->magic == 1) && h->codec != KRC_NONE;
 }
 
-/* The offset after the next `count` records from item->from on. */
+/*
+ * Returns the offset after the next `records_left` selected records from item->from on, or
+ * INT64_MAX if the batch has fewer.
+ */
 static int64_t end_of_records(const struct krc_filter *f, const struct krc_item *item)
 {
     int64_t count = f->records_left;
@@ -146,7 +152,7 @@ int krc_item_of_batch(struct krc_filter *f, struct krc_source *s,
             to = krc_least(item->records.last_offset + 1, until);
         }
     }
-    item->epoch = h->leader_epoch; /* also for a gap before the batch: it has no other */
+    item->epoch = h->leader_epoch; /* a gap before the batch gets the batch's epoch, too */
     if (base > item->from)
         return f->ops->gap(s, item, krc_least(base, until), error);
     if (f->whole_batches && h->last_offset >= until)

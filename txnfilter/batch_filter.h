@@ -1,6 +1,6 @@
 /*
- * Makes an item of a batch: a gap before it, a marker, an aborted batch, or records.  The same for
- * both kinds of source; what only a source knows, it answers through its operations.
+ * Converts a batch into an item: a gap before the batch, a marker, an aborted batch, or records.
+ * The code is the same for all sources; it gets source-specific facts through krc_filter_ops.
  */
 #ifndef KRC_TXNFILTER_BATCH_FILTER_H
 #define KRC_TXNFILTER_BATCH_FILTER_H
@@ -25,15 +25,16 @@ struct krc_item {
     struct krc_batch_view batch; /* RECORDS; PASSED: .bytes is NULL if there is no batch */
     struct krc_records records;  /* RECORDS: ignore those outside [from, to) */
     int32_t count;               /* RECORDS: how many are in [from, to) */
-    int64_t delivered;           /* RECORDS: their offsets; in Kafka 0.7 a set of records has one */
-    int32_t epoch;               /* leader epoch there, -1: none */
+    /* RECORDS: the number of their offsets; in Kafka 0.7, a set of records shares one offset. */
+    int64_t delivered;
+    int32_t epoch;                /* leader epoch there, -1: none */
     struct krc_path_span missing; /* PASSED as lost: the missing file in `why`, if any */
     bool is_misjudged;            /* PASSED as control: a marker shows that its transaction, */
     int64_t misjudged_from;       /* from this offset on, was delivered or left out by mistake */
     char why[512]; /* the reason, if lost, skipped or misjudged; else a note, or "" */
 };
 
-/* An END at the position. */
+/* Initialises an item as an END at `position`. */
 static inline void krc_item_begin(struct krc_item *item, int64_t position)
 {
     item->type = KRC_ITEM_END;
@@ -65,7 +66,7 @@ struct krc_filter_ops {
     int (*fate)(struct krc_source *source, const struct krc_batch_header *header,
                 enum krc_txn_fate *fate, krc_error *error);
 
-    /* Adds the place of the present batch to an error. */
+    /* Adds the location of the current batch to an error. */
     void (*explain)(struct krc_source *source, krc_error *error);
 };
 
@@ -85,8 +86,9 @@ struct krc_filter {
 };
 
 /*
- * `item` comes as an END at the position.  `*taken`: the batch is finished; otherwise call this
- * again with the same batch.  Returns KRC_ANSWERED, KRC_NOT_YET or an error.
+ * Classifies a batch.  On entry, `item` must be an END at the position.  Sets `*taken` if the batch
+ * is consumed; otherwise call this again with the same batch.  Returns KRC_ANSWERED, KRC_NOT_YET or
+ * an error.
  */
 int krc_item_of_batch(struct krc_filter *filter, struct krc_source *source,
                       const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,

@@ -19,7 +19,7 @@ void krc_lookahead_free(struct krc_lookahead *ahead)
     *ahead = (struct krc_lookahead){0};
 }
 
-/* The scanner begins with the next call. */
+/* Closes the scanner.  The next krc_lookahead_fate opens it again. */
 static int stand_nowhere(struct krc_lookahead *ahead)
 {
     krc_scanner_close(ahead->scanner);
@@ -71,7 +71,7 @@ static int doubt(struct krc_lookahead *ahead, int64_t from, int64_t to, struct s
     return krc_markers_add_gap(&ahead->markers, from, to, error);
 }
 
-/* There was no batch before `to`. */
+/* Handles missing offsets before `to`.  An unexplained gap may have contained markers. */
 static int pass_hole(struct krc_lookahead *ahead, int64_t to, struct step *step, krc_error *error)
 {
     int64_t from = ahead->next;
@@ -104,7 +104,7 @@ static int go_past_damage(struct krc_lookahead *ahead, struct step *step, krc_er
     return damage.maybe_marker ? doubt(ahead, damage.from, damage.to, step, error) : KRC_OK;
 }
 
-/* An empty last segment begins at the end of the log; the end may also be missing. */
+/* Handles gaps at the end of the log: before an empty last segment, and up to `kept_to`. */
 static int pass_end(struct krc_lookahead *ahead, struct step *step, krc_error *error)
 {
     const struct krc_log *log = ahead->log;
@@ -116,7 +116,7 @@ static int pass_end(struct krc_lookahead *ahead, struct step *step, krc_error *e
     return KRC_OK;
 }
 
-/* 1: a header, 0: the end. */
+/* Reads the next batch header.  Returns 1, or 0 at the end of the log. */
 static int walk(struct krc_lookahead *ahead, struct step *step, krc_error *error)
 {
     step->in_doubt = false;
@@ -202,7 +202,7 @@ static int fold_below(struct krc_lookahead *ahead, int64_t offset, struct krc_in
     return rc;
 }
 
-/* The begin of the first open transaction without a marker at or after `offset`. */
+/* Finds the start of the earliest open transaction that has no marker at or after `offset`. */
 static int first_undecided(struct krc_lookahead *ahead, const struct krc_index *open,
                            int64_t offset, int64_t *stable, krc_error *error)
 {
@@ -218,9 +218,9 @@ static int first_undecided(struct krc_lookahead *ahead, const struct krc_index *
 }
 
 /*
- * An open transaction whose data retention removed shows only in the producer snapshot: `*open`
- * where the newest one names a transaction that began before the first segment, and no marker of
- * its producer's is in the log.
+ * Detects an open transaction whose records retention has deleted, which shows only in the producer
+ * snapshot.  Sets `*open` if the newest snapshot has a transaction that began before the first
+ * segment, and the log has no marker of its producer.
  */
 static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t kept_to, bool *open,
                                krc_error *error)

@@ -14,8 +14,11 @@
 struct krc_lookahead {
     struct krc_log *log;
     bool skip_corrupt;
-    int64_t kept_to; /* the end of the log is missing, and had offsets up to here; -1: it is
-                        not.  Set it before each call */
+    /*
+     * If the end of the log is missing, the offset that the log once reached; otherwise -1.  Set it
+     * before each call.
+     */
+    int64_t kept_to;
     struct krc_scanner *scanner; /* NULL: it has not begun */
     int64_t next;                /* the offset that should follow; -1: any */
     struct krc_markers markers;
@@ -26,23 +29,25 @@ void krc_lookahead_init(struct krc_lookahead *ahead, struct krc_log *log, bool s
 void krc_lookahead_free(struct krc_lookahead *ahead);
 
 /*
- * Begins at `offset`.  `*stable`: the begin of the first transaction that is open there and stays
- * open to the end of the log; INT64_MAX: none.  Reads all headers before `offset`, unless
- * `settled`: no transaction is known to be open there.
+ * Starts the lookahead at `offset`.  Sets `*stable` to the first offset of the earliest transaction
+ * that is open at `offset` and stays open to the end of the log, or to INT64_MAX.  Reads all
+ * headers before `offset`, unless `settled` says that no transaction is open at `offset`.
  */
 int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settled, int64_t *stable,
                         krc_error *error) KRC_MUST_USE;
 
-/* The fate of a transactional batch of records.  Ask for each, in their order. */
+/* Finds the fate of a transactional data batch.  Call it for each such batch, in offset order. */
 int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_header *header,
                        enum krc_txn_fate *fate, krc_error *error) KRC_MUST_USE;
 
-/* The offsets of the commit markers of transactions that are open at `offset`, sorted; to be freed.
- * A copy of the log up to there needs these markers. */
+/*
+ * Lists the offsets of the commit markers of the transactions that are open at `offset`, in order.
+ * A copy of the log up to `offset` needs these markers.  The caller frees `*markers`.
+ */
 int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, int64_t **markers,
                         size_t *count, krc_error *error) KRC_MUST_USE;
 
-/* The producers with open transactions at `offset`, and where these began. */
+/* Maps each producer with a transaction open at `offset` to the transaction's first offset. */
 int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
                        struct krc_index *open, krc_error *error) KRC_MUST_USE;
 

@@ -18,7 +18,7 @@ enum krc_txn_fate {
     KRC_TXN_UNDECIDED, /* no marker yet */
     KRC_TXN_COMMITTED,
     KRC_TXN_ABORTED,
-    KRC_TXN_UNKNOWN, /* a gap before the next marker, which may have contained another one */
+    KRC_TXN_UNKNOWN, /* a gap before the next marker may have contained an earlier marker */
 };
 
 struct krc_markers {
@@ -44,7 +44,7 @@ int krc_markers_add_gap(struct krc_markers *markers, int64_t from, int64_t to,
 enum krc_txn_fate krc_markers_fate(const struct krc_markers *markers, int64_t producer_id,
                                    int64_t offset);
 
-/* The offset of the marker that decides it; -1: none yet. */
+/* Returns the offset of the marker that ends the batch's transaction; -1: not found yet. */
 int64_t krc_markers_offset(const struct krc_markers *markers, int64_t producer_id, int64_t offset);
 
 /* Removes the markers below `offset`, which the reading cursor has passed. */

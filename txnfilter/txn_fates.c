@@ -38,7 +38,10 @@ void krc_txn_fates_forget(struct krc_txn_fates *f)
 
 /* ---- The markers at hand --------------------------------------------------------------------- */
 
-/* 1: the batch is corrupt, and may have been a marker; what follows is unknown. */
+/*
+ * Records the batch if it is a marker.  Returns 1 if the batch is corrupt and may have been a
+ * marker; what follows it is then unknown.
+ */
 static int note_marker(struct krc_txn_fates *f, const uint8_t *bytes,
                        const struct krc_batch_header *h, krc_error *error)
 {
@@ -128,7 +131,7 @@ int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     return KRC_OK;
 }
 
-/* The list decides; the marker has to confirm it. */
+/* Remembers a decision that relied on the broker's list, so that the marker can confirm it. */
 static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header *h, bool dropped,
                          krc_error *error)
 {
