@@ -1,6 +1,4 @@
-/*
- * The store's tables in an application's own database.
- */
+/* Keeps the store's tables in an application's own database. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,7 +14,7 @@ static char *name_of(sqlite3 *db)
     return strdup(file == NULL || file[0] == '\0' ? "in memory" : file);
 }
 
-/* A krc offset store has tables with other names, which other readers use. */
+/* Refuses to attach one of krc's own store files: other readers use its unprefixed tables. */
 static int refuse_own(struct krc_store *store, krc_error *error)
 {
     sqlite3_int64 application;
@@ -59,7 +57,7 @@ static int check_version(struct krc_store *store, sqlite3_int64 version, krc_err
         store->path, (long long)version, KRC_STORE_SCHEMA_VERSION);
 }
 
-/* Another connection may have created them in the meantime. */
+/* Creates or upgrades the tables, unless another connection has done so in the meantime. */
 static int make_in_transaction(struct krc_store *store, krc_error *error)
 {
     static const char doing[] = "create the tables";
@@ -99,9 +97,12 @@ static int require_tables(struct krc_store *store, krc_error *error)
     return version <= 1 ? make(store, error) : check_version(store, version, error);
 }
 
-/* Opening a connection initialises SQLite.  So if krc's SQLite is not initialised, the connection is
- * from another copy of SQLite, and the first call with it would crash.  sqlite3_config tells, because
- * it fails after the initialisation.  It comes second, because SQLite logs that failure. */
+/*
+ * Checks that the application and krc use the same copy of SQLite.  Opening a connection
+ * initialises SQLite.  So if krc's SQLite is not initialised, the connection is from another copy
+ * of SQLite, and the first call with it would crash.  sqlite3_config detects this, because it fails
+ * after the initialisation.  It is tried second, because SQLite logs that failure.
+ */
 static int require_same_sqlite(krc_error *error)
 {
     sqlite3_mem_methods unused;
@@ -135,8 +136,10 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 /* ---- From outside the application ------------------------------------------------------------ */
 
-/* The database's header and its journal mode stay as they are.  Returns 0 if it has no tables of
- * krc, and `adds_tables` is false. */
+/*
+ * Connects to an application's database, without changing its header or journal mode.  Returns 1,
+ * or 0 if the database lacks krc's tables and `adds_tables` is false.
+ */
 static int connect_application(struct krc_store *store, enum krc_store_mode mode, bool adds_tables,
                                krc_error *error)
 {

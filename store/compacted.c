@@ -1,5 +1,6 @@
 /*
- * The tables "policies" and "compacted".  Earlier releases know only the second, which never forgets.
+ * Reads and writes the tables "policies" and "compacted".  Earlier releases know only "compacted",
+ * whose rows are never deleted.
  */
 #include "store/compacted.h"
 
@@ -26,7 +27,10 @@ int krc_store_create_compacted(struct krc_store *store, krc_error *error)
     return krc_store_create(store, sql, "create the tables", error);
 }
 
-/* The first row in "compacted" must not speak for the histories before it. */
+/*
+ * Adds the partition to "compacted".  The first time, it also records the earlier histories as not
+ * compacted, so that the new row does not apply to them.
+ */
 static int put_compacted(struct krc_store *store, const struct krc_policy_key *key,
                          krc_error *error)
 {

@@ -1,6 +1,6 @@
 /*
- * Whether the topic of an archive's history was compacted when a replay last read it.  A prune spares
- * those that were.  The first commit of a compacted topic creates the tables.
+ * Records whether the topic of an archive's history was compacted when a replay last read it.
+ * Pruning spares compacted histories.  The first commit of a compacted topic creates the tables.
  */
 #ifndef KRC_STORE_COMPACTED_H
 #define KRC_STORE_COMPACTED_H
@@ -11,7 +11,8 @@ enum krc_stored_policy {
     KRC_POLICY_UNKNOWN,
     KRC_POLICY_DELETE,
     KRC_POLICY_COMPACT,
-    KRC_POLICY_ONCE_COMPACT, /* of some history of a topic of that name; this one has no note */
+    /* This history has no row, but a topic of this name was once compacted. */
+    KRC_POLICY_ONCE_COMPACT,
 };
 
 struct krc_policy_key {
@@ -21,7 +22,7 @@ struct krc_policy_key {
 
 int krc_store_create_compacted(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* DELETE or COMPACT, inside a transaction. */
+/* Stores `policy`, which is DELETE or COMPACT.  Call it inside a transaction. */
 int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *key,
                          enum krc_stored_policy policy, krc_error *error) KRC_MUST_USE;
 

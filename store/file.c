@@ -156,9 +156,10 @@ int krc_store_check_file(const char *path, krc_error *error)
 }
 
 /*
- * The journal of a transaction in several databases ends with the name of a "super-journal", which
- * SQLite deletes after a rollback.  krc has no such transactions, and the name may be of any file.
- *      name, its length uint32, its checksum uint32, the 8 bytes that begin a journal
+ * Returns whether a rollback journal refers to another file.  The journal of a transaction in
+ * several databases ends with the name of a "super-journal", which SQLite deletes after a rollback.
+ * krc has no such transactions, and the name may be of any file.  The journal then ends with: name,
+ * its length uint32, its checksum uint32, the 8 bytes that begin a journal
  */
 static int names_another_file(const char *path, off_t size, krc_error *error)
 {
@@ -176,7 +177,7 @@ static int names_another_file(const char *path, off_t size, krc_error *error)
     return rc;
 }
 
-/* SQLite would wait for the other end of a FIFO. */
+/* Refuses a -journal, -wal or -shm file that is unsafe to open.  SQLite would block on a FIFO. */
 static int check_companion(const char *store, const char *suffix, krc_error *error)
 {
     char path[4096];

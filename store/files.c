@@ -1,9 +1,9 @@
 /*
- * The tables "files", "pending_files" and "file_schemas".
+ * Reads and writes the tables "files", "pending_files" and "file_schemas".
  *
- * A commit changes only a partition's newest row, and adds
- * later ones, so saving that one row is enough to undo it.  A saved row counts only while the
- * partition has a row in "pending".  A member of a group has one history.
+ * A commit changes only a partition's newest row, and adds later ones, so saving that one row is
+ * enough to undo it.  A saved row counts only while the partition has a row in "pending".  A member
+ * of a group has one history.
  */
 #include "store/files.h"
 
@@ -32,7 +32,10 @@ static const char tables[] =
     "  PRIMARY KEY (topic, partition)\n"
     ") STRICT, WITHOUT ROWID";
 
-/* Additions of version 3.  Each makes SQLite parse all tables again, so new ones have them at once. */
+/*
+ * The columns that version 3 adds.  Each ALTER TABLE makes SQLite parse the whole schema again, so
+ * new tables are created with these columns.
+ */
 #define ADD_COLUMNS(table)                       \
     "ALTER TABLE " table " ADD min_time_ms INT;" \
     "ALTER TABLE " table " ADD max_time_ms INT;" \
@@ -231,7 +234,7 @@ static int change(struct krc_store *store, const char *sql, sqlite3_stmt **kept,
     return run(store, (struct file_query){sql, kept, .parameters = file}, error);
 }
 
-/* Another text with the same checksum breaks the key's constraint. */
+/* A different text with the same checksum violates the primary key. */
 int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file *file,
                           krc_error *error)
 {

@@ -1,7 +1,7 @@
 /*
  * The list of a replay's files.  A row stays when its file is moved or deleted, so the list tells
- * whether an archive is complete.  Only outputs of files have these tables, and those that an
- * earlier release began get them with their next run (archive/unlisted.h).
+ * whether an archive is complete.  Only outputs of files have these tables, and an output from an
+ * earlier release gets them in its next run (archive/unlisted.h).
  */
 #ifndef KRC_STORE_FILES_H
 #define KRC_STORE_FILES_H
@@ -20,14 +20,14 @@ enum krc_file_fate {
 struct krc_stored_file {
     const char *topic;
     int32_t partition, history;
-    int64_t first_offset;             /* the key ends here */
-    int64_t last_offset;              /* of a record; -1: none, or unknown */
+    int64_t first_offset;             /* the last field of the key */
+    int64_t last_offset;              /* of the last record; -1: none, or unknown */
     int64_t records;                  /* -1: unknown */
     int64_t bytes;                    /* committed */
     bool is_finished;                 /* it will never be written or opened again */
     const char *name;                 /* relative to the output */
     const char *columns;              /* krc_encoder.layout, or NULL; it is not read back */
-    int64_t min_time_ms, max_time_ms; /* of the records that have one; -1: none, or unknown */
+    int64_t min_time_ms, max_time_ms; /* of the records with a timestamp; -1: none, or unknown */
     struct krc_checksum checksum; /* of the committed bytes; earlier releases have stored none */
     struct krc_checksum schema;   /* the id of its columns, if it has decoded ones */
     enum krc_file_fate fate;
@@ -45,17 +45,17 @@ static inline struct krc_checksum krc_columns_id(const char *columns)
  * the call. */
 typedef int krc_stored_file_fn(void *arg, const struct krc_stored_file *file, krc_error *error);
 
-/* Whether it stays inside the output. */
+/* Returns whether a relative file name stays inside the output. */
 bool krc_is_safe_file_name(const char *name);
 
 bool krc_store_is_archive(const struct krc_store *store);
 int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
 
-/* Sorted by their keys, and without the effects of pending commits. */
+/* Calls `each` for all files, sorted by key, ignoring the effects of pending commits. */
 int krc_store_each_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
-/* The same for those that are not finished.  No commit may be pending. */
+/* Calls `each` for the files that are not finished.  No commit may be pending. */
 int krc_store_each_open_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
                              krc_error *error) KRC_MUST_USE;
 
@@ -66,23 +66,25 @@ int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *k
 
 /* ---- Inside a transaction -------------------------------------------------------------------- */
 
-/* Gives the store the version and the tables of an archive, which it does not have yet. */
+/* Gives the store the version and the tables of an archive.  It must not be an archive yet. */
 int krc_store_make_archive(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Adds a file, or `records` more records with their times. */
+/* Adds a file's row.  If the row exists, adds `records` to it and widens its time range. */
 int krc_store_put_file(struct krc_store *store, const struct krc_stored_file *file,
                        krc_error *error) KRC_MUST_USE;
 
-/* Joins the rows of a history's files that begin from `first_offset` up to `last_offset` into the first
- * of them, so that their absence still shows. */
+/*
+ * Merges the rows of a history's files that begin between `first_offset` and `last_offset` into the
+ * first of these rows, so that the list still shows that the files are absent.
+ */
 int krc_store_join_files(struct krc_store *store, const struct krc_stored_file *range,
                          krc_error *error) KRC_MUST_USE;
 
-/* Each text of columns is stored once; its checksum is its id. */
+/* Stores the text that describes a file's columns, once per text.  Its checksum is its id. */
 int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file *file,
                           krc_error *error) KRC_MUST_USE;
 
-/* Finishes the file that the partition's stored token names, unless it has this key. */
+/* Marks the file in the partition's stored sink position as finished, unless it has this key. */
 int krc_store_finish_other_file(struct krc_store *store, const struct krc_stored_file *key,
                                 krc_error *error) KRC_MUST_USE;
 
@@ -93,7 +95,7 @@ int krc_store_save_files(struct krc_store *store, const struct krc_stored_file *
 int krc_store_restore_files(struct krc_store *store, const struct krc_stored_file *key,
                             krc_error *error) KRC_MUST_USE;
 
-/* Saves a new list as it was before the commits that are pending already. */
+/* Saves the state from before the already pending commits, for a newly created list of files. */
 int krc_store_save_earlier_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 #endif

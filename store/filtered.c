@@ -1,6 +1,4 @@
-/*
- * The table "filtered".
- */
+/* Reads and writes the table "filtered", which counts the records that a filter has left out. */
 #include "store/filtered.h"
 
 #include <stdlib.h>
@@ -29,7 +27,7 @@ static int take_number(void *number, int count, char **values, char **names)
     return SQLITE_OK;
 }
 
-/* Frees `sql`, which is NULL if there was no memory for it. */
+/* Runs and frees `sql`.  NULL means that its allocation failed. */
 static int run(struct krc_store *store, char *sql, int64_t *number, krc_error *error)
 {
     if (sql == NULL)

@@ -18,7 +18,10 @@ int krc_store_begin_snapshot(struct krc_store *store, krc_error *error)
                                   krc_store_fail_damaged, error);
 }
 
-/* SQLite does not check the constraints of a file that it cannot write. */
+/*
+ * Reads an account, and returns whether it adds up.  SQLite does not check the constraints of a
+ * read-only file.
+ */
 static bool take_account(sqlite3_stmt *row, struct krc_account *a)
 {
     int64_t *counts[] = {&a->delivered, &a->aborted, &a->control,

@@ -37,7 +37,7 @@ static bool has_sums(const uint8_t *stored, const struct log_sums *sums)
     return krc_be32(stored) == sums->of[0] && krc_be32(stored + 4) == sums->of[1];
 }
 
-/* The last frame that ends a commit, before the first invalid one; NULL: none. */
+/* Returns the last commit frame before the first invalid frame, or NULL. */
 static const uint8_t *last_commit_in(struct krc_bytes log, size_t page_size)
 {
     const uint8_t *last = NULL;
@@ -99,7 +99,7 @@ int krc_store_open_image(struct krc_store **store, const char *name, struct krc_
     KRC_TRY(apply_log(s, file, log, error));
     sqlite3_int64 size = (sqlite3_int64)file->len;
     KRC_TRY(krc_store_check_header(name, file->data, size, error));
-    file->data[18] = file->data[19] = 1; /* it has no log now */
+    file->data[18] = file->data[19] = 1; /* turn off WAL mode in the header */
     if (sqlite3_open_v2(":memory:", &s->db, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL) !=
             SQLITE_OK ||
         krc_store_distrust(s->db) != SQLITE_OK ||

@@ -1,6 +1,6 @@
 /*
- * The table "topic_schemas", which exists only where records name the schemas of their columns.  The
- * texts are in "file_schemas".
+ * Reads and writes the table "topic_schemas", which exists only where records name the schemas of
+ * their columns.  The texts are in "file_schemas".
  */
 #include "store/layouts.h"
 
@@ -30,7 +30,7 @@ static int end_layout_query(struct krc_store *store, sqlite3_stmt *statement, in
     return rc;
 }
 
-/* The row begins with these two. */
+/* Reads and checks a layout's id and text, which are the first two columns of the row. */
 static int read_id_and_text(struct krc_store *store, sqlite3_stmt *row, struct krc_checksum *id,
                             const char **text, krc_error *error)
 {

@@ -12,16 +12,18 @@ struct krc_stored_layout {
     struct krc_buffer text; /* up to a NUL */
 };
 
-/* The newest. */
+/* Loads the newest layout of a topic. */
 int krc_store_load_layout(struct krc_store *store, const char *topic,
                           struct krc_stored_layout *layout, krc_error *error) KRC_MUST_USE;
 
-/* In a transaction of its own. */
+/* Stores a layout, in a transaction of its own. */
 int krc_store_put_layout(struct krc_store *store, const char *topic, int64_t version,
                          const char *text, krc_error *error) KRC_MUST_USE;
 
-/* Passes the distinct columns of the newest files of a topic's partitions.  The id is unknown for a
- * file of a43ab9e3; the text is NULL if the store has only the id. */
+/*
+ * Calls `each` for the distinct layouts of the newest files of a topic's partitions.  The id is
+ * unknown for a file that release a43ab9e3 wrote; the text is NULL if the store has only the id.
+ */
 typedef int krc_file_layout_fn(void *arg, struct krc_checksum id, const char *text,
                                krc_error *error);
 int krc_store_each_file_layout(struct krc_store *store, const char *topic, krc_file_layout_fn *each,

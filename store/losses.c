@@ -1,6 +1,4 @@
-/*
- * The tables "causes" and "losses".
- */
+/* Reads and writes the tables "causes" and "losses". */
 #include "store/losses.h"
 
 #include "base/names.h"
@@ -27,7 +25,10 @@ int krc_store_create_losses(struct krc_store *store, krc_error *error)
     return krc_store_create(store, sql, "create the tables", error);
 }
 
-/* A move to another cluster forgets the topic ids; then only the words that releases stored tell. */
+/*
+ * Derives the causes in a store older than version 3.  A move to another cluster deletes the topic
+ * ids; then only the reason text of a reset shows that a topic was recreated.
+ */
 #define EARLIER_CAUSES                                                                            \
     "SELECT topic, partition, history, iif(topic_id <> (SELECT topic_id FROM histories WHERE"     \
     " (group_id, topic, partition, history) = (h.group_id, h.topic, h.partition, h.history - 1))" \
@@ -102,7 +103,7 @@ int krc_store_each_loss(struct krc_store *store, krc_stored_loss_fn *each, void 
 
 #define THAT_PARTITION " topic = ?1 AND partition = ?2"
 
-/* The parameters are the topic, and then the numbers. */
+/* Runs a statement whose parameters are the topic, followed by the numbers. */
 static int write_rows(struct krc_store *store, const char *sql, const char *topic,
                       const int64_t *numbers, krc_error *error)
 {

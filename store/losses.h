@@ -1,6 +1,7 @@
 /*
- * What an archive lacks, and why its later histories began.  Before version 3, a store has only its
- * resets to show for both, so its accounts may count more lost offsets than these ranges have.
+ * Records which offsets an archive lacks, and why its later histories began.  For a store older
+ * than version 3, both are derived from the resets, so its accounts may count more lost offsets
+ * than these ranges cover.
  */
 #ifndef KRC_STORE_LOSSES_H
 #define KRC_STORE_LOSSES_H
@@ -25,8 +26,10 @@ struct krc_stored_loss {
     enum krc_loss_kind kind;
 };
 
-/* Sorted by their fields.  `each` returns 0 to continue; any other value ends the walk and is
- * returned.  A first history has no row. */
+/*
+ * These functions call `each` for all causes or losses, sorted by their fields.  `each` returns 0
+ * to continue; any other value ends the walk and is returned.  A first history has no row.
+ */
 typedef int krc_stored_cause_fn(void *arg, const struct krc_stored_cause *row, krc_error *error);
 typedef int krc_stored_loss_fn(void *arg, const struct krc_stored_loss *row, krc_error *error);
 int krc_store_each_cause(struct krc_store *store, krc_stored_cause_fn *each, void *arg,
@@ -45,15 +48,15 @@ int krc_store_derive_losses(struct krc_store *store, const char *topic, int32_t 
 int krc_store_put_cause(struct krc_store *store, const struct krc_stored_cause *row,
                         krc_error *error) KRC_MUST_USE;
 
-/* Extends a loss of the same kind that ends where this one begins. */
+/* Stores a loss.  If a loss of the same kind ends where it begins, the two are merged. */
 int krc_store_put_loss(struct krc_store *store, const struct krc_stored_loss *row,
                        krc_error *error) KRC_MUST_USE;
 
-/* Sets `to`: where the last one of that history ends, or 0.  The store is an archive's. */
+/* Sets `to` to the end of the history's last loss, or to 0.  The store must be an archive's. */
 int krc_store_find_last_loss(struct krc_store *store, struct krc_stored_loss *loss,
                              krc_error *error) KRC_MUST_USE;
 
-/* For a commit that the group has refused. */
+/* Removes the losses at or after `from`, to undo a commit that the group has refused. */
 int krc_store_withdraw_losses(struct krc_store *store, const char *topic, int32_t partition,
                               int64_t from, krc_error *error) KRC_MUST_USE;
 

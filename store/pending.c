@@ -1,6 +1,6 @@
 /*
- * Pending commits, which a group has not confirmed yet.  Their rows are written as if they were
- * confirmed.  The previous rows are kept, and restored if the group refuses.
+ * Stores pending commits, which a group has not confirmed yet.  Their rows are written as if they
+ * were confirmed.  The previous rows are kept, and restored if the group refuses.
  */
 #include "base/names.h"
 #include "store/private.h"
@@ -22,7 +22,7 @@ static const char tables[] =
     "CREATE TABLE IF NOT EXISTS pending_sinks AS SELECT * FROM sinks LIMIT 0;\n"
     /* accounts of earlier assignments */
     "CREATE TABLE IF NOT EXISTS stretches AS SELECT * FROM histories LIMIT 0;\n"
-    /* Their keys begin with the group, which the statements below do not name. */
+    /* The primary keys begin with the group, which the statements below do not name. */
     "CREATE INDEX IF NOT EXISTS offsets_by_partition ON offsets (topic, partition);\n"
     "CREATE INDEX IF NOT EXISTS histories_by_partition ON histories (topic, partition);\n";
 
@@ -38,7 +38,7 @@ static const char tables[] =
 static const char *const add[] = {
     "INSERT INTO pending VALUES (?1, ?2, ?3, ?4, ?5, (SELECT max(id) FROM resets))",
     SAVE("offsets"), SAVE("histories"), SAVE("sinks"),
-    /* An account goes on unless others have read offsets since its end. */
+    /* An account continues unless other members have read offsets after its end. */
     "INSERT INTO stretches SELECT * FROM histories" OF_PARTITION " AND to_offset < ?3", NULL};
 static const char *const undo[] = {
     "DELETE FROM stretches" OF_PARTITION

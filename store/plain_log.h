@@ -14,8 +14,11 @@ struct krc_plain_log {
     int64_t checkpoint; /* the cleaner's, which a replay writes when a run ends; -1: none */
 };
 
-/* 1: by the store at this path, the log has all its records and their markers; 0: it may not.
- * KRC_E_NOT_FOUND: no such store has written the partition. */
+/*
+ * Returns 1 if the store at `path` confirms that the log has all its records and their markers, and
+ * 0 if some may be missing.  Returns KRC_E_NOT_FOUND if the store does not exist, or has not
+ * written the partition.
+ */
 int krc_store_confirms_log(const char *path, const struct krc_plain_log *log,
                            krc_error *error) KRC_MUST_USE;
 

@@ -13,7 +13,10 @@
 typedef char *sqlite3_filename;
 #endif
 
-/* In the file's header: "krcs", and the schema version.  Only a replay to files has the later one. */
+/*
+ * In the file's header: "krcs", and the schema version.  Only a replay to files has the archive
+ * version.
+ */
 #define KRC_STORE_APPLICATION_ID 0x6b726373
 #define KRC_STORE_SCHEMA_VERSION 2
 #define KRC_STORE_ARCHIVE_VERSION 3
@@ -23,11 +26,11 @@ typedef char *sqlite3_filename;
 extern const char krc_store_schema[], krc_store_schema_2[], krc_store_sink_schema[],
     krc_store_version_schema[];
 
-/* Creates them, unless they exist. */
+/* Creates the tables, unless they exist. */
 struct krc_store;
 int krc_store_make_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Prepared at first use, then kept. */
+/* The statements that are prepared at first use, and then cached. */
 enum krc_statement {
     KRC_LOAD_OFFSET,
     KRC_EACH_OFFSET,
@@ -75,11 +78,11 @@ struct krc_snapshot_statements {
 
 struct krc_store {
     sqlite3 *db;
-    char *path;                            /* for error messages */
-    int version;                           /* of its tables; 1 only if read-only */
-    int upgraded_from;                     /* by this connection; 0: it was not */
-    bool attached;                         /* the tables are in an application's database */
-    bool is_borrowed;                      /* `db` is the application's connection */
+    char *path;        /* for error messages */
+    int version;       /* of its tables; 1 only if read-only */
+    int upgraded_from; /* the version that this connection upgraded; 0: no upgrade */
+    bool attached;     /* the tables are in an application's database */
+    bool is_borrowed;  /* `db` is the application's connection */
     const struct krc_interrupt *interrupt; /* NULL: none */
     int waited_ms;                         /* time spent waiting for a lock... */
     bool ends;                             /* ...since the application asked to stop */
@@ -124,8 +127,10 @@ typedef int krc_store_refuse_fn(struct krc_store *store, krc_error *error, const
 int krc_store_refuse_found(struct krc_store *store, const char *sql, krc_store_refuse_fn *refuse,
                            krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_STORE: one of these tables is missing ("('one'), ('another')"), or one that the store's
- * version must have. */
+/*
+ * Return KRC_E_STORE if a table is missing.  The first function checks `tables`, written as
+ * "('one'), ('another')".  The second checks the tables that the store's version must have.
+ */
 int krc_store_require(struct krc_store *store, const char *tables, krc_error *error) KRC_MUST_USE;
 int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
@@ -140,7 +145,7 @@ bool krc_store_is_foreign(const char *path);
 int krc_store_check_header(const char *path, const uint8_t *header, int64_t size,
                            krc_error *error) KRC_MUST_USE;
 
-/* Opens store->path with query_only, whatever it has. */
+/* Opens store->path with query_only, without checking its contents. */
 int krc_store_connect_to_read(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* Limits what a file from somebody else can do.  Returns SQLite's code. */
@@ -152,13 +157,13 @@ int krc_store_require_sqlite(krc_error *error) KRC_MUST_USE;
 /* Whether that library knows STRICT tables. */
 bool krc_sqlite_has_strict(void);
 
-/* Makes the checkpoints of a connection safe next to other writers. */
+/* Makes a connection's checkpoints safe while other connections write. */
 void krc_store_guard_checkpoints(sqlite3 *db);
 
 /* Checks the files beside a database that is open, before SQLite reads them. */
 int krc_store_check_companions(sqlite3 *db, krc_error *error) KRC_MUST_USE;
 
-/* `finding`: only the last line is reported. */
+/* Reports that the store is damaged, with only the last line of `finding`. */
 int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char *finding);
 
 /* Whether the store's write-ahead log has data. */

@@ -8,8 +8,8 @@
 #include "store/store.h"
 
 /*
- * A statement whose parameters are being bound.  It remembers its first failure, so that this is
- * checked only once.
+ * A statement whose parameters are being bound.  It remembers its first failure, so that the caller
+ * has to check only once.
  */
 struct krc_sql_query {
     struct krc_store *store;
@@ -24,7 +24,7 @@ struct krc_sql_query krc_sql_prepare(struct krc_store *store, enum krc_statement
 
 void krc_sql_bind_number(struct krc_sql_query *q, int64_t number);
 
-/* "None" is -1 in structs and NULL in tables. */
+/* Binds a number that may be unknown: -1 in a struct becomes NULL in a table. */
 void krc_sql_bind_known(struct krc_sql_query *q, int64_t number);
 
 void krc_sql_bind_text(struct krc_sql_query *q, const char *text);
@@ -32,10 +32,10 @@ void krc_sql_bind_topic_id(struct krc_sql_query *q, const struct krc_uuid *id);
 void krc_sql_bind_partition(struct krc_sql_query *q, const char *group, const char *topic,
                             int32_t partition);
 
-/* 1: a row; 0: the end.  Errors must be reported before the statement is reset. */
+/* Returns 1 for a row, or 0 at the end.  Errors must be reported before the statement is reset. */
 int krc_sql_step(struct krc_sql_query *q, const char *doing, krc_error *error);
 
-/* Without a reset the statement would keep its snapshot of the file. */
+/* Resets the statement, which would otherwise keep its snapshot of the file. */
 void krc_sql_finish(struct krc_sql_query *q);
 
 int krc_sql_run(struct krc_sql_query *q, const char *doing, krc_error *error);

@@ -6,7 +6,10 @@
 
 #include "store/store.h"
 
-/* In a transaction.  KRC_E_STORE: both have an offset of a partition. */
+/*
+ * Renames a group, inside a transaction.  Returns KRC_E_STORE if both groups have an offset for the
+ * same partition.
+ */
 int krc_store_rename_group(struct krc_store *store, const char *from, const char *to,
                            krc_error *error) KRC_MUST_USE;
 

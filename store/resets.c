@@ -1,6 +1,4 @@
-/*
- * The log of resets.
- */
+/* Reads and writes the table of offset resets. */
 #include "store/query.h"
 
 int krc_store_add_reset(struct krc_store *store, const char *group, const char *topic,

@@ -104,7 +104,10 @@ static int refuse(struct krc_store *store, sqlite3_stmt *row, const char *table,
                     (int)key->partition, column, text_of(row, at));
 }
 
-/* From from_offset on.  Subtracts, because a sum could overflow. */
+/*
+ * Returns whether the account in columns [from, end), beginning with from_offset, adds up.  It
+ * subtracts, because a sum could overflow.
+ */
 static bool adds_up(sqlite3_stmt *row, int from, int end)
 {
     int64_t rest = sqlite3_column_int64(row, from + 1) - sqlite3_column_int64(row, from);

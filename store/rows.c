@@ -253,7 +253,7 @@ int krc_store_move(struct krc_store *store, const char *group, const char *clust
     return krc_store_put_cluster(store, group, cluster_id, error);
 }
 
-/* Not in sinks.c, because each consumer asks it. */
+/* This function is not in sinks.c, because every consumer with a store calls it. */
 int krc_store_has_sink(struct krc_store *store, krc_error *error)
 {
     if (store->attached)

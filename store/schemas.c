@@ -1,6 +1,4 @@
-/*
- * The table "schemas", which exists only where Avro is decoded with a registry.
- */
+/* Reads and writes the table "schemas", which exists only where Avro is decoded with a registry. */
 #include "store/schemas.h"
 
 #include "store/private.h"
@@ -16,7 +14,10 @@ int krc_store_create_schemas(struct krc_store *store, krc_error *error)
     return krc_store_require(store, "('schemas')", error); /* a view could have endless rows */
 }
 
-/* `texts`: one for each parameter.  1: `result` has the text of the first row; 0: no row. */
+/*
+ * Runs a statement with `texts` as its parameters.  Returns 1 with the text of the first row in
+ * `result`, or 0 if there is no row.
+ */
 static int run(struct krc_store *store, const char *sql, const char *const *texts,
                struct krc_buffer *result, krc_error *error)
 {
@@ -37,8 +38,10 @@ static int run(struct krc_store *store, const char *sql, const char *const *text
     return rc < 0 ? rc : step == SQLITE_ROW;
 }
 
-/* The store may come from somebody else: an answer is truncated to twice KRC_SCHEMA_TEXT_MAX,
- * which leaves room for the escapes that a bare schema gets. */
+/*
+ * The store may come from somebody else: a response is truncated to twice KRC_SCHEMA_TEXT_MAX,
+ * which leaves room for the escapes that a bare schema gets.
+ */
 int krc_store_load_schema(struct krc_store *store, const char *path, struct krc_buffer *answer,
                           krc_error *error)
 {

@@ -1,6 +1,6 @@
 /*
- * The answers of a schema registry, in an offset store.  A write is part of the open transaction,
- * if there is one.  Texts in buffers end with a NUL.
+ * Caches the responses of a schema registry in an offset store.  A write is part of the open
+ * transaction, if there is one.  Texts in buffers end with a NUL.
  */
 #ifndef KRC_STORE_SCHEMAS_H
 #define KRC_STORE_SCHEMAS_H
@@ -12,11 +12,14 @@ enum { KRC_SCHEMA_TEXT_MAX = 8 << 20 }; /* bytes of a registry's response */
 
 int krc_store_create_schemas(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* 1: found; 0: none. */
+/* Loads the cached response for `path`.  Returns 1 if it was found, otherwise 0. */
 int krc_store_load_schema(struct krc_store *store, const char *path, struct krc_buffer *answer,
                           krc_error *error) KRC_MUST_USE;
 
-/* An empty answer means that there is no such schema; it is dropped if the table is large. */
+/*
+ * Caches a response.  An empty response means that there is no such schema, and is not stored if
+ * the table is large.
+ */
 int krc_store_put_schema(struct krc_store *store, const char *path, const char *registry,
                          const char *answer, krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * The positions and settings of a replay's sink.
- */
+/* Reads and writes the positions and settings of a replay's sink. */
 #include "store/query.h"
 
 int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t partition,
@@ -43,7 +41,7 @@ int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t parti
     return krc_sql_run(&q, "write a sink", error);
 }
 
-/* Any values are safe: they only decide where files end. */
+/* The values need no validation, because they only decide where files end. */
 int krc_store_load_late_batches(struct krc_store *store, const char *topic, int32_t partition,
                                 struct krc_late_batches *late, krc_error *error)
 {

@@ -17,7 +17,7 @@
 
 struct snapshot_table {
     const char *name, *condition;
-    const char *columns; /* They are the format of journals, so they never change with a table. */
+    const char *columns; /* part of the journal format, so they stay the same if a table changes */
 };
 
 static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key)
@@ -109,8 +109,10 @@ static int bind_parameter(const struct snapshot_query *q, int at)
                              SQLITE_STATIC);
 }
 
-/* A journal is read commit by commit, and making a statement costs more than running it.  NULL: there is
- * no place for this one. */
+/*
+ * Returns the statement's slot in the cache, or NULL if it cannot be cached.  A journal is read
+ * commit by commit, and preparing a statement costs more than running it.
+ */
 static sqlite3_stmt **kept_statement(const struct snapshot_query *q)
 {
     struct krc_snapshot_statements *all = q->store->snapshot_statements;
@@ -147,7 +149,7 @@ static int first_step(struct snapshot_query *q)
     return rc == SQLITE_OK ? sqlite3_step(q->statement) : rc;
 }
 
-/* Returns krc's code. */
+/* Releases the statement, and converts SQLite's result code to krc's. */
 static int end_query(struct snapshot_query *q, int step, krc_error *error)
 {
     int rc = step == SQLITE_DONE    ? KRC_OK

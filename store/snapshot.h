@@ -10,7 +10,10 @@
 #include "base/json.h"
 #include "store/store.h"
 
-/* It has all tables of a replay to files.  `name` is for messages.  Close it also after an error. */
+/*
+ * Opens a store in memory, with all tables of a replay to files.  `name` is for messages.  Close
+ * the store even after an error.
+ */
 int krc_store_open_in_memory(struct krc_store **store, const char *name,
                              krc_error *error) KRC_MUST_USE;
 
@@ -20,16 +23,22 @@ struct krc_snapshot_key {
     int32_t partition;
 };
 
-/* Adds members to a JSON object.  So that neither it nor the store grows, this forgets all but the
- * partition's last 100 resets, and its first and last file, whose marks it leaves out. */
+/*
+ * Adds the selected rows to a JSON object, with one member per table.  To bound the size of the
+ * JSON and of the store, it first deletes all resets of the partition except the last 100, and all
+ * file rows except the first and the last.  The files' marks are left out of the JSON.
+ */
 int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *key,
                       struct krc_strbuf *json, krc_error *error) KRC_MUST_USE;
 
-/* Counts so many of a history's delivered records as lost. */
+/* Moves `records` from delivered to lost in the account of a history. */
 int krc_snapshot_lose(struct krc_store *store, const struct krc_snapshot_key *key, int32_t history,
                       int64_t records, krc_error *error) KRC_MUST_USE;
 
-/* Replaces the rows, outside of a transaction.  KRC_E_STORE: they break the tables' constraints. */
+/*
+ * Replaces the selected rows by the rows in `object`.  Call it outside a transaction.  Returns
+ * KRC_E_STORE if the new rows violate a constraint.
+ */
 int krc_snapshot_restore(struct krc_store *store, const struct krc_snapshot_key *key,
                          const struct krc_json *object, krc_error *error) KRC_MUST_USE;
 

@@ -8,7 +8,10 @@
 #include "store/private.h"
 #include "store/store.h"
 
-/* SQLite has SQLITE_FULL only for a write with ENOSPC, and does not always keep errno. */
+/*
+ * Reports an I/O error.  SQLite returns SQLITE_FULL only for a write with ENOSPC, and does not
+ * always keep errno.
+ */
 static int fail_io(struct krc_store *store, krc_error *error, const char *doing)
 {
     int number = sqlite3_system_errno(store->db);

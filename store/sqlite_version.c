@@ -1,6 +1,4 @@
-/*
- * What depends on the version of SQLite.
- */
+/* Checks the version of SQLite, and handles the differences between versions. */
 #include "store/private.h"
 
 #define LEAST_VERSION 3034000

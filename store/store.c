@@ -38,8 +38,8 @@ int krc_store_make_tables(struct krc_store *store, krc_error *error)
 }
 
 /*
- * Switching to WAL needs exclusive access, and SQLite does not wait for that.  So between attempts
- * an empty transaction waits for other processes.
+ * Switches the file to WAL mode.  The switch needs exclusive access, and SQLite does not wait for
+ * the lock.  So between attempts an empty transaction waits for other processes.
  */
 static int switch_to_wal(struct krc_store *store, krc_error *error)
 {
@@ -54,8 +54,10 @@ static int switch_to_wal(struct krc_store *store, krc_error *error)
     return krc_store_fail(store, error, "begin a transaction");
 }
 
-/* Without this, the file could be gone after a power failure, or be undone by its old journal or
- * log.  SQLite flushes the folder, too, but ignores a failure. */
+/*
+ * Syncs the store's directory.  Otherwise the file could be gone after a power failure, or be
+ * undone by its old journal or log.  SQLite flushes the directory, too, but ignores a failure.
+ */
 static int sync_folder(struct krc_store *store, krc_error *error)
 {
     char *folder = krc_store_folder(sqlite3_db_filename(store->db, "main"));
@@ -108,7 +110,10 @@ int krc_store_upgrade(struct krc_store *store, krc_error *error)
 
 /* ---- Opening ------------------------------------------------------------------------------- */
 
-/* With "./" before them, SQLite does not interpret names such as "file:a?b" and ":memory:". */
+/*
+ * Prefixes a relative path with "./", so that SQLite does not interpret names such as "file:a?b"
+ * and ":memory:".
+ */
 static char *plain_name(const char *path)
 {
     char *name = NULL;
@@ -117,7 +122,7 @@ static char *plain_name(const char *path)
     return name;
 }
 
-/* A URI that opens a file without locks, for one that nobody writes to. */
+/* The URI disables locking, so it is only for a file that nobody writes to. */
 char *krc_store_immutable_uri(const char *name)
 {
     static const char parameters[] = "?immutable=1";
@@ -144,8 +149,11 @@ int krc_store_distrust(sqlite3 *db)
     return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }
 
-/* krc uses none of the application's tables, and its triggers must not either.  Without trust, some
- * versions of SQLite refuse the whole file for an index on JSON. */
+/*
+ * Disables the application's triggers, so that krc's writes never touch the application's tables.
+ * The schema is trusted, because some versions of SQLite otherwise refuse the whole file if it has
+ * an index on JSON.
+ */
 static int ignore_application(sqlite3 *db)
 {
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
@@ -188,10 +196,10 @@ static int connect(struct krc_store *store, const char *name, int flags, krc_err
 }
 
 /*
- * Even readers need shared memory files next to the store, and only a connection that can write
- * removes them.  So readers also open the store for writing if possible, with query_only.  In a
- * read-only folder these files cannot be created; then the main file is read alone, which is
- * correct only if the write-ahead log is empty.
+ * Opens the store for reading.  Even readers need shared memory files next to the store, and only a
+ * connection that can write removes them.  So readers also open the store for writing if possible,
+ * with query_only.  In a read-only folder these files cannot be created; then the main file is read
+ * alone, which is correct only if the write-ahead log is empty.
  */
 static int connect_to_read(struct krc_store *store, const char *name, krc_error *error)
 {
@@ -239,8 +247,8 @@ static int connect_to_write(struct krc_store *store, const char *name, enum krc_
 }
 
 /*
- * SQLite's own check of the small tables, whose size depends on the number of partitions.  Does not
- * read the records of a SQLite sink in the same file.
+ * Runs SQLite's own check of the small tables, whose size depends on the number of partitions.
+ * Does not read the records of a SQLite sink in the same file.
  */
 static int check_tables(struct krc_store *store, krc_error *error)
 {
@@ -257,7 +265,10 @@ static int fail_none(const struct krc_store *store, krc_error *error)
                     store->path);
 }
 
-/* If krc was killed while it created the file, SQLite has just rolled it back. */
+/*
+ * Checks that the tables exist and are intact.  If krc was killed while it created the file, SQLite
+ * has just rolled it back.
+ */
 static int require_tables(struct krc_store *store, krc_error *error)
 {
     sqlite3_int64 version;

@@ -22,24 +22,33 @@ enum krc_store_mode {
     KRC_STORE_READ_ONLY,          /* KRC_E_NOT_FOUND if it does not exist */
 };
 
-/* Checks the small tables (offsets, accounts, sinks, settings).  KRC_E_STORE: damaged, incomplete,
- * from another program or a newer krc, or on a network file system and not read-only.  KRC_E_IO: no
- * permission to read or write. */
+/*
+ * Opens a store, and checks the small tables (offsets, accounts, sinks, settings).  KRC_E_STORE:
+ * damaged, incomplete, from another program or a newer krc, or on a network file system and not
+ * read-only.  KRC_E_IO: no permission to read or write.
+ */
 int krc_store_open(struct krc_store **store, const char *path, enum krc_store_mode mode,
                    krc_error *error) KRC_MUST_USE;
 
-/* The same, for an application that may ask to stop: then no call waits for a lock longer than a
- * second.  `interrupt` (NULL: none) must outlive the store. */
+/*
+ * Like krc_store_open, for an application that may ask to stop: then no call waits for a lock
+ * longer than a second.  `interrupt` (NULL: none) must outlive the store.
+ */
 int krc_store_open_until(struct krc_store **store, const char *path, enum krc_store_mode mode,
                          const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 
-/* The same for tools that need only offsets: `path` may also be an application's database, if
- * krc_store_attach has made its tables there. */
+/*
+ * Like krc_store_open_until, for tools that need only offsets: `path` may also be an application's
+ * database, if krc_store_attach has made its tables there.
+ */
 int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_store_mode mode,
                            const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 
-/* The same, but the file must exist, and may be an application's database without krc's tables.
- * KRC_STORE_CREATE then adds them, and the other modes return KRC_E_NOT_FOUND. */
+/*
+ * Like krc_store_open_offsets, but the file must exist, and may be an application's database
+ * without krc's tables.  KRC_STORE_CREATE then adds them, and the other modes return
+ * KRC_E_NOT_FOUND.
+ */
 int krc_store_open_adding_tables(struct krc_store **store, const char *path,
                                  enum krc_store_mode mode, const struct krc_interrupt *interrupt,
                                  krc_error *error) KRC_MUST_USE;
@@ -64,7 +73,7 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 void krc_store_close(struct krc_store *store); /* does not close an application's connection */
 
-/* Whether opening or attaching has upgraded the tables.  The user must then get `note`. */
+/* Returns whether opening or attaching upgraded the tables.  If so, show `note` to the user. */
 enum { KRC_UPGRADE_NOTE_MAX = 448 };
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX]);
 
@@ -83,12 +92,17 @@ bool krc_store_in_transaction(const struct krc_store *store);
 /* Whether the store uses the application's own connection. */
 bool krc_store_is_borrowed(const struct krc_store *store);
 
-/* Whether the call that has just failed with `rc` is worth repeating later.  A lock always is.  In an
- * application's database, all errors are, except those about the content of krc's tables. */
+/*
+ * Returns whether the call that has just failed with `rc` is worth retrying later.  A lock conflict
+ * is always retriable.  In an application's database, all errors are retriable, except errors about
+ * the content of krc's tables.
+ */
 bool krc_store_may_recover(const struct krc_store *store, int rc);
 
-/* Ends a transaction whose writes returned `rc`: commits if that is no error, and rolls back after
- * any error, which it returns. */
+/*
+ * Ends a transaction whose writes returned `rc`.  Commits if they succeeded.  After any error,
+ * rolls back and returns the error.
+ */
 int krc_store_end(struct krc_store *store, int rc, krc_error *error) KRC_MUST_USE;
 
 /* Writes all visible commits to disk.  Needed because a commit of a process that was killed may be
@@ -111,7 +125,7 @@ struct krc_stored {
                                    call */
 };
 
-/* 1: found; 0: none. */
+/* Loads a partition's committed position.  Returns 1 if it was found, otherwise 0. */
 int krc_store_load(struct krc_store *store, const char *group, const char *topic, int32_t partition,
                    struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
 int krc_store_put(struct krc_store *store, const char *group, const char *topic, int32_t partition,
@@ -125,8 +139,10 @@ int krc_store_load_first_range(struct krc_store *store, const char *group, const
 int krc_store_put_account(struct krc_store *store, const char *group, const char *topic,
                           int32_t partition, const struct krc_stored *stored,
                           krc_error *error) KRC_MUST_USE;
-/* Deletes a partition's offset, accounts and leader epochs, but not its resets; with a group's last
- * offset also the id of its cluster. */
+/*
+ * Deletes a partition's offset, accounts and leader epochs, but not its resets.  If it was the
+ * group's last offset, also deletes the group's cluster id.
+ */
 int krc_store_delete(struct krc_store *store, const char *group, const char *topic,
                      int32_t partition, krc_error *error) KRC_MUST_USE;
 
@@ -136,7 +152,7 @@ struct krc_stored_epoch {
     int32_t epoch;
     int64_t first_offset;
 };
-/* Returns their number, at most `max`. */
+/* Loads at most `max` leader epochs, and returns their number. */
 int krc_store_load_epochs(struct krc_store *store, const char *group, const char *topic,
                           int32_t partition, struct krc_stored_epoch *list, int max,
                           krc_error *error) KRC_MUST_USE;
@@ -190,7 +206,7 @@ struct krc_stored_sink {
     int64_t max_timestamp_ms; /* highest of all batches, except those that rotation by time has
                                  found to be wrong; -1: none */
 };
-/* Of the newest history.  1: found; 0: none. */
+/* Loads the sink's position in the newest history.  Returns 1 if it was found, otherwise 0. */
 int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t partition,
                         struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
 int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t partition,
@@ -199,9 +215,9 @@ int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t parti
 /* What rotation by time remembers besides `max_timestamp_ms` (output/rotation.h).  The table
  * has to be created first.  Load: 1 found; 0 none. */
 struct krc_late_batches {
-    int64_t newest_ms; /* of the series of strays that was written last; -1: no series */
+    int64_t newest_ms; /* of the last series of batches with stray timestamps; -1: no series */
     int64_t wrong_ms;  /* the timestamp that was last found to be too new; 0: none */
-    uint8_t doubt;     /* how many more have to be in order before their time is accepted */
+    uint8_t doubt;     /* how many more batches must be in order before their time is accepted */
 };
 int krc_store_create_late_batches(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 int krc_store_load_late_batches(struct krc_store *store, const char *topic, int32_t partition,
@@ -209,8 +225,10 @@ int krc_store_load_late_batches(struct krc_store *store, const char *topic, int3
 int krc_store_put_late_batches(struct krc_store *store, const char *topic, int32_t partition,
                                const struct krc_late_batches *late, krc_error *error) KRC_MUST_USE;
 
-/* A replay has written so many records between two times.  The store merges samples, and keeps
- * at most 512. */
+/*
+ * Records how many records a replay has written between two times.  The store merges samples, and
+ * keeps at most 512.
+ */
 int krc_store_add_sample(struct krc_store *store, int64_t from_ms, int64_t to_ms, int64_t records,
                          krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * Reads what a store knows of the past: accounts, resets and throughput.
- */
+/* Reads the accounts, resets and throughput samples in a store. */
 #include "store/survey.h"
 
 #include <stdio.h>
@@ -63,7 +61,10 @@ static int pass_sample(const struct surveying *s)
     return KRC_OK;
 }
 
-/* A missing table has no rows.  Views and virtual tables are not read: they could be endless. */
+/*
+ * Calls `pass` for each row of a table.  A missing table has no rows.  Views and virtual tables are
+ * not read: they could be endless.
+ */
 static int pass_rows(struct surveying *s, const char *select, const char *table,
                      int (*pass)(const struct surveying *s))
 {

@@ -14,9 +14,11 @@ static const char throughput_table[] =
     "  records INT NOT NULL\n"
     ") STRICT";
 
-/* Cuts the whole time into 256 equal parts, and merges the samples that end in the same one.  The
- * mean time of their records stays, so that a small and long sample does not stretch the others.
- * The old rows are marked by negative ids. */
+/*
+ * Divides the whole time range into 256 equal parts, and merges the samples that end in the same
+ * part.  The mean time of their records is preserved, so that a small and long sample does not
+ * stretch the others.  The old rows are marked by negative ids.
+ */
 static const char merge_samples[] =
     "UPDATE throughput SET rowid = -rowid;"
     "INSERT INTO throughput (rowid, from_ms, to_ms, records)"
