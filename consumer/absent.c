@@ -7,7 +7,10 @@
 #include "base/findings/findings.h"
 #include "consumer/private.h"
 
-/* One finding names them all, because a disk that is not named may have had thousands. */
+/*
+ * One finding lists all missing partitions, because a disk that the user has left out may have had
+ * thousands.
+ */
 void krc_findings_add_absent(krc_findings *findings, const krc *handle, krc_wants_fn *wants,
                              void *arg, int64_t until)
 {

@@ -31,14 +31,14 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
         krc_batches_take_back(handle);
     int rc = krc_work_ack(&assigned->work, next_offset, krc_count_records, error);
     if (rc == KRC_E_INVALID && was_valid)
-        rc = KRC_OK; /* a batch that was just taken back has covered it */
+        rc = KRC_OK; /* a batch that a worker has just returned covers this offset */
     if (rc == KRC_E_INVALID)
         rc = krc_fail(error, rc, "%s-%d: cannot acknowledge offset %lld: must be from %lld to %lld",
                       assigned->place.topic, (int)assigned->place.partition, (long long)next_offset,
                       (long long)offsets->acknowledged, (long long)offsets->position);
     if (rc >= 0 && !is_repeated)
         krc_assigned_progressed(assigned);
-    else /* it has finished no record, so it must not keep a hung member in its group */
+    else /* no record was finished, so the call must not keep a hung member in its group */
         expect_commit(assigned);
     if (handle->assigner != NULL && handle->assigner->heartbeat != NULL)
         handle->assigner->heartbeat(handle);

@@ -16,7 +16,7 @@ static bool is_named(const struct krc_assigned_partition *assigned, const char *
     return assigned->place.partition == partition && strcmp(assigned->place.topic, topic) == 0;
 }
 
-/* The key in handle->by_key.  A topic has its number before the cluster has answered. */
+/* Returns the key in handle->by_key.  A topic has its number even before its metadata arrives. */
 static uint64_t key_of(const struct krc_topic *topic, const struct krc_log_place *log,
                        int32_t partition)
 {

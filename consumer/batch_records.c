@@ -1,6 +1,6 @@
 /*
  * Counts which offsets of a batch have records, even after krc_drop_records has freed them.  The
- * account of an acknowledgement inside the batch needs that.
+ * account of an acknowledgement inside the batch needs this count.
  */
 #include <stdlib.h>
 
@@ -37,7 +37,7 @@ int64_t krc_count_records(const void *records, int64_t from, int64_t to)
     return batch->item.records.header.magic == KRC_MAGIC_07 ? count > 0 : count;
 }
 
-/* NULL: out of memory. */
+/* Lists the offsets of the batch's records.  Returns NULL if out of memory. */
 static struct krc_dropped *list_offsets_of(const struct krc_batch *batch)
 {
     struct krc_item all = batch->item;
@@ -52,7 +52,7 @@ static struct krc_dropped *list_offsets_of(const struct krc_batch *batch)
     return dropped;
 }
 
-/* Its buffer goes to a batch that is kept for reuse. */
+/* The batch's decompression buffer moves to a spare batch, for reuse. */
 void krc_drop_records(krc_batch *batch)
 {
     KRC_HOLD(batch->krc);

@@ -1,6 +1,6 @@
 /*
- * Batches: records that the application holds until it releases them.  Some are kept for reuse,
- * with the memory that they were decompressed to.
+ * Manages the batches that the application holds until it releases them.  A few released batches
+ * are kept for reuse, together with their decompression buffers.
  */
 #include <stdlib.h>
 
@@ -89,7 +89,7 @@ void krc_batch_release(struct krc_batch *batch)
     krc_batch_recycle(batch);
 }
 
-/* A release right after krc_done is a common mistake, and easy to forgive. */
+/* A release right after krc_done is a common mistake, so it is ignored. */
 void krc_release(krc_batch *batch)
 {
     if (batch == NULL || batch->take_back != NULL)

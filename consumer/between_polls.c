@@ -2,8 +2,9 @@
  * What the heartbeat thread does under work.between.polls: it starts partitions, fetches ahead, and
  * makes the timed commits.
  *
- * It only collects responses.  Polls turn those into batches, so a seek, a pause or a revocation has the
- * same effect as without the thread.  Polls also follow the group, and meet the errors of partitions.
+ * The thread only collects fetch responses.  Polls turn them into batches, so a seek, a pause or a
+ * revocation has the same effect as without the thread.  Polls also handle rebalances, and report
+ * partition errors.
  */
 #include "base/vec.h"
 #include "consumer/private.h"
@@ -50,7 +51,7 @@ static bool may_start(const struct krc_assigned_partition *assigned)
     return !assigned->paused && !assigned->is_left_to_polls;
 }
 
-/* After a failure the partition still waits, so a poll tries again and returns the error. */
+/* Opens a partition.  On failure it stays WAITING, so a poll tries again and returns the error. */
 static void try_to_open(struct krc_assigned_partition *assigned)
 {
     krc_error ignored;
@@ -62,7 +63,10 @@ static void try_to_open(struct krc_assigned_partition *assigned)
     assigned->is_left_to_polls = true;
 }
 
-/* Opening reads the offset store, and a commit in progress may change the group's offset. */
+/*
+ * Opens the waiting partitions that the metadata has.  Does nothing with an offset store, which
+ * opening would have to read, or during a commit, which may change the group's offsets.
+ */
 static void open_waiting(krc *handle)
 {
     if (handle->store != NULL || krc_is_committing(handle) || !krc_has_new_metadata(handle))
@@ -74,7 +78,9 @@ static void open_waiting(krc *handle)
             try_to_open(a);
 }
 
-/* Once a partition has delivered records, only polls move its position. */
+/*
+ * Starts fetching a partition, unless it has delivered records: then only polls move its position.
+ */
 static void start_fetching(struct krc_partition_fetch *fetch)
 {
     struct krc_assigned_partition *assigned = fetch->owner;
@@ -88,7 +94,10 @@ static void start_fetching(struct krc_partition_fetch *fetch)
         krc_fetch_want(fetch, tracker->todo.offset);
 }
 
-/* After an event of the group, the application may choose other offsets until its next poll. */
+/*
+ * Opens partitions and starts fetching them, except after a rebalance event: until its next poll,
+ * the application may still choose other start offsets.
+ */
 static void start_partitions(krc *handle)
 {
     if (handle->has_group_events || atomic_load(&handle->is_stopped))
@@ -101,7 +110,7 @@ static void start_partitions(krc *handle)
 
 /* ---- Commits -------------------------------------------------------------------------------- */
 
-/* Whether the end of the commit in progress calls the application. */
+/* Returns whether the commit in progress will call the application's callback when it ends. */
 static bool is_callback_due(const krc *handle)
 {
     bool is_staged = handle->staging != NULL && handle->staging->is_committing;
@@ -110,7 +119,10 @@ static bool is_callback_due(const krc *handle)
     return is_running && krc_is_asked_for(handle->last_scope) && !is_staged;
 }
 
-/* Taking batches back is no call of the application, so it does not count for max.poll.interval.ms. */
+/*
+ * Runs the commit timer.  Collecting the workers' batches here must not count as a poll for
+ * max.poll.interval.ms, so `polled_ms` is restored.
+ */
 static void commit_by_timer(krc *handle)
 {
     struct krc_membership *member = handle->client->cluster.member;
@@ -129,7 +141,11 @@ static void commit_by_timer(krc *handle)
 
 /* ---- The task ------------------------------------------------------------------------------- */
 
-/* The loop itself ends a commit to an offset store.  Such a consumer sends no heartbeats. */
+/*
+ * Does one round of work.  Returns false, without running the loop, if the loop could complete a
+ * commit to the offset store and so call the application.  A consumer with a store sends no
+ * heartbeats, so its loop can wait.
+ */
 static bool take_turn(struct krc_keeper_task *task)
 {
     struct between_polls *b = (struct between_polls *)task;
@@ -137,7 +153,7 @@ static bool take_turn(struct krc_keeper_task *task)
     if (handle->store != NULL && is_callback_due(handle))
         return false;
     struct krc_tracer tracer = handle->config->tracer;
-    handle->config->tracer = handle->client->cluster.link.tracer; /* it keeps the lines for later */
+    handle->config->tracer = handle->client->cluster.link.tracer; /* it buffers the trace lines */
     handle->event_keeper = &b->keeper;
     krc_loop_wait(handle->client->loop, 0);
     if (!handle->close_asked) {
@@ -155,7 +171,10 @@ static void free_task(struct krc_keeper_task *task)
     free(task);
 }
 
-/* A large fetch.max.bytes needs more room, or no request could be sent while a response is read. */
+/*
+ * Enables fetching ahead, and lowers the default of buffered.max.bytes.  A large fetch.max.bytes
+ * needs a higher limit, or no request could be sent while a response is being read.
+ */
 static void allow_fetching_ahead(krc *handle)
 {
     struct krc_cluster_settings *settings = &handle->client->cluster.link.settings;
@@ -187,7 +206,10 @@ static int start_thread(krc *handle, krc_error *error)
     return rc;
 }
 
-/* libkrc.so always has this file; from libkrc.a, the linker takes it for a program that calls this. */
+/*
+ * Registers work.between.polls.  libkrc.so always contains this file; with libkrc.a, it is linked
+ * only if the program calls this function.
+ */
 __attribute__((constructor)) void krc_use_work_between_polls(void)
 {
     if (krc_linked_work_between_polls == NULL)

@@ -65,7 +65,7 @@ static int move(struct krc_store *store, const char *group, const char *cluster_
 
 struct comparison {
     const struct krc_cluster_here *here;
-    size_t same, other, unknown; /* partitions, by their topics' ids */
+    size_t same, other, unknown; /* numbers of partitions, by how their topic ids compare */
 };
 
 static int compare(void *arg, const char *group, const char *topic, int32_t partition,

@@ -9,9 +9,9 @@
 #include "kafka/logdir/folder.h"
 #include "store/store.h"
 
-/* The cluster or folders that are read. */
+/* The cluster or the log directories that are read. */
 struct krc_cluster_here {
-    const struct krc_client *client; /* NULL: log folders */
+    const struct krc_client *client; /* NULL: log directories */
     const struct krc_log_places *places;
     bool moved; /* offset.store.moved.cluster */
 };
@@ -23,25 +23,33 @@ const char *krc_cluster_id_here(const struct krc_cluster_here *here);
 bool krc_topic_id_here(const struct krc_cluster_here *here, const char *topic, int32_t partition,
                        struct krc_uuid *id);
 
-/* Compares the stored cluster id of a group.  0: the same, or `cluster_id` is "".  1: none is
- * stored.  KRC_E_MISMATCH: another one. */
+/*
+ * Compares a group's stored cluster id with `cluster_id`.  Returns 0 if they match or `cluster_id`
+ * is "", 1 if no id is stored, and KRC_E_MISMATCH if they differ.
+ */
 int krc_check_cluster(struct krc_store *store, const char *group, const char *cluster_id,
                       krc_error *error) KRC_MUST_USE;
 
-/* If no cluster id is stored, compares topic ids.  KRC_OK: one is the same, or there is nothing to
- * compare.  KRC_E_MISMATCH: all differ; or, with `needs_proof`, there are rows of existing
- * partitions, but no topic ids. */
+/*
+ * If no cluster id is stored, compares topic ids.  KRC_OK: at least one id matches, or there is
+ * nothing to compare.  KRC_E_MISMATCH: all differ; or, with `needs_proof`, there are rows of
+ * existing partitions, but no topic ids.
+ */
 int krc_compare_topic_ids(struct krc_store *store, const char *group,
                           const struct krc_cluster_here *here, bool needs_proof,
                           krc_error *error) KRC_MUST_USE;
 
-/* Both checks, before reading.  With here->moved a mismatch is no error: the stored cluster id is
- * changed, in a transaction. */
+/*
+ * Runs both checks above, before reading begins.  With here->moved, a mismatch is not an error: the
+ * stored cluster id is replaced, in a transaction.
+ */
 int krc_take_cluster(struct krc_store *store, const char *group,
                      const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 
-/* Inside a transaction: stores the cluster id if there is none.  KRC_E_MISMATCH: another process
- * has stored another one meanwhile. */
+/*
+ * Stores the cluster id if the group has no stored id.  Call it inside a transaction.  Returns
+ * KRC_E_MISMATCH if another process has stored a different id in the meantime.
+ */
 int krc_claim_cluster(struct krc_store *store, const char *group, const char *cluster_id,
                       krc_error *error) KRC_MUST_USE;
 

@@ -6,8 +6,10 @@
 #include "consumer/private.h"
 #include "consumer/source/store_trace.h"
 
-/* krc_rollback needs commits after a seek to have later times than all commits before the seek, even
- * within one millisecond, or if the clock was set back. */
+/*
+ * Returns the commit time to store.  krc_rollback needs commits after a seek to have later times
+ * than all commits before the seek, even within one millisecond, or if the clock was set back.
+ */
 static int64_t commit_time_ms(struct krc_assigned_partition *assigned, int64_t now_ms)
 {
     struct krc_reading_origin *origin = &assigned->origin;
@@ -61,7 +63,10 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
     return KRC_OK;
 }
 
-/* Its callback has its result.  Only a coordinator that does not answer concerns the next one. */
+/*
+ * Waits for the group commit in progress, whose result goes to its own callback.  Only a timeout or
+ * an interruption also fails the next commit.
+ */
 static int await_earlier_commit(krc *handle, krc_error *error)
 {
     handle->awaits_commit = true;
@@ -79,7 +84,7 @@ int krc_await_commits(krc *handle, krc_error *error)
     if (handle->commit_queue == NULL)
         return KRC_OK;
     if (handle->commit_queue->awaits_seeks)
-        (void)!krc_await_seeks(handle, NULL); /* its callback gets the error */
+        (void)!krc_await_seeks(handle, NULL); /* the queued callbacks get the error */
     handle->commit_queue->advance(handle);
     krc_store_jobs_wait(handle);
     return await_earlier_commit(handle, error);
@@ -139,8 +144,10 @@ int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
     return KRC_OK;
 }
 
-/* A seek that leads nowhere must not cost other partitions their work.  But inside the application's
- * transaction, a commit that fails changes nothing. */
+/*
+ * Commits all partitions.  If a seek's target cannot be found, the other partitions are still
+ * committed, except in an attached database, where a failed commit must change nothing.
+ */
 static int commit_all(krc *handle, krc_error *error)
 {
     krc_error unlocated;

@@ -18,8 +18,8 @@ struct callers {
 struct queue {
     struct krc_commit_queue ops; /* first, for queue_of */
     struct callers waiting, sent;
-    uint64_t losses;     /* of the member, when the first caller began to wait */
-    int64_t deadline_ms; /* for the seeks */
+    uint64_t losses;     /* the member's `losses` when the first caller began to wait */
+    int64_t deadline_ms; /* for finding the targets of seeks */
 };
 
 static struct queue *queue_of(const krc *handle)
@@ -47,7 +47,7 @@ static void call_back(void *arg, const krc_error *error)
     free(callers.list);
 }
 
-/* 1: the commit can begin; 0: not yet. */
+/* Returns 1 if the queued commit can begin, 0 if it must wait, or an error. */
 static int check_waiting(krc *handle, const struct queue *queue, krc_error *error)
 {
     if (queue->losses != losses_of(handle))
@@ -109,7 +109,7 @@ static int enqueue(krc *handle, krc_committed_fn *done, void *arg, krc_error *er
 
 static int commit_or_wait(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)
 {
-    if (handle->client == NULL && handle->alone != NULL) { /* log folders have no background */
+    if (handle->client == NULL && handle->alone != NULL) { /* log directories: commit now */
         KRC_TRY(krc_commit(handle, error));
         return enqueue(handle, done, arg, error);
     }

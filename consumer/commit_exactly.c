@@ -1,7 +1,7 @@
 /*
  * Commits the offsets that the application names, for krc_commit_exactly.  Such a commit changes
- * only what is committed.  A partition that is not assigned takes the same way: it is assigned
- * until the call returns.
+ * only what is committed.  A partition that is not assigned is assigned temporarily, until the call
+ * returns.
  */
 #include "base/names.h"
 #include "consumer/private.h"
@@ -64,7 +64,7 @@ static void forget_named(krc *handle)
     }
 }
 
-/* A commit leaves out the offsets of deleted topics. */
+/* Checks that a named offset was committed.  A commit leaves out the offsets of deleted topics. */
 static int check_committed(const krc *handle, const struct krc_exact_offset *named,
                            krc_error *error)
 {

@@ -11,13 +11,15 @@
 
 struct krc_group_job {
     krc *handle;
-    bool mirrors; /* offsets of the offset store; else the group is the offset store */
+    /* True: it copies the offset store's offsets; false: the group is the only store. */
+    bool mirrors;
     struct krc_group_commit commit;
     krc_committed_fn *done; /* NULL: nobody waits for it */
     void *arg;
-    int64_t deadline_ms;                /* 0: there was no poll since it began */
-    struct krc_commit_stamp *stamps;    /* for each entry */
-    struct krc_partition_query *checks; /* the same, IDLE unless it is checked; NULL: none is */
+    int64_t deadline_ms;             /* 0: there was no poll since it began */
+    struct krc_commit_stamp *stamps; /* for each entry */
+    /* One query for each entry, IDLE if the entry needs no check; NULL: no entry needs a check. */
+    struct krc_partition_query *checks;
     struct krc_commit_entry entries[];
 };
 
@@ -33,7 +35,10 @@ bool krc_assigned_is_deleted(const struct krc_assigned_partition *assigned)
            assigned->place.partition >= krc_topic_live_partitions(assigned->topic);
 }
 
-/* False: the group has its offset already, or it is one of a deleted topic. */
+/*
+ * Fills the partition's entry.  Returns false if there is nothing to send: there is no offset, the
+ * group has it already, or the topic was deleted or recreated.
+ */
 static bool fill_entry(const struct krc_assigned_partition *assigned, bool mirrors,
                        struct krc_commit_entry *entry)
 {
@@ -94,7 +99,10 @@ static int add_entries(struct krc_group_job *job, enum krc_commit_scope scope, k
     return KRC_OK;
 }
 
-/* Before its first generation, a member that commits manually is like any other client. */
+/*
+ * Returns the membership to commit with, or NULL.  Before its first generation, a member that
+ * commits manually commits like a client outside the group.
+ */
 static struct krc_membership *committing_member(const krc *handle)
 {
     struct krc_membership *member = krc_member_of(handle);
@@ -140,8 +148,10 @@ static void free_job(struct krc_group_job *job)
 
 /* ---- Sending -------------------------------------------------------------------------------- */
 
-/* The request leaves now, because the application may be busy for long before its next poll.  The
- * link's clock also says when the loop last ran, so it is set back. */
+/*
+ * Sends the commit at once, because the application may be busy for a long time before its next
+ * poll.  `link.now_ms` also records when the loop last ran, so it is restored afterwards.
+ */
 static int send_entries(struct krc_group_job *job, krc_error *error)
 {
     struct krc_client *client = job->handle->client;
@@ -183,7 +193,10 @@ static int check_or_send(struct krc_group_job *job, krc_error *error)
     return job->checks == NULL ? send_entries(job, error) : KRC_OK;
 }
 
-/* An answer that has to be asked for again, such as for an offset in an open transaction, means no. */
+/*
+ * Returns whether all checks have ended.  A check that would need a retry, such as for an offset in
+ * an open transaction, counts as failed, unless the coordinator has only moved or is loading.
+ */
 static bool is_checked(const struct krc_group_job *job)
 {
     for (size_t i = 0; i < job->commit.count; i++) {
@@ -196,7 +209,10 @@ static bool is_checked(const struct krc_group_job *job)
     return true;
 }
 
-/* The offset store decides, so its offset is sent even if the group is further on. */
+/*
+ * Warns, once, if mirroring rewinds the group.  The offset store is authoritative, so its offset is
+ * sent even if the group is ahead.
+ */
 static void compare_with_group(const struct krc_group_job *job, size_t i)
 {
     krc *handle = job->handle;
@@ -218,7 +234,7 @@ static void compare_with_group(const struct krc_group_job *job, size_t i)
     krc_note_kind(handle, KRC_KIND_OTHER_START, q->topic->name, text);
 }
 
-/* 1: the entry is to be sent; 0: it is not. */
+/* Evaluates the check of an entry.  Returns 1 to send the entry, 0 to drop it, or an error. */
 static int judge_entry(struct krc_group_job *job, size_t i, krc_error *error)
 {
     const struct krc_partition_query *q = &job->checks[i];
@@ -258,7 +274,10 @@ static int send_checked(struct krc_group_job *job, krc_error *error)
 
 /* ---- The result ----------------------------------------------------------------------------- */
 
-/* That is no failure of a member, which did not choose its partitions, and goes on with the others. */
+/*
+ * Returns whether only the offsets of deleted topics were refused.  For a member, this is not a
+ * failure: it did not choose its partitions, and continues with the others.
+ */
 static bool lacks_only_deleted(const struct krc_group_job *job)
 {
     for (size_t i = 0; i < job->commit.count; i++)
@@ -268,7 +287,10 @@ static bool lacks_only_deleted(const struct krc_group_job *job)
     return true;
 }
 
-/* A partition that was unassigned, seeked or reset meanwhile ignores the commit. */
+/*
+ * Records the commit's result in each partition.  A partition that was unassigned, seeked or reset
+ * meanwhile ignores the commit.
+ */
 static int note_result(struct krc_group_job *job, krc_error *error)
 {
     int rc = job->commit.request.rc;
@@ -308,7 +330,10 @@ static void end_revocations(krc *handle)
             a->revocation = KRC_REVOKE_TRIED;
 }
 
-/* The answer has come, or nobody waits for it any more: `rc` and `error` say why. */
+/*
+ * Ends the commit and calls its callback.  Either the response has arrived, or `rc` is negative and
+ * `error` says why krc has given up.
+ */
 static int end_job(krc *handle, int rc, krc_error *error)
 {
     struct krc_group_job *job = handle->group_job;
@@ -328,7 +353,9 @@ static int end_job(krc *handle, int rc, krc_error *error)
     return rc;
 }
 
-/* True, once, when the commit has ended: `done` was called, and `rc` is its result. */
+/*
+ * Ends the commit if it has a result.  Then returns true, after calling `done` and setting `*rc`.
+ */
 static bool is_over(krc *handle, int *rc, krc_error *error)
 {
     struct krc_group_job *job = handle->group_job;
@@ -340,7 +367,10 @@ static bool is_over(krc *handle, int *rc, krc_error *error)
     return true;
 }
 
-/* By the time of the loop's last run: an answer may be waiting for the next one. */
+/*
+ * Fails the commit if its deadline has passed.  It uses the time of the loop's last run, because a
+ * response that has arrived since then is still unread.
+ */
 static bool has_expired(krc *handle, int *rc, krc_error *error)
 {
     struct krc_group_job *job = handle->group_job;
@@ -457,7 +487,7 @@ int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size
     return rc;
 }
 
-/* The store decides: that the group lacks its offsets is only worth a note. */
+/* The store is authoritative, so a failure to copy its offsets to the group is only a note. */
 void krc_mirror_to_group(krc *handle)
 {
     krc_error error;

@@ -12,7 +12,10 @@ static struct krc_hold hold_of(const struct krc_assigned_partition *assigned)
     return krc_work_hold(&assigned->work, assigned->krc->store != NULL);
 }
 
-/* A worker pool drops the queued batches of a revoked partition, which is no mistake. */
+/*
+ * Reports a hold, once per offset.  Revoked partitions are exempt, because it is normal for a
+ * worker pool to drop their queued batches.
+ */
 static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
 {
     static const char *const why[] = {
@@ -36,7 +39,7 @@ static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
     krc_push_event(assigned->krc, &event);
 }
 
-/* With workers, batches are out at all times. */
+/* An application with workers always holds some batches, so holding a batch is not a mistake. */
 void krc_note_mistake(struct krc_assigned_partition *assigned)
 {
     const struct krc_work *work = &assigned->work;
@@ -57,7 +60,10 @@ void krc_note_released(struct krc_assigned_partition *assigned)
         note(assigned, hold);
 }
 
-/* How long a hold is normal.  An application may also acknowledge rarely, or never. */
+/*
+ * Returns how long a hold may last before it is reported, or INT64_MAX for no limit.  It is
+ * legitimate for an application to acknowledge rarely, or never.
+ */
 static int64_t patience_ms(const struct krc_assigned_partition *assigned, struct krc_hold hold)
 {
     const krc_config *config = assigned->krc->config;

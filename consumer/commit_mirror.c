@@ -14,7 +14,7 @@ struct krc_due_offsets {
     struct krc_commit_entry *entries; /* they stay if their partition is unassigned */
     size_t count;
     struct krc_index keys; /* the krc_partition_key of each entry */
-    int64_t repeat_ms; /* when to repeat a commit that the group has not taken; 0: there is none */
+    int64_t repeat_ms;     /* when to retry a failed commit to the group; 0: no retry is due */
 };
 
 static struct krc_due_offsets *due_of(const krc *handle)
@@ -35,7 +35,10 @@ static int add_due(struct krc_due_offsets *due, const struct krc_assigned_partit
     return KRC_OK;
 }
 
-/* While a commit to the group is in progress, `mirrored_offset` is about to change. */
+/*
+ * Marks the partitions whose stored offset the group may lack.  While a commit to the group is in
+ * progress, `mirrored_offset` is about to change, so it is ignored.
+ */
 static void mark_due(krc *handle)
 {
     krc_error error;
@@ -50,7 +53,7 @@ static void mark_due(krc *handle)
         krc_loop_wake(handle->client->loop);
 }
 
-/* The entry gets the offset -1 if there is nothing to send. */
+/* Loads the entry's offset from the database.  The offset is -1 if there is nothing to send. */
 static int load_entry(krc *handle, struct krc_commit_entry *entry, krc_error *error)
 {
     const struct krc_topic *topic = entry->topic;
@@ -88,7 +91,9 @@ static int send_due(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
-/* A short lock is normal, and the next attempt follows soon. */
+/*
+ * Sends the due offsets, or schedules a retry.  A brief database lock is normal, and not reported.
+ */
 static void send_or_retry(krc *handle)
 {
     krc_error error;
@@ -102,7 +107,10 @@ static void send_or_retry(krc *handle)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
-/* The commit that is in progress may have older offsets, so it has to end first. */
+/*
+ * Sends the last offsets when the consumer closes.  A commit that is in progress may have older
+ * offsets, so it has to end first.
+ */
 static int send_last(krc *handle, krc_error *error)
 {
     if (handle->is_embedded)

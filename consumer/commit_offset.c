@@ -6,7 +6,10 @@
 
 /* ---- Before the first batch ------------------------------------------------------------------ */
 
-/* Only an open partition has a position to commit, and krc_poll may not have opened it yet. */
+/*
+ * Seeks to `offset`, opens the partition and acknowledges the offset.  Only an open partition has a
+ * position to commit, and krc_poll may not have opened it yet.
+ */
 static int start_at(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     const struct krc_topic_partition *place = &assigned->place;

@@ -1,10 +1,10 @@
 /*
- * Finds the offsets that seeks have led to, so that krc_commit can store them.  Polls look those
- * up, but none may have come since, and they leave out partitions that are paused.
+ * Resolves the targets of seeks to offsets, so that krc_commit can store them.  Polls also resolve
+ * them, but there may have been no poll since the seek, and polls skip paused partitions.
  */
 #include "consumer/private.h"
 
-/* 1: it has a position, or does not exist; 0: not yet. */
+/* Returns 1 if the partition has a position or does not exist, and 0 if the lookup continues. */
 static int locate_seek(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_topic *topic = assigned->topic;
@@ -27,7 +27,7 @@ int krc_locate_seeks(krc *handle, krc_error *error)
     return are_all_known;
 }
 
-/* It leaves half of the timeout for committing the other partitions. */
+/* Waits for at most half the timeout, to leave time for committing the other partitions. */
 int krc_await_seeks(krc *handle, krc_error *error)
 {
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms / 2;

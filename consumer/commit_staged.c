@@ -1,13 +1,11 @@
-/*
- * Timed commits of the offsets that the application has staged, and a queue of their results.
- */
+/* Commits the application's staged offsets at intervals, and queues the results. */
 #include "consumer/private.h"
 
 enum { RESULTS_MAX = 64 };
 
 struct staged_result {
     krc_error error;
-    struct krc_arena arena; /* of the offsets and their metadata */
+    struct krc_arena arena; /* holds the offsets and their metadata */
     struct krc_committed_query *offsets;
     size_t count;
     struct staged_result *next;
@@ -87,7 +85,10 @@ static int64_t offset_to_commit(const struct krc_assigned_partition *a)
     return offset > krc_work_committed_offset(&a->work) ? offset : -1;
 }
 
-/* It counts no records, because the application's thread may be walking through their batch. */
+/*
+ * Adds the partition's staged offset to the commit.  It does not count records, because the
+ * application's thread may be iterating over their batch.
+ */
 static int name_staged(struct krc_assigned_partition *a, struct staged_result *result,
                        krc_error *error)
 {

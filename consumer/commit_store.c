@@ -1,6 +1,6 @@
 /*
- * Commits to the offset store in the background: what is to be stored is copied, written by
- * another thread, and noted in the application's thread.
+ * Commits to the offset store in the background.  The data is copied, another thread writes it, and
+ * the application's thread records the result.
  */
 #include <pthread.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@ struct krc_store_job {
     krc *handle;                /* NULL: it was closed */
     struct krc_store *store;
     const char *group;
-    char cluster_id[64]; /* "": the store has it */
+    char cluster_id[64]; /* "": the store has the id already */
     krc_committed_fn *done;
     void *arg;
     int64_t now_ms, took_ms;

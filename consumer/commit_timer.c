@@ -1,7 +1,7 @@
 /*
- * What polls do at intervals: they commit finished work under enable.auto.commit, and look for what
- * holds commits back.  Nobody waits for such a commit, so its failure is a note, and the next one tries
- * again.
+ * The periodic work of polls: committing finished work under enable.auto.commit, and checking what
+ * holds commits back.  No caller waits for a timed commit, so a failure is reported as a note, and
+ * the next commit tries again.
  */
 #include <stdio.h>
 
@@ -32,7 +32,10 @@ void krc_note_unfinished(krc *handle)
     krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
 }
 
-/* An application may acknowledge after it has released a batch, so it gets a whole interval. */
+/*
+ * Warns if the application releases batches but never finishes any.  It may acknowledge after a
+ * release, so the warning waits for a whole commit interval.
+ */
 static void watch_finishing(krc *handle)
 {
     if (handle->timer.finishing == KRC_FINISHING_AWAITED)
@@ -63,7 +66,9 @@ static void commit_if_due(krc *handle, int64_t now_ms)
         note_failure(handle, &error);
 }
 
-/* A consumer with nothing unfinished sleeps until its next commit. */
+/*
+ * Runs the timer, and sets the next alarm.  With nothing unfinished, only the next commit is due.
+ */
 static void tick(krc *handle)
 {
     struct krc_commit_timer *timer = &handle->timer;
@@ -79,7 +84,7 @@ static void tick(krc *handle)
             krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
 }
 
-/* The timer's last commit may still be waiting for a turn of the loop. */
+/* The previous timed commit may need another iteration of the loop before it can end. */
 void krc_commit_timer_catch_up(krc *handle)
 {
     int64_t now_ms = krc_loop_now_ms();
@@ -94,7 +99,10 @@ void krc_commit_timer_catch_up(krc *handle)
     commit_if_due(handle, now_ms);
 }
 
-/* With enable.auto.commit, an application may expect krc_close to commit. */
+/*
+ * Warns about finished but uncommitted work when the consumer closes.  With enable.auto.commit, an
+ * application may expect krc_close to commit.
+ */
 static void warn_of_dropped(krc *handle)
 {
     char text[200];
@@ -128,7 +136,10 @@ void krc_commit_timer_start(krc *handle)
     krc_wake_embedded(handle);
 }
 
-/* libkrc.so always has this file; from libkrc.a, the linker takes it for a program that acknowledges. */
+/*
+ * Registers the commit timer.  libkrc.so always contains this file; with libkrc.a, it is linked
+ * only into a program that acknowledges.
+ */
 __attribute__((constructor)) static void announce_timer(void)
 {
     krc_linked_commit_timer = krc_commit_timer_start;

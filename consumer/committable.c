@@ -1,6 +1,6 @@
 /*
- * Chooses the offset that a commit stores for each partition, and records the commit's result
- * there.
+ * Chooses the offset that a commit stores for each partition, and records the commit's result in
+ * the partition.
  */
 #include "base/list.h"
 #include "consumer/private.h"
@@ -24,7 +24,10 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
     return krc_work_choose(&assigned->work, rules);
 }
 
-/* Otherwise the marker after the last batch would wait for a later commit, which may never come. */
+/*
+ * Moves the position past markers that follow the last finished batch.  Otherwise they would be
+ * left for a later commit, which may never come.
+ */
 static void pass_markers(struct krc_assigned_partition *assigned)
 {
     const struct krc_offsets *o = &assigned->tracker.offsets;

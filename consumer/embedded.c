@@ -1,6 +1,4 @@
-/*
- * A consumer in the application's event loop: callbacks instead of krc_poll.
- */
+/* Runs a consumer in the application's event loop, with callbacks instead of krc_poll. */
 #include "consumer/private.h"
 
 static void report_error(krc *handle, const krc_error *error)
@@ -28,8 +26,10 @@ static void report_end(krc *handle)
         handle->callbacks.ended(handle->callbacks.arg, handle);
 }
 
-/* Hands out what is ready, up to a number of batches and for a short time, so that heartbeats and the
- * loop's other work are not kept waiting.  True: there may be more. */
+/*
+ * Delivers the batches that are ready, but only a limited number and for a short time, so that
+ * heartbeats and the loop's other work are not kept waiting.  Returns true if there may be more.
+ */
 static bool deliver(krc *handle)
 {
     enum { MOST = 64 };
@@ -60,7 +60,7 @@ static bool deliver(krc *handle)
     return !handle->close_asked;
 }
 
-/* After each iteration of the loop.  A krc_close in a callback takes effect here. */
+/* Runs after each iteration of the loop.  A krc_close in a callback takes effect here. */
 static bool iterate(void *arg)
 {
     krc *handle = arg;

@@ -15,11 +15,14 @@ static bool is_minor(const struct krc_event *event)
 static void drop_oldest(krc *handle)
 {
     handle->minor_events -= is_minor(&handle->events[handle->event_first]);
-    bool is_last = --handle->event_count == 0; /* then the next one reuses warm memory */
+    bool is_last = --handle->event_count == 0; /* then restart at index 0, which is cached */
     handle->event_first = is_last ? 0 : (handle->event_first + 1) % handle->event_capacity;
 }
 
-/* One poll may revoke, assign or reset all partitions, and the application has to hear of each. */
+/*
+ * Doubles the ring, up to a limit that grows with the number of partitions.  One poll may revoke,
+ * assign or reset all partitions, and the application must get an event for each.
+ */
 static bool grow(krc *handle)
 {
     size_t old = handle->event_capacity;
@@ -60,7 +63,7 @@ void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char 
 {
     struct krc_event event = krc_note_event(kind, topic, text);
     krc *handle = arg;
-    if (handle->event_keeper != NULL) { /* the heartbeat thread keeps the notes of its client */
+    if (handle->event_keeper != NULL) { /* the heartbeat thread queues the client's notes */
         krc_note(&handle->client->cluster.link, kind, topic, text);
         return;
     }

@@ -9,8 +9,8 @@
 #include "store/snapshot.h"
 
 struct krc_sole_member {
-    bool *is_wanted;   /* log folders: whether each is still to be assigned, */
-    bool has_assigned; /* and that none is */
+    bool *is_wanted;   /* log directories: for each partition, whether it is still to be assigned */
+    bool has_assigned; /* log directories: all wanted partitions are assigned */
     size_t count;
     struct krc_discovery discoveries[]; /* a cluster: for each topic */
 };
@@ -33,7 +33,7 @@ static bool is_kafkas_own(const char *topic)
            strcmp(topic, "__share_group_state") == 0 || strcmp(topic, "__cluster_metadata") == 0;
 }
 
-/* 1: the folders have such a topic; 0: they do not. */
+/* Marks the partitions that match a topic name or pattern.  Returns 1 if any match, otherwise 0. */
 static int want_folders(krc *handle, bool *is_wanted, const char *topic, krc_error *error)
 {
     krc_pattern *pattern = NULL;
@@ -51,7 +51,10 @@ static int want_folders(krc *handle, bool *is_wanted, const char *topic, krc_err
     return any;
 }
 
-/* A test need not write every topic that a service reads. */
+/*
+ * Marks the partitions of all topics.  A missing topic is only a note, unless all are missing,
+ * because a test need not write every topic that a service reads.
+ */
 static int want_all_folders(krc *handle, struct krc_sole_member *alone, const char *const *topics,
                             size_t count, krc_error *error)
 {
@@ -105,7 +108,10 @@ static int replace_topics(krc *handle, const char *const *topics, size_t count, 
 
 /* ---- Polls ---------------------------------------------------------------------------------- */
 
-/* They count as new, and so begin at the log start: a service's reset policy is meant for a live topic. */
+/*
+ * Assigns the wanted partitions of log directories.  They count as new, and so begin at the log
+ * start offset: a service's reset policy is meant for a live topic.
+ */
 static int assign_folders(krc *handle, struct krc_sole_member *alone, krc_error *error)
 {
     for (size_t i = 0; !alone->has_assigned && i < handle->places.count; i++) {
@@ -135,7 +141,7 @@ static int assign_discovered(krc *handle, struct krc_sole_member *alone, krc_err
     return KRC_OK;
 }
 
-/* Its commit does not take a further poll, so the partitions go in a second round. */
+/* Revokes all partitions.  The commit is synchronous, so a second pass can remove them at once. */
 static int give_up_all(krc *handle, krc_error *error)
 {
     int rc = krc_revoke_all(handle, error);

@@ -1,5 +1,6 @@
 /*
- * The calls of a member: join, change its topics, unsubscribe, stay alive, and identify itself.
+ * Implements a member's public calls: joining, changing topics, unsubscribing, staying alive
+ * between polls, and getting its group metadata.
  */
 #include <string.h>
 
@@ -115,8 +116,10 @@ int krc_keep_alive(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
-/* A member that has lost its partitions joins again only after a poll has reported that.  So work on
- * a lost partition never gets a valid generation unawares. */
+/*
+ * A member that has lost its partitions joins again only after a poll has reported the loss.  So
+ * the application cannot unknowingly get a valid generation for its work on a lost partition.
+ */
 int krc_group_metadata(krc *handle, struct krc_group_metadata *metadata, krc_error *error)
 {
     KRC_HOLD(handle);

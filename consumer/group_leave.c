@@ -1,6 +1,4 @@
-/*
- * Leaving a group: with a last commit or without, waiting or in the background.
- */
+/* Leaves a group, with or without a last commit, and either blocking or in the background. */
 #include <stdlib.h>
 
 #include "consumer/private.h"
@@ -12,7 +10,7 @@ struct krc_leaving {
     int64_t deadline_ms;
     krc_committed_fn *done;
     void *arg;
-    krc_error error; /* the first one */
+    krc_error error; /* the first error */
 };
 
 void krc_release_owned(krc *handle, struct krc_owned_partition *owned)
@@ -60,7 +58,7 @@ static int commit_last(krc *handle, krc_error *error)
     return krc_await_commits(handle, error);
 }
 
-/* It may have unsubscribed since. */
+/* Checks that the consumer has joined a group, even if it has unsubscribed since. */
 static int check_leave(const krc *handle, krc_error *error)
 {
     if (handle->assigner == NULL || handle->assigner->set_topics == NULL)
@@ -164,7 +162,7 @@ int krc_leave_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *e
 
 /* ---- In krc_close --------------------------------------------------------------------------- */
 
-/* If the coordinator does not answer, the session times out. */
+/* If the coordinator does not respond, the session times out. */
 void krc_leave_on_close(krc *handle)
 {
     struct krc_client *client = handle->client;

@@ -1,6 +1,4 @@
-/*
- * A consumer as a member of a group, which assigns and revokes its partitions.
- */
+/* Runs a consumer as a member of a group, which assigns and revokes its partitions. */
 #include <stdio.h>
 
 #include "consumer/private.h"
@@ -40,7 +38,10 @@ static int follow(krc *handle, struct krc_owned_partition *owned, krc_error *err
 
 enum { ANY_PHASE = -1 };
 
-/* A sweep may change the partitions that are left, or add some. */
+/*
+ * Processes the owned partitions that are in `phase`.  It repeats until nothing changes, because
+ * krc_member_sweep may change the remaining partitions, or add new ones.
+ */
 static int follow_all(krc *handle, struct krc_membership *member, int phase, krc_error *error)
 {
     int rc = KRC_OK;
@@ -55,15 +56,17 @@ static int follow_all(krc *handle, struct krc_membership *member, int phase, krc
     return rc;
 }
 
-/* Under the eager protocol, each assigned set is revoked, also an empty one. */
+/* Returns whether a REVOKED event is due.  The eager protocol revokes even an empty assignment. */
 static bool owes_revocation(const krc *handle, const struct krc_membership *member)
 {
     return handle->set.state == KRC_SET_ASSIGNED && krc_member_is_eager(member) &&
            (krc_is_giving_up(handle) || handle->set.resignations != member->resignations);
 }
 
-/* What is lost, then what is revoked, then what is assigned; but only one set in a poll.  A member that
- * unsubscribes keeps its partitions in the group until it has committed all. */
+/*
+ * Processes lost, then revoked, then assigned partitions, but reports only one set per poll.  A
+ * member that unsubscribes keeps its partitions in the group until it has committed all of them.
+ */
 static int follow_in_order(krc *handle, struct krc_membership *member, krc_error *error)
 {
     int rc = follow_all(handle, member, KRC_PARTITION_LOST, error);
@@ -77,13 +80,16 @@ static int follow_in_order(krc *handle, struct krc_membership *member, krc_error
     rc = follow_all(handle, member, KRC_PARTITION_ASSIGNED, error);
     bool is_due = rc >= 0 && member->has_new_assignment && member->unresolved == 0;
     if (krc_report_set(handle, KRC_EVENT_ASSIGNED, is_due)) {
-        member->has_new_assignment = member->noted_late = false; /* each lost set has its note */
+        member->has_new_assignment = member->noted_late = false; /* note the next loss again */
         handle->set.resignations = member->resignations;
     }
     return rc;
 }
 
-/* It joins again only once it has left, or the group would share partitions with its former self. */
+/*
+ * Leaves the group, and rejoins if requested.  The member rejoins only after it has left, or the
+ * group would divide the partitions between its old and new member ids.
+ */
 static void finish_unsubscribing(krc *handle, struct krc_membership *member)
 {
     krc_quit_group(handle);
@@ -105,7 +111,10 @@ static bool are_all_owned(const struct krc_membership *member)
     return true;
 }
 
-/* Each poll calls this, so it must not visit the partitions while nothing changes. */
+/*
+ * Applies changes of the assignment.  Each poll calls this function, so it must not visit the
+ * partitions while nothing changes.
+ */
 static int follow_changes(krc *handle, struct krc_membership *member, krc_error *error)
 {
     bool is_giving_up = krc_is_giving_up(handle);
@@ -169,7 +178,10 @@ static int keep_pace(krc *handle, const struct krc_membership *member, krc_error
     return KRC_OK;
 }
 
-/* Unlike a poll, this does not bring back a member that has left for being late. */
+/*
+ * Restarts max.poll.interval.ms.  Unlike a poll, it does not make a member rejoin after it has left
+ * for exceeding the interval.
+ */
 static void progressed(krc *handle)
 {
     handle->client->cluster.member->polled_ms = krc_loop_now_ms();
@@ -221,7 +233,7 @@ static int set_topics(krc *handle, const char *const *topics, size_t count, krc_
 {
     struct krc_membership *member = handle->client->cluster.member;
     KRC_TRY(krc_member_set_topics(member, topics, count, error));
-    member->has_new_topics = handle->joining == KRC_JOINED; /* else its next join has them */
+    member->has_new_topics = handle->joining == KRC_JOINED; /* otherwise the next join sends them */
     return KRC_OK;
 }
 
@@ -248,7 +260,7 @@ int krc_begin_membership(krc *handle, const char *const *topics, size_t count, k
         krc_member_close(&client->cluster.member); /* nothing was sent yet */
         return error->code;
     }
-    if (has_thread) /* the KRC_HOLD of the caller lets go of it */
+    if (has_thread) /* the caller's KRC_HOLD releases the client */
         krc_client_hold(client);
     handle->assigner = &assigner;
     return KRC_OK;

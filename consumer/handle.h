@@ -19,8 +19,8 @@ struct krc_assigned_partition {
     krc *krc;
     struct krc_assigned_partition *next, **back; /* in the handle's list */
     struct krc_topic_partition place;
-    const struct krc_log_place *log; /* its log folder; NULL: it is a cluster's */
-    struct krc_topic *topic;         /* its topic in a cluster; NULL: it has a log folder */
+    const struct krc_log_place *log; /* its place in a log directory; NULL: it is in a cluster */
+    struct krc_topic *topic;         /* its topic in a cluster; NULL: it is in a log directory */
     enum {
         KRC_ASSIGNED_WAITING, /* it has no source yet */
         KRC_ASSIGNED_OPEN,
@@ -28,26 +28,32 @@ struct krc_assigned_partition {
     } state;
     bool paused;
     bool is_new;     /* a subscription has found it after its first metadata */
-    bool is_deleted; /* its topic, as the last commit to the group has shown */
+    bool is_deleted; /* the last commit to the group showed that its topic is deleted */
     uint32_t seeks;
     bool has_target; /* its last jump was to an offset, or to an end of the log */
     enum {
         KRC_REVOKE_NONE,
         KRC_REVOKE_REPORTED,
-        KRC_REVOKE_WILL_COMMIT, /* acknowledged offsets have to be committed before it goes */
+        KRC_REVOKE_WILL_COMMIT, /* acknowledged offsets must be committed before it is removed */
         KRC_REVOKE_COMMITTING,
         KRC_REVOKE_TRIED,
     } revocation;            /* while the group takes it away */
-    int64_t mirrored_offset; /* the store's offset that the group has, too (commit.to.group); -1 */
-    bool was_compared;       /* with the group's offset, before the first such copy */
+    int64_t mirrored_offset; /* the last offset copied to the group (commit.to.group); -1: none */
+    bool was_compared;       /* the group's offset was checked, before the first such copy */
     bool loaded;             /* the stored offset was looked up */
-    uint64_t opening; /* of the tracker, unique in the handle: each begins its generations anew */
+    /*
+     * Identifies this opening of the tracker within the handle, because each opening restarts the
+     * tracker's generations.
+     */
+    uint64_t opening;
     struct krc_tracker tracker;
     int64_t start, until;
     struct krc_start stored;
     struct krc_history history;
     struct krc_reading_origin origin;
-    /* After a rollback, it opens the partition in place of `start`; otherwise it is NULL. */
+    /*
+     * After a rollback, this function opens the partition, and `start` is unused.  Otherwise NULL.
+     */
     int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
     struct krc_assigned_partition *next_changed,
         **back_changed; /* in handle->changed; NULL: it is not */
@@ -57,7 +63,7 @@ struct krc_assigned_partition {
         struct krc_work_mark mark; /* offset -1: none */
         const char *metadata;
         bool sends_nul;
-        bool is_temporary; /* it is assigned only for this */
+        bool is_temporary; /* the partition is assigned only for this commit */
     } named;               /* during krc_commit_exactly */
     struct krc_staged_offset {
         int64_t offset;
@@ -88,10 +94,10 @@ struct krc_batch {
     struct krc_item item;
     struct krc_buffer scratch;
     size_t counted;                /* bytes of `scratch` that count for buffered.max.bytes */
-    uint32_t seeks;                /* of the partition, when the batch was read */
-    struct krc_delivery *delivery; /* in assigned->work; NULL: it no longer matters there */
-    int64_t retried_from; /* the lowest offset that a retry has gone back to since; or INT64_MAX */
-    struct krc_dropped *dropped;    /* see krc_drop_records; NULL: it has its records, or no gaps */
+    uint32_t seeks;                /* the partition's `seeks` when the batch was read */
+    struct krc_delivery *delivery; /* in assigned->work; NULL: the delivery was removed */
+    int64_t retried_from;        /* the lowest target of a retry since the delivery; or INT64_MAX */
+    struct krc_dropped *dropped; /* see krc_drop_records; NULL: it has its records, or no gaps */
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
 
     /* After krc_done or krc_retry: */
@@ -112,10 +118,10 @@ struct krc_assigner {
     bool (*is_complete)(const krc *handle);       /* it waits for no more partitions */
     void (*close)(krc *handle);
     bool (*withholds)(const krc *handle); /* no batch may be delivered for now; may be NULL */
-    /* Only a member has this, and only one with a coordinator the rest: */
+    /* Only a member has set_topics, and only a member with a coordinator has the rest. */
     int (*set_topics)(krc *handle, const char *const *topics, size_t count, krc_error *error);
     void (*progressed)(krc *handle);    /* the application has finished records */
-    void (*heartbeat)(krc *handle);     /* sends one if it is due */
+    void (*heartbeat)(krc *handle);     /* sends a heartbeat if one is due */
     bool (*lingers)(const krc *handle); /* after `close`: the application's loop has to go on */
 };
 
@@ -124,14 +130,14 @@ enum krc_joining {
     KRC_NOT_JOINED,
     KRC_JOINED,
     KRC_UNSUBSCRIBING, /* all partitions are revoked, and then it is NOT_JOINED */
-    KRC_REJOINING,     /* the same, and then it is JOINED */
+    KRC_REJOINING,     /* all partitions are revoked, and then it is JOINED */
     KRC_LEFT,          /* for good */
 };
 
 enum krc_commit_scope {
-    KRC_COMMIT_ALL,          /* as asked for: also a start, or the target of a seek */
-    KRC_COMMIT_ACKNOWLEDGED, /* by krc's own decision: only finished work */
-    KRC_COMMIT_REVOKED,      /* the same, of the partitions that WILL_COMMIT */
+    KRC_COMMIT_ALL,          /* an explicit commit: also stores a start offset or a seek's target */
+    KRC_COMMIT_ACKNOWLEDGED, /* an automatic commit: stores only finished work */
+    KRC_COMMIT_REVOKED,      /* finished work of the partitions in KRC_REVOKE_WILL_COMMIT */
     KRC_COMMIT_NAMED,        /* only the offsets of krc_commit_exactly */
 };
 
@@ -143,11 +149,11 @@ static inline bool krc_is_asked_for(enum krc_commit_scope scope)
 struct krc_commit_timer {
     void (*tick)(krc *handle); /* in each poll; NULL: the timer is not started */
     void (*close)(krc *handle);
-    int64_t commit_ms, watch_ms; /* when each is due */
+    int64_t commit_ms, watch_ms; /* when the next commit and the next check of holds are due */
     bool is_watching;            /* a hold may have to be reported later */
     enum {
         KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
-        KRC_FINISHING_AWAITED, /* one has */
+        KRC_FINISHING_AWAITED, /* a timed commit has seen a released, unfinished batch */
         KRC_FINISHING_KNOWN,   /* the application finishes records, or was told that it does not */
     } finishing;
 };
@@ -159,10 +165,10 @@ struct krc_commit_timer {
 /* krc_commit_timer_start; NULL: the program has no code that acknowledges. */
 extern void (*krc_linked_commit_timer)(krc *handle);
 
-/* Starts the thread of work.between.polls; NULL: the program has no code for that. */
+/* Starts the thread of work.between.polls; NULL: the program has no code for it. */
 extern int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
-/* Takes the events of that thread, which must not call the application. */
+/* Queues the events of the heartbeat thread, which must not call the application. */
 struct krc_event_keeper {
     void (*keep)(void *arg, const struct krc_event *event);
     void *arg;
@@ -174,14 +180,18 @@ struct krc_staging {
 };
 
 struct krc_commit_queue {
-    void (*advance)(krc *handle); /* begins the commit of those who wait, if it can */
+    void (*advance)(krc *handle); /* begins the queued commit, if possible */
     void (*close)(krc *handle);
-    bool awaits_seeks; /* it cannot, because their targets are being looked up */
+    bool awaits_seeks; /* the commit waits until the targets of seeks are looked up */
 };
 
 struct krc_group_job_ops {
     void (*advance)(krc *handle); /* in each poll: ends the commit, or begins the next copy */
-    bool (*has)(const struct krc_assigned_partition *assigned); /* an offset stored nowhere else */
+    /*
+     * Whether the commit in progress has an offset for the partition, and is not just a copy of the
+     * offset store.
+     */
+    bool (*has)(const struct krc_assigned_partition *assigned);
     void (*forget)(krc *handle);
 };
 
@@ -200,8 +210,8 @@ struct krc_mirror {
 
 struct krc {
     krc_config *config;
-    struct krc_client *client;    /* the cluster; NULL: log folders */
-    struct krc_log_places places; /* the log folders */
+    struct krc_client *client;    /* the cluster; NULL: log directories */
+    struct krc_log_places places; /* the partitions in log directories */
     struct krc_codecs *codecs;
     krc_error error;
     atomic_bool woken;
@@ -213,7 +223,7 @@ struct krc {
         int (*take)(void *scan, const struct krc_topic_partition *place,
                     const struct krc_item *item, krc_error *error);
         void *scan;
-    } passed; /* who gets the items without records; NULL: nobody */
+    } passed; /* the receiver of items without records; NULL: no receiver */
     struct krc_commit_timer timer;
     struct krc_staging *staging;           /* NULL: the timer commits finished work */
     struct krc_commit_queue *commit_queue; /* NULL: no commit has had to wait */
@@ -233,24 +243,26 @@ struct krc {
     size_t assigned_count, most_assigned;
     uint64_t openings;
     size_t unfinished;       /* how many are not DONE */
-    struct krc_index by_key; /* by krc_partition_key, or by the place of their log folder */
-    struct krc_assigned_partition *last_found; /* by krc_find_assigned */
-    struct krc_assigned_partition *current; /* log folders: the one that is read; NULL: the first */
-    struct krc_assigned_partition *changed; /* those that may have something to commit */
+    struct krc_index by_key; /* by krc_partition_key, or by the address of their krc_log_place */
+    struct krc_assigned_partition *last_found; /* krc_find_assigned tries this partition first */
+    /* Log directories: the partition being read; NULL: the first. */
+    struct krc_assigned_partition *current;
+    struct krc_assigned_partition *changed; /* partitions that may have something to commit */
 
     /* batches and events */
     struct krc_batch *out, *reuse;
     int reuse_count;
     _Atomic(struct krc_batch *) returned; /* by workers, the newest first */
-    atomic_int retries_due;               /* among them */
-    atomic_bool is_delivering; /* it looks at them before it waits, so they need not wake it */
+    atomic_int retries_due;               /* how many of `returned` came from krc_retry */
+    /* The polling thread will check `returned` before it waits, so workers need not wake it. */
+    atomic_bool is_delivering;
     struct krc_pace pace;
-    bool has_released;        /* a batch, since the group last looked */
+    bool has_released; /* a batch was released since the last check that the member is alive */
     struct krc_event *events; /* a ring */
     size_t event_capacity, event_first, event_count, events_dropped;
     const struct krc_event_keeper *event_keeper; /* NULL: the application has the client */
     size_t minor_events;                         /* NOTE and CAUGHT_UP */
-    bool noted_unprotected, noted_lack_of_times, noted_rewind; /* each is told once */
+    bool noted_unprotected, noted_lack_of_times, noted_rewind; /* each is reported once */
 
     /* a member */
     enum krc_joining joining;
@@ -259,22 +271,23 @@ struct krc {
         struct krc_assignment_entry *entries;
         size_t count;
         enum { KRC_SET_GIVEN_UP, KRC_SET_ASSIGNED, KRC_SET_GROWING } state;
-        uint64_t resignations; /* of the member, at the last assigned set */
-    } set;                     /* the newest one of rebalance.sets */
-    struct krc_arena answers;  /* of krc_list_committed */
+        uint64_t resignations; /* the member's `resignations` at the last assigned set */
+    } set; /* the newest set of partitions that was reported under rebalance.sets */
+    struct krc_arena answers; /* holds the results of krc_list_committed */
 
     /* a cluster */
     struct krc_topic_subscription *subscriptions;
-    uint64_t seen_generation;        /* of the metadata; 0: it has to be looked at */
-    uint64_t followed_changes;       /* of the member, when nothing was left to do for them */
+    /* The metadata generation that was last processed; 0: process the metadata again. */
+    uint64_t seen_generation;
+    uint64_t followed_changes;       /* the member's `changes` when all of them were processed */
     struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
-    bool awaits_commit;              /* krc_commit waits for that one, and is next */
-    bool must_mirror;                /* the store has newer offsets than that commit */
-    bool mirror_was_interrupted;     /* in the last krc_commit, and that was noted */
+    bool awaits_commit;              /* krc_commit is waiting for `group_job`, and commits next */
+    bool must_mirror;                /* the store has newer offsets than `group_job` */
+    bool mirror_was_interrupted;     /* the last krc_commit has reported an interrupted copy */
     bool has_group_events;           /* the assignment has changed: krc_poll returns at once */
-    struct krc_stall absence;        /* of assigned partitions that their topics lack */
+    struct krc_stall absence;        /* for reporting assigned partitions that do not exist */
     struct krc_leaving *leaving;     /* krc_leave_async is in progress; NULL: it is not */
-    char *member_id;                 /* of krc_group_metadata */
+    char *member_id;                 /* the copy that krc_group_metadata returns */
 
     /* in the application's event loop */
     bool is_embedded, in_callback, close_asked;

@@ -1,6 +1,4 @@
-/*
- * The consumer's handle: open and close it, and assign partitions.
- */
+/* Opens and closes a consumer, and assigns its partitions. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,7 +24,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);
 }
 
-/* No property is ignored without a word. */
+/* Checks combinations of properties, and reports each property that has no effect. */
 static int check_properties(krc *handle, krc_error *error)
 {
     const krc_config *config = handle->config;
@@ -126,7 +124,7 @@ static void free_batches(krc *handle)
     }
 }
 
-/* All but the client, and what that needs. */
+/* Closes everything except the client and the resources that it needs. */
 static void close_reading(krc *handle)
 {
     krc_client_stop_keeper(handle->client);
@@ -148,7 +146,7 @@ static void close_reading(krc *handle)
     handle->is_closed = true;
 }
 
-/* The application may free what it has given to the consumer. */
+/* Drops the application's callbacks and statistics, which it may free once krc_close returns. */
 static void detach(krc *handle)
 {
     handle->config->note = NULL;
@@ -158,7 +156,9 @@ static void detach(krc *handle)
     krc_wake_embedded(handle);
 }
 
-/* Returns false inside a callback. */
+/*
+ * Marks the consumer as closing.  Returns false inside a callback, where it cannot be closed yet.
+ */
 static bool ask_to_close(krc *handle)
 {
     KRC_HOLD(handle);
@@ -181,7 +181,7 @@ void krc_close(krc *handle)
             detach(handle);
         return; /* consumer/embedded.c calls it after each iteration of the loop */
     }
-    krc_client_close(handle->client); /* before the memory that its answers and notes go to */
+    krc_client_close(handle->client); /* before the memory for its responses and notes is freed */
     free(handle->events);
     free(handle->set.entries);
     free(handle->member_id);

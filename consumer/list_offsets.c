@@ -60,7 +60,10 @@ static void describe_log(const struct krc_log_place *place, struct krc_partition
                                         .eligible_count = -1};
 }
 
-/* Callers list the partitions in their order: continue after the last one. */
+/*
+ * Restarts the listing if its cursor is out of date.  Callers list the partitions in order, so it
+ * usually continues after the previous partition.
+ */
 static void begin_listing(struct krc_listed *listed, const struct krc_metadata *topics, size_t i)
 {
     if (listed->topic_count != topics->count || listed->changes != topics->changes ||
@@ -68,7 +71,10 @@ static void begin_listing(struct krc_listed *listed, const struct krc_metadata *
         *listed = (struct krc_listed){.topic_count = topics->count, .changes = topics->changes};
 }
 
-/* The application may use it until its next poll.  Without memory, the list is empty. */
+/*
+ * Copies a list of broker ids if there is a heartbeat thread, because the application may use the
+ * list until its next poll.  If out of memory, the list is empty.
+ */
 static void copy_ids(struct krc_client *client, const int32_t **ids, int32_t *count)
 {
     if (client->keeper == NULL || *count <= 0)
@@ -217,7 +223,7 @@ static bool is_same_partition(const struct krc_offset_query *a, const struct krc
     return a->partition == b->partition && strcmp(a->topic, b->topic) == 0;
 }
 
-/* Only once: an old log has many such partitions. */
+/* Reports a partition without timestamps, but only once: an old log has many such partitions. */
 static void note_lack_of_times(krc *handle, const struct krc_log_place *place)
 {
     char text[240];
@@ -228,8 +234,10 @@ static void note_lack_of_times(krc *handle, const struct krc_log_place *place)
     krc_note_topic(handle, place->topic, text);
 }
 
-/* Answers the first queries, as long as they are about the same partition, with a log of its own
- * that does not disturb reading.  Returns how many. */
+/*
+ * Answers the leading queries that are about the same partition, and returns their number.  It
+ * opens the log separately, so that reading is not disturbed.
+ */
 static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t count)
 {
     struct krc_folder_source source = {0};
@@ -260,7 +268,7 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
 
 /* ---- Offsets of a cluster ------------------------------------------------------------------- */
 
-/* False: no broker has to be asked. */
+/* Converts an offset query to a query for the cluster.  Returns false if no request is needed. */
 static bool put(krc *handle, struct krc_offset_query *q, struct krc_partition_query *question)
 {
     struct krc_topic *topic =
@@ -282,7 +290,7 @@ static bool put(krc *handle, struct krc_offset_query *q, struct krc_partition_qu
     case KRC_HIGH_WATERMARK:
         question->timestamp = KRC_TIMESTAMP_LATEST;
         return true;
-    case KRC_OFFSET_FOR_TIME: /* its search has the question */
+    case KRC_OFFSET_FOR_TIME: /* krc_time_search_ask fills in the rest */
         return true;
     case KRC_MAX_TIMESTAMP_OFFSET:
         question->timestamp = KRC_TIMESTAMP_MAX;
@@ -321,7 +329,7 @@ struct open_query {
     bool is_answered;
 };
 
-/* False: it needs another question. */
+/* Applies a response to a query.  Returns false if a search by time needs another request. */
 static bool take_answer(struct open_query *open, const struct krc_partition_query *answer)
 {
     struct krc_offset_query *q = open->query;

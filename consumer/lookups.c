@@ -45,7 +45,10 @@ struct group_lookup {
     char *metadata;
 };
 
-/* It takes several requests to be sure that a topic is missing, so all topics share them. */
+/*
+ * Loads the metadata of all unknown topics together, because it takes several requests to be sure
+ * that a topic is missing.
+ */
 static int load_unknown_topics(struct krc_client *client, const struct krc_committed_query *queries,
                                size_t count, krc_error *error)
 {
@@ -61,7 +64,7 @@ static int load_unknown_topics(struct krc_client *client, const struct krc_commi
     return rc == KRC_E_NOT_FOUND ? KRC_OK : rc;
 }
 
-/* Whether those requests have shown that the partition does not exist. */
+/* Returns whether the loaded metadata shows that the partition does not exist. */
 static bool is_known_missing(const struct krc_metadata *metadata,
                              const struct krc_committed_query *q)
 {
@@ -70,7 +73,7 @@ static bool is_known_missing(const struct krc_metadata *metadata,
            (topic->error_code == 0 || krc_topic_is_gone(topic));
 }
 
-/* `questions` and `lookups` have room for all queries. */
+/* Fetches the group's offsets.  `questions` and `lookups` must have room for all queries. */
 static int ask_coordinator(krc *handle, struct krc_committed_query *queries, size_t count,
                            struct krc_partition_query *questions, struct group_lookup *lookups,
                            krc_error *error)

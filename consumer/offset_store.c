@@ -61,7 +61,8 @@ int krc_check_store(krc *handle, krc_error *error)
     if (handle->store == NULL || handle->cluster_checked)
         return KRC_OK;
     if (krc_cluster_id_here(&here)[0] == '\0') {
-        handle->cluster_checked = handle->client == NULL; /* folders will not name it later */
+        /* Log directories will not get an id later. */
+        handle->cluster_checked = handle->client == NULL;
         return KRC_OK;
     }
     int rc = krc_take_cluster(handle->store, krc_store_group(handle->config), &here, error);

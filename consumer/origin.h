@@ -18,7 +18,7 @@
 /* The start of a partition's assignment, or the target of its last seek. */
 struct krc_reading_origin {
     int64_t start;            /* as the application gave it: an offset, KRC_LATEST and so on */
-    int64_t offset;           /* where that start has led; -1: not known yet */
+    int64_t offset;           /* the offset that `start` resolved to; -1: not known yet */
     struct krc_uuid topic_id; /* of the topic that `offset` is in */
     int64_t rows_from_ms;     /* a row with this commit time or a later one overrides the origin */
     int64_t end;              /* the offset that `until` stood for; KRC_NO_END: not known */
@@ -42,8 +42,11 @@ static inline void krc_origin_free(struct krc_reading_origin *origin)
     free(origin->unsaved);
 }
 
-/* Call it before the position jumps, with the point that the tracker has reached.  Only the first
- * call counts.  A start at a stored offset needs no origin, because that row is still there. */
+/*
+ * Records the offset that the origin resolved to.  Call it before the position jumps, with the
+ * point that the tracker has reached.  Only the first call counts.  A start at a stored offset
+ * needs no origin, because that row is still there.
+ */
 static inline void krc_origin_locate(struct krc_reading_origin *origin,
                                      const struct krc_tracker *tracker,
                                      const struct krc_commit_position *reached)

@@ -7,7 +7,7 @@
 
 enum {
     CALM_INTERVALS = 10, /* before batches grow again: the slow records are committed by then */
-    SHRINK_MAX = 16,     /* a process that was suspended needs no tiny batches */
+    SHRINK_MAX = 16,     /* the largest divisor, so that a suspended process gets no tiny batches */
     STRIKES_MAX = 3,
 };
 
@@ -24,7 +24,10 @@ void krc_pace_poll(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms, in
     pace->polled_ms = now_ms;
 }
 
-/* Slow records of several partitions may take turns, so the suspect changes ever more rarely. */
+/*
+ * Returns whether the same record has been too slow STRIKES_MAX times.  Slow records of several
+ * partitions may alternate, so the suspect is replaced at doubling intervals.
+ */
 static bool is_hopeless(struct krc_pace *pace, const struct krc_paced_batch *slow)
 {
     const struct krc_paced_batch *suspect = &pace->suspect;

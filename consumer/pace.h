@@ -18,19 +18,20 @@ struct krc_paced_batch {
 
 struct krc_pace {
     int64_t records_max;           /* max.poll.records, or less */
-    struct krc_paced_batch handed; /* since the last poll */
-    struct krc_paced_batch slow;   /* the last one, if it took too long */
+    struct krc_paced_batch handed; /* the batch delivered since the last poll */
+    struct krc_paced_batch slow;   /* the last batch, if it took too long */
     int64_t polled_ms, took_ms;
     int64_t shrunk_ms;
-    uint64_t losses;                /* of the member, as far as they were looked at */
-    struct krc_paced_batch suspect; /* a single record that was lost */
-    unsigned strikes, others;       /* how often that one was lost; and others since */
+    uint64_t losses;                /* the member's `losses` that were already handled */
+    struct krc_paced_batch suspect; /* a single record during which the partitions were lost */
+    /* How many losses `suspect` has caused, and how many other records have. */
+    unsigned strikes, others;
 };
 
-/* At each poll.  `allowed_ms`: how long the application may stay away. */
+/* Times the last batch.  Call it in each poll.  `allowed_ms` is the limit between two polls. */
 void krc_pace_poll(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms, int64_t configured);
 
-/* The member has lost its partitions. */
+/* The result of krc_pace_lost, which is called when the member has lost its partitions. */
 enum krc_pace_verdict {
     KRC_PACE_BLAMELESS,
     KRC_PACE_SHRUNK,

@@ -22,7 +22,7 @@ static void leave_history(struct krc_assigned_partition *assigned,
         assigned->divergence = reset->to;
 }
 
-/* A seek has led into a log that was truncated or recreated. */
+/* Begins a new history, after a seek into a log that was truncated or recreated. */
 static void begin_history(struct krc_assigned_partition *assigned, bool is_recreated)
 {
     krc_history_begin(&assigned->history);
@@ -118,7 +118,7 @@ static int read_store(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;
     if (handle->client != NULL)
-        krc_store_jobs_wait(handle); /* they use the store, too */
+        krc_store_jobs_wait(handle); /* background commits use the store, too */
     KRC_TRY(krc_check_store(handle, error));
     return krc_assigned_load(assigned, error);
 }
@@ -144,7 +144,7 @@ int krc_assigned_open_or_end(struct krc_assigned_partition *assigned, krc_error 
     return rc;
 }
 
-/* The application has got an error for a truncated or recreated log, and its seek is the answer. */
+/* Accepts a truncated or recreated log, because the application has seeked after the error. */
 static void accept_divergence(struct krc_assigned_partition *assigned)
 {
     begin_history(assigned, assigned->tracker.offsets.cause == KRC_CAUSE_RECREATED);
@@ -171,7 +171,10 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
 
 /* ---- Read ----------------------------------------------------------------------------------- */
 
-/* An offset store needs the account up to any offset that is committed, so it remembers more batches. */
+/*
+ * Ensures that there is memory for the next delivery.  An offset store needs the account up to any
+ * committed offset, so with a store more deliveries are kept before they are merged.
+ */
 static int reserve_delivery(const krc *handle, struct krc_work *work, krc_error *error)
 {
     enum { KEPT_FOR_STORE = 65536 };
@@ -254,7 +257,7 @@ void krc_assigned_end(struct krc_assigned_partition *assigned)
 void krc_assigned_remove(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
-    krc_store_jobs_wait(handle); /* they lead to it */
+    krc_store_jobs_wait(handle); /* background commits point to the partition */
     for (struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)
         if (batch->assigned == assigned)
             batch->assigned = NULL;

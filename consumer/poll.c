@@ -1,6 +1,6 @@
 /*
- * Implements krc_poll, which opens the partitions that metadata has, and chooses the one to read
- * next.
+ * Implements krc_poll.  It opens partitions once their metadata is known, and chooses the partition
+ * to read next.
  */
 #include <poll.h>
 #include <stdio.h>
@@ -20,7 +20,7 @@ static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
     return krc_error_is(krc_refusal_kind(code), rc, error);
 }
 
-/* An error of the offset store concerns all partitions, and is reported once. */
+/* Ends all waiting partitions, so that a store error, which concerns them all, is reported once. */
 static void end_waiting(krc *handle)
 {
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
@@ -28,7 +28,7 @@ static void end_waiting(krc *handle)
             krc_assigned_end(a);
 }
 
-/* It may have been added a moment ago. */
+/* Refreshes the metadata for a missing partition, which may have been added a moment ago. */
 static void await_partition(const struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
@@ -97,7 +97,7 @@ int krc_follow_metadata(krc *handle, krc_error *error)
             generation = 0; /* its stored offset is about to change */
         else
             KRC_TRY(open_known(a, error));
-    handle->seen_generation = generation; /* after an error the rest is still to be looked at */
+    handle->seen_generation = generation; /* not set after an error, so that the loop runs again */
     return KRC_OK;
 }
 
@@ -108,7 +108,7 @@ static bool is_stopped(const krc *handle)
     return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
 }
 
-/* One partition after the other; paused ones are left out. */
+/* Gets the next batch from log directories, reading one unpaused partition after the other. */
 static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_assigned_partition *assigned =
@@ -199,7 +199,7 @@ static bool has_nothing_to_wait_for(const krc *handle)
     return krc_ended(handle) && !krc_is_committing(handle) && handle->leaving == NULL;
 }
 
-/* Before any wait.  From now on, workers wake the loop themselves. */
+/* Makes workers wake the loop when they return a batch.  Call it before any wait. */
 static void stop_delivering(krc *handle)
 {
     if (atomic_exchange(&handle->is_delivering, false) && handle->client != NULL &&
@@ -207,7 +207,7 @@ static void stop_delivering(krc *handle)
         krc_loop_wake(handle->client->loop);
 }
 
-/* Log directories have no event loop in which the pause of krc_retry_store_later could pass. */
+/* Sleeps before the store is read again, because log directories have no event loop to wait in. */
 static void wait_for_store(krc *handle, int timeout_ms)
 {
     enum { PAUSE_MS = 100 }; /* it is short, because krc_wakeup cannot end it */
@@ -215,11 +215,15 @@ static void wait_for_store(krc *handle, int timeout_ms)
     handle->store_backoff_ms = 0;
 }
 
-/* The loop runs at least once, however short the time is.  `out` NULL: no batch is wanted. */
+/*
+ * Polls until there is a batch or the timeout expires.  Even with the shortest timeout, the event
+ * loop runs once before it gives up.  If `out` is NULL, no batch is delivered.
+ */
 static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
 {
     int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0; /* a batch that is ready needs no clock */
-    krc_batches_take_back(handle); /* first: they show that the member is alive */
+    /* First, because returned batches show that the member is alive. */
+    krc_batches_take_back(handle);
     if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_run(handle->client->loop, 0); /* the group may have news since the last batch */
     else if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
@@ -269,7 +273,7 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
         krc_arena_reset(&handle->client->copies);
         krc_keeper_owner_polls(handle->client->keeper);
     }
-    if (handle->error.code != KRC_OK || handle->error.partition != -1) /* it is large */
+    if (handle->error.code != KRC_OK || handle->error.partition != -1) /* clearing it is slow */
         handle->error =
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
     int rc = handle->is_embedded ? krc_fail(&error, KRC_E_STATE,

@@ -12,7 +12,9 @@ static int64_t lag_of(const struct krc_config *config, const struct krc_log_offs
     return end < 0 || position < 0 ? -1 : end > position ? end - position : 0;
 }
 
-/* The state machine knows only commits since the last seek or reset. */
+/*
+ * Returns the committed offset.  krc_offsets knows only the commits since the last seek or reset.
+ */
 static int64_t committed_of(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;

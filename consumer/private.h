@@ -1,7 +1,7 @@
 /*
  * The functions that the files of the consumer share.  consumer/handle.h has their types.
  *
- * A call goes from the files below to those above, never back:
+ * A file calls only files that are listed above it:
  *
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
@@ -17,14 +17,14 @@
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
  *     rebalance.c, group_leave.c     how a member gets partitions, and gives them up
- *     group_member.c, group_alone.c  a coordinator decides which; or it gets all
+ *     group_member.c, group_alone.c  a member with a coordinator; a member without one
  *     group_calls.c                  krc_join, and the other calls of a member
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
- *     between_polls.c                what the heartbeat thread does in their absence
+ *     between_polls.c                what the heartbeat thread does between polls
  *
- * None of them has rules about unfinished work: they pass events to offsets/work.h, and ask it.
- * The handle owns all of it; topics and connections belong to the client (consumer/driver/).
+ * The rules about unfinished work are all in offsets/work.h, to which these files pass events.
+ * The handle owns their state; topics and connections belong to the client (consumer/driver/).
  */
 #ifndef KRC_CONSUMER_PRIVATE_H
 #define KRC_CONSUMER_PRIVATE_H
@@ -37,38 +37,38 @@ enum { KRC_EVENTS_KEPT = 1024, KRC_EVENTS_PER_PARTITION = 4 };
 
 void krc_push_event(krc *handle, const struct krc_event *event);
 
-/* A note about a topic ("": none), as an event or by the function that the configuration has. */
+/* Reports a note about a topic ("": no topic), to the configured callback or else as an event. */
 krc_noted_fn krc_note_kind;
 void krc_note_topic(void *handle, const char *topic, const char *text); /* KRC_KIND_OTHER */
 
-/* An error of a poll goes to the metrics and to the log. */
+/* Counts a poll's error in the metrics, and logs it. */
 void krc_count_error(krc *handle, const krc_error *error);
 
-/* Without topic ids a recreated topic cannot be recognised. */
+/* Warns, once, that a recreated topic cannot be detected because there are no topic ids. */
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place);
 
 /* ---- batches.c ------------------------------------------------------------------------------ */
 
-/* A batch to be filled, a used one if possible; NULL: out of memory. */
+/* Returns a batch to fill, reusing a released batch if possible; NULL: out of memory. */
 struct krc_batch *krc_batch_new(krc *handle);
 void krc_batch_recycle(struct krc_batch *batch);
 
-/* It is the application's, until krc_release. */
+/* Gives the batch to the application, which owns it until krc_release. */
 void krc_batch_hand_out(struct krc_batch *batch);
 
-/* Whether a callback has seeked or unassigned its partition since it was read. */
+/* Returns whether a callback has seeked or unassigned the partition since the batch was read. */
 bool krc_batch_is_stale(const struct krc_batch *batch);
 
-/* Lets go of the response that its records are in. */
+/* Drops the batch's reference to the response that holds its records. */
 void krc_batch_drop_memory(struct krc_batch *batch);
 
-/* Also one that a worker has returned. */
+/* Releases a batch.  Unlike krc_release, it also accepts a batch that a worker has returned. */
 void krc_batch_release(struct krc_batch *batch);
 
 /* Applies the calls of krc_done and krc_retry so far. */
 void krc_batches_take_back(krc *handle);
 
-/* Whether a krc_retry is among them. */
+/* Returns whether a krc_retry is waiting to be applied. */
 static inline bool krc_is_retry_due(const krc *handle)
 {
     return atomic_load(&handle->retries_due) > 0;
@@ -92,7 +92,7 @@ int krc_refuse_sink(const krc *handle, krc_error *error) KRC_MUST_USE;
  * is known. */
 int krc_check_store(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* The store could not be read.  Polls leave it alone for a while, and then try again. */
+/* Schedules another attempt, with a backoff, after the store could not be read. */
 void krc_retry_store_later(krc *handle);
 
 /* The source that the handle reads. */
@@ -103,19 +103,22 @@ struct krc_cluster_here krc_handle_here(const krc *handle);
 struct krc_assigned_partition *krc_find_assigned(const krc *handle, const char *topic,
                                                  int32_t partition);
 
-/* Of `topic` in a cluster, whose metadata need not be known yet, or of a log folder. */
+/*
+ * Adds an assigned partition, either of `topic` in a cluster, whose metadata need not be known yet,
+ * or of `log` in a log directory.
+ */
 int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
                      int32_t partition, int64_t start, int64_t until,
                      struct krc_assigned_partition **out, krc_error *error) KRC_MUST_USE;
 
-/* Takes it out of all lists, and frees it.  No commit may be in progress. */
+/* Removes the partition from all lists, and frees it.  No commit may be in progress. */
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
-void krc_free_assigned(krc *handle); /* all */
+void krc_free_assigned(krc *handle); /* frees all assigned partitions */
 
 /* KRC_E_STATE: the consumer is a member of a group, which assigns its partitions. */
 int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
 
-/* NULL: no coordinator knows the consumer, nor is meant to. */
+/* Returns the membership, or NULL if the consumer is not joining or in a coordinator's group. */
 static inline struct krc_membership *krc_member_of(const krc *handle)
 {
     bool has_one = handle->client != NULL && handle->joining != KRC_NOT_JOINED;
@@ -127,7 +130,9 @@ static inline bool krc_is_giving_up(const krc *handle)
     return handle->joining == KRC_UNSUBSCRIBING || handle->joining == KRC_REJOINING;
 }
 
-/* Whether KRC_STORED means anything, and commits have a place to go. */
+/*
+ * Returns whether the consumer has an offset store or a group, which KRC_STORED and commits need.
+ */
 static inline bool krc_has_offsets(const krc *handle)
 {
     return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
@@ -139,10 +144,10 @@ static inline bool krc_has_new_metadata(const krc *handle)
     return handle->client->cluster.metadata.generation != handle->seen_generation;
 }
 
-/* There may be more to read: the application's loop must not wait. */
+/* Wakes the application's loop for an embedded consumer, because there may be more to read. */
 void krc_wake_embedded(krc *handle);
 
-/* It was read or acknowledged: the next commit looks at it. */
+/* Marks a partition that was read or acknowledged, so that the next commit considers it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
 /* ---- commit_holds.c ------------------------------------------------------------------------- */
@@ -159,14 +164,20 @@ bool krc_watch_holds(krc *handle, int64_t now_ms);
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope);
 
-/* Sets `committing` of all in handle->changed to that; returns how many have an offset. */
+/*
+ * Sets `committing` to krc_committable's result for each partition in handle->changed.  Returns how
+ * many partitions have an offset to commit.
+ */
 size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
 
-/* What an offset store gets for `committing`. */
+/* Returns the position that an offset store gets for `committing`. */
 struct krc_commit_position krc_assigned_point(const struct krc_assigned_partition *assigned);
 bool krc_assigned_settled(const struct krc_assigned_partition *assigned);
 
-/* A partition as it was when a commit began.  It ignores the result as far as it has moved since. */
+/*
+ * Identifies a partition's state when a commit began.  If the position has jumped or the history
+ * has changed since, the commit's result is partly or wholly ignored.
+ */
 struct krc_commit_stamp {
     uint64_t opening;
     uint32_t seek_generation;
@@ -186,7 +197,7 @@ static inline bool krc_is_committing(const krc *handle)
 
 /* ---- commit_group.c: commits to a group of the cluster -------------------------------------- */
 
-/* Whether group.id in the cluster is the offset store, or has a copy of it. */
+/* Returns whether offsets go to group.id in the cluster, directly or as a copy of the store. */
 bool krc_commits_to_group(const krc *handle);
 
 /* Begins to commit acknowledged offsets, or those of the offset store if there is one.
@@ -224,10 +235,10 @@ static inline void krc_store_jobs_wait(krc *handle)
 
 /* ---- partition.c ---------------------------------------------------------------------------- */
 
-/* Looks up what the store has of it. */
+/* Loads the partition's offset and history from the store. */
 int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
-/* Opens its source at `start`, after krc_assigned_load. */
+/* Opens the partition's source at `start`.  Call it after krc_assigned_load. */
 int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
                          krc_error *error) KRC_MUST_USE;
 
@@ -236,10 +247,13 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
 int krc_assigned_open_or_end(struct krc_assigned_partition *assigned,
                              krc_error *error) KRC_MUST_USE;
 
-/* One that is DONE continues at its `start`. */
+/* Reopens a partition that is DONE, at its `start`. */
 int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
-/* KRC_ITEM_RECORDS: they are in the batch; KRC_ITEM_WAIT; KRC_ITEM_END; or an error. */
+/*
+ * Reads the partition's next batch.  Returns KRC_ITEM_RECORDS if `batch` was filled; otherwise
+ * KRC_ITEM_WAIT, KRC_ITEM_END or an error.
+ */
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
                       krc_error *error) KRC_MUST_USE;
 
@@ -248,13 +262,13 @@ void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused);
 /* Returns the offset that `until` has turned out to be; KRC_NO_END: it is not known yet. */
 int64_t krc_assigned_known_end(const struct krc_assigned_partition *assigned);
 
-/* Gives that offset back to an open partition whose position has returned to earlier records. */
+/* Restores the result of krc_assigned_known_end in an open partition that was rewound. */
 void krc_assigned_keep_end(struct krc_assigned_partition *assigned, int64_t end);
 
-/* Closes its source, at its end or after an error; krc_position still knows it. */
+/* Closes the partition's source, at its end or after an error.  krc_position still works. */
 void krc_assigned_end(struct krc_assigned_partition *assigned);
 
-/* Unassigns it. */
+/* Unassigns the partition. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
 /* ---- commit_seeks.c ------------------------------------------------------------------------- */
@@ -265,18 +279,18 @@ int krc_await_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- commit.c, commit_timer.c --------------------------------------------------------------- */
 
-/* Waits for those in the background, and in the queue.  Their callbacks get their results. */
+/* Waits for background and queued commits.  Their results go to their callbacks. */
 int krc_await_commits(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* With commit.to.group: copies the store's offsets to the group, and waits where that is allowed. */
 void krc_copy_to_group(krc *handle);
 
-/* krc_commit and krc_commit_async. */
+/* These do the work of krc_commit and krc_commit_async. */
 int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error) KRC_MUST_USE;
 int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                      krc_error *error) KRC_MUST_USE;
 
-/* From now on polls watch what holds commits back, and commit under enable.auto.commit. */
+/* Starts the timer with which polls watch for holds, and commit under enable.auto.commit. */
 void krc_commit_timer_start(krc *handle);
 
 /* Between polls: begins a timed commit that is due.  It calls no callback of the application. */
@@ -293,10 +307,10 @@ void krc_assigned_locate_origin(struct krc_assigned_partition *assigned);
 /* Ends the partition, and forgets what it has loaded from the store, which may be rolled back. */
 void krc_assigned_forget(struct krc_assigned_partition *assigned);
 
-/* The application has finished records of it. */
+/* Records that the application has finished records of the partition. */
 void krc_assigned_progressed(struct krc_assigned_partition *assigned);
 
-/* Moves the position, after its work has been told why. */
+/* Moves the position.  The caller must first record the seek or retry in assigned->work. */
 int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset,
                       krc_error *error) KRC_MUST_USE;
 
@@ -306,34 +320,34 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset,
 int krc_report_moved(krc *handle, enum krc_event_type type, const char *topic, int32_t partition,
                      krc_error *error) KRC_MUST_USE;
 
-/* Raises the event of that set.  False: there is none. */
+/* Raises the event for the set that krc_report_moved has collected.  False: nothing was raised. */
 bool krc_report_set(krc *handle, enum krc_event_type type, bool even_if_empty);
 
-/* Assigns it at its committed offset, and reports that. */
+/* Assigns a partition at its committed offset, and reports the assignment. */
 int krc_accept_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
                         int32_t partition, bool is_new, krc_error *error) KRC_MUST_USE;
 
-/* Takes the step of a revocation that is due.  1: the partition may go. */
+/* Takes the next step of a revocation.  Returns 1 once the partition may be removed. */
 int krc_revoke_assigned(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
-/* The same for all partitions, which it removes then. */
+/* Calls krc_revoke_assigned for all partitions, and removes each partition that is ready. */
 int krc_revoke_all(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* One commit for all that are revoked. */
+/* Commits the offsets of all revoked partitions together. */
 void krc_commit_revoked(krc *handle);
 
 /* ---- group_leave.c -------------------------------------------------------------------------- */
 
-/* Unassigns it, and lets the group have it. */
+/* Unassigns the partition, and releases it to the group. */
 void krc_release_owned(krc *handle, struct krc_owned_partition *owned);
 
-/* Unassigns all, and tells the coordinator. */
+/* Unassigns all partitions, and tells the coordinator that the member leaves. */
 void krc_quit_group(krc *handle);
 
-/* In each poll, while handle->leaving. */
+/* Advances krc_leave_async.  Each poll calls it while handle->leaving is set. */
 void krc_advance_leaving(krc *handle);
 
-/* The `close` and `lingers` of a group. */
+/* The `close` and `lingers` operations of a group's krc_assigner. */
 void krc_leave_on_close(krc *handle);
 bool krc_is_still_leaving(const krc *handle);
 
@@ -350,7 +364,7 @@ int krc_begin_alone(krc *handle, const char *const *topics, size_t count,
 bool krc_source_find(const krc *handle, const char *topic, int32_t number,
                      struct krc_partition *partition);
 
-/* Loads its topic if need be.  KRC_E_NOT_FOUND: there is no such partition. */
+/* Loads the partition's topic if necessary.  KRC_E_NOT_FOUND: there is no such partition. */
 int krc_await_partition(krc *handle, const char *topic, int32_t partition,
                         krc_error *error) KRC_MUST_USE;
 
@@ -359,16 +373,18 @@ int krc_await_partition(krc *handle, const char *topic, int32_t partition,
 /* Takes batches back from workers, and ends or begins commits. */
 void krc_advance_commits(krc *handle);
 
-/* Advances the group and subscriptions, and opens what newer metadata has. */
+/* Advances the group and subscriptions, and opens the partitions that new metadata shows. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* The next batch that is ready: 1; 0: none; or the error of a partition. */
+/* Gets the next batch.  Returns 1, 0 if no batch is ready, or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;
 
 /* krc_open for the tools.  They use the client directly, so this ignores work.between.polls. */
 int krc_open_for_tool(krc **handle, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* `loop` and `iterate` (consumer/driver/loop.h): the application's, or NULL. */
+/*
+ * Opens a consumer.  `loop` and `iterate` (consumer/driver/loop.h) are NULL unless it is embedded.
+ */
 int krc_open_handle(krc **handle, const krc_config *config, struct uv_loop_s *loop,
                     bool (*iterate)(void *handle), krc_error *error) KRC_MUST_USE;
 

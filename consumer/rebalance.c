@@ -91,7 +91,10 @@ int krc_accept_assigned(krc *handle, struct krc_topic *topic, const struct krc_l
     return rc;
 }
 
-/* The application must have had a chance to see the event, and to return its batches. */
+/*
+ * Returns whether a revoked partition must stay for now.  The application must have had a chance to
+ * see the event, and to return its batches.
+ */
 static bool is_needed(const krc *handle, const struct krc_assigned_partition *assigned)
 {
     if (handle->has_group_events && assigned->revocation == KRC_REVOKE_REPORTED)
@@ -106,8 +109,10 @@ static bool is_needed(const krc *handle, const struct krc_assigned_partition *as
     return false;
 }
 
-/* Notify, wait until no batch is out, commit what was acknowledged.  The rest is delivered again
- * elsewhere. */
+/*
+ * A revocation notifies the application, waits until it holds no batch, and commits what it has
+ * acknowledged.  The partition's next owner gets the remaining records again.
+ */
 int krc_revoke_assigned(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;

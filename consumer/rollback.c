@@ -1,12 +1,14 @@
 /*
- * Returns partitions to what the offset store has, for krc_rollback and for a seek to KRC_STORED.
+ * Moves partitions back to their stored offsets, for krc_rollback and for a seek to KRC_STORED.
  * Neither call reads the database, which may still be locked: a later poll does that.
  */
 #include "consumer/private.h"
 
 /* ---- When the row has been read again -------------------------------------------------------- */
 
-/* Reading from the origin does not meet the resets from before the seek again. */
+/*
+ * Restores the resets from before the seek, because reading from the origin will not repeat them.
+ */
 static int restore_unsaved(struct krc_assigned_partition *assigned, krc_error *error)
 {
     struct krc_history *history = &assigned->history, copy;
@@ -19,7 +21,10 @@ static int restore_unsaved(struct krc_assigned_partition *assigned, krc_error *e
     return KRC_OK;
 }
 
-/* With the origin's topic id, the source notices if the topic was recreated since. */
+/*
+ * Opens the partition at its origin.  With the origin's topic id, the source notices if the topic
+ * was recreated since.
+ */
 static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_reading_origin *origin = &assigned->origin;

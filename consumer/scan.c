@@ -74,7 +74,7 @@ void krc_scan_clear(struct krc_scan *scan)
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-/* A cluster's consumer without partitions never ends. */
+/* Returns whether all ranges have ended.  In a cluster, krc_ended is false without partitions. */
 static bool has_ended(const struct krc_scan *scan)
 {
     return scan->assigned == 0 || krc_ended(scan->handle);
@@ -142,7 +142,7 @@ static int pass_batch(struct krc_scan *scan, krc_batch *batch, krc_error *error)
     return rc < 0 ? rc : rc != KRC_SCAN_ENOUGH;
 }
 
-/* A range fails only once, so no error can repeat for ever. */
+/* Reports a range's failure.  A range fails only once, so no error can repeat for ever. */
 static int pass_failure(struct krc_scan *scan, int rc, const krc_error *failure, krc_error *error)
 {
     struct krc_scan_range *range = find_range(scan, failure->topic, failure->partition);

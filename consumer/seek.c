@@ -10,7 +10,7 @@ static int set_paused(krc *handle, const char *topic, int32_t partition, bool pa
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
     if (!paused && assigned->paused && assigned != handle->current)
-        handle->current = NULL; /* log folders: it may be before the one that is read */
+        handle->current = NULL; /* log directories: the partition may precede the current one */
     krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
     krc_wake_embedded(handle);
     return KRC_OK;
@@ -41,7 +41,7 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, k
     assigned->start = offset;
     if (assigned->state == KRC_ASSIGNED_DONE)
         KRC_TRY(krc_assigned_reopen(assigned, error));
-    /* its earlier batches are judged by the target */
+    /* open it now: the target decides which earlier batches still hold commits back */
     bool is_urgent = assigned->work.has_delivered && assigned->has_target;
     int rc = is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
     bool is_locked = rc == KRC_E_BUSY && assigned->state == KRC_ASSIGNED_WAITING;
@@ -70,7 +70,9 @@ static void move_origin(struct krc_assigned_partition *assigned, int64_t offset)
     *origin = krc_origin_at(offset);
 }
 
-/* The commit that stores the resets from before a seek may be rolled back. */
+/*
+ * Copies the uncommitted resets at a seek, because the commit that stores them may be rolled back.
+ */
 static int keep_unsaved(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_history *history = &assigned->history;

@@ -1,6 +1,4 @@
-/*
- * Subscriptions: partitions are assigned as the cluster's metadata shows them.
- */
+/* Implements krc_subscribe, which assigns partitions as the cluster's metadata shows them. */
 #include "base/names.h"
 #include "consumer/private.h"
 
@@ -40,7 +38,10 @@ static int follow(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
-/* If the partitions have ended at a time, others with earlier records may have been created. */
+/*
+ * Looks for new partitions once all have reached an end timestamp, because a new partition may have
+ * earlier records.
+ */
 static void refresh(krc *handle)
 {
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)

@@ -1,6 +1,6 @@
 /*
  * Implements krc_done and krc_retry, which any thread may call.  A worker only pushes its batch
- * onto a stack; the thread that uses the handle takes them all at once.
+ * onto a stack; the thread that uses the handle takes all the batches at once.
  */
 #include "consumer/private.h"
 
@@ -33,7 +33,7 @@ static void take_done(krc_batch *batch)
     krc_note_released(assigned);
 }
 
-/* Unlike a seek, it keeps the end and the leader epochs. */
+/* Rewinds the position for a retry.  Unlike a seek, it keeps the end offset and leader epochs. */
 static int go_back(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     struct krc_offsets before = assigned->tracker.offsets;

@@ -92,10 +92,10 @@ const char *krc_alias_value(struct krc_alias alias, const char *value, char room
 {
     const char *name = alias.name != NULL ? alias.name : "";
     if (strcmp(name, "ssl.ca.location") == 0 && strcmp(value, "probe") == 0)
-        return ""; /* the system's */
+        return ""; /* the system's trust store */
     if (*value != '\0' &&
         (strcmp(name, "ssl.key.location") == 0 || strcmp(name, "ssl.certificate.location") == 0)) {
-        snprintf(room, KRC_ALIAS_ROOM, "file:%s", value); /* if it is cut, it is too long to open */
+        snprintf(room, KRC_ALIAS_ROOM, "file:%s", value); /* if truncated, it is too long to open */
         return room;
     }
     char *end;

@@ -10,10 +10,10 @@ struct krc_alias {
     const char *name, *property; /* static; `name` NULL: none */
 };
 
-/* Goes to the next alias, from a zeroed one on; false: there are no more. */
+/* Advances to the next alias; start with a zeroed struct.  Returns false after the last alias. */
 bool krc_alias_next(struct krc_alias *alias);
 
-/* A name that is no alias is its own `property`. */
+/* Looks up an alias.  If `name` is not an alias, the result's `property` is `name` itself. */
 struct krc_alias krc_alias_find(const char *name);
 
 #define KRC_REGISTRY "schema.registry."
@@ -21,14 +21,18 @@ struct krc_alias krc_alias_find(const char *name);
 /* "ssl.X" for "schema.registry.ssl.X"; any other name is returned as it is. */
 const char *krc_without_registry(const char *name);
 
-/* Whether librdkafka has both this alias and its property, and the alias is the one that counts for
- * a consumer.  `name` may be NULL. */
+/*
+ * Whether librdkafka has both this alias and its property, and the alias takes precedence for a
+ * consumer.  `name` may be NULL.
+ */
 bool krc_alias_overrides(const char *name);
 
 enum { KRC_ALIAS_ROOM = 4200 };
 
-/* The value as the property has it: some aliases count in other units, or name a file.  It
- * may be in `room`. */
+/*
+ * Converts an alias's value to the property's form: some aliases use other units, or name a file.
+ * The result may point into `room`.
+ */
 const char *krc_alias_value(struct krc_alias alias, const char *value, char room[KRC_ALIAS_ROOM]);
 
 /* "true" or "false" for librdkafka's t, f, 1 and 0; else the value. */

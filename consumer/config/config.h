@@ -48,7 +48,7 @@ struct krc_logger {
 
 /* Limits on what a client reads, which no property can express.  All zero: there are none. */
 struct krc_confinement {
-    const char *cluster_id; /* any other cluster is refused; NULL or "": any will do */
+    const char *cluster_id; /* any other cluster is refused; NULL or "": any cluster */
     /* Whether a group member subscribes to a topic.  It is called from any thread. */
     bool (*covers)(void *arg, const char *topic, bool is_internal);
     void *arg;
@@ -66,10 +66,11 @@ struct krc_config {
     char *store_file;              /* "": none */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
-    const char *against_commits;   /* an ignored property that stops other clients' commits */
-    int64_t new_losses_only;       /* replay.new.losses.only: 0 or 1 */
-    int64_t read_uncommitted;      /* isolation.level */
-    int64_t reset_policy;          /* auto.offset.reset: enum krc_reset_policy */
+    /* The name of an ignored property whose value turns off commits in other clients. */
+    const char *against_commits;
+    int64_t new_losses_only;  /* replay.new.losses.only: 0 or 1 */
+    int64_t read_uncommitted; /* isolation.level */
+    int64_t reset_policy;     /* auto.offset.reset: enum krc_reset_policy */
     int64_t reset_duration_ms;
     int64_t max_message_bytes;
     int64_t max_decompressed_bytes;
@@ -137,7 +138,8 @@ struct krc_config {
     int64_t connect_types;       /* decode.connect.types: 0 or 1 */
     int64_t registry_connect_ms, registry_read_ms, registry_proxy_port;
 
-    krc_config *registry_tls; /* schema.registry.ssl.*, as its ssl.*; NULL: none is set */
+    /* The properties schema.registry.ssl.*, without "schema.registry."; NULL: none is set. */
+    krc_config *registry_tls;
 
     struct krc_setting *settings; /* one for each property, in the order of the table */
     struct krc_interrupt interrupt;
@@ -163,7 +165,7 @@ struct krc_config {
     } archived;          /* the only partitions that krc_open needs of an archive */
     bool is_start_fixed; /* a replay gets the same start in each run, unlike with "an hour ago" */
     krc_stats *stats;    /* NULL: none */
-    krc_findings *findings; /* the same */
+    krc_findings *findings; /* NULL: none */
     char ignored[480];      /* a note that names the properties without effect; "": none */
     char *exposed;          /* a properties file with secrets that others can read; NULL: none */
 };
@@ -183,7 +185,7 @@ static inline void krc_log_error(const krc_config *config, const krc_error *erro
 /* The value of a property as it was set, even if it is a secret; "": none. */
 const char *krc_config_text(const krc_config *config, const char *name);
 
-/* The next secret that is set, from property *i on; false: there are no more. */
+/* Finds the next secret that is set, from property *i on.  Returns false if there are no more. */
 bool krc_config_next_secret(const krc_config *config, size_t *i, const char **name,
                             const char **value);
 
@@ -196,22 +198,27 @@ bool krc_config_is_from_file(const krc_config *config, const char *name);
 /* Reads a text file, and appends a NUL.  UTF-16 is converted to UTF-8. */
 int krc_read_text(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
 
-bool krc_others_read(const char *path); /* whether other users can read it */
+bool krc_others_read(const char *path); /* whether other users can read the file */
 
-/* KRC_E_INVALID: it names neither log folders nor a cluster, or both. */
+/* Returns KRC_E_INVALID unless exactly one of log.dirs and bootstrap.servers is set. */
 int krc_config_check_source(const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 krc_config *krc_config_copy(const krc_config *config); /* NULL: out of memory */
 
-/* Sets what was set in `other`, but not in `config`. */
+/*
+ * Copies the properties that were set in `other`, except where krc_config_set has set them in
+ * `config`.
+ */
 int krc_config_merge(krc_config *config, const krc_config *other, krc_error *error) KRC_MUST_USE;
 
-/* Appends a value and a NUL, with what its references to config providers stand for
- * (consumer/config/providers.c). */
+/*
+ * Appends `value` and a NUL to `out`, expanding its references to config providers
+ * (consumer/config/providers.c).
+ */
 int krc_resolve_references(const char *value, struct krc_buffer *out,
                            krc_error *error) KRC_MUST_USE;
 
-/* Sets a property in a configuration that is created if it is NULL. */
+/* Sets a property.  If `*config` is NULL, creates the configuration first. */
 int krc_config_set_in(krc_config **config, const char *name, const char *value,
                       krc_error *error) KRC_MUST_USE;
 
@@ -233,12 +240,12 @@ const struct krc_foreign *krc_find_foreign(const char *name); /* NULL: unknown *
  * not be ignored. */
 int krc_refuse_name(const char *name, krc_error *error);
 
-/* Whether an unknown name is probably a mistyped one that must not be ignored. */
+/* Returns whether an unknown name is probably a typo for a property that must not be ignored. */
 bool krc_is_near_miss(const char *name);
 
 #define KRC_PROPERTY_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789.-_"
 
-/* Reads the text of a properties file, and overwrites it. */
+/* A parser for the text of a properties file.  It modifies the text in place. */
 struct krc_properties {
     char *at;
     size_t line, next_line; /* of the last property, and of `at`; from 1 */
@@ -253,8 +260,10 @@ static inline struct krc_properties krc_properties(char *text)
 /* Whether a file has one of librdkafka's names for a property of Java's client. */
 bool krc_is_kcat_file(const char *text);
 
-/* The next property: 1 one, 0 no more.  Both strings are in the text.  KRC_E_INVALID: an invalid
- * escape; the next call continues after it. */
+/*
+ * Parses the next property.  Returns 1, or 0 at the end.  Both strings point into the text.
+ * KRC_E_INVALID: an invalid escape; the next call continues after it.
+ */
 int krc_properties_next(struct krc_properties *properties, const char **name, const char **value,
                         krc_error *error) KRC_MUST_USE;
 
@@ -267,7 +276,10 @@ typedef int krc_server_fn(void *arg, const char *host, uint16_t port);
 int krc_parse_servers(const char *text, krc_server_fn *each, void *arg,
                       krc_error *error) KRC_MUST_USE;
 
-/* The first and the longest pause before a retry.  A pause of 0 could not grow. */
+/*
+ * These return the initial and the maximum retry backoff.  The minimum is 1 ms, because a backoff
+ * of 0 could not grow.
+ */
 static inline int64_t krc_config_backoff_ms(const krc_config *config)
 {
     return config->retry_backoff_ms > 0 ? config->retry_backoff_ms : 1;
@@ -279,7 +291,7 @@ static inline int64_t krc_config_backoff_max_ms(const krc_config *config)
     return config->retry_backoff_max_ms > first_ms ? config->retry_backoff_max_ms : first_ms;
 }
 
-/* An ISO 8601 duration of weeks, days, hours, minutes and seconds ("P1DT2H", "PT0.5S"). */
+/* Parses an ISO 8601 duration of weeks, days, hours, minutes and seconds ("P1DT2H", "PT0.5S"). */
 bool krc_parse_duration(const char *text, int64_t *ms);
 
 #endif

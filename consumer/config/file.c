@@ -111,7 +111,7 @@ static char unescaped(char c)
     }
 }
 
-/* In place: no escape is shorter than its character. */
+/* Replaces escapes in place, which is safe because no escape is shorter than its character. */
 static int unescape(char *text, krc_error *error)
 {
     char *to = text;
@@ -149,15 +149,17 @@ static char *trim(char *value)
 
 /* ---- Lines of kcat ------------------------------------------------------------------------- */
 
-/* The names that only librdkafka has, and whose values may have a backslash.  PEM text never has
- * one, so there it is an escape. */
+/*
+ * The names that only librdkafka has, and whose values may have a backslash.  Properties with PEM
+ * text are left out: PEM has no backslashes, so there a backslash is an escape.
+ */
 static const char kcats_names[] = "https.ca.location\0sasl.kerberos.keytab\0"
                                   "sasl.kerberos.principal\0sasl.oauthbearer.client.id\0"
                                   "sasl.oauthbearer.client.secret\0sasl.oauthbearer.extensions\0"
                                   "sasl.password\0sasl.username\0ssl.ca.location\0"
                                   "ssl.certificate.location\0ssl.key.location\0";
 
-/* Where the value begins, after NAME=; NULL: it is not such a line. */
+/* Returns the start of the value if the line sets one of kcats_names; otherwise NULL. */
 static char *find_kcats_value(char *line)
 {
     const char *own = krc_without_registry(line);
@@ -181,7 +183,7 @@ static char *take_kcats_value(struct krc_properties *p, char *value)
     return value;
 }
 
-/* sasl.password does not tell: krc's own files have it, with Java's escapes. */
+/* sasl.password does not identify a kcat file: krc's own files have it too, with Java's escapes. */
 bool krc_is_kcat_file(const char *text)
 {
     for (const char *at = text; *at != '\0'; at += strcspn(at, "\r\n")) {

@@ -1,6 +1,6 @@
 /*
  * Connects a configuration to a list of findings.  Notes reach the list through the configuration's
- * own function for them.
+ * note callback.
  */
 #include "consumer/config/findings.h"
 

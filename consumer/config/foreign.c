@@ -1,6 +1,4 @@
-/*
- * Names of properties that krc does not have: those of Kafka's clients, and misspelt ones.
- */
+/* Recognises property names that krc does not have: other Kafka clients' names, and typos. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -84,8 +82,10 @@ static const struct krc_foreign foreign[] = {
     {harmless, "it only concerns librdkafka", true},
 };
 
-/* Those that only say what krc does anyway, and librdkafka's defaults: NAME=VALUE, or NAME for any
- * value.  One string, which needs no relocations. */
+/*
+ * Settings that only ask for what krc does anyway, and librdkafka's defaults: NAME=VALUE, or NAME
+ * for any value.  One string, which needs no relocations.
+ */
 static const char needless[] =
     "auto.commit.enable\0"
     "check.crcs\0"
@@ -133,7 +133,7 @@ const char *krc_config_needless(const char *name, const char *value)
     return NULL;
 }
 
-/* The next name in a string, and its length; 0: there is none. */
+/* Returns the next name in a list, and sets `*len` to its length, or to 0 at the end. */
 static const char *next_name(const char *at, size_t *len)
 {
     at += *len;
@@ -165,7 +165,7 @@ const struct krc_foreign *krc_find_foreign(const char *name)
 
 /* ---- The nearest name ---------------------------------------------------------------------- */
 
-/* krc's own come first, so that they win if others are as near. */
+/* Finds the most similar known name.  krc's own properties come first, so that they win ties. */
 static struct krc_nearest find_nearest(const char *to)
 {
     struct krc_nearest nearest = krc_nearest(to);
@@ -183,7 +183,7 @@ static struct krc_nearest find_nearest(const char *to)
     return nearest;
 }
 
-/* Words may have changed places. */
+/* Returns whether the names are anagrams, as when the words of a name were swapped. */
 static bool has_same_letters(const char *name, const struct krc_nearest *nearest)
 {
     int counts[256] = {0};
@@ -201,7 +201,9 @@ static bool has_same_letters(const char *name, const struct krc_nearest *nearest
 
 enum { NAME_SIZE = 256 };
 
-/* SECURITY_PROTOCOL and "security.protocol" in quotes become security.protocol. */
+/*
+ * Normalises a name: SECURITY_PROTOCOL and "security.protocol" in quotes become security.protocol.
+ */
 static void tidy(char to[NAME_SIZE], const char *name)
 {
     size_t len = 0;
@@ -213,7 +215,7 @@ static void tidy(char to[NAME_SIZE], const char *name)
     to[len] = '\0';
 }
 
-/* As groupId is group.id. */
+/* Returns whether `name` is `meant` without its dots, such as groupid for group.id. */
 static bool lacks_only_dots(const char *name, const char *meant)
 {
     for (; *meant != '\0'; meant++)
@@ -241,7 +243,10 @@ bool krc_is_near_miss(const char *name)
            (krc_nearest_is_near(&nearest) && (is_security || nearest.distance <= 2));
 }
 
-/* An invalid name may be the second line of a secret: the message does not quote it. */
+/*
+ * Reports an unknown name.  An invalid name may be the second line of a secret, so the message does
+ * not quote it.
+ */
 static int refuse_unknown(const char *name, krc_error *error)
 {
     char tidied[NAME_SIZE];

@@ -12,7 +12,7 @@ enum token { END, WORD, EQUALS, SEMICOLON, BROKEN };
 struct scanner {
     const char *at;
     char *to;         /* where to write the next word */
-    const char *word; /* the last one */
+    const char *word; /* the last word */
     const char *wrong;
 };
 
@@ -37,7 +37,7 @@ static void skip(struct scanner *s)
     }
 }
 
-/* Up to three octal digits, at most 0377; -1: none. */
+/* Parses up to three octal digits, at most 0377.  Returns -1 if there is no digit. */
 static int take_octal(struct scanner *s)
 {
     int most = *s->at <= '3' ? 3 : 2, number = 0, digits = 0;
@@ -48,7 +48,7 @@ static int take_octal(struct scanner *s)
     return digits > 0 ? number : -1;
 }
 
-/* The character after a backslash; false: it is a NUL. */
+/* Decodes the escape after a backslash.  Returns false if the result is a NUL. */
 static bool take_escape(struct scanner *s)
 {
     static const char letters[] = "abfnrtv", meanings[] = "\a\b\f\n\r\t\v";

@@ -3,7 +3,7 @@
  */
 #include "consumer/config/kerberos_settings.h"
 
-/* "": not set. */
+/* Returns the last value of an option, or "" if it is not set. */
 static const char *option(const struct krc_jaas *jaas, const char *name)
 {
     for (size_t i = jaas->count; i-- > 0;)
@@ -12,7 +12,7 @@ static const char *option(const struct krc_jaas *jaas, const char *name)
     return "";
 }
 
-/* Java takes this prefix in any case, MIT only in capitals. */
+/* Removes a "file:" prefix.  Java accepts it in upper or lower case, MIT Kerberos only in upper. */
 static const char *path_of(const char *name)
 {
     return strncasecmp(name, KRC_IN_FILE, strlen(KRC_IN_FILE)) == 0 ? name + strlen(KRC_IN_FILE)

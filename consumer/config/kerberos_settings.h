@@ -10,7 +10,10 @@
 
 #define KRC_KERBEROS_MODULE "com.sun.security.auth.module.Krb5LoginModule"
 
-/* `jaas` is all zero if there is no sasl.jaas.config.  The settings point into both. */
+/*
+ * Fills the Kerberos settings.  `jaas` is all zero if there is no sasl.jaas.config.  The settings
+ * point into `config` and `jaas`.
+ */
 int krc_kerberos_settings_of(struct krc_kerberos_settings *settings, const krc_config *config,
                              const struct krc_jaas *jaas, krc_error *error) KRC_MUST_USE;
 

@@ -24,7 +24,7 @@ static bool is_elsewhere(const char *value)
            strncmp(value, KRC_IN_ENVIRONMENT, strlen(KRC_IN_ENVIRONMENT)) == 0;
 }
 
-/* The line may be the rest of the value before it. */
+/* Refuses a name without quoting it, because the line may be the rest of the preceding secret. */
 static int refuse_name(krc_error *error)
 {
     return krc_fail(
@@ -49,7 +49,11 @@ static int set_value(krc_config *config, const char *name, const char *value,
     return rc;
 }
 
-/* A file that is shared with other clients must not make a program commit before it has flushed. */
+/*
+ * Returns whether a line must be applied or refused, rather than ignored.  enable.auto.commit is
+ * always ignored: a file that is shared with other clients must not make a program commit before it
+ * has flushed its output.
+ */
 static bool matters(const char *name, const char *value)
 {
     if (strcmp(name, "enable.auto.commit") == 0)
@@ -73,7 +77,7 @@ static int set_line(krc_config *config, const char *name, const char *value,
                     struct listener *listener, krc_error *error)
 {
     if (strncmp(name, "config.providers", strlen("config.providers")) == 0)
-        return KRC_OK; /* they are resolved without it */
+        return KRC_OK; /* references are resolved without this property */
     if (matters(name, value) || krc_names_iam_handler(name, value))
         return set_value(config, name, value, listener, error);
     bool is_plain = *name != '\0' && name[strspn(name, KRC_PROPERTY_LETTERS)] == '\0';
@@ -86,7 +90,10 @@ static int set_line(krc_config *config, const char *name, const char *value,
     return KRC_OK;
 }
 
-/* Java reads all files as ISO-8859-1.  A line that is valid UTF-8 is hardly meant so. */
+/*
+ * Converts lines from ISO-8859-1, in which Java reads these files, to UTF-8.  A line that is valid
+ * UTF-8 is kept, because it is very unlikely to be ISO-8859-1.
+ */
 static int convert_lines(struct krc_buffer *text, krc_error *error)
 {
     struct krc_buffer converted = {0};

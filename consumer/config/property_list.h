@@ -1,7 +1,8 @@
 /*
  * All properties: names, defaults, how values are read, and what `-X list` and
- * docs/reference/properties.md say about them.  properties.c makes a table of all but the meanings, and
- * property_help.c one of those, which most programs do not link.  Each defines PROPERTY first.
+ * docs/reference/properties.md say about them.  properties.c makes a table of all but the meanings,
+ * and property_help.c a table of the meanings, which most programs do not link.  Each of the two
+ * files defines PROPERTY first.
  */
 #ifndef KRC_CONSUMER_CONFIG_PROPERTY_LIST_H
 #define KRC_CONSUMER_CONFIG_PROPERTY_LIST_H
@@ -10,7 +11,7 @@
 
 enum {
     P_WIRE_TEXT = INT16_MAX,    /* the longest text in a request */
-    P_LOGIN_MS = INT32_MAX / 2, /* libcurl waits for the sum of two of them */
+    P_LOGIN_MS = INT32_MAX / 2, /* libcurl waits for the sum of two such timeouts */
 };
 
 /* clang-format off */

@@ -36,7 +36,7 @@ static int add(struct krc_buffer *out, const char *text, krc_error *error)
 static int add_property(const struct reference *r, struct krc_buffer *out, krc_error *error)
 {
     struct krc_buffer text = {0};
-    const char *name, *value, *last = NULL; /* of several, the last one counts */
+    const char *name, *value, *last = NULL; /* if a name is repeated, the last value wins */
     int rc = krc_read_text(r->path, &text, error);
     if (rc >= 0) {
         char *start = (char *)text.data;
@@ -91,7 +91,7 @@ static bool is_known(const char *provider)
     return false;
 }
 
-/* Reads a reference at `text`; its length, or 0: it is not one. */
+/* Parses a reference at `text`.  Returns its length, or 0 if there is no reference. */
 static int parse(const char *text, struct reference *r)
 {
     int len = 0;

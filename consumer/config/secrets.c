@@ -1,6 +1,4 @@
-/*
- * Secrets from files and environment variables.
- */
+/* Reads secrets from files and environment variables. */
 #include "consumer/config/secrets.h"
 
 #include <stdlib.h>
@@ -50,7 +48,7 @@ static int take_file(struct krc_secrets *secrets, const char *property, const ch
         return krc_fail(error, rc, "%s: %s", property, failure.message);
     }
     krc_secret_keep(secrets, text, out);
-    secrets->stamp += krc_crc32c(0, text.data, text.len); /* its time has only seconds */
+    secrets->stamp += krc_crc32c(0, text.data, text.len); /* st_ctime has only seconds */
     size_t len = text.len - 1;                            /* without its NUL */
     if (len > 0 && text.data[len - 1] == '\n')
         text.data[--len] = '\0';

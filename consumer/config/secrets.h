@@ -11,25 +11,27 @@ enum { KRC_OWNED_SECRETS = 48 };
 struct krc_secrets {
     struct krc_buffer owned[KRC_OWNED_SECRETS];
     size_t count;
-    uint64_t stamp;  /* changes with any of their files; 0: there is none */
-    bool has_stream; /* one cannot be read twice */
+    uint64_t stamp;  /* changes when any watched file changes; 0: there are no files */
+    bool has_stream; /* some file, such as a pipe, cannot be read twice */
 };
 
 /* Adds a file or a directory to the stamp; call it before reading. */
 void krc_secrets_watch(struct krc_secrets *secrets, const char *path);
 
-/* What a value of `property` stands for; valid until krc_secrets_free.  KRC_E_INVALID: no such
- * variable.  KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read. */
+/*
+ * Resolves a value of `property`.  The result is valid until krc_secrets_free.  KRC_E_INVALID: no
+ * such variable.  KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read.
+ */
 int krc_secret_resolve(struct krc_secrets *secrets, const char *property, const char *value,
                        const char **out, krc_error *error) KRC_MUST_USE;
 
-/* The same for the value in a configuration. */
+/* Like krc_secret_resolve, for the property's value in `config`. */
 int krc_secret_of(struct krc_secrets *secrets, const krc_config *config, const char *property,
                   const char **out, krc_error *error) KRC_MUST_USE;
 
 /* Takes ownership of a string. */
 void krc_secret_keep(struct krc_secrets *secrets, struct krc_buffer text, const char **out);
 
-void krc_secrets_free(struct krc_secrets *secrets); /* and overwrites them */
+void krc_secrets_free(struct krc_secrets *secrets); /* also overwrites the secrets */
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * The settings of TLS and SASL: collected from properties, checked against each other.
- */
+/* Collects the TLS and SASL settings from the properties, and checks that they are consistent. */
 #include "consumer/config/security.h"
 
 #include <stdio.h>
@@ -61,7 +59,7 @@ static int add_extension(struct krc_buffer *list, const char *name, const char *
     return krc_buffer_append(list, value, strlen(value), error);
 }
 
-/* 1: set; 0: the module does not have this option, or not this value. */
+/* Applies an ssl.* option of the login module.  Returns 1, or 0 if its name or value is invalid. */
 static int take_tls_option(struct krc_security *security, const char *name, const char *value,
                            krc_error *error)
 {
@@ -72,7 +70,7 @@ static int take_tls_option(struct krc_security *security, const char *name, cons
     return rc == KRC_E_NOMEM ? rc : rc == KRC_OK;
 }
 
-/* The same for all options of OAUTHBEARER. */
+/* Applies an option of OAUTHBEARER.  Returns 1, or 0 if the option is invalid. */
 static int take_bearer_option(struct krc_security *security, struct krc_buffer *extensions,
                               const char *name, const char *value, krc_error *error)
 {
@@ -96,7 +94,7 @@ static int take_bearer_option(struct krc_security *security, struct krc_buffer *
     return 1;
 }
 
-/* The same for PLAIN and SCRAM. */
+/* Applies an option of PLAIN or SCRAM.  Returns 1, or 0 if the option is invalid. */
 static int take_user_option(struct krc_sasl_settings *sasl, const char *name, const char *value)
 {
     if (strcmp(name, "username") == 0)
@@ -110,7 +108,10 @@ static int take_user_option(struct krc_sasl_settings *sasl, const char *name, co
     return 1;
 }
 
-/* Properties override sasl.jaas.config, as in Kafka's clients. */
+/*
+ * Sets the OAuth client's credentials, scope and extensions.  Properties override sasl.jaas.config,
+ * as in Kafka's clients.
+ */
 static int take_client(struct krc_security *security, const krc_config *config, krc_error *error)
 {
     struct krc_token_source *source = &security->token_source;
@@ -155,7 +156,7 @@ static int take_token_tls(struct krc_security *security, const krc_config *confi
     const char *location = krc_config_text(config, "https.ca.location");
     const char *pem = krc_config_text(config, "https.ca.pem");
     if (is_set(location) || is_set(pem)) {
-        location = strcmp(location, "probe") == 0 ? "" : location; /* the system's */
+        location = strcmp(location, "probe") == 0 ? "" : location; /* the system's trust store */
         KRC_TRY(
             krc_config_set_in(&security->token_tls, "ssl.truststore.location", location, error));
         KRC_TRY(krc_config_set_in(&security->token_tls, "ssl.truststore.certificates", pem, error));
@@ -239,8 +240,10 @@ static const struct module {
                               "awsProfileName, awsRole*, awsStsRegion", NULL},
 };
 
-/* The first five are read by kerberos_settings.c.  The others concern Java's own state, or ask for
- * what krc does anyway. */
+/*
+ * Returns whether a Kerberos option is accepted.  The first five are read by kerberos_settings.c.
+ * The others concern Java's own state, or ask for what krc does anyway.
+ */
 static int take_kerberos_option(const char *name)
 {
     static const char names[] = "useKeyTab\0keyTab\0principal\0useTicketCache\0ticketCache\0"
@@ -264,8 +267,10 @@ static bool is_idle_option(const char *name)
     return strcmp(name, "serviceName") == 0 || strcmp(name, "debug") == 0;
 }
 
-/* Messages do not quote the name of an option: after a missing quote, it may be part of a password.
- * */
+/*
+ * Applies the options of sasl.jaas.config.  Messages do not quote the name of an option: after a
+ * missing quote, it may be part of a password.
+ */
 static int take_options(struct krc_security *security, const struct krc_jaas *jaas,
                         const struct module *module, krc_error *error)
 {
@@ -325,7 +330,10 @@ int krc_security_inherit(struct krc_security *security, const krc_config *config
     return take_token_properties(security, config, error);
 }
 
-/* A file that also serves Java's client may name AWS's class beside a source of tokens for krc. */
+/*
+ * Enables MSK IAM if it is configured.  With OAUTHBEARER, sasl.oauthbearer.token.* takes
+ * precedence, because a file that also serves Java's client may name AWS's class as well.
+ */
 static int choose_iam(struct krc_security *security, const krc_config *config, krc_error *error)
 {
     bool is_bearer = config->sasl_mechanism == KRC_SASL_OAUTHBEARER && config->signs_tokens &&
@@ -374,7 +382,10 @@ static int take_sasl(struct krc_security *security, const krc_config *config, kr
 
 /* ---- All settings -------------------------------------------------------------------------- */
 
-/* Kafka's clients would connect without TLS and SASL, and silently ignore the password. */
+/*
+ * Refuses TLS or SASL settings without security.protocol.  Kafka's clients would connect without
+ * TLS and SASL, and silently ignore the password.
+ */
 static int check_protocol(const krc_config *config, krc_error *error)
 {
     static const char credentials[] = "sasl.jaas.\0sasl.mechanism\0sasl.oauthbearer.\0"

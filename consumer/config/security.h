@@ -22,15 +22,21 @@ struct krc_security {
     struct krc_secrets secrets;
 };
 
-/* `config` must not change or be freed before krc_security_free.  KRC_E_INVALID: properties are
- * missing or contradict each other.  KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file of a
- * secret cannot be read.  Messages never contain secrets. */
+/*
+ * Collects the TLS and SASL settings.  `config` must not change or be freed before
+ * krc_security_free.  KRC_E_INVALID: properties are missing or contradict each other.
+ * KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file of a secret cannot be read.  Messages never
+ * contain secrets.
+ */
 int krc_security_of(struct krc_security *security, const krc_config *config,
                     krc_error *error) KRC_MUST_USE;
 void krc_security_free(struct krc_security *security); /* and overwrites the secrets */
 
-/* For a schema registry that gets tokens as the brokers' clients do.  A source begins with the
- * cache and with sasl.login.*; krc_security_inherit adds what SASL has, which may be incomplete. */
+/*
+ * These functions set up a token source for a schema registry, in the same way as for brokers.
+ * krc_token_source_init sets the cache and sasl.login.*.  krc_security_inherit adds the SASL
+ * settings, which may be incomplete.
+ */
 void krc_token_source_init(struct krc_token_source *source, const krc_config *config);
 void krc_token_source_set_url(struct krc_token_source *source, const char *url);
 int krc_security_inherit(struct krc_security *security, const krc_config *config,

@@ -1,6 +1,4 @@
-/*
- * Lists of brokers: [LISTENER://]HOST[:PORT], separated by commas.
- */
+/* Parses lists of brokers: [LISTENER://]HOST[:PORT], separated by commas. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,4 @@
-/*
- * A configuration: the value of each property, and where it was set.
- */
+/* Sets, copies and merges configurations, and records where each property was set. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +30,7 @@ static int set(krc_config *config, size_t i, const char *value, int by, krc_erro
     return KRC_OK;
 }
 
-/* librdkafka's words for some choices. */
+/* Translates librdkafka's spelling of some values to krc's. */
 static const char *own_word(const struct krc_property_row *row, const char *value)
 {
     if (strcmp(krc_row_text(row, KRC_ROW_CHOICES), "false true") == 0)
@@ -116,7 +114,7 @@ int krc_config_set(krc_config *config, const char *name, const char *value, krc_
     return krc_return(rc, &why, error);
 }
 
-/* Also a URL with a password. */
+/* Returns whether a property's value is a secret, which includes a URL with a password. */
 static bool is_secret(const krc_config *config, size_t i)
 {
     const char *url = strstr(config->settings[i].text, "://");
@@ -166,7 +164,9 @@ bool krc_config_is_from_file(const krc_config *config, const char *name)
     return config->settings[krc_property_find(name)].by == KRC_BY_FILE;
 }
 
-/* Does not change the text of "log.dirs", where a comma separates paths. */
+/*
+ * Adds a log directory without listing it in the text of "log.dirs", where commas separate paths.
+ */
 static int add_log_dir(krc_config *config, const char *path, krc_error *error)
 {
     size_t i = krc_property_find("log.dirs");
@@ -267,7 +267,7 @@ failed:
 
 void krc_config_share_tokens(krc_config *config, const krc_config *other)
 {
-    struct krc_token_cache *former = config->tokens; /* `other` may be the same */
+    struct krc_token_cache *former = config->tokens; /* `other` may be `config` */
     config->tokens = krc_token_cache_share(other->tokens);
     krc_token_cache_free(former);
 }

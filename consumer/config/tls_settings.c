@@ -1,6 +1,4 @@
-/*
- * The settings of TLS: collected from properties, checked against each other.
- */
+/* Collects the TLS settings from the properties, and checks that they are consistent. */
 #include "consumer/config/tls_settings.h"
 
 static bool is_set(const char *text)

@@ -7,12 +7,17 @@
 #include "consumer/config/secrets.h"
 #include "kafka/security/tls.h"
 
-/* The strings belong to `secrets` and `config`.  KRC_E_INVALID: properties contradict each other. */
+/*
+ * Fills the TLS settings.  The strings belong to `secrets` and `config`.  KRC_E_INVALID: properties
+ * contradict each other.
+ */
 int krc_tls_settings_of(struct krc_tls_settings *tls, struct krc_secrets *secrets,
                         const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* The same for a server of HTTPS, whose properties have a prefix.  `own` has them without it, and
- * is NULL if none is set. */
+/*
+ * Like krc_tls_settings_of, for an HTTPS server whose properties have a prefix.  `own` holds these
+ * properties without the prefix, and is NULL if none of them is set.
+ */
 int krc_https_settings_of(struct krc_tls_settings *tls, struct krc_secrets *secrets,
                           const krc_config *own, const char *prefix, krc_error *error) KRC_MUST_USE;
 

@@ -105,7 +105,7 @@ static int64_t *number_field(krc_config *config, const struct krc_property_row *
     return (int64_t *)(void *)((char *)config + row->field);
 }
 
-/* Kafka's clients and librdkafka do not heed the case of such words. */
+/* The comparison ignores case, as in Kafka's clients and librdkafka. */
 int krc_value_choice(krc_config *config, const struct krc_property_row *row, const char *value,
                      krc_error *error)
 {
@@ -146,7 +146,7 @@ int krc_value_tls_versions(krc_config *config, const struct krc_property_row *ro
     return KRC_OK;
 }
 
-/* 0: the word names no category. */
+/* Returns the categories that a word names, as a bit mask, or 0 if the word is unknown. */
 static unsigned trace_categories_of(const char *word, size_t len)
 {
     for (int i = 0; i < KRC_TRACE_CATEGORIES; i++) {
@@ -221,7 +221,7 @@ int krc_value_seconds(krc_config *config, const struct krc_property_row *row, co
     return KRC_OK;
 }
 
-/* Without strtod, whose decimal point depends on the application's locale. */
+/* Avoids strtod, whose decimal point depends on the application's locale. */
 int krc_value_fraction(krc_config *config, const struct krc_property_row *row, const char *value,
                        krc_error *error)
 {

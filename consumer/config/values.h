@@ -44,13 +44,15 @@ krc_value_fn krc_value_trace;
 /* These are only checked; krc_config_text has the value, and krc_config_get hides a secret. */
 krc_value_fn krc_value_secret, krc_value_token_url, krc_value_assignors;
 
-/* The folders in config->log_dirs. */
+/* These functions manage config->log_dirs. */
 int krc_log_dirs_add(krc_config *config, const char *path, size_t len,
                      krc_error *error) KRC_MUST_USE;
 void krc_log_dirs_free(krc_config *config);
 
-/* The name of the next assignor in a value of partition.assignment.strategy, and how it is spelled
- * there; NULL: there is no such assignor. */
+/*
+ * Parses the next entry of partition.assignment.strategy.  Returns the assignor's short name, or
+ * NULL if it is unknown.  Sets `*name` to the entry as it was written.
+ */
 const char *krc_next_assignor(const char **text, struct krc_bytes *name);
 
 #endif

@@ -70,7 +70,10 @@ static void use_identity(struct krc_client *client)
                        client->config->send_buffer_bytes, client->config->receive_buffer_bytes);
 }
 
-/* Files that are half replaced leave the client as it is. */
+/*
+ * Reloads changed credentials, and then resolves the host name.  If the files are only partly
+ * replaced, the client keeps its old credentials.
+ */
 static void begin_connection(void *loop, struct krc_conn *conn)
 {
     struct krc_client *client =
@@ -111,7 +114,7 @@ static int open_cluster(struct krc_client *client, krc_error *error)
     KRC_TRY(krc_client_identity_read(&client->identity, config, error));
     client->io = krc_loop_io;
     client->io.resolve = begin_connection;
-    uint64_t seed; /* also of member ids, which must be unique */
+    uint64_t seed; /* also used for member ids, which must be unique */
     KRC_TRY(krc_random_seed(&seed, error));
     return krc_cluster_open(&client->cluster, &settings, &client->io, NULL, seed, error);
 }
@@ -219,7 +222,7 @@ int krc_client_check(struct krc_client *client, krc_error *error)
     return krc_error_is(KRC_KIND_AUTHENTICATION, rc, error);
 }
 
-/* No broker can be reached, or none answers in time. */
+/* Reports that no broker can be reached, or that no broker has responded in time. */
 static int give_up(struct krc_client *client, const char *what, krc_error *error)
 {
     char who[700];
@@ -237,14 +240,14 @@ enum { LOOK_MS = 50, FINISH_MS = 3000 };
 int64_t krc_client_look_ms(const struct krc_client *client, int64_t deadline_ms)
 {
     int64_t poll_ms = (client->config->max_poll_interval_ms + 1) / 2;
-    if (client->cluster.member != NULL) /* the caller must tell it in time that it still polls */
+    if (client->cluster.member != NULL) /* the caller must record the member's next poll in time */
         deadline_ms = krc_sooner(deadline_ms, krc_loop_now_ms() + poll_ms);
     return client->config->interrupt.is_asked == NULL
                ? deadline_ms
                : krc_sooner(deadline_ms, krc_loop_now_ms() + LOOK_MS);
 }
 
-/* Visits all partitions, so it is only for an error that is returned. */
+/* Builds the error for an interrupt.  It visits all partitions, so call it only when failing. */
 static int explain_interrupt(struct krc_client *client, const char *what, krc_error *error)
 {
     char who[700];
@@ -259,7 +262,7 @@ int krc_client_check_interrupt(struct krc_client *client, const char *what, krc_
     return is_interrupted ? explain_interrupt(client, what, error) : KRC_OK;
 }
 
-/* After an interrupt the loop still runs once, to send what is ready. */
+/* Runs the loop once.  It does so even after an interrupt, to send what is ready. */
 static int run_once(struct krc_client *client, int64_t deadline_ms, const char *what,
                     int interrupted, krc_error *error)
 {

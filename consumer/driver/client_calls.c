@@ -131,7 +131,7 @@ static size_t answered(const struct krc_partition_query *queries, size_t count)
     return answered;
 }
 
-/* Both metadata and its last leader say that the partition does not exist. */
+/* Returns whether both the metadata and the last leader say that the partition does not exist. */
 static bool is_disowned(const struct krc_partition_query *query, const struct krc_partition_info *p)
 {
     const int16_t unknown = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;

@@ -1,6 +1,4 @@
-/*
- * Calls of a cluster that are waited for, and joining a group of it.
- */
+/* A client's group operations: joining and leaving, and committing and fetching offsets. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -43,7 +41,7 @@ int krc_client_commit_one(struct krc_client *client, struct krc_commit_entry *en
     return rc;
 }
 
-/* Of partition.assignment.strategy, which was checked when it was set. */
+/* Lists the assignors in partition.assignment.strategy, which was validated when it was set. */
 static int assignors_of(const krc_config *config, const struct krc_assignor **list)
 {
     const char *text = krc_config_text(config, "partition.assignment.strategy");
@@ -115,7 +113,7 @@ int krc_client_join(struct krc_client *client, const char *const *topics, size_t
     return KRC_OK;
 }
 
-/* A step that has ended is as good a sign of life as a poll. */
+/* The end of a slow call shows that the member is alive, so it counts as a poll. */
 int krc_client_return(struct krc_client *client, int rc)
 {
     if (krc_client_hold(client) != NULL && client->keeper != NULL)

@@ -13,8 +13,11 @@ struct krc_client_identity {
     struct krc_client_identity *earlier; /* a login that is under way may still use its secrets */
 };
 
-/* Reads the files, unless one was a pipe or a terminal.  1: `*identity` was NULL or they have changed,
- * and it is a new one.  0, or an error: it stays. */
+/*
+ * Reads the files, unless one of them was a pipe or a terminal.  If `*identity` was NULL or the
+ * files have changed, sets it to a new identity and returns 1.  Otherwise leaves it unchanged, and
+ * returns 0 or an error.
+ */
 int krc_client_identity_read(struct krc_client_identity **identity, const krc_config *config,
                              krc_error *error) KRC_MUST_USE;
 void krc_client_identity_free(struct krc_client_identity *identity); /* NULL is fine */

@@ -9,13 +9,13 @@
 #include "base/thread.h"
 
 enum {
-    PATIENCE_MAX_MS = 750,  /* until it stands in for the owner */
-    STEP_MAX_MS = 50,       /* then between turns of the loop */
+    PATIENCE_MAX_MS = 750,  /* the longest time before the thread takes over the loop */
+    STEP_MAX_MS = 50,       /* after that, the longest time between iterations */
     RACE_STEP_MS = 20,      /* see is_racing; the owner waits that long at most */
     TASK_PATIENCE_MS = 2,   /* with a task, an owner counts as busy after this time */
-    TASK_LOOK_MIN_MS = 4,   /* the time between two looks at the owner doubles from this... */
+    TASK_LOOK_MIN_MS = 4,   /* the interval between checks of the owner doubles from this... */
     TASK_LOOK_MAX_MS = 128, /* ...to this */
-    NOTES_MAX = 16,         /* the newest are kept; a lasting trouble is noted again and again */
+    NOTES_MAX = 16,         /* the newest are kept; a lasting problem is reported repeatedly */
 };
 
 #ifdef __APPLE__
@@ -31,12 +31,16 @@ struct keeper {
     struct krc_keeper_task *task; /* NULL: none */
     pthread_t thread;
 
-    pthread_mutex_t mutex; /* of the client, and all below; it is recursive */
-    int holds; /* nested ones; a turn of the thread is one, because its task may hold the client */
+    pthread_mutex_t mutex; /* recursive; it protects the client, and all fields below */
+    /*
+     * The nesting depth of holds.  The thread's turn counts as a hold, because its task may hold
+     * the client too.
+     */
+    int holds;
     pthread_cond_t stopped;
     bool is_stopped;
     int64_t own_turn_ms;    /* when the thread last ran the loop */
-    int64_t look_ms;        /* with a task: the time between two looks at an owner that polls */
+    int64_t look_ms;        /* with a task: the interval between checks of an owner that polls */
     int descriptor, due_ms; /* with a task: what to wait for after the last turn */
     struct krc_event notes[NOTES_MAX]; /* a ring */
     size_t notes_told, notes_kept;
@@ -51,8 +55,10 @@ static void keep_note(void *arg, enum krc_kind kind, const char *topic, const ch
     k->notes[k->notes_kept++ % NOTES_MAX] = krc_note_event(kind, topic, text);
 }
 
-/* librdkafka's mock cluster refuses a member that syncs after the leader.  So there, the answer to
- * JoinGroup cannot wait for the next step. */
+/*
+ * Returns whether the member is joining a group in librdkafka's mock cluster.  The mock refuses a
+ * member that syncs after the leader, so the JoinGroup response must be handled at once.
+ */
 static bool is_racing(const struct krc_cluster *cluster)
 {
     if (cluster->member == NULL || cluster->member->state != KRC_MEMBER_JOINING)
@@ -63,7 +69,10 @@ static bool is_racing(const struct krc_cluster *cluster)
     return false;
 }
 
-/* The metrics must not take this for a poll.  False: the task does not allow a turn now. */
+/*
+ * Runs the loop in place of the owner, without counting as a poll in the metrics.  Returns false if
+ * the task does not allow a turn now.
+ */
 static bool stand_in(struct keeper *k)
 {
     struct krc_link *link = &k->cluster->link;
@@ -100,7 +109,7 @@ static void sleep_for(struct keeper *k, int64_t ms)
     pthread_cond_timedwait(&k->stopped, &k->mutex, &until);
 }
 
-/* Whether the owner has not run the loop for that long, or since the thread did. */
+/* Returns whether the owner has not run the loop for `patience_ms`, or since the thread ran it. */
 static bool is_owner_busy(const struct keeper *k, int64_t patience_ms)
 {
     int64_t turned_ms = k->cluster->link.now_ms;
@@ -115,7 +124,10 @@ static int64_t heartbeat_patience_ms(const struct krc_cluster *cluster)
                               : krc_sooner(1 + cluster->member->interval_ms / 4, PATIENCE_MAX_MS);
 }
 
-/* The owner may be waiting for the loop's descriptor, which is no longer readable after a turn. */
+/*
+ * Runs the loop if the owner is busy, and then sleeps.  It wakes the loop after a turn, because the
+ * owner may be waiting for the loop's descriptor, which the turn has drained.
+ */
 static void keep_alive(struct keeper *k, int64_t wait_max_ms)
 {
     int64_t wait_ms = heartbeat_patience_ms(k->cluster);
@@ -126,15 +138,18 @@ static void keep_alive(struct keeper *k, int64_t wait_max_ms)
     sleep_for(k, krc_sooner(wait_ms, wait_max_ms));
 }
 
-/* A live topic sends many small responses, and only KRC_COMPLETED_AHEAD of them are kept.  So the more
- * are unread, the later the next one is requested: after 1 ms with 16, and after 64 ms with 128. */
+/*
+ * Returns the pause before the next fetch.  A live topic sends many small responses, and only
+ * KRC_COMPLETED_AHEAD of them are kept.  So the pause grows with the number of unread responses: 1
+ * ms for 16, and 64 ms for 128.
+ */
 static int64_t fetch_pause_ms(const struct krc_cluster *cluster)
 {
     int64_t unread = krc_fetching_unread(&cluster->fetching);
     return krc_sooner(unread * unread / KRC_COMPLETED_AHEAD, heartbeat_patience_ms(cluster));
 }
 
-/* The owner may use the client meanwhile, and give the loop new work. */
+/* Waits for responses with the mutex unlocked.  The owner may give the loop new work meanwhile. */
 static void await_responses(struct keeper *k)
 {
     int64_t pause_ms = fetch_pause_ms(k->cluster);
@@ -146,7 +161,10 @@ static void await_responses(struct keeper *k)
     pthread_mutex_lock(&k->mutex);
 }
 
-/* Each look costs CPU time, so looks become rarer while the owner runs the loop itself. */
+/*
+ * Runs the task if the owner is busy.  Each check costs CPU time, so checks become rarer while the
+ * owner runs the loop itself.
+ */
 static void work(struct keeper *k)
 {
     if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS) && stand_in(k)) {

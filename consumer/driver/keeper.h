@@ -12,16 +12,17 @@
 
 #include "consumer/driver/loop.h"
 
-/* A table, so that only programs that join link the thread. */
+/* A table of functions, so that only programs that join a group link the thread's code. */
 struct krc_keeper {
     void (*hold)(struct krc_keeper *keeper); /* may be nested */
     void (*let_go)(struct krc_keeper *keeper);
-    void (*stop)(struct krc_keeper *keeper); /* and frees it; it must not be held */
-    /* What has happened since the owner's last poll.  Only who holds the client may use it. */
+    /* Also frees the keeper; the client must not be held. */
+    void (*stop)(struct krc_keeper *keeper);
+    /* What has happened since the owner's last poll.  Use it only while holding the client. */
     enum {
         KRC_OWNER_HAS_POLLED,
         KRC_OWNER_HAS_NEWS, /* the thread has run the loop, and has not made its descriptor readable */
-        KRC_OWNER_WAITS,    /* for that descriptor */
+        KRC_OWNER_WAITS,    /* the owner is waiting for the loop's descriptor */
     } owner;
     atomic_bool
         has_progress; /* any thread sets it when it has finished work, which counts as a poll */
@@ -51,12 +52,14 @@ struct krc_keeper_task {
     void (*free)(struct krc_keeper_task *task);
 };
 
-/* Starts a thread that owns the task, unless this fails.  The cluster need not have a member. */
+/*
+ * Starts a heartbeat thread, which owns the task on success.  The cluster need not have a member.
+ */
 int krc_keeper_start_task(struct krc_keeper **keeper, struct krc_cluster *cluster,
                           struct krc_loop *loop, struct krc_keeper_task *task,
                           krc_error *error) KRC_MUST_USE;
 
-/* The cluster has a member.  The client is not held afterwards. */
+/* Starts a heartbeat thread for a cluster with a member.  The client is not held afterwards. */
 int krc_keeper_start(struct krc_keeper **keeper, struct krc_cluster *cluster, struct krc_loop *loop,
                      krc_error *error) KRC_MUST_USE;
 

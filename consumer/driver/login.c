@@ -9,8 +9,9 @@
 #include "kafka/security/token_cache.h"
 
 enum {
-    TRIES = 2,               /* a file or a command may fail for a moment */
-    ROUNDING_MS = 10,        /* of the two clocks: a renewal must not come before it is due */
+    TRIES = 2, /* a file or a command may fail for a moment */
+    /* Allows for rounding in the two clocks, so that a renewal never comes before it is due. */
+    ROUNDING_MS = 10,
     RENEWALS_APART_MS = 1000 /* at least, also just before a credential expires */
 };
 
@@ -29,9 +30,9 @@ struct krc_login {
     int64_t renew_ms; /* on the loop's clock; INT64_MAX: never */
     bool has_warned;  /* since renewal last succeeded */
 
-    /* The other thread's, unless the state is IDLE: */
+    /* Unless the state is IDLE, these fields belong to the login thread. */
     char host[256];     /* of `conn` */
-    uint64_t to_forget; /* `refused` */
+    uint64_t to_forget; /* a copy of `refused` */
     struct krc_credential credential;
     int rc;
     krc_error error;
@@ -122,7 +123,10 @@ void krc_login_refused(struct krc_login *login, uint64_t id)
 
 /* ---- Results -------------------------------------------------------------------------------- */
 
-/* Without a valid credential, only a connection that needs one leads to another attempt. */
+/*
+ * Schedules the next renewal.  Without a valid credential, nothing is scheduled: the next attempt
+ * is made when a connection needs credentials.
+ */
 static void plan_renewal(struct krc_login *login)
 {
     const struct krc_link *link = &login->cluster->link;

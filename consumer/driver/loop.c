@@ -21,7 +21,7 @@ int64_t krc_loop_now_ms(void)
 bool krc_loop_is_overdue(const struct krc_loop *loop)
 {
     enum { LONGEST_PAUSE_MS = 100 };
-#ifdef __linux__ /* each poll asks, and this clock is several times as fast, but some ms behind */
+#ifdef __linux__ /* called in each poll; this clock is several times faster, but some ms behind */
     struct timespec coarse;
     if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0 &&
         (int64_t)coarse.tv_sec * 1000 + coarse.tv_nsec / 1000000 <
@@ -36,7 +36,10 @@ static void on_timer(uv_timer_t *timer)
     (void)timer; /* only ends a wait: the next tick does what is due */
 }
 
-/* It repeats: libuv runs due timers before it waits, and would then wait without one. */
+/*
+ * Sets the timer.  It repeats, because libuv runs due timers before it waits, and would otherwise
+ * wait with no timer left.
+ */
 static void set_timer(struct krc_loop *loop, int64_t at_ms)
 {
     if (at_ms == INT64_MAX) {
@@ -88,7 +91,7 @@ void krc_loop_iterate(struct krc_loop *loop, int64_t deadline_ms, bool for_recor
     tick(loop);
 }
 
-/* For a wait of the application's. */
+/* Sets the timer before the application waits, in its own loop or on the descriptor. */
 static void arm_timer(struct krc_loop *loop)
 {
     set_timer(loop, krc_loop_is_overdue(loop) ? 0 : prepare_wait(loop));

@@ -1,6 +1,4 @@
-/*
- * When a socket is readable, and what its end means.
- */
+/* Resolves names, sets the low-water mark of sockets, and explains why a connection has ended. */
 #include "consumer/driver/socket.h"
 
 #include <errno.h>
@@ -15,7 +13,7 @@
 #include <unistd.h>
 
 enum {
-    LEAST_MARK = 64 << 10, /* a lower one saves no wake-up */
+    LEAST_MARK = 64 << 10, /* a lower mark saves no wake-up */
     MOST_MARK = 1 << 20,
     MOST_TLS_MARK = 256 << 10, /* lower, so that we decrypt while the broker encrypts */
     TLS_RECORD = 17 << 10,     /* OpenSSL may have this much of the rest already */
@@ -133,7 +131,7 @@ size_t krc_socket_unacknowledged(int fd)
     return ioctl(fd, TIOCOUTQ, &bytes) == 0 ? (size_t)bytes : 0;
 }
 
-/* Without a byte of the first answer, the other side may have another protocol. */
+/* If no byte of the first response has arrived, the peer may be using another protocol. */
 void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why)
 {
     bool shakes_hands = tls->tls != NULL && !tls->is_connected;

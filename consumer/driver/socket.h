@@ -1,6 +1,4 @@
-/*
- * What the driver does with a socket without libuv.
- */
+/* Socket operations that the driver performs without libuv. */
 #ifndef KRC_CONSUMER_DRIVER_SOCKET_H
 #define KRC_CONSUMER_DRIVER_SOCKET_H
 
@@ -12,13 +10,13 @@ struct krc_lookup {
     enum krc_address_family family;
     struct krc_address addresses[KRC_ADDRESSES_MOST]; /* the first that were found */
     size_t count;
-    const char *why; /* if there are none */
+    const char *why; /* the reason, if no address was found */
 };
 
 /* Resolves `host` and `port`; it blocks. */
 void krc_socket_look_up(struct krc_lookup *lookup);
 
-/* The last addresses that have connected although they were not the first of their name. */
+/* The most recent addresses that connected although they were not first in their host's list. */
 enum { KRC_WINNERS_KEPT = 16 };
 struct krc_winners {
     struct krc_address list[KRC_WINNERS_KEPT]; /* a ring */
@@ -26,7 +24,10 @@ struct krc_winners {
 };
 void krc_winners_add(struct krc_winners *winners, const struct krc_address *address);
 
-/* Moves the newest winner to the front; without one, the first address of the last winner's family. */
+/*
+ * Moves the most recent winner to the front of the lookup's addresses.  If they include no winner,
+ * moves the first address of the last winner's family instead.
+ */
 void krc_winners_first(const struct krc_winners *winners, struct krc_lookup *lookup);
 
 /* Occupies descriptors 0 to 2 if they are closed.  libuv aborts rather than close one of these, and
@@ -38,11 +39,13 @@ void krc_socket_reserve_standard(void);
  * remembers what was set, and is 0 at first. */
 int64_t krc_socket_set_low_water(int fd, int *mark, const struct krc_conn *conn, bool has_tls);
 
-/* Returns how much the socket accepts at once.  Unlike libuv, it raises no SIGPIPE.  After an error
- * it returns `len`, and reading reports the end of the connection. */
+/*
+ * Sends bytes, and returns how many the socket accepts at once.  Unlike libuv, it raises no
+ * SIGPIPE.  After an error it returns `len`, and reading reports the end of the connection.
+ */
 size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len);
 
-/* The bytes that it has accepted, and the peer has not; 0 if the system does not tell. */
+/* Returns how many sent bytes the peer has not acknowledged; 0 if the system does not tell. */
 size_t krc_socket_unacknowledged(int fd);
 
 /* Fails the connection after its socket has ended.  `why` NULL: the other side closed it. */

@@ -13,14 +13,17 @@
 
 enum {
     CIPHER_BYTES = 256 << 10,
-    HEAD_START_MS = 250, /* of an address, before the next one is tried beside it */
+    HEAD_START_MS = 250, /* the time that an address gets before the next is tried in parallel */
     KEEPALIVE_S = 45,    /* NATs and load balancers forget idle connections, some after a minute */
 };
 
-/* The socket of a connection.  It lives until libuv has closed it, which may be later. */
+/*
+ * The socket of a connection.  It lives until libuv has closed it, which may be after the
+ * connection was closed.
+ */
 struct link {
     uv_tcp_t tcp;
-    struct krc_lookup lookup; /* another thread's while `has_lookup` */
+    struct krc_lookup lookup; /* belongs to the lookup thread while `has_lookup` */
     uv_connect_t connect;
     struct krc_loop *loop;
     struct krc_conn *conn; /* NULL: the connection is closed */
@@ -28,7 +31,7 @@ struct link {
     struct link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
     const struct krc_address *address; /* the connection's, while it connects */
     int64_t race_ms;        /* when the next address is tried, too; INT64_MAX: it has connected */
-    size_t unacknowledged;  /* bytes sent, as far as is known */
+    size_t unacknowledged;  /* bytes sent, and not known to be acknowledged */
     int64_t upload_look_ms; /* when to ask the socket about them */
     int low_water;
     bool has_tcp, has_lookup;
@@ -69,7 +72,7 @@ static void on_lookup(void *arg)
         krc_conn_failed(conn, true, "cannot resolve the host name: %s", link->lookup.why);
 }
 
-/* An IP address needs no look-up. */
+/* Parses the host as an IP address, which needs no lookup.  Returns false for a name. */
 static bool is_number(const struct krc_conn *conn, struct krc_address *address)
 {
     struct sockaddr_in v4;
@@ -157,7 +160,7 @@ static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     *buffer = uv_buf_init((char *)bytes, len > UINT32_MAX ? UINT32_MAX : (unsigned)len);
 }
 
-/* Any response in these bytes may close the connection. */
+/* Copies received bytes to the connection.  Any response among them may close the connection. */
 static void pass_on(struct link *link, const uint8_t *bytes, size_t len)
 {
     for (size_t at = 0, room; at < len && link->conn != NULL; at += room) {
@@ -229,7 +232,10 @@ void krc_tcp_close(void *io, struct krc_conn *conn)
         drop_link(conn, conn->io);
 }
 
-/* The connection hears only of the last attempt that is left.  `link` may be NULL. */
+/*
+ * Ends a failed attempt.  The connection fails only if no other attempt is left.  `link` may be
+ * NULL.
+ */
 static void fail_attempt(struct krc_conn *conn, struct link *link, bool refused, int status)
 {
     if (link != NULL && (link != conn->io || link->rival != NULL))
@@ -326,7 +332,7 @@ static void give_up(struct link *link)
         shutdown(fd, SHUT_RD);
 }
 
-/* How much the socket accepts at once. */
+/* Sends without blocking, and returns how many bytes the socket has accepted. */
 static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
 {
     uv_os_fd_t fd;
@@ -336,7 +342,10 @@ static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
     return krc_socket_send(fd, bytes, len);
 }
 
-/* Keeps what the socket does not accept at once.  libuv calls on_written before on_closed. */
+/*
+ * Sends bytes, and queues what the socket does not accept at once.  libuv calls on_written before
+ * on_closed.
+ */
 static void send_raw(void *arg, const uint8_t *bytes, size_t len)
 {
     struct link *link = arg;
@@ -370,7 +379,9 @@ void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t 
         give_up(link);
 }
 
-/* No event tells that an upload advances.  Returns when to look again. */
+/*
+ * Checks the progress of a large upload, for which there is no event.  Returns when to check again.
+ */
 static int64_t watch_upload(struct link *link, int fd)
 {
     enum { LARGE_UPLOAD = 16 << 10, UPLOAD_LOOK_MS = 250 };

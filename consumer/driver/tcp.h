@@ -39,7 +39,7 @@ static inline int64_t krc_uv_now_ms(void)
     return (int64_t)(uv_hrtime() / 1000000);
 }
 
-/* In an application's loop, after libuv has closed the last handle. */
+/* Frees a closing krc_loop inside an application's loop, once libuv has closed its last handle. */
 static inline void end_if_over(struct krc_loop *loop)
 {
     if (!loop->closing || loop->uv == &loop->own || loop->handles > 0 || loop->links > 0 ||

@@ -12,7 +12,7 @@ static void flush(struct krc_tls_link *link)
     out->len = 0;
 }
 
-/* 1: the handshake is finished; 0: more bytes are needed. */
+/* Continues the handshake.  Returns 1 if it is finished, or 0 if more bytes are needed. */
 static int make(struct krc_tls_link *link, krc_error *error)
 {
     int rc = krc_tls_handshake(link->tls, error);
@@ -25,7 +25,7 @@ static int make(struct krc_tls_link *link, krc_error *error)
     return rc;
 }
 
-/* 1: the connection has received bytes; 0: more are needed. */
+/* Passes decrypted bytes to the connection.  Returns 1, or 0 if more input is needed. */
 static int take(struct krc_tls_link *link, krc_error *error)
 {
     uint8_t *bytes;
@@ -38,7 +38,10 @@ static int take(struct krc_tls_link *link, krc_error *error)
     return n < 0 ? n : n > 0;
 }
 
-/* If OpenSSL had no memory to initialise a part of itself, every later handshake fails, too. */
+/*
+ * Fails the connection.  A repeated lack of memory is fatal: if OpenSSL had no memory to initialise
+ * a part of itself, every later handshake fails, too.
+ */
 static void fail(struct krc_tls_link *link, int rc, const krc_error *error)
 {
     enum { TRIES = 2 };

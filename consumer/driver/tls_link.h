@@ -9,7 +9,7 @@
 
 struct krc_tls_link {
     struct krc_tls *tls;    /* NULL: plain text */
-    bool has_received;      /* bytes of the broker */
+    bool has_received;      /* the broker has sent some bytes */
     bool is_connected;      /* the handshake is over */
     struct krc_conn **conn; /* of the socket; NULL once it is closed */
     void (*send)(void *arg, const uint8_t *bytes, size_t len); /* to the socket */

@@ -23,7 +23,7 @@ static void flush_trace_backlog(struct krc_client *client)
                   dropped);
 }
 
-/* That thread diverts the link's notes whenever it has the client (keeper.h). */
+/* Detects the heartbeat thread, which redirects the link's notes while it holds the client. */
 static bool is_in_heartbeat_thread(const struct krc_client *client)
 {
     return client->cluster.link.note_arg != client->trace.owner;

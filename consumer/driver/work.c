@@ -1,6 +1,4 @@
-/*
- * Runs a function in a thread of its own, and tells the loop when that has ended.
- */
+/* Runs a function in a thread of its own, and tells the loop when the function has returned. */
 #include "consumer/driver/work.h"
 
 #include <uv.h>

@@ -1,5 +1,5 @@
 /*
- * Runs blocking work in another thread, so that a libuv loop can go on.  Each piece has a thread of
+ * Runs blocking work in another thread, so that a libuv loop can go on.  Each job has a thread of
  * its own.  libuv's pool would stay for the life of the process, and libuv 1.44 crashes when a
  * forked child of such a process exits.
  */

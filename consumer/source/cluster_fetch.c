@@ -1,6 +1,6 @@
 /*
  * Takes a partition's next batch from the fetch responses that have arrived, and decides what to do
- * if they have none.
+ * if there is no batch.
  */
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +25,7 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused)
     krc_fetch_pause(s->fetch, paused);
 }
 
-/* Begins with the first batch, and the list of aborted transactions that came with it. */
+/* Starts reading a completed fetch, with the list of aborted transactions that came with it. */
 static void begin_completed(struct krc_cluster_source *s,
                             const struct krc_completed_fetch *completed)
 {
@@ -47,7 +47,7 @@ static void pass(struct krc_completed_fetch *completed, int32_t size)
     completed->records.len -= (size_t)size;
 }
 
-/* The batch is finished; its memory is kept until the next call. */
+/* Moves past the current batch.  Its memory is kept until the next call. */
 static void finish_batch(struct krc_cluster_source *s, struct krc_completed_fetch *completed)
 {
     pass(completed, s->header.size);
@@ -56,7 +56,7 @@ static void finish_batch(struct krc_cluster_source *s, struct krc_completed_fetc
     s->bytes = NULL;
 }
 
-/* If the response had nothing for the position, waits before the next request. */
+/* Finishes a completed fetch.  If it had nothing for the position, the next request is delayed. */
 static void end_completed(struct krc_cluster_source *s, int64_t position)
 {
     struct krc_partition_fetch *r = s->fetch;
@@ -67,7 +67,10 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
     s->bytes = NULL;
 }
 
-/* The checksum does not cover the base offset, and a wrong one would look like a gap. */
+/*
+ * Reports a batch whose offsets are wrong.  The checksum does not cover the base offset, and a
+ * wrong base offset would look like a gap.
+ */
 KRC_COLD static int refuse_offsets(struct krc_cluster_source *s, const char *what, int64_t offset,
                                    krc_error *error)
 {
@@ -76,7 +79,9 @@ KRC_COLD static int refuse_offsets(struct krc_cluster_source *s, const char *wha
                           what, (long long)offset);
 }
 
-/* A batch must not overlap one neighbour while it leaves a gap to the other. */
+/*
+ * Detects a damaged base offset: a batch that overlaps one neighbour and leaves a gap to the other.
+ */
 static int check_order(struct krc_cluster_source *s, struct krc_bytes records, int64_t position,
                        krc_error *error)
 {
@@ -95,8 +100,10 @@ static int check_order(struct krc_cluster_source *s, struct krc_bytes records, i
     return rc;
 }
 
-/* 1: s->bytes is the next batch that ends after the position.  0: there is none.  Responses may
- * begin with earlier batches. */
+/*
+ * Sets s->bytes to the next batch that ends after the position.  Returns 1, or 0 if no such batch
+ * has arrived.  Responses may begin with earlier batches.
+ */
 static int have_batch(struct krc_cluster_source *s, int64_t position, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
@@ -169,7 +176,7 @@ static bool is_good_at(const struct rest *rest, size_t at, struct krc_batch_head
            krc_batch_check_crc(records->data + at, header, NULL) >= 0;
 }
 
-/* 1: the first valid batch begins at byte `*at`. */
+/* Searches for the first valid batch.  Returns 1 if it was found, at byte `*at`. */
 static int find_good(struct rest *rest, size_t *at, struct krc_batch_header *header,
                      krc_error *error)
 {
@@ -183,9 +190,11 @@ static int find_good(struct rest *rest, size_t *at, struct krc_batch_header *hea
     return rc == 1 ? krc_batch_parse(records->data + *at, records->len - *at, header, error) : rc;
 }
 
-/* The offset at which reading can continue, `*skip` bytes further: that of the next valid batch,
- * or, if the header is plausible, the end of the corrupt one.  Its length is trusted if a valid
- * batch follows. -1: unknown. */
+/*
+ * Finds where reading can continue after a corrupt batch, `*skip` bytes further on.  `*offset` is
+ * the base offset of the next valid batch or, if the corrupt batch's header is plausible, the end
+ * of the corrupt batch; -1: unknown.  The length in the header is trusted if a valid batch follows.
+ */
 static int behind_broken(const struct krc_completed_fetch *completed,
                          const struct krc_batch_header *broken, int64_t position, int64_t *offset,
                          size_t *skip, krc_error *error)
@@ -209,9 +218,11 @@ static int behind_broken(const struct krc_completed_fetch *completed,
     return KRC_OK;
 }
 
-/* Limits the work: krc computes a checksum over the size that a header claims, and many corrupt
- * headers with large sizes would take quadratic time.  Batches that are only damaged claim no more
- * than the response has. */
+/*
+ * Returns whether corrupt headers have claimed too many bytes in total.  krc computes a checksum
+ * over the size that a header claims, and many corrupt headers with large sizes would take
+ * quadratic time.  Batches that are only damaged claim no more than the response has.
+ */
 static bool claim_too_much(struct krc_cluster_source *s,
                            const struct krc_completed_fetch *completed)
 {
@@ -256,7 +267,10 @@ int krc_cluster_source_fate(struct krc_source *source, const struct krc_batch_he
     return krc_txn_fates_of(&s->fates, s->fetch, header, fate, error);
 }
 
-/* Never deliver records at or after the last stable offset, even if a broker sends them. */
+/*
+ * Returns whether the batch is at or after the last stable offset.  Under read_committed, such a
+ * batch is never delivered, even if a broker sends it.
+ */
 static bool is_unstable(const struct krc_cluster_source *s)
 {
     int64_t stable = s->fetch->completed[0].last_stable_offset;
@@ -270,8 +284,10 @@ static bool skips_to_the_end(const struct krc_cluster_source *s, int64_t positio
     return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
 }
 
-/* The visible end, from the newest response, or by a request: Kafka 2.0.0 does not always report
- * it. */
+/*
+ * Finds the end offset that the isolation level shows.  It comes from the newest fetch response, or
+ * else from ListOffsets, because Kafka 2.0.0 does not always report it.
+ */
 static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
@@ -286,13 +302,15 @@ static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_erro
     return KRC_ANSWERED;
 }
 
-/* UNTIL_TIME: no record of that time has arrived yet. */
+/* Returns whether reading ends at a timestamp that no record has reached yet. */
 static bool awaits_time(const struct krc_cluster_source *s)
 {
     return s->end == KRC_NO_END && krc_until_is_time(s->base.until);
 }
 
-/* Schedules a query for that time, because no record may arrive by then. */
+/*
+ * Schedules a query for when the end time is reached, because there may be no new record by then.
+ */
 KRC_COLD static int wait_for_time(struct krc_cluster_source *s, krc_error *error)
 {
     enum { LONGEST_MS = 60000 }; /* the system clock may be changed meanwhile */
@@ -308,7 +326,7 @@ KRC_COLD static int wait_for_time(struct krc_cluster_source *s, krc_error *error
     return rc;
 }
 
-/* There is no batch: requests more, or returns the reason. */
+/* Handles the lack of a batch at the position: fetches more, or reports why there is no batch. */
 static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
@@ -342,8 +360,12 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
     return KRC_ANSWERED;
 }
 
-/* A broker notes its ends before it reads, so new records may be beyond them.  The next request has
- * asked for later ones already.  A batch that stays beyond the high watermark is corrupt. */
+/*
+ * Fetches a batch again that is beyond its response's last stable offset or high watermark.  A
+ * broker takes these offsets before it reads the log, so new records may be beyond them, and the
+ * next request has already asked for later offsets.  A batch that stays beyond the high watermark
+ * is corrupt.
+ */
 KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *item,
                                 krc_error *error)
 {
@@ -420,7 +442,7 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
     return rc;
 }
 
-/* After a seek or a new leader epoch, earlier responses were discarded. */
+/* Resets the reading state if a seek or a new leader epoch has discarded the responses. */
 static void note_discarded(struct krc_cluster_source *s)
 {
     if (s->fetch_generation == s->fetch->fetch_generation)
@@ -442,7 +464,7 @@ static bool is_at_end(const struct krc_cluster_source *s, int64_t position)
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    krc_error ignored; /* the next fetch meets it again */
+    krc_error ignored; /* the next fetch reports the error */
     note_discarded(s);
     bool has_one = s->end > position && !awaits_time(s) && !s->fetch->new_epoch &&
                    krc_uuid_equal(&s->fetch->topic->id, &s->fetch->seen_topic_id) &&
@@ -456,7 +478,7 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
                              struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    (void)settled; /* only for log folders */
+    (void)settled; /* only for log directories */
     volatile size_t size =
         offsetof(struct krc_item, why); /* GCC's inline memset is slow to start */
     memset(item, 0, size);

@@ -17,7 +17,10 @@ static bool is_redpanda(const struct krc_cluster_source *s)
     return krc_fact_of_vendor(s->fetch->fetching->metadata) == KRC_FACT_REDPANDA;
 }
 
-/* The cleaner works from the start of a log, so it has been everywhere before a trace. */
+/*
+ * Returns what the log shows about a gap at `from`.  The cleaner works from the start of a log, so
+ * it has processed all offsets before a trace of compaction.
+ */
 static unsigned facts_of_log(const struct krc_cluster_source *s, int64_t from)
 {
     unsigned kind = is_redpanda(s) ? KRC_FACT_REDPANDA : 0;
@@ -33,7 +36,10 @@ static int ask_policy(struct krc_cluster_source *s, krc_error *error)
 
 /* ---- A gap before a batch -------------------------------------------------------------------- */
 
-/* Redpanda begins each transaction with a batch that takes an offset, and that no client sees. */
+/*
+ * Counts a transactional producer.  Redpanda begins each transaction with a batch that takes an
+ * offset, and that no client sees.
+ */
 static int note_producer(struct krc_cluster_source *s, int64_t producer_id, krc_error *error)
 {
     enum { PRODUCERS_MAX = 1024 };
@@ -48,7 +54,10 @@ void krc_source_note_trace(struct krc_cluster_source *s, const struct krc_batch_
         s->gaps.traces_to = h->last_offset + 1;
 }
 
-/* The header of a damaged batch proves nothing. */
+/*
+ * Looks for traces of compaction and for transactional producers.  A trace counts only if its batch
+ * has a valid checksum.
+ */
 static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, krc_error *error)
 {
     struct krc_batch_view batch = {0}, trace = {0}; /* the last trace of compaction */
@@ -63,7 +72,7 @@ static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, 
     return KRC_OK;
 }
 
-/* What explains a gap may come after it: looks through the responses at hand, each one once. */
+/* Examines each buffered response once, because the evidence that explains a gap may follow it. */
 static int examine_responses(struct krc_cluster_source *s, krc_error *error)
 {
     const struct krc_partition_fetch *r = s->fetch;
@@ -75,8 +84,11 @@ static int examine_responses(struct krc_cluster_source *s, krc_error *error)
     return KRC_OK;
 }
 
-/* A topic that was compacted at any time may have gaps.  Any other answer must be newer than the
- * response with the gap, because the policy may have changed. */
+/*
+ * Returns the facts about a gap before a batch.  A topic that was compacted at any time may have
+ * gaps.  Any policy other than `compact` must have been fetched after the response with the gap,
+ * because the policy may have changed.
+ */
 static unsigned facts_inside(const struct krc_cluster_source *s, int64_t from, int64_t to)
 {
     unsigned policy = krc_fact_of_policy(s->fetch->topic);
@@ -118,12 +130,15 @@ void krc_source_forget_tail(struct krc_cluster_source *s)
     s->fetch->tail_advice = NULL;
 }
 
-/* Only the leader says where its local log starts; a broker that is too old says nothing. */
+/*
+ * Requests cleanup.policy, and then the local log start offset.  Only the leader reports this
+ * offset, and a broker that is too old does not report it.
+ */
 static int ask_about_tail(struct krc_cluster_source *s, krc_error *error)
 {
     struct krc_tail *tail = &s->gaps.tail;
     if (tail->step == KRC_TAIL_NONE) {
-        krc_query_drop(&s->fetch->query); /* it may have an old answer */
+        krc_query_drop(&s->fetch->query); /* it may have a stale result */
         tail->step = KRC_TAIL_POLICY;
     }
     if (tail->step == KRC_TAIL_POLICY) {
@@ -159,7 +174,10 @@ static unsigned facts_of_tail(const struct krc_cluster_source *s)
            (probe->offset < tail->local_start ? KRC_FACT_REMOTE : 0);
 }
 
-/* The leader still knows the epochs of batches that are gone.  -1: it does not say. */
+/*
+ * Finds the leader epoch of the offset before `to`; the leader still knows the epochs of batches
+ * that are gone.  tail->epoch is -1 if the leader does not report it.
+ */
 static int find_tail_epoch(struct krc_cluster_source *s, int64_t to, krc_error *error)
 {
     const struct krc_partition_fetch *r = s->fetch;
@@ -190,7 +208,10 @@ static int pass_tail(struct krc_cluster_source *s, struct krc_item *item, int64_
     return KRC_ANSWERED;
 }
 
-/* A later batch would show what the offsets are, so only a reader that ends here gives up. */
+/*
+ * Keeps the position before offsets that cannot be explained.  A later batch would explain them, so
+ * the reader waits, and fails only if its end offset is not beyond the visible end of the log.
+ */
 static int stay_before_tail(struct krc_cluster_source *s, int64_t to,
                             const struct krc_gap_rule *rule, krc_error *error)
 {
@@ -207,7 +228,7 @@ static int stay_before_tail(struct krc_cluster_source *s, int64_t to,
     return rc;
 }
 
-/* The broker is asked after each stage of the probe, so that its answers are never older. */
+/* The broker is asked again after each stage of the probe, so that the facts are never stale. */
 int krc_cluster_source_tail(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     const struct krc_probe *probe = &s->fetch->probe;

@@ -26,7 +26,7 @@ static void begin_query(struct krc_cluster_source *s, const struct krc_partition
     krc_query_ask(s->fetch->fetching->queries, q);
 }
 
-/* KRC_ANSWERED, with the answer in `fetch->query`; KRC_NOT_YET; or why there is none. */
+/* Returns KRC_ANSWERED, with the result in `fetch->query`; KRC_NOT_YET; or the query's error. */
 int krc_source_ask(struct krc_cluster_source *s, struct krc_partition_query wanted,
                    krc_error *error)
 {
@@ -71,8 +71,11 @@ static bool awaits_both_ends(struct krc_cluster_source *s)
     return false;
 }
 
-/* Also requests the high watermark: with it, krc knows how many offsets are in open transactions.  It
- * comes first, or a record between the two answers would look like one. */
+/*
+ * Finds the current end offset.  It also requests the high watermark, from which krc knows how many
+ * offsets are in open transactions.  The high watermark is requested first, or a record that
+ * arrives between the two responses would look like part of an open transaction.
+ */
 static int find_present_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
@@ -120,7 +123,9 @@ static int continue_search(struct krc_cluster_source *s, krc_error *error)
     return KRC_NOT_YET;
 }
 
-/* `scan` says what to search for, and receives the result. */
+/*
+ * Starts or continues a search by time.  `scan` says what to search for, and receives the result.
+ */
 static int run_search(struct krc_cluster_source *s, struct krc_time_scan *scan, int64_t position,
                       krc_error *error)
 {
@@ -156,8 +161,10 @@ int64_t krc_source_ms_to_end(const struct krc_cluster_source *s)
     return krc_until_time(s->base.until) - link->now_ms - link->utc_offset_ms;
 }
 
-/* Once the time has passed, requests the present end first, so that no record of that time can
- * arrive unseen between the two answers. */
+/*
+ * Finds the end offset for a timestamp.  Once the time has passed, it requests the present end
+ * first, so that no record of that time can arrive unseen between the two responses.
+ */
 static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_error *error)
 {
     struct krc_time_scan scan = {.time_ms = krc_until_time(s->base.until)};
@@ -181,7 +188,10 @@ static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_
     return KRC_ANSWERED;
 }
 
-/* The reader reports a batch that cannot be opened.  A gap comes before a transaction's fate. */
+/*
+ * A batch that cannot be opened is ignored here, because the reader reports it.  A gap before a
+ * transactional batch must be passed before the transaction's fate is decided.
+ */
 int krc_source_watch_time(struct krc_cluster_source *s, const struct krc_batch_view *batch,
                           int64_t position, krc_error *error)
 {

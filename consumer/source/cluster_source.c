@@ -89,8 +89,11 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask what, int64_t 
 
 /* ---- The rest ------------------------------------------------------------------------------- */
 
-/* An unclean election may have removed the offsets before the end: requests it again, instead of
- * waiting for new records there.  It can only get lower. */
+/*
+ * Makes the source request its end offset again.  An unclean election may have removed offsets
+ * before the end, and the reader must not wait for new records to replace them.  The end can only
+ * decrease.
+ */
 static void doubt_end(struct krc_cluster_source *s)
 {
     if (s->end >= 0)
@@ -204,7 +207,7 @@ static void moved(struct krc_source *source)
     krc_fetch_ready(s->fetch);
 }
 
-/* The present end may have changed: it is requested again. */
+/* Handles an offset reset.  The end offset may have changed, so it is requested again. */
 static void reset(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);

@@ -22,16 +22,17 @@ struct krc_tail {
         KRC_TAIL_KNOWN,
         KRC_TAIL_EPOCH, /* ...for the leader epoch of its last offset */
     } step;
-    uint32_t stage;      /* of the probe, when the first question was asked */
+    uint32_t stage;      /* the probe's stage when the first query was sent */
     unsigned policy;     /* a krc_gap_fact */
     int64_t local_start; /* earlier offsets are in remote storage; -1: unknown */
-    int32_t epoch;       /* of its last offset, or a later one while that is asked */
+    /* The epoch of the tail's last offset; a later epoch while the lookup continues. */
+    int32_t epoch;
 };
 
 struct krc_gap_evidence {
     int64_t traces_to;          /* the end of the last batch that shows compaction; 0: none */
-    struct krc_index producers; /* Redpanda: those with transactions */
-    int64_t examined_to;        /* both are known of the responses that end here or before */
+    struct krc_index producers; /* Redpanda: the transactional producers */
+    int64_t examined_to;        /* the two fields above cover the responses up to this offset */
     int64_t policy_to;          /* cleanup.policy is newer than the responses that end here */
     struct krc_tail tail;
 };
@@ -42,39 +43,46 @@ struct krc_cluster_source {
     uint32_t fetch_generation; /* of `fetch`, when `completed` and `bytes` were set */
     int64_t end;               /* the offset of `until`; -1: not known yet */
     int64_t earlier_end;       /* the end before the leader changed; KRC_NO_END: none */
-    int64_t present_end;       /* UNTIL_TIME: the end when that time had passed; -1: it has not */
-    bool watches_time;    /* UNTIL_TIME: its record was not found yet, so any batch may have it */
-    int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
-    bool fetched;         /* since the last seek, a fetch was answered */
-    bool has_new_leader;  /* since the last batch */
+    /* UNTIL_TIME: the end offset once the end time had passed; -1: it has not passed yet. */
+    int64_t present_end;
+    /* UNTIL_TIME: the first record at the end time was not found yet, so any batch may have it. */
+    bool watches_time;
+    int64_t caught_up_at;           /* the offset for which CAUGHT_UP was returned; -1: none */
+    bool fetched;                   /* since the last seek, a fetch was answered */
+    bool has_new_leader;            /* since the last batch */
     struct krc_time_search *search; /* for the start or the end; NULL: none is under way */
     struct krc_gap_evidence gaps;
     int64_t crossed_to;       /* after the last batch that had the high watermark inside; 0: none */
     int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
-    int repeats;              /* of that, with a gap before them */
+    int repeats;              /* how often in a row this recurred, with a gap before the records */
     int64_t range_start;      /* the log start offset, while the end is requested; -1 */
     struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
     const uint8_t *completed; /* the batches to which fates.aborted belongs */
     size_t completed_len;     /* their size */
-    int64_t previous_offset;  /* the last one of the batch before, among them; -1: none */
+    int64_t previous_offset;  /* the last offset of the previous batch in the response; -1: none */
     size_t claimed;           /* the sum of the sizes in the headers of corrupt batches */
     struct krc_txn_fates fates;
     struct krc_batch_header header; /* of the present batch */
     const uint8_t *bytes;           /* the present batch; NULL: none */
 };
 
-/* The metadata of `topic` has to have the partition.  `owner`: see krc_partition_fetch. */
+/*
+ * Creates a source.  The metadata of `topic` has to have the partition.  `owner`: see
+ * krc_partition_fetch.
+ */
 int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *cluster,
                            struct krc_topic *topic, int32_t partition, const krc_config *config,
                            struct krc_codecs *codecs, void *owner, krc_error *error) KRC_MUST_USE;
 
-/* Only for a source of this kind. */
+/* Casts a source, which must be a cluster source. */
 static inline struct krc_cluster_source *krc_cluster_source_of(struct krc_source *source)
 {
     return (struct krc_cluster_source *)source;
 }
 
-/* The offsets that it is asked for are of the topic with this id: another one is a recreation. */
+/*
+ * Sets the topic id that the offsets belong to.  Any other id means that the topic was recreated.
+ */
 void krc_cluster_source_expect(struct krc_source *source, const struct krc_uuid *topic_id);
 
 /* Pauses or resumes fetching.  The last item stays valid only if the caller holds its chunk. */
@@ -82,7 +90,10 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused);
 
 /* ---- Between the four files ----------------------------------------------------------------- */
 
-/* KRC_ANSWERED: the answer is in fetch->query.  KRC_NOT_YET, or an error. */
+/*
+ * Sends a query, or collects its result.  Returns KRC_ANSWERED with the result in fetch->query,
+ * KRC_NOT_YET, or an error.
+ */
 int krc_source_ask(struct krc_cluster_source *source, struct krc_partition_query wanted,
                    krc_error *error) KRC_MUST_USE;
 
@@ -90,18 +101,18 @@ int krc_source_ask(struct krc_cluster_source *source, struct krc_partition_query
 int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, bool read_committed,
                           int64_t *offset, krc_error *error) KRC_MUST_USE;
 
-/* Records or a new leader have come: the answers about the tail would be old at the next one. */
+/* Discards the facts about an empty tail, which are stale after new records or a new leader. */
 void krc_source_forget_tail(struct krc_cluster_source *source);
 
-/* The batch has a valid checksum, and may show compaction. */
+/* Records whether a batch shows compaction.  Its checksum must have been verified. */
 void krc_source_note_trace(struct krc_cluster_source *source,
                            const struct krc_batch_header *header);
 
-/* The last response at item->from was empty, although the log ends later. */
+/* Handles an empty tail: the last response at item->from was empty, although the log ends later. */
 int krc_cluster_source_tail(struct krc_cluster_source *source, struct krc_item *item,
                             krc_error *error) KRC_MUST_USE;
 
-/* The offset at which a range starts for a time. */
+/* Finds the start offset for a timestamp. */
 int krc_source_find_start(struct krc_cluster_source *source, int64_t time_ms, int64_t *offset,
                           krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_search(struct krc_cluster_source *source);
@@ -110,11 +121,14 @@ void krc_source_cancel_search(struct krc_cluster_source *source);
 int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
                         krc_error *error) KRC_MUST_USE;
 
-/* While `watches_time`: sets `end` if a reader gets a record of that time from the batch. */
+/*
+ * Sets `end` if the batch has a visible record at or after the end time.  Call it for each batch
+ * while `watches_time` is set.
+ */
 int krc_source_watch_time(struct krc_cluster_source *source, const struct krc_batch_view *batch,
                           int64_t position, krc_error *error) KRC_MUST_USE;
 
-/* UNTIL_TIME: milliseconds until that time. */
+/* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
 /* Operations (source.h). */

@@ -1,6 +1,4 @@
-/*
- * A log folder as a source: reads batches in their order, and explains what is missing.
- */
+/* Reads a partition's batches from a log directory in order, and explains missing offsets. */
 #include "consumer/source/folder_source.h"
 
 #include <stdio.h>
@@ -14,12 +12,12 @@
 static const struct krc_source_ops ops;
 static const struct krc_filter_ops filter_ops;
 
-/* -1: a single segment file is not a whole log. */
+/* Returns the end offset that the checkpoints show, or -1 for a single segment file. */
 static int64_t kept_to(const struct krc_log_place *place, const krc_config *config)
 {
     if (place->file != NULL)
         return -1;
-    /* that checkpoint says how far a replay has read its first history */
+    /* in an archive, the cleaner checkpoint says how far the replay has read its first history */
     if (place->lacks_manifest && place->cleaned_to < INT64_MAX &&
         config->log_gaps != KRC_GAPS_COMPACTED)
         return place->cleaned_to;
@@ -77,8 +75,10 @@ static int move(struct krc_folder_source *s, int64_t position, bool settled, krc
     return KRC_OK;
 }
 
-/* Reads the next batch that ends after the position: 1; 0: the end of the log.  The reader may
- * begin with earlier batches after a seek. */
+/*
+ * Reads the next batch that ends after the position.  Returns 1, or 0 at the end of the log.  The
+ * reader may begin with earlier batches after a seek.
+ */
 static int have_batch(struct krc_folder_source *s, int64_t position, krc_error *error)
 {
     while (!s->has_batch) {
@@ -92,7 +92,7 @@ static int have_batch(struct krc_folder_source *s, int64_t position, krc_error *
     return 1;
 }
 
-/* There is no batch for offsets up to `to`. */
+/* Decides why the offsets up to `to` have no batch, and passes them. */
 static int pass_gap(struct krc_source *source, struct krc_item *item, int64_t to, krc_error *error)
 {
     struct krc_log *log = krc_folder_source_of(source)->log;
@@ -107,15 +107,17 @@ static int pass_gap(struct krc_source *source, struct krc_item *item, int64_t to
     return KRC_ANSWERED;
 }
 
-/* A log folder has no other end than the present one. */
+/* Returns the end offset.  In a log directory, reading always stops at the current end anyway. */
 static int64_t until_of(const struct krc_source *source)
 {
     return source->until == KRC_LATEST ? KRC_NO_END : source->until;
 }
 
-/* Whether the end of the log is missing, by its checkpoints.  After a clean stop it must be there;
- * else the folder may be a copy whose checkpoints are newer, and only an explicit `until` reports
- * it. */
+/*
+ * Whether the end of the log is missing, by its checkpoints.  After a clean stop the end must
+ * exist; otherwise the directory may be a copy whose checkpoints are newer, and only an explicit
+ * `until` reports it.
+ */
 static bool is_end_missing(const struct krc_folder_source *s, int64_t until)
 {
     bool is_asked_for = until != KRC_NO_END && until > s->log_end;
@@ -140,8 +142,10 @@ static void pass_missing_end(struct krc_folder_source *s, struct krc_item *item,
              place->high_watermark >= to ? "high watermark" : "recovery point");
 }
 
-/* There are no more batches.  An empty last segment begins at the end of the log; otherwise the log
- * ends here. */
+/*
+ * Passes any missing offsets after the last batch.  An empty last segment begins at the end of the
+ * log; otherwise the log ends here.
+ */
 KRC_COLD static int pass_to_end(struct krc_folder_source *s, struct krc_item *item, int64_t until,
                                 krc_error *error)
 {
@@ -178,7 +182,7 @@ KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, 
     return skip_unreadable(s, item, until, &cause, error);
 }
 
-/* An open transaction sets the last stable offset. */
+/* Finds the fate of a batch's transaction.  An open transaction sets the last stable offset. */
 static int fate(struct krc_source *source, const struct krc_batch_header *header,
                 enum krc_txn_fate *fate, krc_error *error)
 {
@@ -203,7 +207,7 @@ static void count_beyond_high_watermark(struct krc_folder_source *s, const struc
             &item->records, mark > item->from ? mark : item->from, item->to);
 }
 
-/* A position in the missing end is in range if it counts as lost. */
+/* Returns the end of the valid range, which includes a missing end that counts as lost. */
 static int64_t known_end(const struct krc_folder_source *s)
 {
     int64_t to = missing_to(s);
@@ -378,7 +382,7 @@ static int fetch(struct krc_source *source, int64_t position, bool settled,
 static const struct krc_batch_header *peek(struct krc_source *source, int64_t position)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
-    krc_error ignored; /* the next fetch meets it again */
+    krc_error ignored; /* the next fetch reports the error */
     if (position != s->expected || position >= krc_least(until_of(source), s->log_end) ||
         position >= s->stable)
         return NULL;

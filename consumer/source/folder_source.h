@@ -1,6 +1,4 @@
-/*
- * A log folder as a source.
- */
+/* A partition in a log directory as a source. */
 #ifndef KRC_CONSUMER_SOURCE_FOLDER_SOURCE_H
 #define KRC_CONSUMER_SOURCE_FOLDER_SOURCE_H
 
@@ -22,7 +20,8 @@ struct krc_folder_source {
     struct krc_log_batch batch;
     bool reported_end; /* the missing end was reported */
     bool lacks_times;  /* a record was looked for by time, but records have no timestamps */
-    int64_t beyond_high_watermark; /* how many records were returned there */
+    /* How many records were returned at or after the high watermark. */
+    int64_t beyond_high_watermark;
 };
 
 int krc_folder_source_open(struct krc_folder_source *source, const struct krc_log_place *place,
@@ -30,15 +29,15 @@ int krc_folder_source_open(struct krc_folder_source *source, const struct krc_lo
                            krc_error *error) KRC_MUST_USE;
 void krc_folder_source_close(struct krc_folder_source *source);
 
-/* The same, allocated; its `close` frees it. */
+/* Allocates and opens a source.  Its `close` operation frees it. */
 int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
                           const krc_config *config, struct krc_codecs *codecs,
                           krc_error *error) KRC_MUST_USE;
 
-/* NULL: it is of another kind. */
+/* Casts a source, or returns NULL if it does not read a log directory. */
 struct krc_folder_source *krc_folder_source_of(struct krc_source *source);
 
-/* The last stable offset; free of cost once a fetch has ended there. */
+/* Finds the last stable offset.  No scan is needed once a fetch has reached it. */
 int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
                              krc_error *error) KRC_MUST_USE;
 
@@ -51,11 +50,11 @@ int krc_folder_source_end(struct krc_folder_source *source, int64_t *end,
     "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \
     "by time: use offsets instead"
 
-/* The offset at which a range starts for a time (time_rule.h). */
+/* Finds the start offset for a timestamp (time_rule.h). */
 int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
                                 int64_t *offset, krc_error *error) KRC_MUST_USE;
 
-/* The batch with `offset`; does not change the position of fetches. */
+/* Reads the batch with `offset`; does not change the position of fetches. */
 int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,
                                struct krc_log_batch *batch, krc_error *error) KRC_MUST_USE;
 

@@ -37,7 +37,10 @@ bool krc_history_unprotected(const struct krc_history *history, const struct krc
            (krc_uuid_is_zero(&start->topic_id) || krc_uuid_is_zero(&history->place->topic_id));
 }
 
-/* Ignores rows at or after the committed offset: that commit was rolled back. */
+/*
+ * Loads the leader epochs.  Ignores rows at or after the committed offset: their commit was rolled
+ * back.
+ */
 static int load_epochs(struct krc_history *history, struct krc_store *store, const char *group,
                        int64_t offset, krc_error *error)
 {

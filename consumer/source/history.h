@@ -1,7 +1,7 @@
 /*
- * What an offset store has of one partition: the committed offset, its history (offsets mean the
- * same records only within one) with the account, the leader epochs of the records before it, and
- * resets that are not committed yet.
+ * The state of one partition in an offset store: the committed offset, its history (offsets mean
+ * the same records only within one history) with the account, the leader epochs of the records
+ * before it, and resets that are not committed yet.
  */
 #ifndef KRC_CONSUMER_SOURCE_HISTORY_H
 #define KRC_CONSUMER_SOURCE_HISTORY_H
@@ -21,10 +21,10 @@ struct krc_history {
     const struct krc_topic_partition *place;
     int32_t number;                   /* of the present history */
     struct krc_account base;          /* the account of this history before this run */
-    struct krc_epochs epochs;         /* those in the store, at stored_offset */
-    int64_t stored_offset;            /* the one that was read or committed last; -1: none */
+    struct krc_epochs epochs;         /* the epochs in the store, at stored_offset */
+    int64_t stored_offset;            /* the offset that was last loaded or committed; -1: none */
     int64_t stored_ms;                /* the newest commit time that was read or written */
-    int32_t stored_history;           /* its history; 0: none */
+    int32_t stored_history;           /* the history of stored_offset; 0: none */
     struct krc_history_reset *resets; /* to be committed with the next offset */
     size_t reset_count;
     bool forgotten; /* there was no memory to keep a reset: a commit fails rather than hide it */
@@ -33,27 +33,32 @@ struct krc_history {
 void krc_history_init(struct krc_history *history, const struct krc_topic_partition *place);
 void krc_history_free(struct krc_history *history);
 
-/* Loads the stored offset into `start`: 1 found, 0 none.  `follows`: reading begins there; if it
- * does not, and the topic was recreated, a new history begins. */
+/*
+ * Loads the stored offset into `start`.  Returns 1 if it was found, otherwise 0.  `follows` says
+ * that reading begins at the stored offset.  If `follows` is false and the topic was recreated, a
+ * new history begins.
+ */
 int krc_history_load(struct krc_history *history, struct krc_store *store, const char *group,
                      bool follows, struct krc_start *start, krc_error *error) KRC_MUST_USE;
 
 /* Begins a new history, with an empty account. */
 void krc_history_begin(struct krc_history *history);
 
-/* The topic was moved to this cluster, and has a new id and new leader epochs. */
+/* Forgets the topic id and leader epochs, after the topic was moved to this cluster. */
 void krc_history_move(struct krc_history *history, struct krc_start *start);
 
 /* Whether a topic id is missing, so that a recreated topic cannot be recognised. */
 bool krc_history_unprotected(const struct krc_history *history, const struct krc_start *start);
 
-/* Keeps a reset for the next commit.  If it begins a new history, so does the account;
- * event->account, of the old history, is stored with the reset. */
+/*
+ * Keeps a reset for the next commit.  If the reset begins a new history, the account restarts;
+ * event->account, of the old history, is stored with the reset.
+ */
 void krc_history_reset(struct krc_history *history, const struct krc_event *event,
                        const struct krc_offset_update *update,
                        const struct krc_commit_position *left);
 
-/* The account of the history, with that of this run. */
+/* Returns the history's earlier account joined with the account of this run. */
 struct krc_account krc_history_account(const struct krc_history *history,
                                        const struct krc_account *run);
 
@@ -63,11 +68,11 @@ int krc_history_put(struct krc_history *history, struct krc_store *store, const 
                     const struct krc_commit_position *point, int64_t commit_time_ms, bool settled,
                     krc_error *error) KRC_MUST_USE;
 
-/* The point is committed.  `put`: the history, or the copy of it, that was stored. */
+/* Records that `point` was committed.  `put` is the history, or its copy, that was stored. */
 void krc_history_committed(struct krc_history *history, const struct krc_history *put,
                            const struct krc_commit_position *point);
 
-/* A copy that another thread can store; to be freed. */
+/* Makes a copy that another thread can store.  Free it with krc_history_free. */
 int krc_history_copy(struct krc_history *copy, const struct krc_history *history,
                      const struct krc_topic_partition *place, krc_error *error) KRC_MUST_USE;
 

@@ -31,7 +31,7 @@ static int put_resets(struct krc_history *history, struct krc_store *store, cons
     return KRC_OK;
 }
 
-/* Offsets after the last known epoch get a row with epoch -1. */
+/* Converts epochs to rows.  Offsets after the last known epoch get a row with epoch -1. */
 static int rows_of_epochs(const struct krc_epochs *epochs, int64_t offset,
                           struct krc_stored_epoch *rows)
 {
@@ -43,7 +43,7 @@ static int rows_of_epochs(const struct krc_epochs *epochs, int64_t offset,
     return count;
 }
 
-/* Epochs rarely change: writes them only if they do. */
+/* Writes the leader epochs, but only if they have changed, which is rare. */
 static int put_epochs(const struct krc_history *history, struct krc_store *store, const char *group,
                       const struct krc_commit_position *point, krc_error *error)
 {
@@ -64,7 +64,10 @@ static void say_offset(int64_t offset, char text[24])
     snprintf(text, 24, offset < 0 ? "none" : "%lld", (long long)offset);
 }
 
-/* Inside the transaction that writes, so that no other process can write in between. */
+/*
+ * Checks that nobody else has changed the stored offset.  Call it inside the transaction that
+ * writes, so that no other process can write in between.
+ */
 static int check_unmoved(const struct krc_history *history, struct krc_store *store,
                          const char *group, krc_error *error)
 {

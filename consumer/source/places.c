@@ -24,7 +24,10 @@ static int refuse_archive(const char *path, krc_error *error)
     return krc_fail(error, KRC_E_UNSUPPORTED, "cannot read %s: %s", path, why);
 }
 
-/* A replay leaves its lock, or in a bucket only two of a broker's checkpoints. */
+/*
+ * Returns whether a replay has written the directory.  A replay leaves its lock file or, in a
+ * bucket, only two of a broker's checkpoint files.
+ */
 static int was_replayed(const struct krc_log_place *place, krc_error *error)
 {
     if (place->high_watermark >= 0 || place->recovery_point >= 0)

@@ -1,7 +1,7 @@
 /*
- * The partitions in "log.dirs": those of brokers' log directories, and those of archives.  The code of
- * archives is reached through a table, so that a program that links libkrc.a has it only if it asks for
- * it (krc_use_archives).
+ * Finds the partitions in "log.dirs", both in brokers' log directories and in archives.  The
+ * archive code is reached through a table of functions, so that a program that links libkrc.a gets
+ * this code only if it calls krc_use_archives.
  */
 #ifndef KRC_CONSUMER_SOURCE_PLACES_H
 #define KRC_CONSUMER_SOURCE_PLACES_H
@@ -9,12 +9,12 @@
 #include "consumer/source/source.h"
 #include "kafka/logdir/folder.h"
 
-/* `config` outlives them.  Close them after an error, too. */
+/* Finds the partitions.  `config` must outlive `places`.  Close `places` even after an error. */
 int krc_places_open(struct krc_log_places *places, const krc_config *config,
                     krc_error *error) KRC_MUST_USE;
 void krc_places_close(struct krc_log_places *places);
 
-/* The same for paths that are no archives, or none with a manifest. */
+/* Like krc_places_open, for brokers' log directories and for archives without a manifest. */
 int krc_places_open_directories(struct krc_log_places *places, const char *const *paths,
                                 size_t count, const krc_config *config,
                                 krc_error *error) KRC_MUST_USE;
@@ -23,7 +23,10 @@ int krc_place_source_new(struct krc_source **source, const struct krc_log_place 
                          const krc_config *config, struct krc_codecs *codecs,
                          krc_error *error) KRC_MUST_USE;
 
-/* The last three are those of archive_source.h, for places that have a keeper. */
+/*
+ * The entry points of the archive code.  The last three are from archive_source.h, and apply to
+ * places whose `keeper` is set.
+ */
 struct krc_archive_ops {
     int (*open)(struct krc_log_places *places, const krc_config *config, krc_error *error);
     void (*close)(struct krc_archive_view *view);
@@ -35,10 +38,10 @@ struct krc_archive_ops {
                   struct krc_offset_query *query, krc_error *error);
 };
 
-/* Set when the program is loaded; NULL: it lacks that code. */
+/* Set when the program is loaded; NULL: the archive code is not linked. */
 extern const struct krc_archive_ops *krc_linked_archives;
 
-/* A source will be made for this range. */
+/* Tells an archive in advance which range will be read. */
 KRC_MUST_USE static inline int krc_place_expect(const struct krc_log_place *place, int64_t start,
                                                 int64_t until, krc_error *error)
 {

@@ -55,7 +55,7 @@ bool krc_slices_next(struct krc_slices *slices, struct krc_item *item)
     return item->count > 0;
 }
 
-/* In Kafka 0.7, all records of a set have one offset. */
+/* A Kafka 0.7 message set is never sliced, because all its records share one offset. */
 int krc_slices_begin(struct krc_slices *slices, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error)
 {

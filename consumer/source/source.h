@@ -1,14 +1,13 @@
 /*
- * Where the batches of a partition come from: a log folder (folder_source.h), an archive
+ * Where the batches of a partition come from: a log directory (folder_source.h), an archive
  * (archive_source.h) or a cluster (cluster_source.h).
  *
- * A source answers the questions of the offset-tracking state machine
- * (offsets/offsets.h).  If it has to ask a broker first, it returns KRC_NOT_YET, and is asked
- * again.
+ * A source answers the questions of the offset-tracking state machine (offsets/offsets.h).  If it
+ * has to ask a broker first, it returns KRC_NOT_YET, and is asked again.
  *
- * tracker.h drives the machine with a source; txnfilter/batch_filter.h decides for both kinds what a
- * batch is.  Nothing here knows the application: the consumer and the replay read through the same
- * tracker.
+ * tracker.h drives the machine with a source; txnfilter/batch_filter.h decides for all sources what
+ * a batch is.  Nothing here knows the application: the consumer and the replay read through the
+ * same tracker.
  */
 #ifndef KRC_CONSUMER_SOURCE_SOURCE_H
 #define KRC_CONSUMER_SOURCE_SOURCE_H
@@ -26,7 +25,8 @@ struct krc_start {
     struct krc_uuid topic_id; /* all zero: unknown */
     bool settled;             /* no transaction that began before is open */
     bool was_compacted;       /* the stored account has absent offsets */
-    bool is_of_other_log;     /* whatever the topic ids say, so a new history begins */
+    /* The offset is from another log, whatever the topic ids say, so a new history begins. */
+    bool is_of_other_log;
 };
 
 /* Changes that a source reports by itself. */
@@ -77,7 +77,7 @@ static inline bool krc_reads_committed(const struct krc_source *source)
     return !source->config->read_uncommitted;
 }
 
-/* For a source of files. */
+/* The `notice` operation of sources that read files, which never report a change. */
 static inline enum krc_notice krc_no_notice(struct krc_source *source)
 {
     (void)source;
@@ -110,11 +110,14 @@ struct krc_source_ops {
     int (*fetch)(struct krc_source *source, int64_t position, bool settled,
                  struct krc_buffer *scratch, struct krc_item *item, krc_error *error);
 
-    /* The header of a sound batch at `position`, which is the end of the last item, if `fetch` would
-     * get to it without waiting; else NULL.  The function may be NULL. */
+    /*
+     * Returns the header of a valid batch at `position`, if `fetch` could reach the batch without
+     * waiting; otherwise NULL.  `position` must be the end of the last item.  This operation may be
+     * NULL.
+     */
     const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position);
 
-    /* -1: unknown. */
+    /* Gets the known offsets of the log.  Unknown offsets are -1. */
     void (*log_offsets)(const struct krc_source *source, struct krc_log_offsets *log);
 
     /* How many offsets before `until` are not visible yet, because transactions are open. */
@@ -123,11 +126,14 @@ struct krc_source_ops {
     /* Whether no transaction that began before the position is open. */
     bool (*settled)(const struct krc_source *source);
 
-    /* The i-th note about the end of the log; false: there are no more.  Sets `from` and `message`;
-     * `type` and `to` are a NOTE up to the position, unless it changes them. */
+    /*
+     * Gets the i-th note about the end of the log, or returns false if there are no more.  Sets
+     * `from` and `message`.  The event is preset as a NOTE up to the position; the source may
+     * change `type` and `to`.
+     */
     bool (*remark)(const struct krc_source *source, int i, struct krc_event *event);
 
-    /* The application has seeked; the position was reset by policy.  May be NULL. */
+    /* `moved` is called after a seek, and `reset` after an offset reset.  Both may be NULL. */
     void (*moved)(struct krc_source *source);
     void (*reset)(struct krc_source *source);
 

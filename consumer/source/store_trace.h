@@ -7,7 +7,7 @@
 
 #include "consumer/source/source.h"
 
-/* `rc` and the two after it are the results of krc_history_load. */
+/* Traces a load.  `rc`, `start` and `error` are the results of krc_history_load. */
 static inline void krc_trace_loaded(const krc_config *config,
                                     const struct krc_topic_partition *place, int rc,
                                     const struct krc_start *start, const krc_error *error)

@@ -41,8 +41,11 @@ int krc_time_scan_records(struct krc_time_scan *scan, const struct krc_batch_vie
     return KRC_OK;
 }
 
-/* Lost offsets may have had the time, so a range starts before them, and its reader reports them.
- * A range that ended there would silently lack the older records behind them. */
+/*
+ * Lost offsets may have had a matching record, so a range starts before them, and its reader
+ * reports the loss.  A range does not end at them, or it would silently lack the older records that
+ * follow.
+ */
 void krc_time_scan_pass(struct krc_time_scan *scan, int64_t to, enum krc_fate fate)
 {
     if (scan->is_start && (fate == KRC_LOST || fate == KRC_SKIPPED))

@@ -1,6 +1,4 @@
-/*
- * The steps of a search for a time.
- */
+/* Implements the steps that find the offset for a timestamp in a cluster. */
 #include "consumer/source/time_search.h"
 
 #include <stdio.h>
@@ -30,7 +28,7 @@ static void collect_gap_evidence(struct searched_response *r)
     }
 }
 
-/* False: the scan does not go on behind the gap, or not yet. */
+/* Passes a gap.  Returns false if the scan stops here, or must first request cleanup.policy. */
 static bool scan_over_gap(struct searched_response *r, int64_t to)
 {
     struct krc_time_search *search = r->search;
@@ -47,7 +45,10 @@ static bool scan_over_gap(struct searched_response *r, int64_t to)
     return krc_time_scan_goes_on(scan);
 }
 
-/* The broker's list can be incomplete (txnfilter/txn_fates.h), so a marker at hand also counts. */
+/*
+ * Returns whether a batch was aborted.  The broker's list can be incomplete
+ * (txnfilter/txn_fates.h), so a marker in the response also counts.
+ */
 static bool was_aborted_in(const struct searched_response *r, const struct krc_batch_header *h)
 {
     struct krc_batch_view later;
@@ -96,9 +97,10 @@ static void scan_response(struct searched_response *r)
 }
 
 /*
- * This Fetch is for the offset after the candidate, where a transaction that includes the candidate
- * has begun and not yet ended.  Since Kafka 2.0, the list has such a transaction however few bytes are
- * fetched.  Without a list, the broker has not read the log: it may be in remote storage.
+ * Confirms the candidate unless it may be aborted.  This Fetch is for the offset after the
+ * candidate, where a transaction that includes the candidate has begun and not yet ended.  Since
+ * Kafka 2.0, the list has such a transaction however few bytes are fetched.  Without a list, the
+ * broker has not read the log: it may be in remote storage.
  */
 static bool examine_aborted(const struct krc_partition_query *query,
                             const struct krc_fetch_partition *p)
@@ -112,7 +114,10 @@ static bool examine_aborted(const struct krc_partition_query *query,
     return true;
 }
 
-/* The end is that of the first response, or a busy topic would keep the scan going. */
+/*
+ * Scans a fetch response.  The end offset never grows after the first response, or a busy topic
+ * would keep the scan going.
+ */
 static bool examine_for_time(const struct krc_partition_query *query,
                              const struct krc_fetch_partition *p)
 {
@@ -133,7 +138,7 @@ static bool examine_for_time(const struct krc_partition_query *query,
 
 /* ---- Notes ----------------------------------------------------------------------------------- */
 
-/* One note stands for all partitions that are searched at a time. */
+/* Reports the progress of a long search.  One note stands for all concurrent searches. */
 static void note_search_progress(const struct krc_time_search *search,
                                  const struct krc_partition_query *query)
 {
@@ -199,7 +204,7 @@ static void begin_time_scan(struct krc_time_search *search, int64_t candidate)
     search->step = KRC_SEARCH_RECORDS;
 }
 
-/* Until there is a better one, the candidate is the end. */
+/* Processes a ListOffsets result.  The end offset is the candidate until a better one is found. */
 static void take_looked_up(struct krc_time_search *search, const struct krc_partition_query *query)
 {
     struct krc_time_scan *scan = &search->scan;

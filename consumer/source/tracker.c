@@ -30,7 +30,7 @@ KRC_COLD void krc_tracker_close(struct krc_tracker *tracker)
     krc_stats_end(tracker->stats);
 }
 
-/* In place, because it runs for each batch. */
+/* Fills `point` with the current position.  It avoids a copy, because it runs for each batch. */
 static void take_point(const struct krc_tracker *tracker, struct krc_commit_position *point)
 {
     const struct krc_offsets *o = &tracker->offsets;
@@ -114,7 +114,10 @@ static enum krc_reset_policy policy_of(const struct krc_tracker *t)
     return (enum krc_reset_policy)t->config->reset_policy;
 }
 
-/* The new position is not always the log start offset. */
+/*
+ * Remembers the offsets that a reset has lost below the log start offset, which is not always the
+ * new position.
+ */
 KRC_COLD static void note_lost(struct krc_tracker *t)
 {
     struct krc_log_offsets log;
@@ -138,7 +141,7 @@ KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_commit
         t->source->ops->reset(t->source);
 }
 
-/* `before`: the present point. */
+/* Applies an event to the state machine.  `before` is the current position. */
 static inline int step_from(struct krc_tracker *t, const struct krc_commit_position *before,
                             struct krc_offset_event *event, krc_error *error)
 {
@@ -203,7 +206,8 @@ static inline int handle_notice(struct krc_tracker *t, krc_error *error)
 }
 
 /*
- * Each of these answers the open question: 1 where the source knew, 0 where it does not yet.
+ * Each answer_* function answers the state machine's open request.  It returns 1 if the source had
+ * the result, and 0 if the source is still waiting for it.
  */
 KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
 {
@@ -228,7 +232,7 @@ KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
     if (event.type == KRC_ON_STORED_NO_EPOCH && event.epochs != NULL)
         event.type = KRC_ON_STORED; /* the offset follows a loss */
     if (!same)
-        t->place->topic_id = s->topic_id; /* until the reset, the position is in that topic */
+        t->place->topic_id = s->topic_id; /* until the reset, the position is in the old topic */
     KRC_TRY(step(t, event, error));
     return KRC_ANSWERED;
 }
@@ -254,8 +258,10 @@ KRC_COLD static int answer_range(struct krc_tracker *t, krc_error *error)
     return KRC_ANSWERED;
 }
 
-/* A reset that recurs after a rollback keeps its target.  Both ends of the log may have moved since,
- * and `found` would then skip records that were delivered before. */
+/*
+ * Returns the target of a reset.  A reset that recurs after a rollback keeps its target.  Both ends
+ * of the log may have moved since, and `found` would then skip records that were delivered before.
+ */
 static int64_t keep_earlier_target(struct krc_tracker *t, int64_t found)
 {
     struct krc_chosen_reset earlier = t->earlier_reset;
@@ -269,7 +275,7 @@ static int64_t keep_earlier_target(struct krc_tracker *t, int64_t found)
                                                            : found;
 }
 
-/* KRC_ASK_START, KRC_ASK_END, KRC_ASK_TIME */
+/* Answers KRC_ASK_START, KRC_ASK_END and KRC_ASK_TIME. */
 KRC_COLD static int answer_where(struct krc_tracker *t, krc_error *error)
 {
     struct krc_offset_event event = {.type = KRC_ON_LOCATED};
@@ -306,7 +312,7 @@ static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc
     return event;
 }
 
-/* 1: return `item`; 0: continue. */
+/* Fetches the next item.  Returns 1 if `item` is for the caller, or 0 to continue. */
 static int fetch(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_item *item,
                  krc_error *error)
 {
@@ -344,7 +350,9 @@ static int ended(struct krc_tracker *t, struct krc_item *item)
     return 1;
 }
 
-/* 1: return `item`; 0: continue. */
+/*
+ * Does what the state machine asks for.  Returns 1 if `item` is for the caller, or 0 to continue.
+ */
 static int answer(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_item *item,
                   krc_error *error)
 {
@@ -415,7 +423,7 @@ static bool pass_one(struct krc_tracker *t, bool or_aborted)
 {
     struct krc_source *source = t->source;
     struct krc_item item;
-    krc_error ignored; /* the position stays, so krc_tracker_next meets it again */
+    krc_error ignored; /* the position stays, so krc_tracker_next reports the error */
     int64_t position = t->offsets.position;
     const struct krc_batch_header *h = source->ops->peek(source, position);
     if (h == NULL || h->base_offset != position ||
@@ -460,7 +468,7 @@ KRC_COLD int krc_tracker_assign(struct krc_tracker *t, int64_t start,
     return step(t, event, error);
 }
 
-/* The seek may have ended a validation, so there is another. */
+/* The seek may have cancelled a validation, so the position is validated again. */
 KRC_COLD int krc_tracker_recall(struct krc_tracker *t, struct krc_epochs read, int32_t epoch,
                                 krc_error *error)
 {

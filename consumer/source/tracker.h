@@ -35,7 +35,7 @@ struct krc_chosen_reset {
 struct krc_tracker {
     struct krc_offsets offsets;
     struct krc_offset_update todo;
-    struct krc_source *source; /* the tracker's own */
+    struct krc_source *source; /* owned by the tracker */
     struct krc_topic_partition
         *place; /* belongs to the owner; a recreated topic changes its topic_id */
     const krc_config *config;
@@ -43,15 +43,19 @@ struct krc_tracker {
     int64_t now_ms;   /* for by_duration */
     bool has_sought;  /* the application has moved the position since it was assigned */
     bool is_new; /* the partition was created later: it starts at the log start if none is stored */
-    bool has_no_commit; /* the source was asked and had none, and none was made since */
-    bool commits_later; /* than it is told, so its owner sets the metric */
+    bool has_no_commit; /* the group had no committed offset, and nothing was committed since */
+    /*
+     * the owner sets the committed-offset metric, because the tracker's committed offset may differ
+     * from the durable offset
+     */
+    bool commits_later;
     struct krc_start stored;
     struct krc_chosen_reset earlier_reset; /* resets that may recur after a rollback */
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;
     struct krc_commit_position
-        before; /* the begin of the last item (but END), after a reset if there was one */
+        before; /* the start of the last item other than END, after any reset */
     struct krc_offset_event item_event; /* reused: clearing one for each batch is slow */
     struct krc_commit_position left;    /* the point before the last reset */
     int64_t reported_end;               /* the offset of the last CAUGHT_UP event; -1: none */
@@ -76,17 +80,21 @@ void krc_tracker_close(struct krc_tracker *tracker);
 int krc_tracker_assign(struct krc_tracker *tracker, int64_t start, const struct krc_start *stored,
                        krc_error *error) KRC_MUST_USE;
 
-/* After a seek back to offsets that were read: restores their leader epochs, up to `epoch` before the
- * position, so that a truncation below it is still noticed. */
+/*
+ * After a seek back to offsets that were read: restores their leader epochs, so that a truncation
+ * below the position is still detected.  `epoch` is the epoch of the record before the position.
+ */
 int krc_tracker_recall(struct krc_tracker *tracker, struct krc_epochs read, int32_t epoch,
                        krc_error *error) KRC_MUST_USE;
 
-/* While it fetches: resets it to the log start, whatever the policy. */
+/* Resets a fetching partition to the log start offset, regardless of auto.offset.reset. */
 int krc_tracker_start_over(struct krc_tracker *tracker, enum krc_reset_cause cause,
                            krc_error *error) KRC_MUST_USE;
 
-/* The next item: RECORDS or PASSED (the position is after it), CAUGHT_UP, WAIT or END.  After an
- * error there is only END. */
+/*
+ * Gets the next item: RECORDS or PASSED (the position is after it), CAUGHT_UP, WAIT or END.  After
+ * an error there is only END.
+ */
 int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;
 
@@ -94,20 +102,27 @@ int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, st
  * krc_tracker_next asks again. */
 int krc_tracker_locate(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
 
-/* The same, but it also validates the position.  1: the next step is a fetch; 0: not yet, or only
- * krc_tracker_next may go on, because auto.offset.reset could make the partition fail. */
+/*
+ * Like krc_tracker_locate, but it also validates the position.  1: the next step is a fetch; 0: not
+ * yet, or only krc_tracker_next may go on, because auto.offset.reset could make the partition fail.
+ */
 int krc_tracker_prepare(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
 
-/* Passes the markers at the position that the source has at hand, and aborted batches after one.
- * `tries_any`: also aborted batches before the first marker, which a log folder has to search for. */
+/*
+ * Moves the position past markers that the source already has, and past aborted batches that follow
+ * a marker.  With `tries_any`, it also passes aborted batches before the first marker; in a log
+ * directory, this would need a search for their marker.
+ */
 void krc_tracker_pass_ahead(struct krc_tracker *tracker, bool tries_any);
 
-/* All below `next_offset` is acknowledged.  `account`: of that range; it matters only if not all
- * that was delivered is acknowledged. */
+/*
+ * Acknowledges everything below `next_offset`.  `account` covers this range, and is used only if
+ * some delivered records remain unacknowledged.
+ */
 int krc_tracker_ack(struct krc_tracker *tracker, int64_t next_offset, int32_t epoch,
                     const struct krc_account *account, krc_error *error) KRC_MUST_USE;
 
-/* `offset` is committed.  Ignored if the partition was seeked since `seek_generation`. */
+/* Records a commit.  Ignored if the partition was seeked since `seek_generation`. */
 int krc_tracker_committed(struct krc_tracker *tracker, uint32_t seek_generation, int64_t offset,
                           krc_error *error) KRC_MUST_USE;
 
@@ -119,13 +134,15 @@ bool krc_tracker_settled(const struct krc_tracker *tracker);
 void krc_tracker_report_reset(struct krc_tracker *t, const struct krc_offset_update *u);
 void krc_tracker_report_passed(struct krc_tracker *t, const struct krc_item *item);
 
-/* Only once at each offset. */
+/* Reports the end, at most once for each offset. */
 void krc_tracker_report_end(struct krc_tracker *t);
 
-/* After a loss, the log start offset may go back: a new leader has deleted less. */
+/*
+ * Reports that the log start offset went back after a loss, because a new leader has deleted less.
+ */
 void krc_tracker_report_returned(struct krc_tracker *t);
 
-/* A seek has led into a new topic. */
+/* Reports that a seek has led into a recreated topic. */
 void krc_tracker_report_recreated(struct krc_tracker *t);
 
 #endif

@@ -41,7 +41,7 @@ krc_unprotected(struct krc_event *note, const struct krc_topic_partition *place,
     return note;
 }
 
-/* What a reset loses, as the end of a sentence. */
+/* Describes what a reset loses, as the end of a sentence. */
 KRC_COLD static void describe_loss(const struct krc_offset_update *u, char *text, size_t size)
 {
     if (u->cause == KRC_CAUSE_BELOW_START)
@@ -131,8 +131,7 @@ KRC_COLD void krc_tracker_report_end(struct krc_tracker *t)
         t->on_event(t->arg, &event, NULL);
         event = event_at(t, KRC_EVENT_NOTE, at, at);
     }
-    event =
-        event_at(t, KRC_EVENT_CAUGHT_UP, at, at); /* without printf: it follows each live batch */
+    event = event_at(t, KRC_EVENT_CAUGHT_UP, at, at); /* no printf: it follows each live batch */
     *krc_put_decimal((uint8_t *)stpcpy(event.message, "the end, at offset "), at) = '\0';
     t->on_event(t->arg, &event, NULL);
 }
