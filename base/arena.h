@@ -11,18 +11,21 @@ struct krc_arena {
     size_t used;                    /* bytes used in the newest block */
     size_t limit;                   /* maximum of `total`; 0: none */
     size_t total;                   /* bytes allocated since the last reset */
-    bool is_over;                   /* an allocation failed since then because of the limit */
-    bool grows_slowly; /* for one that is never reset: less of its last block is wasted */
+    bool is_over;                   /* since the last reset, an allocation has exceeded the limit */
+    bool grows_slowly; /* for an arena that is never reset: wastes less of the last block */
 };
 
-/* Zeroed, and aligned for any type.  NULL: out of memory, or over the limit. */
+/* Allocates zeroed memory, aligned for any type.  NULL: out of memory, or over the limit. */
 void *krc_arena_take(struct krc_arena *arena, size_t size);
 
-/* A copy with a NUL at the end; NULL: the same. */
+/* Copies a text, and appends a NUL.  NULL: out of memory, or over the limit. */
 char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text);
 
-/* Makes a text the arena's: `kept`, an earlier result, if that is equal, else a copy.  Either may be
- * NULL.  False: as above, and the text is unchanged. */
+/*
+ * Makes `*text` point into the arena: to `kept`, an earlier result, if the two are equal, and
+ * otherwise to a new copy.  Either may be NULL.  Returns false, and leaves `*text` unchanged, if
+ * the allocation fails.
+ */
 bool krc_arena_share_text(struct krc_arena *arena, const char **text, const char *kept);
 
 /* Frees all pieces.  Keeps one block for the next use, unless it is very large. */

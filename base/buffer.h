@@ -19,8 +19,10 @@ struct krc_buffer {
 int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t limit,
                               krc_error *error) KRC_MUST_USE;
 
-/* The same, if the caller has checked its own limit.  Inline, because a line of JSON is made of
- * many short pieces. */
+/*
+ * Like krc_buffer_reserve_within, for a caller that has checked its own limit.  Inline, because a
+ * line of JSON is made of many short pieces.
+ */
 KRC_MUST_USE static inline int krc_buffer_reserve(struct krc_buffer *buffer, size_t capacity,
                                                   krc_error *error)
 {

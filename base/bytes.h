@@ -59,7 +59,10 @@ static inline uint64_t krc_be64(const uint8_t *p)
     return (uint64_t)krc_be32(p) << 32 | krc_be32(p + 4);
 }
 
-/* `p` has at least as many bytes.  Short ones are two words that may overlap, which saves a call. */
+/*
+ * Returns whether `p` begins with `start`; `p` must have at least start.len bytes.  A short prefix
+ * is compared as two words that may overlap, which saves a call to memcmp.
+ */
 static inline bool krc_begins_with(const uint8_t *p, struct krc_bytes start)
 {
     const uint8_t *q = start.data;
@@ -102,7 +105,7 @@ static inline size_t krc_left(const struct krc_cursor *c)
     return (size_t)(c->end - c->p);
 }
 
-/* The next n bytes; NULL, and `failed` is set, if fewer are left. */
+/* Consumes and returns the next n bytes.  If fewer are left, sets `failed` and returns NULL. */
 static inline const uint8_t *krc_take(struct krc_cursor *c, size_t n)
 {
     if (c->failed || krc_left(c) < n) {
@@ -132,7 +135,7 @@ static inline int32_t krc_get_i32(struct krc_cursor *c)
     return p ? (int32_t)krc_be32(p) : 0;
 }
 
-/* 7 bits per byte, least significant first, in at most `most` bytes (5 or 10). */
+/* Reads a varint: 7 bits per byte, least significant first, in at most `most` bytes (5 or 10). */
 static inline uint64_t krc_get_unsigned_varint(struct krc_cursor *c, int most)
 {
     uint64_t v = 0;

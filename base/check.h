@@ -1,9 +1,9 @@
 /*
- * Checks of krc's own state.  All builds but the release one have them; a failed check prints the
+ * Checks of krc's own state.  All builds but the release build have them; a failed check prints the
  * invariant and aborts the process.
  *
  * A struct with a lifecycle has a function KIND_check() that returns NULL, or the invariant that is
- * broken.  Its public functions begin with KRC_CHECK of that.
+ * broken.  Its public functions begin with KRC_CHECK of this function's result.
  */
 #ifndef KRC_BASE_CHECK_H
 #define KRC_BASE_CHECK_H

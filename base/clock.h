@@ -1,6 +1,4 @@
-/*
- * Clocks.
- */
+/* The wall clock and the monotonic clock, in milliseconds. */
 #ifndef KRC_BASE_CLOCK_H
 #define KRC_BASE_CLOCK_H
 

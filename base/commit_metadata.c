@@ -1,5 +1,5 @@
 /*
- * Converts the metadata of a commit to a C string and back.  A text is a row of pieces with an
+ * Converts the metadata of a commit to a C string and back.  A text is a sequence of pieces with an
  * escaped NUL between them.
  */
 #include "base/commit_metadata.h"
@@ -11,7 +11,7 @@
 
 #define ESCAPED_NUL "\xc0\x80"
 
-/* `*rest` is NULL after the last piece. */
+/* Returns the text up to the next escaped NUL.  Sets `*rest` to NULL after the last piece. */
 static struct krc_bytes take_piece(const char **rest)
 {
     const char *piece = *rest, *nul = strstr(piece, ESCAPED_NUL);

@@ -1,7 +1,7 @@
 /*
  * The metadata of a committed offset as a C string.  It may contain NUL: confluent-kafka for Python
- * ends it with one, and needs that back.  Each NUL becomes the bytes C0 80, which are not valid
- * UTF-8, so no broker sends them.
+ * ends it with a NUL, and expects to read the NUL back.  Each NUL becomes the bytes C0 80, which
+ * are not valid UTF-8, so no broker sends them.
  */
 #ifndef KRC_BASE_COMMIT_METADATA_H
 #define KRC_BASE_COMMIT_METADATA_H
@@ -10,7 +10,7 @@
 
 #include "base/arena.h"
 
-/* From Kafka's bytes, and back.  NULL, or a NULL `data`: out of memory. */
+/* These convert from and to Kafka's bytes.  A NULL result or NULL `data` means out of memory. */
 char *krc_commit_metadata_text(struct krc_arena *arena, struct krc_bytes bytes);
 struct krc_bytes krc_commit_metadata_bytes(struct krc_arena *arena, const char *text);
 

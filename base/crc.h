@@ -11,7 +11,7 @@
 uint32_t krc_crc32c(uint32_t crc, const void *data, size_t len);
 uint32_t krc_crc32(uint32_t crc, const void *data, size_t len);
 
-/* To be called after ISA-L has computed one. */
+/* Clears the upper halves of the vector registers.  Call it after ISA-L has computed a checksum. */
 void krc_leave_vectors(void);
 
 /* Powers of x modulo the checksum's polynomial: x^(8 * n), for each hexadecimal digit of n. */

@@ -20,8 +20,9 @@
 enum { LANES = 4, FOLDED_BYTES = LANES * sizeof(__m256i) };
 
 /*
- * Without AVX-512, ISA-L 2.30 multiplies only 128 bits at a time, which takes 7 % of a plain replay.
- * This folds whole blocks into one with the same remainder, twice as fast, and leaves that to ISA-L.
+ * Without AVX-512, ISA-L 2.30 multiplies only 128 bits at a time, which takes 7 % of a plain
+ * replay.  This function folds whole blocks into a single block with the same remainder, twice as
+ * fast, and leaves the final block to ISA-L.
  */
 __attribute__((target("avx2,vpclmulqdq"))) static uint64_t
 fold_blocks(uint64_t crc, const uint8_t *p, size_t blocks)
@@ -43,7 +44,7 @@ fold_blocks(uint64_t crc, const uint8_t *p, size_t blocks)
     return crc64_ecma_refl(UINT64_MAX, (const uint8_t *)lanes, FOLDED_BYTES);
 }
 
-/* Returns how many bytes it has taken. */
+/* Processes whole blocks with fold_blocks where it is faster.  Returns the bytes consumed. */
 static size_t fold_wide(uint64_t *crc, const uint8_t *p, size_t len)
 {
     if (len / FOLDED_BYTES < 4 || !__builtin_cpu_supports("vpclmulqdq") ||

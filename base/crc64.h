@@ -24,7 +24,7 @@ struct krc_checksum_text {
 };
 struct krc_checksum_text krc_checksum_text(struct krc_checksum checksum);
 
-/* NULL is none.  False: krc writes no such text. */
+/* Parses a stored checksum; NULL means no checksum.  Returns false if the text is malformed. */
 bool krc_checksum_parse(const char *text, struct krc_checksum *checksum);
 
 #endif

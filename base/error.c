@@ -63,7 +63,7 @@ int krc_fail(krc_error *error, int code, const char *format, ...)
     return code;
 }
 
-/* Appends text, cut to the space that is left. */
+/* Appends text, truncated to the space that is left. */
 static void add(krc_error *error, const char *text)
 {
     size_t len = strlen(error->message), more = strnlen(text, sizeof error->message - 1 - len);

@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "base/kind.h"
 
-/* Optimises a function for size, in a file that also has code for each batch. */
+/* Optimises a function for size, in a file that also has code that runs for each batch. */
 #define KRC_COLD __attribute__((cold))
 
 /* Returns from the calling function if `expr` is an error. */
@@ -39,9 +39,9 @@ static inline int krc_fail_nomem(krc_error *error, size_t bytes)
 }
 
 /*
- * Each public function that takes a krc_error works with one of its own, `why`, and returns through
- * this.  The library often recovers from an error that it has already described, such as a missing
- * checkpoint file, and that must not show in the caller's `error`.
+ * Each public function that takes a krc_error works with a local krc_error, `why`, and returns
+ * through this function.  The library often recovers from an error that it has already described,
+ * such as a missing checkpoint file, and such an error must not show in the caller's `error`.
  */
 static inline int krc_return(int rc, const krc_error *why, krc_error *error)
 {

@@ -1,6 +1,4 @@
-/*
- * Lists and flushes folders, reads files, and finds out whether files exist.
- */
+/* Lists and flushes directories, reads files, and finds out whether files exist. */
 #include "base/files.h"
 
 #include <errno.h>
@@ -50,7 +48,7 @@ int krc_flush_parent(const char *path, krc_error *error)
     snprintf(copy, sizeof copy, "%s", path);
     const char *parent = dirname(copy);
     int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) /* without access, it is another user's, who has also made the entry */
+    if (fd < 0) /* EACCES: the parent belongs to another user, who has also made the entry */
         return errno == EACCES ? KRC_OK : krc_fail_errno(error, "cannot open %s", parent);
     int rc = krc_flush_directory(fd, parent, error);
     close(fd);

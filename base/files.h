@@ -9,13 +9,13 @@
 
 #include "base/buffer.h"
 
-/* 1: `name` is the next entry of the folder at `path`; 0: there are no more. */
+/* Sets `name` to the next entry of the directory at `path`.  Returns 1, or 0 at the end. */
 int krc_next_entry(DIR *dir, const char *path, const char **name, krc_error *error) KRC_MUST_USE;
 
-/* 1: the path exists, and `status` describes it; 0: it does not. */
+/* Returns 1 and fills `status` if the path exists, and 0 if it does not. */
 int krc_path_status(const char *path, struct stat *status, krc_error *error) KRC_MUST_USE;
 
-/* 1: the folder has an entry of that name; 0: it does not. */
+/* Returns 1 if the directory has an entry with this name, and 0 if it does not. */
 int krc_has_file(const char *folder, const char *name, krc_error *error) KRC_MUST_USE;
 
 /* Makes the entries of an open directory durable.  `path` is for the message. */
@@ -24,8 +24,10 @@ int krc_flush_directory(int fd, const char *path, krc_error *error) KRC_MUST_USE
 /* Makes the name of a new file or directory durable. */
 int krc_flush_parent(const char *path, krc_error *error) KRC_MUST_USE;
 
-/* Appends what is left of a file, but stops once the buffer has over `max` bytes.  It grows only if
- * it is full, so reserve enough for a secret.  0, or -1 and errno. */
+/*
+ * Appends what is left of a file, but stops once the buffer has over `max` bytes.  The buffer grows
+ * only if it is full, so reserve enough for a secret.  Returns 0, or -1 with errno set.
+ */
 int krc_read_to_end(int fd, struct krc_buffer *buffer, size_t max) KRC_MUST_USE;
 
 #endif

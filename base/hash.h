@@ -14,7 +14,7 @@ static inline uint64_t krc_hash_mix(uint64_t hash, uint64_t word)
     return hash ^ hash >> 32;
 }
 
-/* Short strings are two words that may overlap; calling the CRC would take longer. */
+/* Hashes a short string as two words that may overlap; calling the CRC would take longer. */
 static inline uint32_t krc_hash(struct krc_bytes bytes)
 {
     const uint8_t *p = bytes.data;

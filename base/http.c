@@ -86,7 +86,10 @@ bool krc_http_uses_openssl(void (*ssl_ctx_new)(void))
            own == ssl_ctx_new;
 }
 
-/* The buffer has its full size: growing it would leave copies of the token in freed memory. */
+/*
+ * Appends received bytes.  The buffer is allocated in full beforehand: growing it would leave
+ * copies of the token in freed memory.
+ */
 static size_t receive(char *data, size_t size, size_t count, void *arg)
 {
     struct krc_buffer *answer = arg;
@@ -126,15 +129,21 @@ static bool is_set(const char *text)
     return text != NULL && *text != '\0';
 }
 
-/* libcurl would also trust the system's folder of CAs, if its TLS library reads folders.  Without
- * any file or folder it may fall back on OpenSSL's, so it then gets a place that has no CAs. */
+/*
+ * Makes libcurl trust only the CAs in `file`.  By default it also trusts the system's CA directory,
+ * if its TLS library reads directories.  With neither a file nor a directory it may use OpenSSL's
+ * defaults, so if `file` is NULL, it gets a path that has no CAs.
+ */
 static bool trust_only(CURL *curl, const char *file)
 {
     (void)lib.set(curl, CURLOPT_CAPATH, file != NULL ? NULL : "/dev/null");
     return lib.set(curl, CURLOPT_CAINFO, file) == CURLE_OK;
 }
 
-/* Without a password OpenSSL would ask on the terminal; with one GnuTLS refuses a plain key. */
+/*
+ * Sets the client certificate.  Without a password option, OpenSSL would prompt on the terminal;
+ * with the option, GnuTLS refuses an unencrypted key.
+ */
 static bool identify(CURL *curl, const char *file, const char *password)
 {
     return lib.set(curl, CURLOPT_SSLCERT, file) == CURLE_OK &&
@@ -177,7 +186,7 @@ static bool set_up(CURL *curl, const struct krc_http_request *request, struct cu
            lib.set(curl, CURLOPT_XFERINFODATA, request) == CURLE_OK;
 }
 
-/* KRC_E_IO and KRC_E_TIMEOUT are retried. */
+/* Converts libcurl's error code.  Callers retry KRC_E_IO and KRC_E_TIMEOUT. */
 static int code_of(CURLcode code)
 {
     switch (code) {

@@ -68,7 +68,10 @@ static size_t supply(char *to, size_t size, size_t count, void *arg)
     return t->rc < 0 ? CURL_READFUNC_ABORT : len;
 }
 
-/* libcurl sends a request again if the server has closed an idle connection. */
+/*
+ * Rewinds the body, because libcurl sends a request again if the server has closed an idle
+ * connection.
+ */
 static int rewind_body(void *arg, curl_off_t offset, int origin)
 {
     ((struct http_transfer *)arg)->sent = 0;
@@ -82,7 +85,7 @@ static int is_cancelled(void *interrupt, curl_off_t total, curl_off_t now, curl_
     return krc_is_interrupted(interrupt);
 }
 
-/* "Expect: 100-continue" would cost a round trip. */
+/* Sets the headers, and suppresses "Expect: 100-continue", which would cost a round trip. */
 static bool set_headers(CURL *curl, struct http_transfer *t)
 {
     struct curl_slist *first = NULL;

@@ -1,6 +1,6 @@
 /*
- * HTTP with any method and headers, on a connection that stays open.  It is apart from base/http.h,
- * which every consumer links.
+ * HTTP with any method and headers, on a connection that stays open.  It is separate from
+ * base/http.h, which every consumer links.
  */
 #ifndef KRC_BASE_HTTP_SESSION_H
 #define KRC_BASE_HTTP_SESSION_H
@@ -32,8 +32,11 @@ struct krc_http_response {
     int64_t date_ms; /* the server's clock; 0: unknown */
 };
 
-/* Returns the status, and replaces `response`, which begins all zero.  `*session` begins as NULL; one
- * thread at a time uses it.  KRC_E_TIMEOUT: no response, but another attempt may get one. */
+/*
+ * Sends a request, and returns the HTTP status.  Replaces `response`, which must initially be
+ * zeroed.  `*session` must initially be NULL, and only one thread may use it at a time.
+ * KRC_E_TIMEOUT: there was no response, but a retry may succeed.
+ */
 int krc_http_call(void **session, const struct krc_http_call *call,
                   struct krc_http_response *response, krc_error *error) KRC_MUST_USE;
 void krc_http_session_free(void *session);

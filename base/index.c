@@ -47,7 +47,7 @@ int64_t *krc_index_number(const struct krc_index *index, uint64_t key)
     return entry != NULL && entry->is_used ? &entry->number : NULL;
 }
 
-/* Called when three quarters of the entries are used. */
+/* Doubles the table.  It is called when three quarters of the entries are used. */
 static int grow(struct krc_index *index, krc_error *error)
 {
     struct krc_index old = *index;

@@ -14,14 +14,14 @@ struct krc_index {
     size_t count, capacity; /* a power of two, or 0 */
 };
 
-/* NULL: not found. */
+/* Returns the key's value, or NULL if the key is not found. */
 void *krc_index_find(const struct krc_index *index, uint64_t key);
 
-/* Replaces the key's value, if it has one.  `value` is not NULL. */
+/* Inserts a key, or replaces its value.  `value` must not be NULL. */
 int krc_index_put(struct krc_index *index, uint64_t key, void *value,
                   krc_error *error) KRC_MUST_USE;
 
-/* The same for numbers.  The result is valid until the next put or remove. */
+/* Find and put for a table of numbers.  The pointer is valid until the next put or remove. */
 int64_t *krc_index_number(const struct krc_index *index, uint64_t key);
 int krc_index_put_number(struct krc_index *index, uint64_t key, int64_t value,
                          krc_error *error) KRC_MUST_USE;

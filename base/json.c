@@ -20,9 +20,9 @@ struct reader {
     const char *fault; /* what is wrong at `at` */
 
     uint8_t *copy;           /* where the next tokens go; NULL: they are not copied */
-    const uint8_t *uncopied; /* the first of them */
+    const uint8_t *uncopied; /* the first token that is not copied yet */
 
-    size_t count, names;     /* of the values so far */
+    size_t count, names;     /* how many values and member names were read */
     struct krc_json *values; /* NULL: no tree is built */
     char *strings;           /* where the tree's next text goes */
 };
@@ -123,7 +123,7 @@ static bool take_number(struct reader *r)
     return take_digits(r);
 }
 
-/* What the escape at the reader's position means, and moves after it; -1: it is not valid. */
+/* Consumes the escape at the reader's position.  Returns its character, or -1 if it is invalid. */
 static int32_t take_escape(struct reader *r)
 {
     static const char names[] = "\"\\/bfnrt'", letters[] = "\"\\/\b\f\n\r\t'";
@@ -173,7 +173,10 @@ static bool take_name(struct reader *r)
 
 /* ---- Values --------------------------------------------------------------------------------- */
 
-/* Stores the text of the token that was just taken.  Its NUL has the place of the byte after it. */
+/*
+ * Stores the text of the token that was just taken.  Its NUL uses the space reserved for the byte
+ * after the token.
+ */
 static const char *keep_text(struct reader *r, const uint8_t *token)
 {
     struct reader in = {.at = token, .end = r->at, .is_lenient = true};
@@ -208,7 +211,7 @@ static struct krc_json *add_value(struct reader *r)
 
 static bool take_value(struct reader *r, struct krc_json *value);
 
-/* An item of an array, or a member of an object with its name.  `*last` is the one before it. */
+/* Parses an array item, or an object member with its name.  `*last` is the previous entry. */
 static bool take_entry(struct reader *r, bool has_name, struct krc_json *parent,
                        struct krc_json **last)
 {
@@ -228,14 +231,14 @@ static bool take_entry(struct reader *r, bool has_name, struct krc_json *parent,
     return take_value(r, value);
 }
 
-/* After the opening bracket. */
+/* Parses the entries of an array or object, after its opening bracket. */
 static bool take_entries(struct reader *r, uint8_t close, struct krc_json *parent)
 {
     struct krc_json *last = NULL;
     bool may_close = true;
     if (++r->depth > DEPTH_MAX)
         return refuse(r, "nested too deeply");
-    if (parent != NULL) /* already now, for a text that breaks off */
+    if (parent != NULL) /* set the type now, in case the text is incomplete */
         parent->type = close == '}' ? KRC_JSON_OBJECT : KRC_JSON_ARRAY;
     do {
         skip_blanks(r);
@@ -249,7 +252,7 @@ static bool take_entries(struct reader *r, uint8_t close, struct krc_json *paren
     return take(r, close) || refuse(r, close == '}' ? "expected , or }" : "expected , or ]");
 }
 
-/* The type of the value, which is taken; -1: it is not valid. */
+/* Parses a value.  Returns its type, or -1 if it is invalid. */
 static int take_token(struct reader *r, struct krc_json *value)
 {
     if (is_quote(r))
@@ -270,7 +273,7 @@ static int take_token(struct reader *r, struct krc_json *value)
     return take_word(r, "false") || refuse(r, "expected a value") ? KRC_JSON_FALSE : -1;
 }
 
-/* With the blanks around it.  `value` is NULL unless a tree is built. */
+/* Parses a value and the whitespace around it.  `value` is NULL unless a tree is built. */
 static bool take_value(struct reader *r, struct krc_json *value)
 {
     skip_blanks(r);
@@ -349,7 +352,7 @@ static int parse(struct krc_json **root, struct krc_bytes text, bool (*take_text
         return krc_fail(error, KRC_E_CORRUPT, "not valid JSON at line %u, column %zu: %s",
                         (unsigned)check.line, (size_t)(check.at - check.line_start) + 1,
                         check.fault);
-    /* In a sequence nothing need separate two values, so each may need a byte more. */
+    /* Values in a sequence need no separator, so each may need an extra byte for its NUL. */
     uint64_t size = sizeof(struct tree) + (uint64_t)check.count * (sizeof **root + 1) +
                     (uint64_t)check.names * sizeof(uint32_t) + text.len;
     struct tree *tree = size <= SIZE_MAX / 2 ? calloc(1, (size_t)size) : NULL;

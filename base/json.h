@@ -28,44 +28,52 @@ enum krc_json_type {
     KRC_JSON_OBJECT,
 };
 
-/* A name or a string that contains \u0000 is NULL here, so nobody takes a part for the whole. */
+/*
+ * A JSON value.  A name or string that contains \u0000 is NULL here, so that no caller mistakes its
+ * beginning for the whole.
+ */
 struct krc_json {
     unsigned type : 3;                   /* enum krc_json_type */
     unsigned line : 29;                  /* where the value begins, from 1... */
     uint32_t column;                     /* ...in bytes */
-    uint32_t at;                         /* the bytes before it, without a byte order mark */
+    uint32_t at;                         /* its byte offset, not counting a byte order mark */
     uint32_t count;                      /* of items or members; of a string's bytes */
     const char *name;                    /* of a member of an object */
     const char *text;                    /* of a string, unescaped; of a number, as it is written */
-    const struct krc_json *first, *next; /* its first item or member; the one after itself */
+    const struct krc_json *first, *next; /* its first item or member; its next sibling */
 };
 
 /* Appends a text without the blanks between its tokens.  1: done; 0: it is not valid JSON, and
  * nothing was appended. */
 int krc_json_copy(struct krc_buffer *out, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
 
-/* The tree does not refer to `text`.  After an error `*root` is NULL.  KRC_E_CORRUPT: the message
- * says at which line and column the text is not valid, and quotes nothing of it. */
+/*
+ * Parses a document into a tree, which does not refer to `text`.  After an error `*root` is NULL.
+ * KRC_E_CORRUPT: the message says at which line and column the text is not valid, and quotes
+ * nothing of it.
+ */
 int krc_json_parse(struct krc_json **root, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
 
 /* The same for any number of values, such as JSON lines.  `*root` is an array of them. */
 int krc_json_parse_sequence(struct krc_json **root, struct krc_bytes text,
                             krc_error *error) KRC_MUST_USE;
 
-/* A tree of what precedes the first fault, for responses that are only searched for a few members.
- * The value in which the fault is counts as null, or lacks its later entries. */
+/*
+ * Parses up to the first syntax error, for responses that are only searched for a few members.  The
+ * value that contains the error counts as null, or lacks its later entries.
+ */
 int krc_json_parse_prefix(struct krc_json **root, struct krc_bytes text,
                           krc_error *error) KRC_MUST_USE;
 
-/* Also overwrites the strings, which may be secrets.  NULL is fine. */
+/* Frees a tree, and overwrites its strings, which may be secrets.  `root` may be NULL. */
 void krc_json_free(struct krc_json *root);
 
 /* The following functions accept NULL and values of another type, and then return NULL or -1. */
 
-/* Of several members with that name, the first. */
+/* Returns the first member with this name. */
 const struct krc_json *krc_json_member(const struct krc_json *object, const char *name);
 
-/* An integer from 0 to `max`, exactly; -1 for any other number, also for 1.0 and 1e3. */
+/* Returns the value of an integer from 0 to `max`; -1 for any other number, even 1.0 or 1e3. */
 int64_t krc_json_natural(const struct krc_json *number, int64_t max);
 
 static inline bool krc_json_is(const struct krc_json *value, enum krc_json_type type)
@@ -94,7 +102,10 @@ static inline int64_t krc_json_natural_of(const struct krc_json *object, const c
     return krc_json_natural(krc_json_member(object, name), max);
 }
 
-/* As `at`, for a member's name, which is not NULL.  That is stored before the name. */
+/*
+ * Returns the byte offset of a member's name in the text, like `at`.  The name must not be NULL,
+ * because the offset is stored just before it.
+ */
 static inline uint32_t krc_json_name_at(const struct krc_json *member)
 {
     uint32_t at;

@@ -41,7 +41,7 @@ static size_t plain_bytes(const uint8_t *p)
     return found == 0 ? 8 : (size_t)__builtin_ctzll(found) / 8;
 }
 
-/* A control character: \n and such, or \u00XX. */
+/* Writes a control character as a short escape such as \n, or as \u00XX. */
 static uint8_t *put_control(uint8_t *out, uint8_t c)
 {
     static const char hex[] = "0123456789abcdef", letters[] = "btn?fr";
@@ -95,8 +95,10 @@ static unsigned block_specials(const uint8_t *p)
     return (unsigned)_mm_movemask_epi8(found);
 }
 
-/* Copies blocks whose only special bytes are quotes and backslashes, as in JSON within JSON:
- * each piece together with what follows it. */
+/*
+ * Copies blocks whose only special bytes are quotes and backslashes, as in JSON within JSON.  Each
+ * piece is copied as a whole block, whose excess bytes are overwritten later.
+ */
 static uint8_t *put_blocks(uint8_t *out, const uint8_t **from, const uint8_t *end)
 {
     const uint8_t *p = *from;

@@ -10,7 +10,7 @@
 
 #include "base/buffer.h"
 
-/* 1: done; 0: the text is not valid UTF-8, and nothing was appended. */
+/* Appends a JSON string and returns 1.  Returns 0, appending nothing, if `text` is not UTF-8. */
 int krc_json_quote(struct krc_buffer *buffer, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
 
 int krc_json_base64(struct krc_buffer *buffer, struct krc_bytes in, krc_error *error) KRC_MUST_USE;

@@ -37,7 +37,7 @@ enum krc_kind krc_event_kind(const struct krc_event *event)
     return (enum krc_kind)event->message[sizeof event->message - 1];
 }
 
-/* The end of a message with a path.  A text that goes beyond SPAN_NUL has no span. */
+/* The layout of the last bytes of a message with a path.  A text beyond SPAN_NUL has no span. */
 enum {
     SPAN_NUL = sizeof((struct krc_event *)NULL)->message - 5,
     SPAN_START,

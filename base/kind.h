@@ -1,25 +1,30 @@
 /*
- * Kinds of errors and notes.  Callers allocate both structs, so neither can gain a field: the kind is
- * in the last byte of the message, after its NUL.
+ * Kinds of errors and notes.  Callers allocate krc_error and krc_event, so neither can gain a
+ * field: the kind is in the last byte of the message, after its NUL.
  */
 #ifndef KRC_BASE_KIND_H
 #define KRC_BASE_KIND_H
 
 #include <krc.h>
 
-/* Call them after the message is written.  The first returns `rc`, and `error` may be NULL. */
+/*
+ * These set the kind; call them after the message is written.  krc_error_is returns `rc`, and its
+ * `error` may be NULL.
+ */
 int krc_error_is(enum krc_kind kind, int rc, krc_error *error);
 void krc_event_is(enum krc_kind kind, struct krc_event *event);
 
-/* Where a message has a path.  Length 0: nowhere. */
+/* The position of a file path in a message.  Length 0: there is no path. */
 struct krc_path_span {
     size_t start, length;
 };
 
-enum { KRC_EVENT_PATH_MAX = 350 }; /* a message may cut a path of this length short */
+enum { KRC_EVENT_PATH_MAX = 350 }; /* a path of this length may be truncated in a message */
 
-/* Sets KRC_KIND_FILE_MISSING, and keeps the span in the three bytes before the kind, unless the path
- * may be cut short.  Call it after the message is written. */
+/*
+ * Sets KRC_KIND_FILE_MISSING, and keeps the span in the three bytes before the kind, unless the
+ * path may be truncated.  Call it after the message is written.
+ */
 void krc_event_misses_file(struct krc_path_span path, struct krc_event *event);
 struct krc_path_span krc_event_path(const struct krc_event *event);
 
@@ -28,7 +33,7 @@ typedef void krc_noted_fn(void *arg, enum krc_kind kind, const char *topic, cons
 
 struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const char *text);
 
-/* As krc_make_printable; the kind and the path stay. */
+/* Like krc_make_printable, but preserves the event's kind and path span. */
 void krc_event_make_printable(struct krc_event *event);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * How severe errors and events are.
- */
+/* Assigns log levels to errors and events. */
 #include <krc.h>
 
 static enum krc_level level_of(enum krc_kind kind)

@@ -18,7 +18,7 @@
 struct krc_library {
     const char *file;
     const char *purpose, *cure;  /* for the error message */
-    const char *names;           /* of the functions, each with a NUL; then an empty one */
+    const char *names;           /* the functions' names, each with a NUL; then an empty name */
     void *pointers;              /* a struct that begins with a pointer for each, in that order */
     void (*const *linked)(void); /* the functions, if the program is linked with them; else NULL */
     atomic_bool is_loaded;

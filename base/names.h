@@ -17,14 +17,16 @@ enum { KRC_TOPIC_NAME_MAX = 249, KRC_HOST_NAME_MAX = 255, KRC_PORT_MAX = 65535 }
 /* Kafka's rule: 1 to 249 of these characters, but not "." or "..". */
 bool krc_is_topic_name(const void *name, size_t len);
 
-/* A topic's name as another process has written it, copied as text.  An invalid one is made
- * printable, so that a NUL does not cut it to a valid one.  NULL: out of memory. */
+/*
+ * Copies a topic name that another process has written.  An invalid name is escaped, so that a NUL
+ * cannot truncate it to a valid name.  Returns NULL if out of memory.
+ */
 char *krc_topic_text(struct krc_arena *arena, struct krc_bytes name);
 
-/* KRC_E_INVALID, and the message explains the rule. */
+/* Returns KRC_E_INVALID for an invalid topic name, with a message that explains the rule. */
 int krc_check_topic_name(const char *name, krc_error *error) KRC_MUST_USE;
 
-/* As Kafka Streams names the topics that it purges. */
+/* Returns whether a topic is named like the repartition topics that Kafka Streams purges. */
 static inline bool krc_has_repartition_name(const char *topic)
 {
     const char *dash = strrchr(topic, '-');

@@ -11,11 +11,14 @@ struct krc_partition_map {
     void *tree;
 };
 
-/* Copies the topic's name.  1: the map has the partition already, and keeps its first value. */
+/*
+ * Adds a partition, and copies the topic's name.  Returns 1, and keeps the old value, if the map
+ * has the partition already.
+ */
 int krc_partition_map_add(struct krc_partition_map *map, const char *topic, int32_t partition,
                           size_t value, krc_error *error) KRC_MUST_USE;
 
-/* The value; NULL: not found. */
+/* Returns the partition's value, or NULL if it is not found. */
 const size_t *krc_partition_map_find(const struct krc_partition_map *map, const char *topic,
                                      int32_t partition);
 

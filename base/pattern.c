@@ -20,7 +20,7 @@ enum step_type {
 
 struct step {
     uint8_t type;
-    char edge; /* '^' '$' of the name, '<' '>' of a word, 'b' of a word, 'B' none of a word */
+    char edge; /* '^' '$': name's start, end; '<' '>': word's; 'b' 'B': word boundary, or not */
     int32_t to, other;
 };
 
@@ -203,7 +203,7 @@ static const struct {
                {"digit", isdigit}, {"graph", isgraph}, {"lower", islower}, {"print", isprint},
                {"punct", ispunct}, {"space", isspace}, {"upper", isupper}, {"xdigit", isxdigit}};
 
-/* [:NAME:] */
+/* Parses [:NAME:]. */
 static int add_named_class(struct reader *r, struct set *set)
 {
     const char *name = r->at + 2, *end = strstr(name, ":]");
@@ -217,7 +217,7 @@ static int add_named_class(struct reader *r, struct set *set)
     return fail(r, end == NULL ? "unclosed [" : "unknown character class");
 }
 
-/* C, \C, [.C.] or [=C=] */
+/* Parses one character of a set: C, \C, [.C.] or [=C=]. */
 static int read_element(struct reader *r, bool takes_hyphen, int *c)
 {
     const char *at = r->at;
@@ -263,7 +263,7 @@ static int add_range(struct reader *r, struct set *set, bool is_first)
     return KRC_OK;
 }
 
-/* [...], after the first [ */
+/* Parses [...], after the opening bracket. */
 static int read_set(struct reader *r)
 {
     struct set set = {{0}};
@@ -298,7 +298,7 @@ static int append_char(struct reader *r, char c)
     return append_set(r, &set);
 }
 
-/* \C, after the backslash.  Edges cannot be repeated. */
+/* Parses \C, after the backslash.  Edges cannot be repeated. */
 static int read_escape(struct reader *r, bool *repeats)
 {
     char c = *r->at;
@@ -317,7 +317,7 @@ static int read_escape(struct reader *r, bool *repeats)
 
 static int read_either(struct reader *r);
 
-/* (?i), (?i: and (?:, after the (.  1: (?i), which is complete. */
+/* Parses (?i), (?i: or (?:, after the parenthesis.  Returns 1 for (?i), which has no body. */
 static int read_option(struct reader *r)
 {
     bool ignores_case = strncmp(r->at, "?i", 2) == 0;
@@ -329,7 +329,7 @@ static int read_option(struct reader *r)
     return *end == ')';
 }
 
-/* (...), after the ( */
+/* Parses (...), after the opening parenthesis. */
 static int read_group(struct reader *r, bool *repeats)
 {
     bool before = r->ignores_case;
@@ -356,7 +356,7 @@ static int read_any(struct reader *r)
     return append_set(r, &all);
 }
 
-/* One element, without its repetition. */
+/* Parses one element, without its repetition. */
 static int read_one(struct reader *r, bool *repeats)
 {
     char c = *r->at++;
@@ -385,7 +385,7 @@ static int read_one(struct reader *r, bool *repeats)
 
 enum { MOST_REPEATS = 0x7FFF };
 
-/* -1: there is no number. */
+/* Parses a decimal number.  Returns -1 if there are no digits. */
 static int read_number(struct reader *r)
 {
     int number = -1;
@@ -395,7 +395,7 @@ static int read_number(struct reader *r)
     return number;
 }
 
-/* {N}, {M,N}, {M,} or {,N} */
+/* Parses {N}, {M,N}, {M,} or {,N}. */
 static int read_interval(struct reader *r, size_t from)
 {
     r->at++;
@@ -416,7 +416,7 @@ static int read_interval(struct reader *r, size_t from)
     return repeat(r, from, least, most);
 }
 
-/* Several marks in a row: ++ is +, ?? is ?, and all others are *. */
+/* Parses a run of quantifiers: ++ is +, ?? is ?, and any other combination is *. */
 static int read_marks(struct reader *r, size_t from)
 {
     char mark = *r->at++;

@@ -20,7 +20,7 @@ enum { KRC_PATTERN_STEPS = 50000, KRC_PATTERN_DEPTH = 200 };
 struct krc_pattern;
 typedef struct krc_pattern krc_pattern;
 
-/* KRC_E_INVALID: an invalid or too large pattern. */
+/* Compiles a pattern.  Returns KRC_E_INVALID if it is invalid or too large. */
 int krc_pattern_new(krc_pattern **pattern, const char *text, krc_error *error) KRC_MUST_USE;
 void krc_pattern_free(krc_pattern *pattern);
 

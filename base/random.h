@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 
-/* A number that no other process has.  KRC_E_IO: the system does not provide one. */
+/* Gets a random seed from the system.  Returns KRC_E_IO if the system does not provide it. */
 int krc_random_seed(uint64_t *seed, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* Where to write `len` more bytes; NULL: out of memory. */
+/* Extends the text by `len` bytes, and returns where to write them; NULL: out of memory. */
 static char *extend(struct krc_strbuf *b, size_t len)
 {
     struct krc_buffer *now = &b->buffer, larger = {0};

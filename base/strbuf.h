@@ -16,10 +16,10 @@ struct krc_strbuf {
 void krc_build(struct krc_strbuf *b, const char *format, ...) KRC_PRINTF(2, 3);
 void krc_build_bytes(struct krc_strbuf *b, const void *data, size_t len);
 
-/* With %XX for all but letters, digits, "-._~" and the characters in `kept`. */
+/* Appends a text, percent-encoding all but letters, digits, "-._~" and the characters in `kept`. */
 void krc_build_url(struct krc_strbuf *b, const char *text, const char *kept);
 
-/* A JSON string, from which krc_json_parse gets the same bytes, UTF-8 or not. */
+/* Appends a JSON string, from which krc_json_parse gets the same bytes, UTF-8 or not. */
 void krc_build_json(struct krc_strbuf *b, const char *text);
 
 /* Adds a comma, unless a JSON array or object has just begun. */

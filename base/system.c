@@ -13,7 +13,7 @@ _Static_assert(sizeof(off_t) == 8, "files exceed 2 GiB: compile with -D_FILE_OFF
 
 #ifdef __APPLE__
 
-/* Here fsync leaves the data in the drive's cache.  Some file systems have nothing better. */
+/* On macOS, fsync leaves the data in the drive's cache.  Some file systems have nothing better. */
 int krc_sync_file(int fd)
 {
     if (fcntl(fd, F_FULLFSYNC) != -1)

@@ -6,14 +6,14 @@
 
 #include <stddef.h>
 
-/* Return when a power cut can no longer undo the changes.  0, or -1 and errno. */
+/* These make changes durable against a power failure.  They return 0, or -1 with errno set. */
 int krc_sync_file(int fd);
 int krc_sync_folder(int fd);
 
-/* A hint that the file is read from its begin to its end. */
+/* Tells the kernel that the file will be read sequentially. */
 void krc_advise_sequential(int fd);
 
-/* A pipe whose ends other programs do not inherit.  0, or -1 and errno. */
+/* Creates a pipe whose ends are closed on exec.  Returns 0, or -1 with errno set. */
 int krc_pipe(int ends[2]);
 
 /* Overwrites a secret, even if the memory is not read again. */

@@ -1,6 +1,4 @@
-/*
- * Byte order marks and UTF-16.
- */
+/* Removes byte order marks, converts UTF-16 to UTF-8, and validates UTF-8. */
 #include "base/text.h"
 
 #include <stdbool.h>
@@ -9,7 +7,7 @@
 
 enum { MARK = 0xfeff };
 
-/* `high`: 0 if the high byte of a unit comes first, else 1. */
+/* Reads a UTF-16 code unit.  `high` is 0 if its high byte comes first, otherwise 1. */
 static uint32_t unit_at(const uint8_t *p, int high)
 {
     return (uint32_t)p[high] << 8 | p[1 - high];

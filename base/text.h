@@ -1,6 +1,4 @@
-/*
- * Text files as editors and shells save them.
- */
+/* Handles the encodings in which editors and shells save text files. */
 #ifndef KRC_BASE_TEXT_H
 #define KRC_BASE_TEXT_H
 

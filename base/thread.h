@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-/* The thread blocks all signals, which are the application's. */
+/* Starts a thread with all signals blocked, because signals belong to the application. */
 int krc_thread_start(pthread_t *thread, void *(*run)(void *arg), void *arg,
                      krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * Directories with all that is below them.
- */
+/* Removes directory trees. */
 #ifndef KRC_BASE_TREE_H
 #define KRC_BASE_TREE_H
 

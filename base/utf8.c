@@ -1,6 +1,4 @@
-/*
- * From the \u escapes of JSON and Java to UTF-8.
- */
+/* Encodes UTF-8, and parses the \u escapes of JSON and Java. */
 #include "base/utf8.h"
 
 #include <stdlib.h>
@@ -17,7 +15,7 @@ size_t krc_utf8_encode(char *out, uint32_t character)
     return more + 1;
 }
 
-/* -1: the text does not begin with an escape. */
+/* Returns the code unit of a \u escape, or -1 if the text does not begin with such an escape. */
 static long unit_at(const char *text, size_t len)
 {
     char hex[5] = "";

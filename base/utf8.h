@@ -1,6 +1,4 @@
-/*
- * UTF-8.
- */
+/* Validates, decodes and encodes UTF-8. */
 #ifndef KRC_BASE_UTF8_H
 #define KRC_BASE_UTF8_H
 

@@ -8,10 +8,10 @@
 
 enum { KRC_UUID_LETTERS = 22 };
 
-/* False: not a valid id. */
+/* Parses a topic id.  Returns false if it is invalid. */
 bool krc_uuid_parse(const char letters[KRC_UUID_LETTERS], struct krc_uuid *id);
 
-/* Writes a NUL after the id. */
+/* Formats a topic id, followed by a NUL. */
 void krc_uuid_format(const struct krc_uuid *id, char text[KRC_UUID_LETTERS + 1]);
 
 #endif

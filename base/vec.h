@@ -10,7 +10,7 @@
 /* Makes room for one member after the first `count`.  KRC_E_NOMEM: the array is unchanged. */
 #define KRC_GROW(array, count, error) krc_vec_grow(&(array), count, sizeof *(array), error)
 
-/* Also moves the members from `at` on by one. */
+/* Like KRC_GROW, but also shifts the members from index `at` up by one place. */
 #define KRC_MAKE_GAP(array, count, at, error) \
     krc_vec_make_gap(&(array), count, at, sizeof *(array), error)
 

@@ -1,6 +1,4 @@
-/*
- * What a consumer's events, errors and accounts mean for the verdict.
- */
+/* Converts a consumer's events, errors and accounts into findings. */
 #include <stdio.h>
 
 #include "base/findings/findings.h"

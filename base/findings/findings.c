@@ -185,7 +185,7 @@ void krc_tell(krc_findings *findings, enum krc_found kind, struct krc_spot spot,
     va_end(args);
 }
 
-/* Of two messages with one hash, the second may be repeated. */
+/* If two different messages have the same hash, duplicates of the second are not detected. */
 int krc_report(krc_findings *findings, enum krc_found kind, struct krc_spot spot, krc_error *error,
                const char *format, ...)
 {

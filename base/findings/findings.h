@@ -1,9 +1,9 @@
 /*
- * A list of findings, and its verdict.  Whoever sees a fact reports its kind and place; only the table
- * says how severe it is.
+ * A list of findings, and its verdict.  The code that detects a finding reports its kind and place;
+ * only the table says how severe it is.
  *
- * The application's list is shared between threads.  A result such as a restore's plan has a list of
- * its own, which passes each finding on to that one.
+ * The application's list is shared between threads.  A result such as a restore's plan has a list
+ * of its own, which passes each finding on to the application's list.
  */
 #ifndef KRC_BASE_FINDINGS_FINDINGS_H
 #define KRC_BASE_FINDINGS_FINDINGS_H
@@ -19,13 +19,14 @@ enum { KRC_FINDINGS_KEPT = 10000 }; /* of each kind; further ones are only count
 
 struct krc_kept_finding {
     struct krc_finding finding;
-    struct krc_restore_finding released; /* the same, for krc_restore_finding_at and its like */
+    /* The same finding, in the form that krc_restore_finding_at and similar functions return. */
+    struct krc_restore_finding released;
 };
 
 /* All zero: an empty list for one thread. */
 struct krc_findings {
     krc_findings *parent; /* NULL: none */
-    bool is_strict;       /* `released` calls a doubt incomplete */
+    bool is_strict;       /* in `released`, an unproven finding counts as incomplete */
     bool only_counts;
     pthread_mutex_t *mutex; /* NULL: not shared */
     krc_finding_fn *listener;
@@ -37,7 +38,7 @@ struct krc_findings {
     atomic_llong counts[KRC_FOUND_KINDS]; /* read without the mutex, which a listener may hold */
 };
 
-/* Where a finding applies; NULL and -1: it does not. */
+/* Where a finding applies.  Fields that do not apply are NULL or -1. */
 struct krc_spot {
     const char *topic;
     int32_t partition;
@@ -45,7 +46,7 @@ struct krc_spot {
     const char *file, *group;
 };
 
-/* Each may end with `.file =` or `.group =`. */
+/* These macros build a krc_spot.  The arguments may end with `.file =` or `.group =`. */
 #define KRC_IN_TOPIC(...) \
     ((struct krc_spot){.partition = -1, .from = -1, .to = -1, .topic = __VA_ARGS__})
 #define KRC_IN_PARTITION(name, ...) \
@@ -55,32 +56,34 @@ struct krc_spot {
 #define KRC_IN_GROUP(id) KRC_IN_TOPIC("", .group = id)
 #define KRC_NOWHERE KRC_IN_TOPIC("")
 
-/* Adds a finding, unless the list has its message already.  Fails only for want of memory. */
+/* Adds a finding, unless the list has its message already.  Fails only if out of memory. */
 int krc_report(krc_findings *findings, enum krc_found kind, struct krc_spot spot, krc_error *error,
                const char *format, ...) KRC_PRINTF(5, 6) KRC_MUST_USE;
 
-/* Adds one in any case, for what happens again and again.  Without memory, it is only counted.
- * `findings` may be NULL. */
+/*
+ * Adds a finding even if it is a duplicate, for things that happen repeatedly.  If out of memory,
+ * the finding is only counted.  `findings` may be NULL.
+ */
 void krc_tell(krc_findings *findings, enum krc_found kind, struct krc_spot spot, const char *format,
               ...) KRC_PRINTF(4, 5);
 
 /* As krc_tell.  The name and the severity come from `kind`. */
 void krc_findings_add(krc_findings *findings, enum krc_found kind, struct krc_finding finding);
 
-/* KRC_FOUND_KINDS: no kind has this name. */
+/* Returns the kind with this name, or KRC_FOUND_KINDS if the name is unknown. */
 enum krc_found krc_found_named(const char *name);
 
-/* The first that is kept and has at least this severity; NULL: none. */
+/* Returns the first stored finding with at least this severity, or NULL. */
 const struct krc_restore_finding *krc_findings_first(const krc_findings *findings,
                                                      enum krc_severity severity);
 
-/* How many were added that have at least this severity. */
+/* Returns how many findings with at least this severity were added. */
 int64_t krc_findings_count_from(const krc_findings *findings, enum krc_finding_severity least);
 
-/* The i-th that is kept; NULL: there are no more. */
+/* Returns the i-th stored finding, or NULL if there are no more. */
 const struct krc_restore_finding *krc_findings_released_at(const krc_findings *findings, size_t i);
 
-/* Frees what a list holds that was not made by krc_findings_new. */
+/* Frees the contents of a list.  Use it for a list that krc_findings_new did not create. */
 void krc_findings_clear(krc_findings *findings);
 
 /* ---- Events and errors as findings: base/findings/events.c ----------------------------------- */
@@ -88,13 +91,16 @@ void krc_findings_clear(krc_findings *findings);
 enum krc_found krc_found_of_event(const struct krc_event *event);
 struct krc_spot krc_spot_of_event(const struct krc_event *event);
 
-/* Of what a reader of archives reports; KRC_FOUND_KINDS: the type of the event decides. */
+/*
+ * Returns the finding for a kind of event that an archive reader reports.  Returns KRC_FOUND_KINDS
+ * if the finding depends on the event's type instead.
+ */
 enum krc_found krc_found_in_archive(enum krc_kind kind);
 
-/* Of an error that ends the job. */
+/* Returns the finding for an error that ends the job. */
 enum krc_found krc_found_of_failure(const krc_error *error);
 
-/* As the public functions, but of a kind that the caller knows better. */
+/* Like krc_findings_add_event and krc_findings_add_error, but the caller chooses the kind. */
 void krc_tell_event(krc_findings *findings, enum krc_found kind, const struct krc_event *event);
 void krc_tell_error(krc_findings *findings, enum krc_found kind, const krc_error *error);
 

@@ -3,7 +3,7 @@
  */
 #include "base/metrics/stats.h"
 
-/* -1 if one of them is unknown. */
+/* Returns `to` - `from`, but at least 0; or -1 if either is unknown. */
 static int64_t distance(int64_t from, int64_t to)
 {
     return from < 0 || to < 0 ? -1 : to > from ? to - from : 0;

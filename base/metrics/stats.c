@@ -15,7 +15,7 @@ const enum krc_stat_kind krc_stat_kinds[] = {KRC_TOTAL_METRICS(KIND) KRC_PARTITI
 
 struct all_rows {
     krc_stats totals;
-    pthread_mutex_t mutex; /* for those who add rows */
+    pthread_mutex_t mutex; /* held while a row is added */
     void *tree;            /* of the partitions' rows */
     krc_stats *last;
     const krc_findings *findings;
@@ -72,7 +72,7 @@ static int compare(const void *left, const void *right)
     return order != 0 ? order : strcmp(a->topic, b->topic);
 }
 
-/* The row that is in the tree afterwards; NULL: out of memory. */
+/* Inserts a row, or frees it if the partition has a row.  Returns the row; NULL: out of memory. */
 static krc_stats *insert(struct all_rows *all, krc_stats *added)
 {
     pthread_mutex_lock(&all->mutex);

@@ -1,6 +1,6 @@
 /*
  * The values of metrics: a row of totals, and a row for each partition.  Values are atomic, and
- * rows are never removed, so whoever looks at them takes no lock and cannot delay a reader.
+ * rows are never removed, so a scrape takes no lock and cannot delay a consumer.
  *
  * The row of totals is the krc_stats of the application.  Functions that change a row do nothing if
  * it is NULL.
@@ -18,12 +18,12 @@ struct krc_stats {
     const char *topic; /* a valid name; NULL: the totals */
     int32_t partition;
     atomic_llong values[KRC_STAT_COUNT]; /* below 0: no sample */
-    atomic_llong visible_end;            /* where the lag ends; -1: unknown */
+    atomic_llong visible_end;            /* the offset that lag is measured to; -1: unknown */
 };
 
 extern const enum krc_stat_kind krc_stat_kinds[KRC_STAT_COUNT];
 
-/* Finds or adds the row of a partition; NULL if `stats` is. */
+/* Finds or adds the row of a partition.  If `stats` is NULL, so is `*row`. */
 int krc_stats_partition(krc_stats *stats, const char *topic, int32_t partition, krc_stats **row,
                         krc_error *error) KRC_MUST_USE;
 
@@ -54,10 +54,10 @@ static inline void krc_stats_set_point(krc_stats *stats, int64_t time_ms)
     krc_stats_set(stats, KRC_STAT_POINT_TIME, time_ms);
 }
 
-/* Of the totals; NULL: none. */
+/* Returns the findings that are attached to the row of totals, or NULL. */
 const krc_findings *krc_stats_findings(const krc_stats *stats);
 
-/* An age begins again at 0. */
+/* Resets an age to 0. */
 void krc_stats_restart(krc_stats *row, enum krc_stat age);
 
 /* The value as it is shown, but in milliseconds instead of seconds; below 0: no sample. */
@@ -68,14 +68,16 @@ int64_t krc_stats_value(const krc_stats *row, enum krc_stat stat);
 void krc_stats_set_position(krc_stats *row, int64_t position);
 void krc_stats_set_log(krc_stats *row, const struct krc_log_offsets *log, bool read_committed);
 
-/* Counts by how much an account has grown; nothing if it began again. */
+/* Adds the growth of an account to the counters.  An account that has restarted adds nothing. */
 void krc_stats_add_account(krc_stats *row, const struct krc_account *before,
                            const struct krc_account *after);
 
-/* Reading has ended: removes the ages. */
+/* Removes a partition's ages, when reading has ended. */
 void krc_stats_end(krc_stats *row);
 
-/* Another consumer may read it now: removes the offsets, and keeps counters and losses. */
+/*
+ * Removes the offsets of a partition that another consumer may now read.  Counters and losses stay.
+ */
 void krc_stats_unassign(krc_stats *row);
 
 #endif

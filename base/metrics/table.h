@@ -1,10 +1,10 @@
 /*
- * All metrics: constant, kind, name, unit, help.  The API, both text formats and docs/reference/metrics.md
- * come from this table.  Names follow Prometheus' conventions.
+ * All metrics: constant, kind, name, unit, help.  The API, both text formats and
+ * docs/reference/metrics.md come from this table.  Names follow Prometheus' conventions.
  *
  * A COUNTER or a SUM begins at 0.  A GAUGE has no sample until it is set.  An AGE is a gauge that
- * stores a moment, so that it also grows while the reader is blocked.  Seconds are stored as
- * milliseconds.
+ * is computed from a timestamp at scrape time, so that it also grows while the reader is blocked.
+ * Seconds are stored as milliseconds.
  */
 #ifndef KRC_BASE_METRICS_TABLE_H
 #define KRC_BASE_METRICS_TABLE_H

@@ -50,7 +50,7 @@ static void put_description(struct exposition *out, const struct krc_metric *met
         put(out, "# UNIT %.*s %s\n", len, name, metric->unit);
 }
 
-/* Without %f, whose decimal point depends on the application's locale. */
+/* Writes a sample.  It avoids %f, whose decimal point depends on the application's locale. */
 static void put_sample(struct exposition *out, const struct krc_metric *metric,
                        const krc_stats *row, int64_t value)
 {
@@ -67,7 +67,10 @@ static void put_sample(struct exposition *out, const struct krc_metric *metric,
         put(out, " %" PRId64 "\n", value);
 }
 
-/* Each kind has a sample from the start, so that an alert sees its first increase. */
+/*
+ * Writes the counts of findings.  Each kind has a sample from the start, so that an alert sees its
+ * first increase.
+ */
 static void put_findings(struct exposition *out, const krc_findings *findings)
 {
     const struct krc_metric metric = {.name = "krc_findings_total",
