@@ -83,10 +83,10 @@ struct krc_work {
     int64_t last_ack;
     int64_t committed; /* the committed offset, which survives jumps; -1: unknown */
     /*
-         * The committed offset if the position's state machine could not record it, because it is
-         * not the acknowledged offset; otherwise -1.  Until a seek, commits only move forward from
-         * this offset.
-         */
+     * The committed offset if the position's state machine could not record it, because it is
+     * not the acknowledged offset; otherwise -1.  Until a seek, commits only move forward from
+     * this offset.
+     */
     int64_t pinned;
     struct {
         int64_t from, to;
