@@ -11,7 +11,7 @@ extern const struct cmd_command cmd_read, cmd_replay, cmd_topics, cmd_txns, cmd_
 extern const struct cmd_command cmd_watch, cmd_report, cmd_files, cmd_points, cmd_prune,
     cmd_restore, cmd_compare, cmd_backup, cmd_status, cmd_repair;
 
-/* All, in the order of --help; NULL ends them. */
+/* All commands, in the order of --help.  The list ends with NULL. */
 extern const struct cmd_command *const cmd_commands[];
 
 #endif

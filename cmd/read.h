@@ -49,20 +49,21 @@ struct reading {
     struct krc_partition_map indexes; /* of `parts` */
     struct cmd_account *ended;        /* of histories that have ended, and revoked partitions */
     size_t ended_count;
-    struct read_tally *tallies; /* one for each */
+    struct read_tally *tallies; /* one for each of `parts` */
     size_t count;
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
     bool commits, decodes;
     bool watches_for_binary; /* values go to a terminal as they are, and all were text so far */
-    bool watches_for_late;   /* the range starts or ends at a time, and none was noted so far */
-    int csv_changes;         /* the krc_csv_changes that were reported */
-    bool failed;             /* an error was reported: exit status 1 */
-    bool is_misused;         /* the error is in the flags: exit status 2 */
+    /* The range starts or ends at a time, and no late record was reported yet. */
+    bool watches_for_late;
+    int csv_changes; /* the krc_csv_changes that were reported */
+    bool failed;     /* an error was reported: exit status 1 */
+    bool is_misused; /* the error is in the flags: exit status 2 */
 
     bool stopped;           /* by -c or a failure to decode, in partition `at` */
     bool is_group_store;    /* commits go to a cluster's group only */
-    bool is_last_commit;    /* wait for it */
+    bool is_last_commit;    /* wait for this commit to complete */
     krc_error commit_error; /* of an asynchronous commit; code 0: none */
     int64_t commit_at_ms;   /* when to commit next */
     int64_t commit_interval_ms;
@@ -70,9 +71,9 @@ struct reading {
     bool gave_up;         /* no data for --timeout-ms */
     bool ending;          /* everything is read and committed */
 
-    bool watches_start;       /* it is -o N, and was not yet found beyond an end */
+    bool watches_start;       /* the start is -o N, and was not yet found beyond a log end */
     bool watches_group;       /* it is not yet known whether the group has any offset to start at */
-    size_t without_commit;    /* so many of `parts`, from the first, have none */
+    size_t without_commit;    /* how many leading `parts` have no committed offset */
     int64_t hint_deadline_ms; /* of a query that only serves a hint; 0: none is in progress */
 };
 
@@ -83,7 +84,7 @@ int read_print_batch(struct reading *r, krc_batch *batch, const struct krc_batch
 /* At the end: prints what --latest-per-key has kept. */
 int read_print_latest(struct reading *r, krc_error *error) KRC_MUST_USE;
 
-/* Lines at the end, into `out`: those of --count, --digest and -O. */
+/* These append the final lines of --count, --digest and -O to `out`. */
 int read_print_count(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_digests(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_offsets(struct reading *r, krc_error *error) KRC_MUST_USE;
@@ -91,7 +92,7 @@ int read_print_offsets(struct reading *r, krc_error *error) KRC_MUST_USE;
 /* Hands `out` to stdout. */
 int read_flush(struct reading *r, krc_error *error) KRC_MUST_USE;
 
-/* From begin to end, with a struct read_options: an enum cmd_status. */
+/* Runs krc read with a struct read_options.  Returns an enum cmd_status. */
 int read_all(void *options);
 
 /* read_group.c */
@@ -108,11 +109,14 @@ void read_explain_start(const struct read_options *options, size_t partitions);
 void read_explain_shortfall(const struct cmd_offset_spec *from, const struct cmd_account *accounts,
                             size_t count);
 
-/* Says so if the record shows that a range of times has too many records or too few; false: it does not. */
+/*
+ * Prints a hint, and returns true, if the record shows that a time range has too many records or
+ * too few.
+ */
 bool read_explain_late(const struct cmd_source *source, struct read_tally *tally,
                        const struct krc_batch_info *batch, const struct krc_record *record);
 
-/* Says so if the event is a reset that -o N has caused; false: it is not. */
+/* Prints a hint, and returns true, if the event is an offset reset that -o N has caused. */
 bool read_explain_beyond_end(const struct cmd_offset_spec *from, const struct krc_event *event);
 
 #endif

@@ -12,7 +12,7 @@ struct read_kept {
     struct read_kept *older, *newer;
 };
 
-/* Begins all zero. */
+/* Starts zeroed. */
 struct read_latest {
     void *tree;
     struct read_kept *oldest, *newest;

@@ -1,6 +1,4 @@
-/*
- * Hints for a --to that looks like something else than a directory, and for an --until without effect.
- */
+/* Hints for a --to that does not look like a directory, and for an --until without effect. */
 #ifndef KRC_CMD_REPLAY_HINTS_H
 #define KRC_CMD_REPLAY_HINTS_H
 
@@ -9,14 +7,14 @@
 #include "cmd/common/source.h"
 #include "cmd/replay_accounts.h"
 
-/* Says nothing once the directory exists. */
+/* Prints a hint if --to does not look like a directory, unless the directory exists. */
 void replay_explain_target(const struct krc_replay_options *options);
 
 /* After a run that wrote nothing: says so if the output already goes beyond --until. */
 void replay_explain_passed_end(const struct cmd_source *source, krc *handle,
                                const struct replay_accounts *accounts);
 
-/* True: a new --to looks like a URL, but names a directory, which it has said. */
+/* Prints a hint, and returns true, if a new --to looks like a URL but names a directory. */
 bool replay_explain_url(const char *to);
 
 #endif

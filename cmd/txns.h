@@ -22,7 +22,7 @@ struct txns_rows {
 int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **options,
               size_t *count, krc_error *error) KRC_MUST_USE;
 
-/* The caller has set the fields before the tables. */
+/* Initialises the tables.  The caller must have set all other fields. */
 void txns_begin(struct txns_rows *rows);
 void txns_end(struct txns_rows *rows);
 

@@ -8,10 +8,10 @@
 
 /* Which messages the user wants. */
 struct cmd_messages {
-    bool quiet;          /* neither notes nor the account as a table */
+    bool quiet;          /* print neither notes nor the table of accounts */
     bool verbose;        /* where each partition ends, too */
     bool account_json;   /* the account as the last line of stderr */
-    bool shows_filtered; /* records are selected, so accounts have that figure */
+    bool shows_filtered; /* a filter is set, so accounts show the filtered records */
 };
 
 struct cmd_account {
@@ -22,7 +22,10 @@ struct cmd_account {
     int64_t filtered; /* of the delivered records */
 };
 
-/* That a partition has caught up is no finding, and is only printed on request.  Ignores other events. */
+/*
+ * Prints that a partition has caught up, if the user asked for such messages; it is not a finding.
+ * Ignores other events.
+ */
 void cmd_report_caught_up(const struct cmd_messages *messages, const struct krc_event *event);
 
 /* Remembers a transaction that was decided wrongly, for the accounts.  Ignores other events, and NULL. */

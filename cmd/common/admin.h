@@ -1,6 +1,4 @@
-/*
- * From flags to the handle and the options of krc-admin.h.
- */
+/* Builds the handle and the options of krc-admin.h from a command's flags. */
 #ifndef KRC_CMD_ADMIN_H
 #define KRC_CMD_ADMIN_H
 
@@ -8,15 +6,17 @@
 
 #include "cmd/common/selection.h"
 
-/* The flags decide, not a properties file: `store` may be NULL, and without `has_log` the
- * configuration's log directories are not used. */
+/*
+ * Opens an admin handle.  The flags override a properties file: `store` may be NULL, and without
+ * `has_log` the configuration's log directories are not used.
+ */
 int cmd_open_admin(krc_config *config, const char *store, bool has_log, krc_admin **admin,
                    krc_error *error) KRC_MUST_USE;
 
 struct cmd_option {
     const char *name;  /* NULL ends a list */
     const char *value; /* NULL: it is not set */
-    const char *flag;  /* how the library's messages call it; NULL: they do not */
+    const char *flag;  /* its name in the library's messages; NULL: never mentioned */
 };
 
 /* The value of a switch. */
@@ -27,7 +27,7 @@ int cmd_set_options(krc_options **options, const struct cmd_option *list,
                     krc_error *error) KRC_MUST_USE;
 #define CMD_OPTIONS(...) ((const struct cmd_option[]){__VA_ARGS__, {NULL, NULL, NULL}})
 
-/* The same for the selection. */
+/* Adds a partition to the selection of `*options`, which is created as in cmd_set_options. */
 int cmd_select_option(krc_options **options, const char *topic, int32_t partition,
                       krc_error *error) KRC_MUST_USE;
 

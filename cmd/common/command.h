@@ -1,6 +1,6 @@
 /*
- * A subcommand of krc as data: from it come --help, the manual, the shells' completions, and what
- * is said about mistyped flags.
+ * Describes a subcommand of krc as data. --help, the manual, the shell completions and the messages
+ * about mistyped flags are all generated from this description.
  */
 #ifndef KRC_CMD_COMMAND_H
 #define KRC_CMD_COMMAND_H
@@ -19,25 +19,32 @@ struct cmd_command {
     const char *usage;                  /* what follows the name, a line for each way to call it */
     const char *text;                   /* what it does: paragraphs, wrapped as notes are */
     const char *examples;               /* lines: "# what it does", and the command line */
-    const struct cmd_section *sections; /* end with an empty one */
-    const struct cmd_note *notes;       /* the same */
+    const struct cmd_section *sections; /* the list ends with an empty entry */
+    const struct cmd_note *notes;       /* the list ends with an empty entry */
     size_t operand; /* offsetof a const char * in the arguments for the one operand; 0: none */
 
-    /* Runs it, with the last word of its name as argv[0]: an enum cmd_status. */
+    /* Runs the command, with the last word of its name as argv[0].  Returns an enum cmd_status. */
     int (*main)(const struct cmd_command *self, int argc, char **argv);
 
     /* for cmd_run (cmd/common/run.h): */
-    int (*check)(void *arguments); /* whether the flags make sense: CMD_DONE, or as reported */
+    /* Checks the flags; returns CMD_DONE, or the status of the reported error. */
+    int (*check)(void *arguments);
     int (*run)(void *arguments);
 };
 
-/* All commands, in the order of --help; NULL ends them.  Set once, before any other function. */
+/*
+ * Registers all commands: a NULL-terminated list in the order of --help.  Call it once, before any
+ * other function.
+ */
 void cmd_know_commands(const struct cmd_command *const *all);
 
 const struct cmd_command *cmd_named(const char *name); /* NULL: there is none */
 
-/* The next action of a command ("offsets reset" of "offsets"), or the next command (`of`: NULL),
- * after `before` (NULL: the first); NULL after the last. */
+/*
+ * Iterates over the actions of the command `of` ("offsets reset" is an action of "offsets"), or
+ * over all commands if `of` is NULL.  Returns the entry after `before` (NULL: the first entry), or
+ * NULL at the end.
+ */
 const struct cmd_command *cmd_next_action(const struct cmd_command *of,
                                           const struct cmd_command *before);
 

@@ -14,10 +14,10 @@ extern const struct cmd_flag cmd_filter_flags[];
 
 #define CMD_FILTER_TITLE "Filters (a record must match each kind of filter that you give)"
 
-/* Says so if a filter seems to be meant for decoded data, or to apply before --tail. */
+/* Prints a hint if a filter seems to be meant for decoded data, or to apply before --tail. */
 void cmd_explain_filters(const krc_config *config, const struct cmd_offset_spec *from);
 
-/* Says so if a filter has rejected all records, and looks like the syntax of another tool. */
+/* Prints a hint if a filter has rejected all records, and looks like the syntax of another tool. */
 void cmd_explain_no_match(const krc_config *config, const struct cmd_account *accounts,
                           size_t count);
 

@@ -11,8 +11,10 @@
 
 struct cmd_flag;
 
-/* Stores a value in the target of its section.  `typed`: the flag as the user wrote it.  CMD_DONE;
- * CMD_ANSWERED; or CMD_USAGE or CMD_FAILED, reported. */
+/*
+ * Stores a value in the target of its section.  `typed` is the flag as the user wrote it.  Returns
+ * CMD_DONE or CMD_ANSWERED, or reports an error and returns CMD_USAGE or CMD_FAILED.
+ */
 typedef int cmd_flag_fn(void *target, const struct cmd_flag *flag, const char *typed, char *value);
 
 /* What happens if a flag is given again with another value.  The same value is always accepted. */
@@ -34,15 +36,21 @@ struct cmd_flag {
     int64_t least, most;
     const char *property; /* Kafka's name */
     enum cmd_repeat repeat;
-    /* The beginning of `name` that flags of later releases share: it and its own beginnings keep
-     * meaning this flag.  NULL: none. */
+    /*
+     * A prefix of `name` that newer flags share.  This prefix and all shorter ones keep meaning
+     * this flag.  May be NULL.
+     */
     const char *abbreviation;
-    /* For a new flag of many commands: a beginning of its name that meant another flag still does. */
+    /*
+     * For a new flag of many commands: a prefix that already means another flag keeps that meaning.
+     */
     bool yields_abbreviations;
 
-    /* Of the commands that include its table, those that use the flag, as "read|txns abort": only
-     * the first list, or all but the second.  The others do not show it.  They accept it because
-     * releases did, and say that it has no effect. */
+    /*
+     * Which of the commands that include this table use the flag, as "read|txns abort": only the
+     * commands in `only_in`, or all except those in `not_in`.  The other commands hide the flag.
+     * They accept it for compatibility, and say that it has no effect.
+     */
     const char *only_in, *not_in;
     bool narrows;       /* it selects a part, so ignoring it changes the result... */
     const char *widest; /* ...except with these values, "a|b" */
@@ -50,7 +58,7 @@ struct cmd_flag {
 
 /* Flags of one target, under a heading of --help. */
 struct cmd_section {
-    const char *title;            /* NULL: they go on with the section before */
+    const char *title;            /* NULL: the flags continue the previous section */
     const struct cmd_flag *flags; /* end with an empty one */
     size_t at;                    /* offsetof their target in the arguments of the command */
 };
@@ -71,7 +79,7 @@ cmd_flag_fn cmd_set_period;   /* an int64_t of milliseconds, from "30d" */
 cmd_flag_fn cmd_set_choice;   /* an enum: `least` plus the place of the value in "a|b" */
 cmd_flag_fn cmd_set_constant; /* a bool: the flag has one value only */
 
-/* The place of a value in the flag's "a|b"; -1: it is not one of them, which is reported. */
+/* Returns the index of a value in the flag's "a|b", or reports an error and returns -1. */
 int cmd_choice(const struct cmd_flag *flag, const char *typed, const char *value);
 
 #endif

@@ -22,8 +22,10 @@ size_t cmd_unescape(char *text);
 /* Parses a format string; false: `reason` says why not. */
 bool cmd_format_parse(struct cmd_format *format, const char *text, const char **reason);
 
-/* The format without a format string: the key and its delimiter unless `key_delimiter` is NULL,
- * the value, and the delimiter; with escapes. */
+/*
+ * Builds the format that applies without a format string: the key and its delimiter (unless
+ * `key_delimiter` is NULL), the value, and `delimiter`.  The delimiters may contain escapes.
+ */
 bool cmd_format_delimited(struct cmd_format *format, const char *key_delimiter,
                           const char *delimiter);
 

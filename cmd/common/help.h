@@ -6,11 +6,14 @@
 
 #include "cmd/common/command.h"
 
-/* NULL: of krc itself.  CMD_ANSWERED or CMD_FAILED. */
+/* Prints the help of a command, or of krc for NULL.  Returns CMD_ANSWERED or CMD_FAILED. */
 int cmd_help(const struct cmd_command *self);
 
-/* The cause and the cure of a kind of finding; for "findings", the list of all kinds.  No command has
- * a dash or an underscore, so such a word is a mistyped finding. */
+/*
+ * cmd_help_finding prints the cause and the cure of a kind of finding; for "findings", the list of
+ * all kinds.  No command has a dash or an underscore, so cmd_means_finding takes such a word for a
+ * mistyped finding.
+ */
 bool cmd_means_finding(const char *name);
 int cmd_help_finding(const char *name);
 

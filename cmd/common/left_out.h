@@ -1,6 +1,4 @@
-/*
- * Topics that a command leaves out, for one note.
- */
+/* Collects the topics that a command leaves out, to report them in a single note. */
 #ifndef KRC_CMD_LEFT_OUT_H
 #define KRC_CMD_LEFT_OUT_H
 
@@ -13,7 +11,7 @@ struct cmd_left_out {
 /* Adds a topic; its partitions come one after another. */
 void cmd_leave_out(struct cmd_left_out *left_out, const char *topic);
 
-/* "left out a, b: WHY"; nothing if there are none. */
+/* Prints "left out a, b: WHY", unless no topic was left out. */
 void cmd_report_left_out(const struct cmd_left_out *left_out, const char *why);
 
 #endif

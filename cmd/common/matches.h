@@ -14,15 +14,18 @@ struct cmd_matches {
     bool *found; /* for each -t; free it */
 };
 
-/* Makes `wants`, with the source, the filter of the options, which `matches` must outlive. */
+/*
+ * Installs `wants` as the filter of `options`, with `source` as its argument.  `matches` must
+ * outlive the options.
+ */
 int cmd_filter_and_match(struct cmd_matches *matches, krc_wants_fn *wants,
                          struct cmd_source *source, krc_options *options,
                          krc_error *error) KRC_MUST_USE;
 
-/* The next -t from `*at` on that the filter has not met, which `*at` moves past; NULL: none. */
+/* Returns the next -t from index `*at` on that matched nothing, or NULL.  Advances `*at`. */
 const char *cmd_next_unmatched(const struct cmd_matches *matches, size_t *at);
 
-/* Adds a finding for each of those. */
+/* Adds a finding for each -t that matched nothing. */
 void cmd_report_unmatched(const struct cmd_matches *matches, enum krc_found kind);
 
 #endif

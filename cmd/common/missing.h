@@ -1,17 +1,15 @@
-/*
- * Errors for topics and partitions that do not exist, with the nearest that do.
- */
+/* Builds errors for topics and partitions that do not exist, and suggests the closest matches. */
 #ifndef KRC_CMD_MISSING_H
 #define KRC_CMD_MISSING_H
 
 #include "cmd/common/library.h"
 #include "cmd/common/selection.h"
 
-/* Where they were looked for. */
+/* Where the topics were looked for. */
 struct cmd_known {
     const char *has_no;             /* "the cluster has no" */
-    const krc *handle;              /* with its partitions, or NULL: */
-    const krc_committed_list *list; /* those that have committed offsets */
+    const krc *handle;              /* has the known partitions; if NULL, `list` has them */
+    const krc_committed_list *list; /* the partitions that have committed offsets */
 };
 
 /* Whether a topic has any partition. */
@@ -21,8 +19,10 @@ bool cmd_knows_topic(const struct cmd_known *known, const char *topic);
 int cmd_find_unknown(const struct cmd_known *known, const struct cmd_selection *selection,
                      size_t **unknown, size_t *count, krc_error *error) KRC_MUST_USE;
 
-/* Fill an error, KRC_E_NOT_FOUND: the i-th topic of a selection matches nothing; or a topic, or
- * some of its partitions (NULL: all), do not exist. */
+/*
+ * These fill `error` with KRC_E_NOT_FOUND: the i-th topic of a selection matches nothing; or a
+ * topic, or some of its partitions (NULL: all), do not exist.
+ */
 int cmd_missing_selected(const struct cmd_known *known, const struct cmd_selection *selection,
                          size_t i, krc_error *error);
 int cmd_missing_topic(const struct cmd_known *known, const char *topic, const char *partitions,

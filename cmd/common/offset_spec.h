@@ -15,12 +15,12 @@ struct cmd_offset_spec {
         CMD_HIGH_WATERMARK,
         CMD_OFFSET,
         CMD_BEFORE_END,
-        CMD_TAIL, /* the same, in records */
+        CMD_TAIL, /* like CMD_BEFORE_END, but counted in records */
         CMD_TIME,
     } kind;
     int64_t number;    /* an offset, how far before the end, or a time in ms */
     int64_t unclamped; /* a time, before it was limited to the years 1970 to 9999 */
-    bool is_relative;  /* a time, to the present */
+    bool is_relative;  /* the time is relative to the present */
 };
 
 /* Parses a decimal number that is the whole text. */
@@ -33,23 +33,26 @@ bool cmd_parse_until(const char *text, struct cmd_offset_spec *until);
 /* Reports an argument of -o that is not valid.  CMD_USAGE. */
 int cmd_refuse_from(const char *typed, const char *text);
 
-/* @TIME, or a date or an ISO time without the @. */
+/* Parses @TIME, or a date or an ISO time without the @. */
 bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
 
 /* Warns of a time that looks like seconds, microseconds or nanoseconds since 1970. */
 void cmd_warn_of_time_unit(const struct cmd_offset_spec *time);
 
-/* Says so if the range is empty because it ends where it starts. */
+/* Prints a hint if the range is empty because it ends where it starts. */
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,
                              const struct cmd_offset_spec *until);
 
-/* Of the years 2001 to 2096; a number such as INT64_MAX means "never". */
+/*
+ * Whether the number is a time in ms in the years 2001 to 2096.  Larger numbers such as INT64_MAX
+ * mean "never".
+ */
 bool cmd_is_likely_ms(int64_t number);
 
 /*
- * Resolve them for one partition, to what krc_assign takes. First cmd_ask_... adds the queries that
- * are needed, then all are sent together, then cmd_resolve_... reads the answers in the same order;
- * `next` moves along.
+ * These resolve a partition's start and end to the offsets that krc_assign takes.  First
+ * cmd_ask_... adds the queries that are needed, then all are sent together, then cmd_resolve_...
+ * reads the results in the same order; `next` advances with each query.
  */
 enum { CMD_QUERIES_MOST = 3 }; /* for a partition's start and end */
 

@@ -6,11 +6,14 @@
 
 #include "cmd/common/command.h"
 
-/* The command of argv[1] and, if it is an action, argv[2]; `words` is set to how many these are.
- * An action may also come after flags: it is moved in front of them.  NULL: none has the name. */
+/*
+ * Returns the command that argv[1] names (for an action, argv[1] and argv[2]), or NULL if no
+ * command has that name.  Sets `*words` to the number of words in the name.  An action that comes
+ * after flags is moved in front of them.
+ */
 const struct cmd_command *cmd_choose(int argc, char **argv, int *words);
 
-/* Sets all flags and the operand in the arguments, or answers --help.  Returns as a cmd_flag_fn. */
+/* Sets all flags and the operand in `arguments`, or prints --help.  Returns like a cmd_flag_fn. */
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv);
 
 /* Reports the flags that cmd_parse has accepted although the command does not use them.  Call it

@@ -1,29 +1,30 @@
-/*
- * Which partitions a command reads, and from where to where: what its flags select of what the
- * source has.
- */
+/* Works out from a command's flags which partitions it reads, and their start and end offsets. */
 #ifndef KRC_CMD_PARTITIONS_H
 #define KRC_CMD_PARTITIONS_H
 
 #include "cmd/common/source.h"
 
-/* Loads the topics that are selected, and counts their partitions.  What is named and does not
- * exist is reported as an error.  KRC_E_NOT_FOUND: none is left. */
+/*
+ * Loads the topics that are selected, and counts their partitions.  A named topic or partition that
+ * does not exist is reported as an error.  KRC_E_NOT_FOUND: no partition is left.
+ */
 int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *count,
                         krc_error *error) KRC_MUST_USE;
 
-/* The next selected partition, from the source's partition `*at` on, which moves after it.  While
- * the source waits others may appear, each at its place; none disappears. */
+/*
+ * Finds the next selected partition from index `*at` on, and advances `*at` past it.  While the
+ * source waits, new partitions may be inserted in order, but no partition disappears.
+ */
 bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size_t *at,
                         struct krc_partition *partition);
 
-/* Whether -t and -p select it.  Internal topics have to be named. */
+/* Whether -t and -p select the partition.  Internal topics have to be named. */
 bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition);
 
 /*
- * The selected partitions with their start and end offsets; the caller frees the list.  Partitions
- * whose offsets cannot be found are reported as errors, and left out.
- * KRC_E_NOT_FOUND: none is left.
+ * Lists the selected partitions with their start and end offsets; the caller frees the list.
+ * Partitions whose offsets cannot be found are reported as errors, and left out.  KRC_E_NOT_FOUND:
+ * no partition is left.
  */
 int cmd_list_partitions(const struct cmd_source *source, krc *handle,
                         struct krc_replay_partition **list, size_t *count,
@@ -33,7 +34,7 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
  * argument is a cmd_source. */
 krc_wants_fn cmd_wants;
 
-/* Reports selected partitions that have no folder, although the checkpoints list them. */
+/* Reports selected partitions that have no directory, although the checkpoints list them. */
 void cmd_report_absent(const struct cmd_source *source, const krc *handle);
 
 /* Says once that --until keeps the command waiting, if the event shows that. */

@@ -20,7 +20,7 @@ void cmd_progress_show(struct cmd_progress *progress, const struct krc_replay_pr
 void cmd_progress_count(struct cmd_progress *progress, size_t done, size_t total, const char *what);
 void cmd_progress_set_caught_up(struct cmd_progress *progress, bool is_caught_up);
 
-/* "1.5 GiB" */
+/* Formats a size, as in "1.5 GiB". */
 void cmd_format_bytes(double bytes, char text[32]);
 
 #endif

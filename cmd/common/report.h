@@ -15,21 +15,26 @@ enum cmd_status {
     CMD_USAGE,
 };
 
-/* Prints one line on stderr that begins with "krc: ".  Nothing else writes text there: what
- * brokers, files and users put into it is escaped here. */
+/*
+ * Prints one line on stderr that begins with "krc: ".  All text for stderr goes through here, so
+ * that whatever comes from brokers, files and users is escaped.
+ */
 void cmd_say(const char *format, ...) KRC_PRINTF(1, 2);
 
 /* --log-format json: each line on stderr is a JSON object.  Set it before any thread starts. */
 void cmd_set_json_log(bool json);
 bool cmd_log_is_json(void);
 
-/* cmd_say, whose level is "warn", with the fields that only JSON shows; NULL: no such field. */
+/*
+ * The fields that only a JSON log shows; a NULL field is omitted. cmd_say is cmd_log at the level
+ * "warn".
+ */
 struct cmd_log_line {
     const char *level; /* "debug", "info", "warn" or "error" */
     const char *event, *code;
-    const char *topic; /* also "": none, and no partition */
+    const char *topic; /* NULL or "": omit the topic and the partition */
     int32_t partition;
-    const char *const *names; /* of `count` numbers; those below 0 are left out */
+    const char *const *names; /* the names of `count` numbers; negative numbers are omitted */
     const int64_t *numbers;
     size_t count;
     const struct krc_finding *finding; /* in place of `topic`; NULL: a general one, by the level */
@@ -42,7 +47,7 @@ krc_trace_fn cmd_print_trace;
 /* Says that nothing has changed: a note that -q does not hide. */
 void cmd_say_dry_run(const char *format, ...) KRC_PRINTF(1, 2);
 
-/* A finding as a line of JSON. */
+/* Prints a finding as a line of JSON. */
 void cmd_print_finding(const struct krc_finding *finding, FILE *out);
 
 /* The progress line on a terminal.  Each message wipes it first. */
@@ -65,7 +70,10 @@ int cmd_flush(void);
 /* cmd_flush after --help and -X list: CMD_ANSWERED or CMD_FAILED. */
 int cmd_flush_answer(void);
 
-/* Whether the reader of stdout has gone: looked at now, and what the last look has found. */
+/*
+ * Whether the reader of stdout has gone.  The first function checks now; the second returns the
+ * result of the last check.
+ */
 bool cmd_output_is_closed(void);
 bool cmd_output_was_closed(void);
 

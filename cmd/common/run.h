@@ -1,14 +1,15 @@
-/*
- * What the commands that read a source have in common: the order of things, and notes of --help.
- */
+/* The steps and the --help notes that all commands that read a source share. */
 #ifndef KRC_CMD_RUN_H
 #define KRC_CMD_RUN_H
 
 #include "cmd/common/command.h"
 #include "cmd/common/source.h"
 
-/* Parses the flags, checks them and runs; an enum cmd_status.  `source`, in the arguments, is
- * freed; the caller has set no more of it than how it differs from others. */
+/*
+ * Parses the flags, checks them and runs the command.  Returns an enum cmd_status.  `source` is a
+ * member of `arguments`, and is freed here.  The caller sets only those of its fields in which this
+ * command differs from others.
+ */
 int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *source, int argc,
             char **argv);
 
@@ -21,8 +22,10 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
         "Messages, on stderr", cmd_message_flags, offsetof(type, field)         \
     }
 
-/* For a command that takes only some of those flags, and whose arguments begin with a cmd_source: does
- * what the flag of that name does in other commands. */
+/*
+ * A setter that handles a flag like the common flag of the same name.  It is for commands that take
+ * only some of the common flags, and whose arguments begin with a cmd_source.
+ */
 cmd_flag_fn cmd_set_common;
 
 extern const struct cmd_note cmd_exit_notes[], /* environment, exit status */

@@ -38,7 +38,7 @@ const char *cmd_selected_topic(const struct cmd_selection *selection, size_t i);
 /* The list of partitions that the i-th topic is selected with; NULL: all. */
 const char *cmd_selected_partitions(const struct cmd_selection *selection, size_t i);
 
-/* All of these names; the caller frees the list. NULL: out of memory. */
+/* Returns the names of all selected topics; the caller frees the list.  NULL: out of memory. */
 const char **cmd_selected_topics(const struct cmd_selection *selection);
 
 /* Whether a topic is selected by its name, not by a regular expression. */
@@ -52,8 +52,10 @@ bool cmd_selects_more(const struct cmd_selection *selection);
 /* Whether future partitions or topics may be selected. */
 bool cmd_selects_unknown(const struct cmd_selection *selection);
 
-/* Calls `each` for every partition that is given by name and number, until it returns other than
- * 0, which is returned. */
+/*
+ * Calls `each` for every partition that is given by name and number.  Stops at the first nonzero
+ * result, and returns it.
+ */
 int cmd_each_named(const struct cmd_selection *selection,
                    int (*each)(void *arg, const char *topic, int32_t partition), void *arg);
 

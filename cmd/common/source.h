@@ -22,14 +22,14 @@ struct cmd_source {
     bool has_registry;    /* --registry is given */
     bool has_file;        /* a properties file was loaded */
     bool has_exit;        /* -e is given */
-    bool follows;         /* a cluster, past its present end */
+    bool follows;         /* read a cluster past its current end offsets */
     bool any_topic;       /* -t may be absent */
     bool may_be_empty;    /* accept a cluster without topics */
     bool only_folders;    /* a cluster is an error */
     struct cmd_messages messages;
 };
 
-/* Of an empty one: CMD_DONE, or CMD_FAILED, reported. */
+/* Initialises an empty source.  Returns CMD_DONE, or reports an error and returns CMD_FAILED. */
 int cmd_source_init(struct cmd_source *source);
 void cmd_source_free(struct cmd_source *source);
 
@@ -37,48 +37,57 @@ void cmd_source_free(struct cmd_source *source);
 
 extern const struct cmd_flag cmd_log_flags[], /* where the logs are, and which partitions */
     cmd_reading_flags[],                      /* from where to where, and how */
-    cmd_message_format_flags[],               /* for commands without the next ones */
+    cmd_message_format_flags[],               /* for commands without cmd_message_flags */
     cmd_message_flags[];                      /* what goes to stderr */
 
 cmd_flag_fn cmd_set_servers, cmd_add_log_dir, cmd_load_properties;
 
-/* A Kafka property of the krc_config * there; "true" if the flag takes no value. */
+/* Sets the flag's Kafka property in the target's krc_config, to "true" if it takes no value. */
 cmd_flag_fn cmd_set_property;
 
 /* ---- Once all flags are set ------------------------------------------------------------------ */
 
-/* Sets a property: CMD_DONE, or CMD_USAGE, reported. */
+/* Sets a property.  Returns CMD_DONE, or reports an error and returns CMD_USAGE. */
 int cmd_configure(krc_config *config, const char *name, const char *value);
 
-/* What is wrong with a value, as other rooms return it: CMD_DONE for NULL, or CMD_USAGE. */
+/*
+ * Reports `fault`, another module's description of what is wrong with a value, and returns
+ * CMD_USAGE.  Returns CMD_DONE if `fault` is NULL.
+ */
 int cmd_check_value(const char *typed, const char *value, const char *fault);
 
-/* --timeout-ms limits the wait for any other answer, too. */
+/* Makes --timeout-ms limit the wait for all other responses, too. */
 int cmd_limit_timeout(krc_config *config, int64_t timeout_ms);
 
-/* A source that a flag names comes first; then that of -F, or without it of the properties file
- * that KRC_CONFIG names; then, if there has to be one (`needs_one`), the cluster of
- * KRC_BOOTSTRAP.  CMD_DONE, or CMD_USAGE, reported. */
+/*
+ * Chooses the source.  In order of precedence, it is named by a flag; by the properties file of -F
+ * (without -F, of KRC_CONFIG); or, if `needs_one` is set, by KRC_BOOTSTRAP.  Returns CMD_DONE, or
+ * reports an error and returns CMD_USAGE.
+ */
 int cmd_choose_source(struct cmd_source *source, bool needs_one);
 
 /* Whether the source is a cluster, once it is chosen. */
 bool cmd_source_is_cluster(const struct cmd_source *source);
 
-/* Whether a cluster is read until a time to come. */
+/* Whether a cluster is read until a time in the future. */
 bool cmd_awaits_time(const struct cmd_source *source);
 
 /* Whether all the flags together make sense, and name a source. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 
-/* If no flag limits the range, all files of a bucket are looked up at once.  Only that is sure to show
- * a partition whose journal is gone. */
+/*
+ * Asks to list all files of a bucket at once, if no flag limits the range.  Only a full lookup is
+ * sure to reveal a partition whose journal is gone.
+ */
 int cmd_announce_whole_logs(const struct cmd_source *source);
 
-/* With --join the group assigns partitions and their start offsets: CMD_USAGE where flags do, too.
- * `end`: until when partitions are read. */
+/*
+ * Returns CMD_USAGE if flags choose partitions or start offsets, which with --join the group
+ * assigns.  `end` describes until when partitions are read.
+ */
 int cmd_source_check_join(const struct cmd_source *source, const char *command, const char *end);
 
-/* Reports an error as cmd_fail; if --timeout-ms has ended the command (`gave_up`), that first. */
+/* Reports an error like cmd_fail.  With `gave_up`, first says that --timeout-ms has expired. */
 int cmd_fail_in_time(const struct cmd_source *source, bool gave_up, const krc_error *error);
 
 #endif

@@ -14,7 +14,10 @@ void cmd_stop_init(void);
 /* Begins to handle these signals. A second one ends the process at once. */
 void cmd_stop_begin(void);
 
-/* Before that, for a command that commits a backlog when it stops: allows it more than four seconds. */
+/*
+ * Allows more than four seconds for stopping, for a command that commits a backlog then.  Call it
+ * before cmd_stop_begin.
+ */
 void cmd_stop_allow(unsigned seconds);
 
 bool cmd_stop_asked(void);
@@ -23,12 +26,16 @@ bool cmd_stop_asked(void);
  * `timeout_ms` (0 or less: no limit), which sets `*gave_up`. */
 bool cmd_stop_is_due(int64_t last_data_ms, int64_t timeout_ms, bool *gave_up);
 
-/* The command should end now: if it does not within four seconds, the process exits. A system
- * call may block for ever: a pipe that nobody reads, a lock, a name look-up. */
+/*
+ * Starts a watchdog: if the command does not end within four seconds, the process exits.  A system
+ * call may block for ever: a pipe that nobody reads, a lock, a name look-up.
+ */
 void cmd_stop_watch(void);
 
-/* After such a signal: a necessary step (`doing`) has made progress. Reports that the end takes
- * longer, and gives it as much time again. */
+/*
+ * Reports that stopping takes longer, and restarts its time limit.  Call it after a stop signal,
+ * when a necessary step (`doing`) has made progress.
+ */
 void cmd_stop_goes_on(const char *doing);
 
 /* Whether optional steps should be skipped by now: the last necessary one was seconds ago. */

@@ -6,7 +6,10 @@
 
 #include "cmd/common/table_cells.h"
 
-/* false: nothing was printed, because `out` is no terminal, or is wide enough. */
+/*
+ * Prints the table fitted to the terminal.  Prints nothing and returns false if `out` is not a
+ * terminal, or is wide enough.
+ */
 bool cmd_table_print_fitted(const struct cmd_table *table, FILE *out);
 
 #endif

@@ -7,17 +7,19 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* ISO 8601, YYYY-MM-DD[Thh:mm[:ss[.f...]]] and Z, +hh, +hh:mm, +hhmm or nothing, which is UTC; or
- * now, or relative to now: -90s, -10m, +2h, -7d. */
+/*
+ * Parses ISO 8601, YYYY-MM-DD[Thh:mm[:ss[.f...]]] and Z, +hh, +hh:mm, +hhmm or nothing, which is
+ * UTC; or now, or relative to now: -90s, -10m, +2h, -7d.
+ */
 bool cmd_parse_moment(const char *text, int64_t *ms);
 
-/* An ISO 8601 duration of days and less: P1D, PT1H30M, P2DT0.5S. */
+/* Parses an ISO 8601 duration of days and less: P1D, PT1H30M, P2DT0.5S. */
 bool cmd_parse_duration(const char *text, int64_t *ms);
 
-/* A number above 0 with s, min, h, d or w: NULL, or what is wrong. */
+/* Parses a positive number with s, min, h, d or w.  Returns NULL, or what is wrong. */
 const char *cmd_parse_period(const char *text, int64_t *ms);
 
-/* YYYY-MM-DDThh:mm:ss.mmmZ */
+/* Formats a time as YYYY-MM-DDThh:mm:ss.mmmZ. */
 void cmd_format_datetime(int64_t ms, char text[40]);
 
 int64_t cmd_now_ms(void);

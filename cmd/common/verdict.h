@@ -1,6 +1,6 @@
 /*
- * The findings of a command, and its end.  The library and the command add to one list.  This file
- * prints it, and takes the exit status from its verdict.
+ * Collects the findings of a command and of the library in one list, prints them, and derives the
+ * exit status from the list's verdict.
  */
 #ifndef KRC_CMD_VERDICT_H
 #define KRC_CMD_VERDICT_H
@@ -10,13 +10,16 @@
 
 krc_findings *cmd_findings(void);
 
-/* For findings whose partitions a table has shown: those count, but only a JSON log repeats them. */
+/*
+ * Returns the list for findings that a table has already shown.  They count for the verdict, but
+ * only a JSON log prints them again.
+ */
 krc_findings *cmd_findings_of_table(void);
 
 /* Adds a finding of the command's own. */
 #define CMD_FIND(kind, spot, ...) krc_tell(cmd_findings(), KRC_FOUND_##kind, spot, __VA_ARGS__)
 
-/* Reports an error in one line: CMD_FAILED.  Silent where a closed output caused it. */
+/* Reports an error in one line, unless a closed output caused it.  Returns CMD_FAILED. */
 int cmd_fail(const krc_error *error);
 
 /* Adds an event of a consumer. */
@@ -26,10 +29,10 @@ void cmd_report_event(const struct krc_event *event);
 int cmd_end_accounts(const struct cmd_account *accounts, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
-/* From now on, these flags and the property "strict" apply, as they are at this call. */
+/* Applies the current values of these flags and of the property "strict" from now on. */
 void cmd_obey(const struct cmd_messages *flags, const krc_config *config);
 
-/* How findings look that are neither events nor errors; those are always lines on stderr. */
+/* How findings are printed.  Events and errors are exempt: they are always lines on stderr. */
 enum cmd_finding_style {
     CMD_PLAIN,
     CMD_MARKED, /* warnings begin with "warning: " */

@@ -9,10 +9,10 @@
 /* How many printable ASCII characters the text begins with. */
 size_t cmd_plain_length(const char *text);
 
-/* As far as the locale knows (see main); about 300 at most. */
+/* Returns the width of a text according to the locale (see main), up to about 300. */
 int cmd_text_width(const char *text);
 
-/* 0: it is no terminal. */
+/* Returns the width of the terminal, or 0 if `out` is not a terminal. */
 int cmd_terminal_width(FILE *out);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * The answer to an HTTP request for metrics, without sockets.
- */
+/* Builds the response to an HTTP request for metrics.  It does no I/O. */
 #ifndef KRC_CMD_METRICS_HTTP_H
 #define KRC_CMD_METRICS_HTTP_H
 

@@ -10,7 +10,7 @@
 struct migrate_place {
     const char *store;
     struct cmd_source source; /* the logs */
-    const char *servers;      /* the cluster that has them; NULL: folders, or none */
+    const char *servers;      /* the cluster that has them; NULL: directories, or none */
     krc_admin *admin;
 };
 
@@ -20,7 +20,7 @@ struct migrate {
     size_t group_count;
     bool all_groups;
     const char *to_group, *undo;
-    krc_options *options; /* of the flags that may be repeated, then of all */
+    krc_options *options; /* first only the repeatable flags, later all flags */
     bool renames_topics;
     const char *report;
     int64_t window_ms, unread_max; /* -1: not given */
@@ -33,17 +33,17 @@ extern const struct cmd_flag migrate_name_flags[], migrate_ignore_flags[];
 extern const struct cmd_flag migrate_search_flags[];
 extern const struct cmd_flag migrate_copy_flags[]; /* of a target's cmd_source that is only read */
 
-/* Whether both sides name their logs: an exit status. */
+/* Checks that both sides name their logs.  Returns an exit status. */
 int migrate_check_places(const struct migrate *m, const char *command);
 
 /* Adds the flags of the search to `options`. */
 int migrate_set_search_options(struct migrate *m, krc_error *error) KRC_MUST_USE;
 
-/* From begin to end: the exit status. */
+/* These run a whole migration, or undo one.  They return the exit status. */
 int migrate_run(struct migrate *m);
 int migrate_undo(struct migrate *m);
 
-/* Once all flags are set: fills `servers` of both sides.  Then each can be opened. */
+/* Fills `servers` of both sides.  Call it once all flags are set, and before migrate_open. */
 void migrate_find_servers(struct migrate *m);
 int migrate_open(struct migrate_place *place, krc_error *error) KRC_MUST_USE;
 

@@ -1,7 +1,7 @@
 /*
  * krc offsets: lists, exports, imports, resets and migrates committed offsets, in a SQLite store, a
- * cluster's group or a data folder.  This room sees cmd/common/ and the library's headers; here is
- * what its files share.
+ * cluster's group or a log directory.  This header has what the module's files share.  The module
+ * may use cmd/common/ and the library's headers.
  */
 #ifndef KRC_CMD_OFFSETS_H
 #define KRC_CMD_OFFSETS_H
@@ -14,7 +14,7 @@
 
 struct offsets_options;
 
-/* An action, of one side. */
+/* An action that works on a single store, cluster or log directory. */
 struct offsets_action {
     struct cmd_command command;
     int (*act)(const struct offsets_options *options);
@@ -62,7 +62,7 @@ int offsets_delete(const struct offsets_options *options);
 int offsets_at(const struct offsets_options *options);
 int offsets_groups(const struct offsets_options *options);
 
-/* Whether the flags name logs: a cluster, or folders. */
+/* Whether the flags name logs: a cluster, or directories. */
 bool offsets_have_log(const struct offsets_options *options);
 
 /* What the logs have, for messages. */
@@ -79,12 +79,15 @@ struct offsets_rows {
     krc_committed_list *all; /* also those that are not selected */
 };
 
-/* Fetches the selected rows of one group or of all (NULL).  KRC_E_NOT_FOUND: it does not exist; but
- * a group that an existing store lacks has no rows.  Call offsets_free whatever it returns. */
+/*
+ * Fetches the selected rows of one group or of all (NULL).  KRC_E_NOT_FOUND: the group does not
+ * exist; but a group that an existing store lacks has no rows.  Call offsets_free whatever it
+ * returns.
+ */
 int offsets_load(const struct offsets_options *options, krc_admin *admin, const char *group,
                  struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 
-/* The same without selecting, and without `list`.  `store`: NULL for none. */
+/* Like offsets_load, but does not select rows or fill `list`.  `store` may be NULL. */
 int offsets_fetch(krc_admin *admin, const char *store, const char *group, struct offsets_rows *rows,
                   krc_error *error) KRC_MUST_USE;
 
@@ -108,7 +111,7 @@ int offsets_add_owned(const struct offsets_options *options, const struct offset
 /* Reports topics that were left out of a list. */
 void offsets_report_left_out(const krc_committed_list *list);
 
-/* Says so if these plans of --shift-by pass fewer records than offsets. */
+/* Prints a hint if these plans of --shift-by pass fewer records than offsets. */
 void offsets_explain_shift(const struct offsets_options *options, krc_plan *const *plans,
                            size_t count);
 
@@ -117,14 +120,14 @@ void offsets_explain_shift(const struct offsets_options *options, krc_plan *cons
 void offsets_report_uncounted(const struct offsets_options *options, const krc_admin *admin,
                               const krc_committed_list *list);
 
-/* Reports the errors of single groups; true: there was one. */
+/* Reports the errors of individual groups.  Returns whether any group had an error. */
 bool offsets_report_failures(const struct offsets_rows *rows);
 
-/* Reports topics of -t without a selected row; true: there was one. */
+/* Reports the topics of -t that have no selected row.  Returns whether it reported any. */
 bool offsets_report_missing(const struct offsets_options *options, const krc_admin *admin,
                             const struct offsets_rows *rows);
 
-/* Fills that error for the i-th -t. */
+/* Fills `error` for the i-th -t, which has no selected row. */
 int offsets_missing(const struct offsets_options *options, const krc_admin *admin,
                     const krc_committed_list *all, size_t i, krc_error *error);
 
@@ -134,7 +137,7 @@ void offsets_report_group_members(const struct krc_group *group);
 /* Reports the groups of a list that have active members, whose offsets may change soon. */
 void offsets_report_members(const krc_group_list *groups, const krc_committed_list *list);
 
-/* The rows of a list that -t and -p select; free the new list whatever it returns. */
+/* Copies the rows that -t and -p select to a new list.  Free that list even after an error. */
 int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
                    krc_committed_list **selected, krc_error *error) KRC_MUST_USE;
 
@@ -157,17 +160,20 @@ int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_
 void offsets_report_range(const krc_plan *plan);
 void offsets_report_unchecked(void);
 
-/* Applies plans and prints them in one table; or, with `dry_run`, prints them and then says that.
- * A plan that fails is reported as an error of the command, and the others go on. */
+/*
+ * Applies plans and prints them in one table.  If `dry_run` is not NULL, only prints them, followed
+ * by that message.  A plan that fails is reported as an error of the command, and the others are
+ * still applied.
+ */
 int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, const char *dry_run,
                       krc_error *error) KRC_MUST_USE;
 
-/* Prints the same table for rows that are deleted. */
+/* Prints deleted rows in a table like that of offsets_carry_out. */
 int offsets_print_deleted(const krc_committed_list *rows, krc_error *error) KRC_MUST_USE;
 
 /* ---- Offsets and the range of their logs: range.c -------------------------------------------- */
 
-/* "beyond the end", "pending in a transaction", ...; NULL: no note. */
+/* Returns a row's note, such as "beyond the end" or "pending in a transaction", or NULL. */
 const char *offsets_note(enum krc_range range, bool is_pending);
 
 #define OFFSETS_UPPER_BOUND "lag is an upper bound"
@@ -181,7 +187,7 @@ int offsets_measure(krc_admin *admin, const krc_committed_list *list,
 /* Whether a log exists, or may exist, but could not be measured. */
 bool offsets_lag_failed(const struct krc_lag *lag);
 
-/* Reports that a topic was recreated, or its log cannot be read; true: the latter. */
+/* Reports a recreated topic or an unreadable log.  Returns true for an unreadable log. */
 bool offsets_report_lag(const struct krc_lag *lag);
 
 /* Marks and reports rows that are out of range of their logs. */

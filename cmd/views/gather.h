@@ -1,5 +1,5 @@
 /*
- * Takes snapshots of a cluster, of log folders or of a store, with the calls of krc offsets and
+ * Takes snapshots of a cluster, of log directories or of a store, with the calls of krc offsets and
  * krc txns.
  */
 #ifndef KRC_CMD_VIEWS_GATHER_H
@@ -25,11 +25,14 @@ extern const struct cmd_note gather_notes[];
         {NULL, gather_flags, offsetof(type, gather.options)},        \
         {"Messages, on stderr", cmd_message_format_flags, 0}
 
-/* Once all flags are set: CMD_DONE, or as reported. */
+/* Checks the flags once all are set.  Returns CMD_DONE, or the status of the reported error. */
 int gather_check(struct gather *gather, const char *command);
 
-/* `before`: for rates.  `past`: zeroed, to be filled.  Both may be NULL.  If only some groups or
- * partitions fail, the snapshot is incomplete.  NULL: an error. */
+/*
+ * Takes a snapshot.  Rates are computed against `before`.  `past` must be zeroed, and is filled.
+ * Both may be NULL.  If only some groups or partitions fail, the snapshot is incomplete.  Returns
+ * NULL after an error.
+ */
 struct snapshot *gather_snapshot(struct gather *gather, const struct snapshot *before,
                                  struct past *past, krc_error *error);
 

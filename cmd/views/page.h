@@ -6,7 +6,7 @@
 
 #include "cmd/views/past.h"
 
-/* Changes the order of the snapshot's rows.  Write errors stay in the stream. */
+/* Writes the page, and reorders the snapshot's rows.  Write errors stay in the stream. */
 void page_write(const char *title, struct snapshot *snapshot, const struct past *past, FILE *out);
 
 #endif

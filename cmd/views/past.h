@@ -41,7 +41,7 @@ struct past_lane {
 
 struct past {
     bool has_store, has_folders, has_transactions; /* what was read */
-    bool lacks_open; /* those of some partitions could not be listed */
+    bool lacks_open; /* the open transactions of some partitions could not be listed */
 
     bool has_times;
     int64_t first_ms, last_ms; /* of the time line */
@@ -58,7 +58,10 @@ struct past {
 /* Extends the time line.  False: the time is not known, or after the year 9999. */
 bool past_add_time(struct past *past, int64_t time_ms);
 
-/* The transactions of a lane come one after another.  `id`: NULL if it is not known. */
+/*
+ * Adds an ended transaction.  The transactions of a lane must be added one after another.  `id`:
+ * NULL if it is not known.
+ */
 void past_add_ended(struct past *past, const char *lane, const struct krc_transaction *transaction);
 void past_add_open(struct past *past, struct view_text partition, const char *id,
                    const struct krc_transaction *transaction);

@@ -8,7 +8,7 @@
 
 struct screen {
     int width, height; /* height 0: print all rows, and no keys */
-    bool may_widen;    /* rather than cut names */
+    bool may_widen;    /* rather than truncate names */
     bool has_colour, has_utf8;
     const char *title;
     const struct snapshot *snapshot; /* NULL: none yet */
@@ -25,7 +25,7 @@ struct screen {
     int name_widths[2];
 };
 
-/* Needed after a new snapshot, and after keys.  False: out of memory. */
+/* Filters and sorts the rows; needed after a new snapshot or a key.  False: out of memory. */
 bool screen_arrange(struct screen *screen);
 void screen_draw(struct screen *screen, FILE *out);
 

@@ -36,7 +36,7 @@ struct view_row {
     int32_t partition;
     int64_t start, committed, stable, end; /* of a sum: only whether `end` is known */
     struct view_mark older, newer;         /* rates are measured from the older one */
-    int64_t lag_since_ms;                  /* when it last had none, or was first seen */
+    int64_t lag_since_ms;                  /* when the row last had no lag, or was first seen */
     size_t count;                          /* of rows in it */
     double parts[PARTS], lag;
     bool is_upper_bound; /* the lag */
@@ -60,18 +60,20 @@ struct snapshot {
     struct view_rows logs;             /* each partition once: slowest group, worst state */
     double lag, undecided;             /* totals */
     bool is_upper_bound;               /* the total of lag */
-    bool has_log;                      /* a cluster or folders were named */
+    bool has_log;                      /* a cluster or directories were named */
     bool is_incomplete;                /* a note says why */
     char notes[SNAPSHOT_NOTES][400];   /* the first ones */
     size_t note_count;                 /* all */
     krc_committed_list *names;         /* owns the texts of the rows */
 };
 
-/* `group`: NULL for none.  `lag`: as measured, or with a log of -1 if none was named. */
+/* Builds a row.  `group` may be NULL.  If no log was named, the log offsets in `lag` are -1. */
 struct view_row view_row_of(const char *group, const struct krc_lag *lag);
 
-/* Adds rates since `before` (NULL: none), and sums, to the rows of partitions.  False: out of
- * memory. */
+/*
+ * Computes the sums of the partitions' rows, and their rates since `before`, which may be NULL.
+ * Returns false if out of memory.
+ */
 bool snapshot_finish(struct snapshot *snapshot, const struct snapshot *before);
 void snapshot_free(struct snapshot *snapshot);
 

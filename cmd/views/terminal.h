@@ -9,7 +9,7 @@
 /* Sets size, colour and character set, from standard output and the environment. */
 void terminal_describe(struct screen *screen);
 
-/* False: input or output is not a terminal that can show a screen. */
+/* Sets up the terminal.  False: input or output is not a terminal that can show a screen. */
 bool terminal_open(void);
 void terminal_close(void);
 
