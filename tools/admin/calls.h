@@ -7,21 +7,28 @@
 #include "consumer/driver/client.h"
 
 /*
- * Sends them, and waits until all are answered, or the timeout. Each has its result in `rc`,
- * KRC_E_TIMEOUT if it was to be sent again. An error: no broker answered.
+ * Sends the requests, and waits for all responses or the timeout.  Each request gets its result in
+ * `rc`, which is KRC_E_TIMEOUT if it was still to be retried.  Returns an error if no broker
+ * responded.
  */
 int krc_make_calls(struct krc_client *client, struct krc_request *calls, size_t count,
                    krc_error *error) KRC_MUST_USE;
 
-/* The same, but the timeout begins no sooner than `*paused_to_ms`, which the requests' takers may raise. */
+/*
+ * Like krc_make_calls, but the timeout begins no sooner than `*paused_to_ms`, which the response
+ * handlers may raise.
+ */
 int krc_make_throttled_calls(struct krc_client *client, struct krc_request *calls, size_t count,
                              const int64_t *paused_to_ms, krc_error *error) KRC_MUST_USE;
 
-/* The same for requests that the caller has begun.  After its failure `rc`, only drops them. */
+/*
+ * Like krc_make_calls, for requests that the caller has already begun.  If `rc` is an error, only
+ * drops the requests.
+ */
 int krc_finish_calls(struct krc_client *client, struct krc_request *calls, size_t count, int rc,
                      krc_error *error) KRC_MUST_USE;
 
-/* Runs the loop until that time.  KRC_E_INTERRUPTED has `why` it waited. */
+/* Runs the event loop until `until_ms`.  The message of KRC_E_INTERRUPTED includes `why`. */
 int krc_pause_calls(struct krc_client *client, int64_t until_ms, const char *why,
                     krc_error *error) KRC_MUST_USE;
 

@@ -15,10 +15,10 @@ struct krc_committed_list {
     struct krc_arena arena; /* has the rows and their strings */
     struct krc_committed **rows;
     size_t count;
-    size_t sorted;         /* so many rows from the first on ascend... */
-    void *tree;            /* ...and this has the others (tsearch) */
+    size_t sorted;         /* this many leading rows are sorted */
+    void *tree;            /* the unsorted rows (tsearch) */
     char *left_out;        /* first topic with an invalid name; NULL: none */
-    bool is_of_all_groups; /* that a cluster has listed */
+    bool is_of_all_groups; /* it covers all groups that a cluster has listed */
     char *text;            /* of krc_committed_to_text */
 };
 
@@ -32,7 +32,7 @@ struct krc_committed krc_committed_of(const char *group, const char *topic, int3
 /* A copy of the row and its strings, one allocation to be freed.  NULL: out of memory. */
 struct krc_committed *krc_committed_copy(const struct krc_committed *row);
 
-/* krc_committed_at, for changing other fields than those of the order. */
+/* Like krc_committed_at, but the row may be changed, except for its sort key. */
 struct krc_committed *krc_committed_row(krc_committed_list *list, size_t i);
 
 /* The group that all rows have; NULL: there are several, or no rows. */
@@ -50,7 +50,10 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
 int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
                         krc_error *error) KRC_MUST_USE;
 
-/* Write errors stay in the stream.  Rows without an offset are left out.  False: out of memory. */
+/*
+ * These write a list as text.  Write errors stay in the stream.  Rows without an offset are left
+ * out.  False: out of memory.
+ */
 bool krc_committed_write_csv(const krc_committed_list *list, bool with_group, bool to_terminal,
                              FILE *out);
 void krc_committed_write_json(const krc_committed_list *list, FILE *out);

@@ -23,7 +23,8 @@ struct krc_admin {
     krc_config *config; /* for the consumers: it has no store, and its notes come here */
     char *store;        /* NULL: none */
     enum krc_isolation isolation; /* that the application has configured */
-    krc *logs[KRC_ISOLATIONS];    /* that one is opened at once, the other when it is needed */
+    /* The consumer for `isolation` is opened at once, the other on demand. */
+    krc *logs[KRC_ISOLATIONS];
 
     struct krc_log_tails *tails; /* NULL: lag was not measured with "read-max" yet */
     void (*free_tails)(struct krc_log_tails *tails);
@@ -46,20 +47,27 @@ struct krc_admin {
 bool krc_admin_has_cluster(const krc_admin *admin);
 bool krc_admin_has_logs(const krc_admin *admin);
 
-/* KRC_E_STATE: it has no logs, which `job` needs; or its groups are in a log directory. */
+/*
+ * These fail with KRC_E_STATE: the first if the handle has no logs, which `job` needs; the second
+ * if its groups are in a log directory.
+ */
 int krc_admin_need_logs(const krc_admin *admin, const char *job, krc_error *error) KRC_MUST_USE;
 int krc_admin_need_writable(const krc_admin *admin, krc_error *error) KRC_MUST_USE;
 
-/* The consumer of an isolation level, with fresh metadata; NULL: the handle has no logs.  It is
- * valid until the next such call. */
+/*
+ * Gets the consumer of an isolation level, with fresh metadata; NULL: the handle has no logs.  It
+ * is valid until the next such call.
+ */
 int krc_admin_logs(krc_admin *admin, enum krc_isolation isolation, krc_refresh_fn *refresh,
                    const krc_committed_list *needed, krc **logs, krc_error *error) KRC_MUST_USE;
 
-/* A note for the application, through a handle's configuration. */
+/* Sends a note to the application, through a handle's configuration. */
 void krc_admin_note(const krc_config *config, const char *format, ...) KRC_PRINTF(2, 3);
 
-/* Adds a finding to the configuration's list, and repeats it as a note for programs that have none.  The
- * second function adds a plain warning. */
+/*
+ * Adds a finding to the configuration's list, and repeats it as a note for programs that have no
+ * such list.  The second function adds a plain warning.
+ */
 void krc_admin_report(const krc_config *config, enum krc_found kind, struct krc_spot spot,
                       const char *format, ...) KRC_PRINTF(4, 5);
 void krc_admin_warn(const krc_admin *admin, const char *format, ...) KRC_PRINTF(2, 3);
@@ -70,7 +78,7 @@ int krc_admin_ask_group_listing(krc_admin *admin, krc_error *error) KRC_MUST_USE
 void krc_admin_tell_group_listing(const krc_admin *admin, enum krc_group_listing listing,
                                   enum krc_found kind);
 
-/* Both: krc_admin_may_hide_groups, with a finding of this kind. */
+/* Calls both functions above: like krc_admin_may_hide_groups, with a finding of this kind. */
 int krc_admin_check_hidden_groups(krc_admin *admin, enum krc_found kind,
                                   krc_error *error) KRC_MUST_USE;
 

@@ -75,7 +75,7 @@ enum krc_option {
 #define KRC_USES(name) (UINT64_C(1) << KRC_OPTION_##name)
 _Static_assert(KRC_OPTION_COUNT <= 64, "KRC_USES needs one bit of a uint64_t for each option");
 
-/* KRC_E_INVALID: an option is set that is not among `used`, a sum of KRC_USES. */
+/* Fails with KRC_E_INVALID if an option is set that is not among `used`, a sum of KRC_USES. */
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,
                       krc_error *error) KRC_MUST_USE;
 
@@ -85,13 +85,19 @@ const char *krc_option_text(const krc_options *options, enum krc_option option);
 const char *const *krc_option_values(const krc_options *options, enum krc_option option,
                                      size_t *count);
 
-/* How messages name it. */
+/* Returns the name that messages use for the option. */
 const char *krc_option_label(const krc_options *options, enum krc_option option);
 
-/* Rows with the group "", whose partition may be KRC_ALL_PARTITIONS; NULL: nothing is selected. */
+/*
+ * Returns the selection as rows with the group "", whose partition may be KRC_ALL_PARTITIONS; NULL:
+ * nothing is selected.
+ */
 const krc_committed_list *krc_options_selection(const krc_options *options);
 
-/* Whether a call works on a partition: by the filter, or else by the selection.  Without both: on all. */
+/*
+ * Whether a call applies to a partition.  The filter decides, or else the selection.  If neither is
+ * set, the call applies to all partitions.
+ */
 typedef bool krc_restore_selects_fn(const void *selection, const char *topic, int32_t partition);
 krc_restore_selects_fn krc_options_cover;
 
@@ -100,10 +106,13 @@ bool krc_options_choose(const krc_options *options);
 
 void krc_options_report(const krc_options *options, const struct krc_progress *progress);
 
-/* What follows "TOPIC=" in a value of "map-topic"; NULL: that is of another topic. */
+/* Returns what follows "TOPIC=" in a value of "map-topic", or NULL if it maps another topic. */
 const char *krc_mapped_name(const char *pair, const char *topic, size_t len);
 
-/* A topic's name by "map-topic" and "topic-prefix".  One that is cut short is still too long. */
+/*
+ * Computes a topic's name in the target from "map-topic" and "topic-prefix".  The buffer is large
+ * enough that a truncated name is still too long to be valid.
+ */
 enum { KRC_TARGET_NAME_SIZE = KRC_TOPIC_NAME_MAX + 2 };
 void krc_name_in_target(const krc_options *options, const char *topic,
                         char name[KRC_TARGET_NAME_SIZE]);

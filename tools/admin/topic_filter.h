@@ -14,7 +14,7 @@ struct krc_topic_filter {
     size_t count;
 };
 
-/* It refers to the texts of `options`.  Close it after an error, too. */
+/* Builds a filter, which borrows the texts of `options`.  Close it after an error, too. */
 int krc_topic_filter_open(struct krc_topic_filter *filter, const krc_options *options,
                           enum krc_option option, krc_error *error) KRC_MUST_USE;
 void krc_topic_filter_close(struct krc_topic_filter *filter);

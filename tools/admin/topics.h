@@ -1,6 +1,6 @@
 /*
  * Keeps a cluster's metadata fresh enough for a job.  A request that follows another waits for
- * retry.backoff.ms, so the calls of one job share an answer for KRC_FRESH_MS.
+ * retry.backoff.ms, so the calls of one job share a response for KRC_FRESH_MS.
  */
 #ifndef KRC_ADMIN_TOPICS_H
 #define KRC_ADMIN_TOPICS_H
@@ -9,11 +9,16 @@
 
 enum { KRC_FRESH_MS = 1000 };
 
-/* Whether a source has a partition, as far as it knows; and the topic's id (NULL: not wanted),
- * all zero if it has none. */
+/*
+ * Whether a source knows a partition.  Unless `id` is NULL, it gets the topic id, which is all zero
+ * if the topic has no id.
+ */
 bool krc_source_has(const krc *source, const char *topic, int32_t partition, struct krc_uuid *id);
 
-/* Whether it still has partitions that the cluster no longer lists: a handle never forgets one. */
+/*
+ * Whether the source has partitions that the cluster no longer lists.  A handle never forgets a
+ * partition.
+ */
 bool krc_source_is_outdated(const krc *source);
 
 /* As krc_load_topics, but a missing topic is no error. */
@@ -21,24 +26,32 @@ int krc_load_existing_topics(krc *source, const char *const *topics, size_t coun
                              krc_error *error) KRC_MUST_USE;
 
 /*
- * Load all topics, or only those of the list, unless the metadata is fresh and has the list's
- * partitions.  The list may be NULL, and may have KRC_ALL_PARTITIONS.  A missing topic is no error.
- * Nor is one that we may not describe, unless it is requested by name.
+ * These load all topics, or only those of the list, unless the metadata is fresh and has the list's
+ * partitions.  The list may be NULL, and may have KRC_ALL_PARTITIONS.  A missing topic is not an
+ * error.  Nor is a topic that we may not describe, unless it is requested by name.
  */
 typedef int krc_refresh_fn(krc *source, const krc_committed_list *needed, krc_error *error);
 KRC_MUST_USE krc_refresh_fn krc_refresh_topics, krc_refresh_named_topics;
 
-/* A list of all topics leaves out those that we may not describe.  So if `rc` is KRC_E_NOT_FOUND,
- * this requests the needed ones by name, and returns the error of that, if any; else `rc`. */
+/*
+ * Finds out why a topic is missing: a list of all topics omits the topics that we may not describe.
+ * If `rc` is KRC_E_NOT_FOUND, requests the needed topics by name, and returns that request's error,
+ * if any.  Otherwise returns `rc`.
+ */
 int krc_explain_missing(int rc, krc *source, const krc_committed_list *needed,
                         krc_error *error) KRC_MUST_USE;
 
-/* Returns `rc`.  Metadata needs only Describe; this makes its error ask for Read, which searches
- * and commits need, and which implies Describe. */
+/*
+ * Makes a Metadata authorization error ask for Read, and returns `rc`.  Metadata needs only
+ * Describe, but searches and commits need Read, which implies Describe.
+ */
 int krc_advise_read(int rc, krc_error *error) KRC_MUST_USE;
 
-/* Adds the partitions of a selection (NULL: all of the source) to a list that has only rows of
- * `group`.  `source` may be NULL.  KRC_E_NOT_FOUND: the list then has none of a selected topic. */
+/*
+ * Adds the partitions of a selection (NULL: all of the source) to a list that has only rows of
+ * `group`.  `source` may be NULL.  KRC_E_NOT_FOUND: the list then has no partition of a selected
+ * topic.
+ */
 int krc_expand_selection(const krc *source, const krc_committed_list *selection, const char *group,
                          krc_committed_list *to, krc_error *error) KRC_MUST_USE;
 

@@ -1,11 +1,12 @@
 /*
- * Whether a list of groups is whole.  Each broker lists the groups in the partitions of
- * __consumer_offsets that it serves.  If a partition has no leader, or is moving, no broker lists its
- * groups, and none says so.  So krc finds out who serves each partition, before and after it lists.
+ * Checks that a list of groups is complete.  Each broker lists the groups in the partitions of
+ * __consumer_offsets that it serves.  If a partition has no leader, or is moving, no broker lists
+ * its groups, and no broker reports an error.  So krc finds out who serves each partition, before
+ * and after it lists.
  *
- * The brokers tell that when they are asked about a group of each partition, which need not exist.
- * Without the right to ask, the topic's leaders and their epochs stand in.  Without either right,
- * nothing is known to be missing.
+ * To find out, it asks the brokers about one group of each partition; the group need not exist.
+ * Without permission to ask, it compares the topic's leaders and leader epochs instead.  Without
+ * permission for either, it cannot detect missing groups.
  */
 #ifndef KRC_ADMIN_GROUPS_COORDINATORS_H
 #define KRC_ADMIN_GROUPS_COORDINATORS_H

@@ -1,13 +1,11 @@
-/*
- * The part of group_cluster.c that changes to groups and restore points need.
- */
+/* The functions of group_cluster.c that are needed to change groups and take restore points. */
 #ifndef KRC_ADMIN_GROUPS_GROUP_CLUSTER_H
 #define KRC_ADMIN_GROUPS_GROUP_CLUSTER_H
 
 #include "admin/groups/groups.h"
 #include "consumer/driver/client.h"
 
-/* Fails with KRC_E_BUSY, which names them, if the group has members. */
+/* Fails with KRC_E_BUSY if the group has members.  The message names the members. */
 int krc_group_check_idle(struct krc_client *client, const char *group,
                          krc_error *error) KRC_MUST_USE;
 
@@ -15,8 +13,10 @@ int krc_group_check_idle(struct krc_client *client, const char *group,
 int krc_groups_check_idle(struct krc_client *client, const krc_committed_list *list,
                           krc_error *error) KRC_MUST_USE;
 
-/* Only the offsets of all groups, in as few round trips as possible: in some partitions, or in all if
- * there are no `topics`.  `left_out` gets the error of a group that cannot be queried. */
+/*
+ * Fetches only the offsets of all groups, in as few round trips as possible: in some partitions, or
+ * in all if there are no `topics`.  `left_out` gets the error of a group that cannot be queried.
+ */
 int krc_groups_fetch_offsets(struct krc_client *client,
                              struct krc_offset_fetch_request_topic *topics, int32_t topic_count,
                              krc_committed_list *offsets, krc_error *left_out,

@@ -13,7 +13,7 @@ struct krc_group_type {
 };
 extern const struct krc_group_type krc_group_types[];
 
-/* In any case of letters; NULL: none. */
+/* Looks up a type by name, ignoring case.  Returns NULL for an unknown name. */
 const struct krc_group_type *krc_group_type_named(struct krc_bytes name);
 
 union krc_group_describe_request {

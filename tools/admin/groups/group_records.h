@@ -12,8 +12,10 @@
 #include "kafka/protocol/consumer_group_describe.h"
 #include "kafka/protocol/streams_group_describe.h"
 
-/* Record types, by their keys. Those of KIP-848 are of "consumer" groups. The others tell
- * nothing of offsets, members or states. */
+/*
+ * The record types, as given by the keys.  The KRC_CONSUMER_ types are those of KIP-848.  Types
+ * that are not listed say nothing about offsets, members or states.
+ */
 enum krc_group_record {
     KRC_OFFSET_COMMIT_OLD = 0, /* the same as OFFSET_COMMIT */
     KRC_OFFSET_COMMIT = 1,
@@ -39,7 +41,7 @@ struct krc_group_key {
     struct krc_bytes member; /* of a member's record; else empty */
 };
 
-/* 1: one of these types; 0: another. */
+/* Parses a key.  Returns 1 if its type is an enum krc_group_record, and 0 otherwise. */
 int krc_group_key_read(struct krc_bytes bytes, struct krc_group_key *key,
                        krc_error *error) KRC_MUST_USE;
 
@@ -70,7 +72,7 @@ int krc_classic_group_read(struct krc_bytes value, struct krc_classic_group *gro
 /* The epoch of a "consumer" group, or of a target assignment. */
 int krc_group_epoch_read(struct krc_bytes value, int32_t *epoch, krc_error *error) KRC_MUST_USE;
 
-/* The same of a streams group. */
+/* The epochs of a streams group. */
 struct krc_group_epochs {
     int32_t epoch;
     int32_t validated_topology; /* the epoch of the topology whose topics exist; -1: none */
@@ -82,7 +84,7 @@ struct krc_consumer_member {
     struct krc_bytes client_id, host;
     struct krc_bytes instance_id; /* data NULL: none */
 };
-/* Also a member of a streams group. */
+/* Parses a member of a "consumer" group or of a streams group. */
 int krc_consumer_member_read(struct krc_bytes value, struct krc_consumer_member *member,
                              krc_error *error) KRC_MUST_USE;
 int krc_share_member_read(struct krc_bytes value, struct krc_consumer_member *member,
@@ -113,12 +115,17 @@ int krc_topology_read(struct krc_bytes value, struct krc_topology *topology,
 struct krc_owned *krc_owned_of(const struct krc_consumer_group_topic *topics, int32_t topic_count,
                                size_t *count, struct krc_arena *arena);
 
-/* The same of a classic group's assignment.  Some assignors have formats of their own: then there
- * are none. */
+/*
+ * Like krc_owned_of, for a classic group.  An assignment in an assignor's own format yields no
+ * partitions.
+ */
 struct krc_owned *krc_owned_of_classic(struct krc_bytes assignment, size_t *count,
                                        struct krc_arena *arena);
 
-/* The same of the tasks of a streams group.  Topics that are subscribed by a pattern are missing. */
+/*
+ * Like krc_owned_of, for the tasks of a streams group.  Topics that are subscribed by a pattern are
+ * missing.
+ */
 struct krc_owned *krc_owned_of_tasks(const struct krc_streams_assignment *assignment,
                                      const struct krc_topology *topology, size_t *count,
                                      struct krc_arena *arena);

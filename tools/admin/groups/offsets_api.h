@@ -1,18 +1,19 @@
-/*
- * Reads and writes a handle's offsets wherever they are; for the makers of plans.
- */
+/* Reads and writes an admin handle's offsets, wherever they are stored.  Plans use it. */
 #ifndef KRC_ADMIN_GROUPS_OFFSETS_API_H
 #define KRC_ADMIN_GROUPS_OFFSETS_API_H
 
 #include "admin/handle.h"
 #include "admin/groups/store_offsets.h"
 
-/* Makes both lists of a group, or of all (NULL); the caller frees them whatever it returns.  A
- * group that a store lacks is no error.  KRC_E_INCOMPLETE as krc_group_cluster_read. */
+/*
+ * Reads the offsets and the description of a group, or of all groups (NULL), into new lists.  The
+ * caller frees both, even after an error.  A group that a store lacks is not an error.
+ * KRC_E_INCOMPLETE as krc_group_cluster_read.
+ */
 int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **offsets,
                    krc_group_list **groups, krc_error *error) KRC_MUST_USE;
 
-/* The checks of krc_admin_set_offsets that need no logs.  `options`: for their labels. */
+/* Runs the checks of krc_admin_set_offsets that need no logs.  `options` only supplies labels. */
 int krc_admin_check_rows(const krc_admin *admin, const krc_committed_list *offsets,
                          const krc_options *options, krc_error *error) KRC_MUST_USE;
 

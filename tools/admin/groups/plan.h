@@ -1,7 +1,7 @@
 /*
- * A plan is a list of changes to offsets.  Whatever has made it, it is applied in the same way: its
- * kind may look at the group once more, the planned changes are committed together, and the kind
- * hears of it.
+ * A plan is a list of changes to offsets.  All plans are applied in the same steps: the plan's kind
+ * may check the group once more (`prepare`), the changes are committed together, and the kind is
+ * notified (`applied`).
  */
 #ifndef KRC_ADMIN_GROUPS_PLAN_H
 #define KRC_ADMIN_GROUPS_PLAN_H
@@ -37,8 +37,8 @@ struct krc_plan {
     krc_group_list *groups;
     struct krc_replaced_lists *replaced; /* earlier ones, which the caller may still use */
     struct krc_arena arena;              /* has the texts */
-    size_t sorted;                       /* so many changes from the first on ascend... */
-    void *tree;                          /* ...and this has the others (tsearch) */
+    size_t sorted;                       /* this many leading changes are sorted */
+    void *tree;                          /* the unsorted changes (tsearch) */
     bool lacks_groups;                   /* the brokers may have hidden some */
     size_t count;
     struct krc_planned list[];
@@ -49,17 +49,17 @@ static inline bool krc_migration_is_unproven(const struct krc_migration *found)
     return found->passed < 0 || found->is_partial;
 }
 
-/* With room for so many changes. */
+/* Creates a plan with room for `capacity` changes. */
 int krc_plan_new(krc_plan **plan, const struct krc_plan_kind *kind, const krc_admin *admin,
                  size_t capacity, krc_error *error) KRC_MUST_USE;
 
-/* The end of a public function that makes a plan: krc_return, and frees the plan after an error. */
+/* Ends a public function that makes a plan: calls krc_return, and frees the plan on an error. */
 int krc_plan_return(int rc, krc_plan **plan, const krc_error *why, krc_error *error);
 
-/* A copy that belongs to the plan; the text may be NULL. */
+/* Replaces `*text`, which may be NULL, with a copy that the plan owns. */
 int krc_plan_keep_text(krc_plan *plan, const char **text, krc_error *error) KRC_MUST_USE;
 
-/* The same, but takes `kept` if that is equal; it may be NULL. */
+/* Like krc_plan_keep_text, but reuses `kept` (which may be NULL) if the texts are equal. */
 int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept,
                         krc_error *error) KRC_MUST_USE;
 
@@ -67,7 +67,7 @@ int krc_plan_share_text(krc_plan *plan, const char **text, const char *kept,
 int krc_plan_add(krc_plan *plan, const struct krc_committed *row, struct krc_planned **added,
                  krc_error *error) KRC_MUST_USE;
 
-/* NULL: none. */
+/* Returns the planned change for a group's partition, or NULL. */
 struct krc_planned *krc_planned_find(const krc_plan *plan, const char *group, const char *topic,
                                      int32_t partition);
 
@@ -78,13 +78,16 @@ struct krc_planned *krc_planned_find(const krc_plan *plan, const char *group, co
  */
 int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error) KRC_MUST_USE;
 
-/* The same for a new plan, with lists that were read already, which then belong to it. */
+/*
+ * Like krc_plan_read_groups, for a new plan and lists that were already read.  The plan takes
+ * ownership of the lists.
+ */
 void krc_plan_set_groups(krc_plan *plan, krc_committed_list *old_offsets, krc_group_list *groups);
 
 /* Whether a group's offsets could be read, so that an `old_offset` of -1 means: none. */
 bool krc_plan_has_read(const krc_plan *plan, const char *group);
 
-/* Why a group cannot be changed now, as it was read last; NULL: it can. */
+/* Returns why a group cannot be changed, judged by its last read state, or NULL if it can. */
 const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
 
 /* The group of all changes; NULL: there are several.  The plan is not empty. */

@@ -44,7 +44,7 @@ int krc_committed_save(const krc_committed_list *list, const struct krc_committe
 int krc_committed_delete(const krc_committed_list *list, const struct krc_committed_place *from,
                          krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_MISMATCH: the row's topic id is not that of `source` (NULL: none). */
+/* Fails with KRC_E_MISMATCH if `source`, which may be NULL, has another topic id than the row. */
 int krc_committed_check_topic(const struct krc_committed *row, const krc *source,
                               krc_error *error) KRC_MUST_USE;
 

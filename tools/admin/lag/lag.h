@@ -16,8 +16,10 @@
 int krc_measure_lag(krc *krc, struct krc_lag *lags, size_t count, bool exact,
                     krc_error *error) KRC_MUST_USE;
 
-/* The same without `exact`, for repeated measurements. From the second one on, a lag of more than
- * `read_max` offsets is assumed to have a record; 0: always read. */
+/*
+ * Like krc_measure_lag without `exact`, for repeated measurements.  From the second measurement on,
+ * a lag of more than `read_max` offsets is assumed to have a record; 0: always read.
+ */
 int krc_measure_lag_again(krc *krc, krc_log_tails *tails, int64_t read_max, struct krc_lag *lags,
                           size_t count, krc_error *error) KRC_MUST_USE;
 
@@ -26,13 +28,13 @@ int krc_measure_lag_again(krc *krc, krc_log_tails *tails, int64_t read_max, stru
 int krc_locate_committed(krc *krc, struct krc_lag *lags, size_t count,
                          krc_error *error) KRC_MUST_USE;
 
-/* A cluster does not report its log end. */
+/* Returns the log end offset, or the high watermark for a cluster, which reports no log end. */
 static inline int64_t krc_log_end_of(const struct krc_log_offsets *log)
 {
     return log->log_end_offset >= 0 ? log->log_end_offset : log->high_watermark;
 }
 
-/* The offset, or if that is outside the log, its start or end. */
+/* Clamps an offset to the range of the log. */
 static inline int64_t krc_nearest_in_log(const struct krc_log_offsets *log, int64_t offset)
 {
     int64_t from_start = offset < log->log_start_offset ? log->log_start_offset : offset;

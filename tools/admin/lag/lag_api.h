@@ -1,6 +1,4 @@
-/*
- * The ranges of the logs of a list of offsets; for the makers of plans.
- */
+/* Finds the log ranges for a list of offsets.  Plans use it. */
 #ifndef KRC_ADMIN_LAG_LAG_API_H
 #define KRC_ADMIN_LAG_LAG_API_H
 

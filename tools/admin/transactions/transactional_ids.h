@@ -9,7 +9,7 @@
 #include "base/arena.h"
 #include "base/error.h"
 
-/* 1: a transactional id, a view; 0: a key of another type. */
+/* Parses a key.  Returns 1 with `id` pointing into the key, or 0 for a key of another type. */
 int krc_transaction_key_read(struct krc_bytes key, struct krc_bytes *id,
                              krc_error *error) KRC_MUST_USE;
 
@@ -30,7 +30,7 @@ int krc_transactional_ids_put(krc_transactional_ids *ids, int64_t producer_id,
 int krc_transactional_ids_set_state(krc_transactional_ids *ids, struct krc_transactional_id *id,
                                     struct krc_bytes state, krc_error *error) KRC_MUST_USE;
 
-/* The i-th in the order of adding; NULL after the last. */
+/* Returns the i-th id in insertion order, or NULL after the last. */
 struct krc_transactional_id *krc_transactional_ids_at(const krc_transactional_ids *ids, size_t i);
 
 #endif

@@ -33,11 +33,13 @@ struct krc_cells {
 void krc_cells_begin(struct krc_cells *cells, const char *text, size_t len, char separator);
 void krc_cells_free(struct krc_cells *cells);
 
-/* 1: the next row; 0: the end.  Blanks around a cell are dropped, unless they are in its quotes.
- * Fails only without memory. */
+/*
+ * Reads the next row.  Returns 1, or 0 at the end.  Blanks around a cell are dropped, unless they
+ * are in its quotes.  Fails only if out of memory.
+ */
 int krc_cells_next(struct krc_cells *cells, krc_error *error) KRC_MUST_USE;
 
-/* "" beyond the row's end. */
+/* Returns the text of the i-th cell, or "" beyond the row's end. */
 const char *krc_cell_text(const struct krc_cells *cells, size_t i);
 
 /* Drops blanks from both ends, also those that cannot be seen, such as a no-break space. */

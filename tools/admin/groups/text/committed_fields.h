@@ -19,7 +19,7 @@ enum krc_file_field {
     KRC_FIELD_OTHER,
 };
 
-/* The field that a column or a member is, also by the names that other tools use. */
+/* Returns the field for the name of a column or JSON member.  It knows other tools' names, too. */
 enum krc_file_field krc_field_named(const char *name);
 
 /* The same for a name with Kafka Connect's prefix, as in kafka_partition.  It counts only where no
@@ -29,13 +29,13 @@ enum krc_file_field krc_field_prefixed(const char *name);
 /* Whether spreadsheets give this name to a row of totals. */
 bool krc_is_total_label(const char *text);
 
-/* As krc writes it in JSON. */
+/* Returns the field's name as krc writes it in JSON. */
 const char *krc_field_name(enum krc_file_field field);
 
 /*
  * Parses a whole number as spreadsheets format it: 1234, 1234.0, 1 234, 1.234.567.  A single '.' or
  * ',' before three digits may be a decimal mark, so it must be `thousands_mark` (0: none).  Returns
- * NULL; or "", or advice that begins with ": ".
+ * NULL on success; otherwise "", or advice that begins with ": ".
  */
 const char *krc_parse_whole(const char *text, char thousands_mark, int64_t most, int64_t *number);
 
@@ -47,8 +47,10 @@ struct krc_mention {
     size_t line, column;      /* of the offset */
     bool is_json;
     struct krc_bytes topic, offset, epoch, topic_id; /* in the text, with quotes; empty: none */
-    /* Unless it is empty, the text has the last record's offset, one less than `row`, and says "no
-     * record" with a null in this place. */
+    /*
+     * If this is not empty, the text stores the offset of the last record, which is one less than
+     * the offset in `row`.  A null at this position means "no record".
+     */
     struct krc_bytes last_record;
 };
 
@@ -86,12 +88,14 @@ int krc_offsets_file_add(struct krc_offsets_file *in, struct krc_mention *mentio
 int krc_offsets_file_check_group(const struct krc_offsets_file *in, const char *group,
                                  const char *place) KRC_MUST_USE;
 
-/* For a row without a group that has a field `name`, which may be meant as one.  Refuses it, unless
- * the caller has named the group. */
+/*
+ * Refuses a row that has no group, but has a field `name` that may be meant as the group.  Accepts
+ * the row if the caller has named the group.
+ */
 int krc_offsets_file_doubt_group(struct krc_offsets_file *in, const char *name,
                                  const char *place) KRC_MUST_USE;
 
-/* `text` may be NULL. */
+/* Parses a topic id.  `text` may be NULL. */
 int krc_offsets_file_topic_id(const struct krc_offsets_file *in, const char *text,
                               struct krc_uuid *id, const char *place) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * The JSON in which Spark and Kafka Connect keep offsets, and where its values are written.
- */
+/* Reads offsets from the JSON of Spark and Kafka Connect, and locates the values in the text. */
 #ifndef KRC_ADMIN_GROUPS_TEXT_COMMITTED_FOREIGN_H
 #define KRC_ADMIN_GROUPS_TEXT_COMMITTED_FOREIGN_H
 
