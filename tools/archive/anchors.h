@@ -1,10 +1,11 @@
 /*
- * If brokers go back to a snapshot of their disks, they use the same offsets and leader epochs for other
- * records.  Only the records show that.  So a backup keeps a few facts of some batches that it has read,
- * its *anchors*, and compares them with the log before it reads on (replay/anchor_check.h).
+ * Anchors detect that a log's records were replaced.  Brokers that are rolled back to a disk
+ * snapshot reuse offsets and leader epochs for different records, and only the records reveal it.
+ * So a backup keeps a few facts of some batches that it has read, its *anchors*, and compares them
+ * with the log before it reads on (replay/anchor_check.h).
  *
- * The anchors are the last batch, and the first of each recent leader epoch.  So one is left to compare
- * after a truncation.
+ * The anchors are the last batch, and the first batch of each recent leader epoch.  So an anchor is
+ * left to compare after a truncation.
  */
 #ifndef KRC_ARCHIVE_ANCHORS_H
 #define KRC_ARCHIVE_ANCHORS_H
@@ -38,16 +39,22 @@ static inline const struct krc_anchor *krc_last_anchor(const struct krc_anchors 
 
 struct krc_anchor krc_anchor_of(const struct krc_batch_header *batch);
 
-/* For each batch, in order.  It ignores the old message formats, which brokers convert. */
+/*
+ * Updates the anchors; call it for each batch, in order.  It ignores the old message formats, which
+ * brokers convert.
+ */
 void krc_anchors_add(struct krc_anchors *anchors, const struct krc_batch_header *batch);
 
-/* For a history that begins at the start of its log, and has no batch yet. */
+/* Returns the anchors for a history that begins at the start of its log, and has no batch yet. */
 struct krc_anchors krc_anchors_at_start(int64_t log_start);
 
-/* Keeps those that begin before this offset. */
+/* Keeps only the anchors that begin before this offset. */
 void krc_anchors_cut(struct krc_anchors *anchors, int64_t offset);
 
-/* As the metadata of a committed offset (docs/reference/archive.md).  Any other text has none. */
+/*
+ * These convert anchors to and from the metadata of a committed offset (docs/reference/archive.md).
+ * Any other text parses as no anchors.
+ */
 void krc_anchors_print(const struct krc_anchors *anchors, char text[KRC_ANCHORS_TEXT_SIZE]);
 struct krc_anchors krc_anchors_parse(const char *text);
 

@@ -1,6 +1,6 @@
 /*
- * The archives among some paths.  A path may be an archive, a file or directory inside a local one, or
- * a place to which finished files of the others were moved.
+ * Finds and opens the archives among some paths.  A path may be an archive, a file or directory
+ * inside a local one, or a place to which finished files of the other archives were moved.
  */
 #ifndef KRC_ARCHIVE_ARCHIVES_H
 #define KRC_ARCHIVE_ARCHIVES_H
@@ -19,20 +19,26 @@ struct krc_archives {
     size_t annex_count, file_count;
 };
 
-/* `config` outlives it, and `others` point to the paths.  After an error it is NULL.
- * The scope counts only for a single path: another one may have any file that was moved. */
+/*
+ * Opens the archives; after an error, `*archives` is NULL.  `config` must outlive the result, and
+ * `others` points to the strings of `paths`.  The scope applies only if there is a single path,
+ * because a second path may hold any file that was moved.
+ */
 int krc_archives_open(struct krc_archives **archives, const char *const *paths, size_t count,
                       const krc_config *config, const struct krc_manifest_scope *scope,
                       krc_error *error) KRC_MUST_USE;
 void krc_archives_close(struct krc_archives *archives); /* NULL is fine */
 
-/* Adds the local directories of segments whose partitions a store does not know to the other paths. */
+/* Adds to `others` the local segment directories of partitions that a store does not know. */
 int krc_archives_adopt_partitions(struct krc_archives *archives, krc_error *error) KRC_MUST_USE;
 
-/* After no logs were found in the other paths: says so if one is an archive without its manifest. */
+/*
+ * Explains in `error` that a path in `others` is an archive without its manifest, if that is so.
+ * Call it when no logs were found in those paths.
+ */
 void krc_archives_explain_others(const struct krc_archives *archives, krc_error *error);
 
-/* The file of which an entry in one of the other paths seems to be a copy; NULL: none. */
+/* Returns the archived file of which an entry in `others` seems to be a copy, or NULL. */
 struct krc_manifest_file *krc_archives_identify(const struct krc_archives *archives,
                                                 const struct krc_entry *entry);
 

@@ -14,9 +14,12 @@
 
 /* What all commits of a journal have in common. */
 struct krc_journal_origin {
-    char id[17]; /* its first owner, which tells it from one that was deleted; "": unknown */
-    /* Its first commit with a summary; 0: none yet.  The writers of earlier ones would not notice a
-     * freed number, so krc deletes no commit up to this one. */
+    /* The journal's first owner, which distinguishes it from a deleted journal; "": unknown. */
+    char id[17];
+    /*
+     * The journal's first commit with a summary; 0: none yet.  The writers of earlier commits would
+     * not notice a freed number, so krc deletes no commit up to this one.
+     */
     int64_t summarised_from;
 };
 
@@ -24,7 +27,7 @@ struct krc_commit_object {
     struct krc_storage *storage;
     char topic[256];
     int32_t partition;
-    int version;    /* that its successor gets */
+    int version;    /* the version that the next commit gets */
     int64_t number; /* from 1; 0: there is none yet */
     /* The newest commit, up to this one, whose files were all published when it was written. */
     int64_t published;
@@ -40,27 +43,34 @@ struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *
                                        int32_t partition);
 void krc_commit_free(struct krc_commit_object *commit);
 
-/* With the number 0, that of their directory. */
+/* Returns the name of a commit object, or for the number 0, of the commits' directory. */
 struct krc_object_name krc_commit_name(const char *topic, int32_t partition, int64_t number);
 
 /* Sets partition and number from the name of a commit object, or of their directory (number 0). */
 bool krc_commit_parse_name(struct krc_commit_object *commit, struct krc_storage *storage,
                            const char *name);
 
-/* These replace the commit by another one of its partition: by the last one that exists up to a
- * number, or of all.  KRC_E_CORRUPT, KRC_E_UNSUPPORTED. */
+/*
+ * These replace `commit` with another commit of its partition: the last that exists up to `number`,
+ * or the newest.  They may fail with KRC_E_CORRUPT or KRC_E_UNSUPPORTED.
+ */
 int krc_commit_read(struct krc_commit_object *commit, int64_t number,
                     krc_error *error) KRC_MUST_USE;
 int krc_commit_read_newest(struct krc_commit_object *commit, krc_error *error) KRC_MUST_USE;
 
-/* Creates it under the next number.  KRC_E_FENCED: another owner has.  After any other error, it may
- * still appear. */
+/*
+ * Writes the commit under the next number.  KRC_E_FENCED: another owner has taken that number.
+ * After any other error, the commit may still appear.
+ */
 enum krc_files_state { KRC_FILES_UPLOADED, KRC_FILES_PUBLISHED };
 int krc_commit_append(struct krc_commit_object *commit, enum krc_files_state files,
                       krc_error *error) KRC_MUST_USE;
 
-/* The number of a commit may have been free only because an old commit was deleted.  So its owner asks
- * before it acts on it.  KRC_E_FENCED: there is a later one, which may be a copy of it. */
+/*
+ * Checks that the commit is the newest.  Its owner must check before acting on it, because its
+ * number may have been free only because an old commit was deleted.  KRC_E_FENCED: a later commit
+ * exists, which may be a copy of this commit.
+ */
 int krc_commit_require_newest(const struct krc_commit_object *commit,
                               krc_error *error) KRC_MUST_USE;
 
@@ -70,13 +80,16 @@ int krc_commit_summarise(struct krc_commit_object *commit, krc_error *error) KRC
 /* Begins an item of `files`; its receipt and a "}" follow. */
 void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_file *row);
 
-/* The array of the files, each of which is a receipt and a valid row.  Free it also after an error. */
+/*
+ * Parses the commit's array of files, each of which is a receipt and a valid row.  Free the array
+ * even after an error.
+ */
 int krc_commit_files(const struct krc_commit_object *commit, struct krc_json **files,
                      krc_error *error) KRC_MUST_USE;
 struct krc_stored_file krc_commit_row(const struct krc_commit_object *commit,
                                       const struct krc_json *file);
 
-/* Of all its partition's files, the one that begins last; else "", and an offset of -1. */
+/* Finds the partition's file that begins last.  Without files, sets "" and an offset of -1. */
 int krc_commit_newest_file(const struct krc_commit_object *commit, struct krc_stored_sink *at,
                            char name[KRC_FILE_NAME_MAX], krc_error *error) KRC_MUST_USE;
 
@@ -96,14 +109,19 @@ int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store 
 /* Whether a local directory is the copy of a bucket: 1 or 0. */
 int krc_has_journals(const char *directory, krc_error *error);
 
-/* Replaces the store's, and returns their version; 0: there are none.  If their object is gone, they
- * come from a commit. */
+/*
+ * Replaces the store's settings with those in the storage.  Returns their version, or 0 if the
+ * storage has no settings.  If the settings object is gone, a commit's copy is used.
+ */
 int krc_settings_read(struct krc_storage *storage, struct krc_store *store,
                       krc_error *error) KRC_MUST_USE;
 
 /* ---- The columns of decoded values, by krc_stored_file.schema -------------------------------- */
 
-/* `columns` gets a NUL after its length.  KRC_E_CORRUPT: the object is missing or damaged. */
+/*
+ * Reads the text of the columns, and adds a NUL after its length.  KRC_E_CORRUPT: the object is
+ * missing or damaged.
+ */
 int krc_columns_read(struct krc_storage *storage, struct krc_checksum id,
                      struct krc_buffer *columns, krc_error *error) KRC_MUST_USE;
 int krc_columns_write(struct krc_storage *storage, const char *columns,

@@ -8,8 +8,10 @@
 #include "archive/manifest.h"
 #include "archive/survey.h"
 
-/* The manifest has its histories.  It gets their expiry and their files, in order.  Without `newest`,
- * it goes on from the stand-ins that it has. */
+/*
+ * Adds the expired ranges and the files, in order, to a manifest that already has its histories.
+ * Without `newest`, continues from the manifest's stand-ins.
+ */
 int krc_manifest_descend(struct krc_manifest *manifest, const struct krc_newest_commits *newest,
                          krc_error *error) KRC_MUST_USE;
 

@@ -1,14 +1,16 @@
 /*
- * An *excerpt* is a manifest of one log, in which more files are looked up than in its original.  That
- * never changes, so readers in any threads can each have the part that they need.
+ * An *excerpt* is a manifest of one log, in which more files are looked up than in its original.
+ * The original never changes, so readers in any threads can each have the part that they need.
  */
 #ifndef KRC_ARCHIVE_EXCERPT_H
 #define KRC_ARCHIVE_EXCERPT_H
 
 #include "archive/manifest.h"
 
-/* It has `last`, and the histories that this continues.  It borrows from their manifest, which a path
- * names as a whole.  Free it after an error, too. */
+/*
+ * Makes an excerpt of `last` and the histories that `last` continues.  The excerpt borrows from
+ * their manifest, which a path must name as a whole.  Free it after an error, too.
+ */
 int krc_excerpt_make(struct krc_manifest *excerpt, const struct krc_manifest_history *last,
                      const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;
 void krc_excerpt_free(struct krc_manifest *excerpt);

@@ -1,6 +1,7 @@
 /*
- * The record of which files were removed on purpose.  It is a series of its own, beside store or
- * journals, so a prune and a replay never write the same thing.  Each record has all earlier ones.
+ * Records which files were removed on purpose.  The expiry records are a series of their own, apart
+ * from the store or the journals, so a prune and a replay never write the same object.  Each record
+ * includes all earlier records.
  */
 #ifndef KRC_ARCHIVE_EXPIRY_H
 #define KRC_ARCHIVE_EXPIRY_H
@@ -14,13 +15,13 @@ struct krc_expired_range {
     int64_t reach;    /* where their offsets end; beyond `to` if files by time overlap */
 };
 
-/* Ascending, and apart.  All zero: none. */
+/* Disjoint ranges in ascending order.  All zero: empty. */
 struct krc_expired {
     struct krc_expired_range *list;
     size_t count;
 };
 
-/* The first offset from this one on at which a file that is kept may begin. */
+/* Returns the first offset at or after `offset` at which an unexpired file may begin. */
 int64_t krc_expired_skip(const struct krc_expired *expired, int64_t offset);
 
 /* Whether a file with the offsets [from, to) has expired.  Its end counts, too: a row that a later
@@ -31,7 +32,7 @@ bool krc_expired_has_file(const struct krc_expired *expired, int64_t from, int64
 int krc_expired_add(struct krc_expired *expired, int64_t from, int64_t next, int64_t reach,
                     krc_error *error) KRC_MUST_USE;
 
-/* Which history some ranges are of. */
+/* Identifies the history that expired ranges belong to. */
 struct krc_expiry_key {
     const char *topic;
     int32_t partition, history;
@@ -43,12 +44,17 @@ typedef struct krc_expired *krc_expired_fn(void *arg, const struct krc_expiry_ke
 int krc_expiry_read(struct krc_storage *storage, int64_t number, krc_expired_fn *find, void *arg,
                     krc_error *error) KRC_MUST_USE;
 
-/* krc_expired_skip by the newest record, if that is later than the number `known`.  1: it has moved the
- * offset. */
+/*
+ * Applies krc_expired_skip with the newest expiry record, if its number is above `known`.  Returns
+ * 1 if the offset has moved.
+ */
 int krc_expiry_skip_now(struct krc_storage *storage, const struct krc_expiry_key *key,
                         int64_t known, int64_t *offset, krc_error *error) KRC_MUST_USE;
 
-/* Print the ranges of all histories, and then write them.  KRC_E_BUSY: another prune has that number. */
+/*
+ * These build an expiry record: print the ranges of all histories, and then write them.
+ * KRC_E_BUSY: another prune has that number.
+ */
 void krc_expiry_print(struct krc_strbuf *ranges, const struct krc_expiry_key *key,
                       const struct krc_expired *expired);
 int krc_expiry_write(struct krc_storage *storage, int64_t number, const struct krc_strbuf *ranges,

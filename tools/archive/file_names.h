@@ -28,8 +28,10 @@ enum krc_name_pattern {
 /* The values of the property partition.by. */
 enum krc_partition_by { KRC_BY_NOTHING, KRC_BY_DAY, KRC_BY_HOUR };
 
-/* A *period* is the number of a day or an hour since 1970.  A timestamp that is missing, or beyond
- * the year 9999 as those in microseconds are, has none. */
+/*
+ * A *period* is the number of a day or an hour since 1970.  A timestamp has no period if it is
+ * missing or beyond the year 9999, as timestamps in microseconds are.
+ */
 enum { KRC_NO_PERIOD = -1 };
 
 static inline int32_t krc_period_of(enum krc_partition_by by, int64_t timestamp_ms)
@@ -46,11 +48,14 @@ struct krc_naming {
     enum krc_partition_by by;
 };
 
-/* By the settings in a replay's store.  With journals, KRC_STEM stands for KRC_STEM_OFFSET. */
+/*
+ * Loads the naming from the settings in a replay's store.  With journals, KRC_STEM stands for
+ * KRC_STEM_OFFSET.
+ */
 int krc_load_naming(struct krc_store *store, struct krc_naming *naming,
                     krc_error *error) KRC_MUST_USE;
 
-/* What a name says. */
+/* The information in a file's name. */
 struct krc_file_id {
     char topic[256];
     int32_t partition, history;
@@ -78,10 +83,16 @@ void krc_format_file_name(const struct krc_naming *naming, const struct krc_file
 bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id);
 bool krc_parse_file_name(const struct krc_naming *naming, const char *text, struct krc_file_id *id);
 
-/* The same for any extension, and any pattern that has an offset.  Returns that pattern, or -1. */
+/*
+ * Like krc_parse_file_name, for any extension, and any pattern that has an offset.  Returns that
+ * pattern, or -1.
+ */
 int krc_parse_any_file_name(const char *text, struct krc_file_id *id);
 
-/* Whether a replay to this place gives that name.  Another replay may write below it. */
+/*
+ * Whether a replay to this place would use this file name.  Another replay may write to a
+ * subdirectory.
+ */
 bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id);
 
 /* Whether the name is at or below an entry that file systems and file managers add to any directory. */

@@ -1,6 +1,7 @@
 /*
- * A compressed segment is a series of zstd frames, each with whole batches.  A *label* precedes each
- * frame, so that a reader finds its way on after damage.  To zstd, it is a skippable frame.
+ * A compressed segment is a series of zstd frames, each with whole batches.  A *label* precedes
+ * each frame, so that a reader can resynchronise after damage.  To zstd, a label is a skippable
+ * frame.
  */
 #ifndef KRC_ARCHIVE_FRAMES_H
 #define KRC_ARCHIVE_FRAMES_H
@@ -23,7 +24,7 @@ static inline void krc_put_label(uint8_t to[KRC_LABEL_BYTES], struct krc_frame_l
     krc_put_be32(to + KRC_LABEL_START_BYTES + 8, (uint32_t)label.bytes);
 }
 
-/* False: these bytes are none. */
+/* Parses a label.  Returns false if the bytes are not a label. */
 static inline bool krc_parse_label(const uint8_t from[KRC_LABEL_BYTES],
                                    struct krc_frame_label *label)
 {

@@ -26,7 +26,10 @@ static inline bool krc_is_other_log(enum krc_identity identity)
 
 /* ---- By topic ids ---------------------------------------------------------------------------- */
 
-/* An id of zero is unknown.  Equal ids do not rule out that the log was truncated or replaced. */
+/*
+ * Compares topic ids.  An id of zero is unknown.  Equal ids do not rule out that the log was
+ * truncated or replaced.
+ */
 enum krc_identity krc_identity_by_ids(const struct krc_uuid *a, const struct krc_uuid *b);
 
 static inline bool krc_is_same_topic(const struct krc_uuid *a, const struct krc_uuid *b)
@@ -44,7 +47,7 @@ static inline bool krc_same_or_unknown(const struct krc_uuid *a, const struct kr
     return !krc_is_other_topic(a, b);
 }
 
-/* For callers to which it is a change that a topic has gained or lost its id. */
+/* Whether the ids are equal, for callers that count gaining or losing an id as a change. */
 static inline bool krc_same_or_both_unknown(const struct krc_uuid *a, const struct krc_uuid *b)
 {
     return krc_uuid_equal(a, b);
@@ -52,11 +55,17 @@ static inline bool krc_same_or_both_unknown(const struct krc_uuid *a, const stru
 
 /* ---- By one batch ---------------------------------------------------------------------------- */
 
-/* `batch` is what a broker has returned for the anchor's first offset. */
+/*
+ * Compares a batch with an anchor.  `batch` is what a broker has returned for the anchor's first
+ * offset.
+ */
 enum krc_identity krc_identity_at_anchor(const struct krc_anchor *anchor,
                                          const struct krc_batch_header *batch);
 
-/* `batch` is what a broker has returned for an offset after the anchor's last one. */
+/*
+ * Compares a later batch with an anchor.  `batch` is what a broker has returned for an offset after
+ * the anchor's last one.
+ */
 enum krc_identity krc_identity_after_anchor(const struct krc_anchor *anchor,
                                             const struct krc_batch_header *batch);
 

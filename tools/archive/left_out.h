@@ -1,22 +1,26 @@
-/*
- * Notes in a manifest's histories what the storage has, but a reader does not get.
- */
+/* Notes in a manifest's histories which files exist in the storage but are not read. */
 #ifndef KRC_ARCHIVE_LEFT_OUT_H
 #define KRC_ARCHIVE_LEFT_OUT_H
 
 #include "archive/manifest.h"
 #include "archive/surplus.h"
 
-/* `surplus`: what a search in the manifest's listing has found; nothing for a journal. */
+/*
+ * Finds the files that are left out.  `surplus` is the result of a search in the manifest's
+ * listing; it is empty for a journal.
+ */
 int krc_manifest_find_left_out(struct krc_manifest *manifest, struct krc_store *store,
                                const struct krc_surplus_search *surplus,
                                krc_error *error) KRC_MUST_USE;
 
-/* False: the history has no such file. */
+/* Describes the files that are left out for this reason.  Returns false if there are none. */
 bool krc_describe_left_out(const struct krc_manifest_history *history, enum krc_left_out why,
                            char *text, size_t size);
 
-/* A record of expiry explains its files; the others may have records that the archive lacks. */
+/*
+ * Returns the kind of finding for a reason.  An expiry record explains expired files, but other
+ * files that are left out may hold records that the archive lacks.
+ */
 static inline enum krc_kind krc_kind_of_left_out(enum krc_left_out why)
 {
     return why == KRC_LEFT_EXPIRED ? KRC_KIND_LEFT_OUT : KRC_KIND_UNPROVEN;

@@ -7,17 +7,20 @@
 
 #include "archive/manifest.h"
 
-/* `store`: a local store that describes the files; NULL or "": their own.  `config` outlives the
- * manifest.  KRC_E_NOT_FOUND: no replay has written files there.  After an error it is NULL. */
+/*
+ * Loads the manifest at `location`; after an error, `*manifest` is NULL.  `store` is a local store
+ * that describes the files, or NULL or "" for the archive's own.  `config` must outlive the
+ * manifest.  KRC_E_NOT_FOUND: no replay has written files to the location.
+ */
 int krc_manifest_open(struct krc_manifest **manifest, const char *location, const char *store,
                       const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* The same with stand-ins for the files that are not needed. */
+/* Like krc_manifest_open, with stand-ins for the files outside the scope. */
 int krc_manifest_open_part(struct krc_manifest **manifest, const char *location, const char *store,
                            const krc_config *config, const struct krc_manifest_scope *scope,
                            krc_error *error) KRC_MUST_USE;
 
-/* The same in an open storage, which becomes the manifest's, also after an error. */
+/* Like krc_manifest_open_part, in an open storage.  Takes ownership of it, even on an error. */
 int krc_manifest_open_in(struct krc_manifest **manifest, struct krc_storage *storage,
                          const char *store, const krc_config *config,
                          const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;

@@ -1,6 +1,7 @@
 /*
- * A second source beside a directory's store: the lines that a replay leaves in its lock.  They are
- * written after each commit, so a store that lacks their commit is old, or another archive's.
+ * The *lock note* is the lines that a replay leaves in its lock file, as a check on the directory's
+ * store.  The note is written after each commit, so a store that lacks the noted commit is
+ * outdated, or belongs to another archive.
  */
 #ifndef KRC_ARCHIVE_LOCK_NOTE_H
 #define KRC_ARCHIVE_LOCK_NOTE_H
@@ -20,7 +21,7 @@ struct krc_lock_note {
     } state;
     struct krc_file_id newest; /* the file that a commit has last extended; topic "": none */
     int64_t length;            /* of that file */
-    /* If the replay has its store elsewhere, where that and the directory were; else "". */
+    /* The paths of the store and of the directory, if the store is kept elsewhere; else "". */
     char store[PATH_MAX], directory[PATH_MAX];
 };
 
@@ -29,19 +30,25 @@ int krc_lock_note_read(struct krc_lock_note *lock_note, struct krc_storage *stor
 int krc_lock_note_read_in(struct krc_lock_note *lock_note, const char *directory,
                           krc_error *error) KRC_MUST_USE;
 
-/* The lines that follow the lock's first one. */
+/* Prints the note, as the lines that follow the lock file's first line. */
 void krc_lock_note_print(const struct krc_lock_note *lock_note, struct krc_strbuf *text);
 
 /* Whether the store lacks the lock note's commit: 1 or 0.  Read the lock note first. */
 int krc_lock_note_is_ahead(const struct krc_lock_note *lock_note, struct krc_store *store,
                            krc_error *error) KRC_MUST_USE;
 
-/* A write-ahead log of an earlier copy hides what the store's main file has.  If so, this returns 1
- * and opens that file alone, and closing `store` leaves both files as they are. */
+/*
+ * Checks whether a write-ahead log from an earlier copy hides the contents of the store's main
+ * file.  If so, returns 1 and opens the main file alone, and closing `store` leaves both files as
+ * they are.
+ */
 int krc_lock_note_bypass_log(const struct krc_lock_note *lock_note, struct krc_store *store,
                              struct krc_store **main_file, krc_error *error) KRC_MUST_USE;
 
-/* Whether the noted store exists, and describes this directory: that of a copy may have moved on. */
+/*
+ * Whether the noted store exists, and describes this directory.  If the directory is a copy, the
+ * store may have advanced since.
+ */
 bool krc_lock_note_has_store(const struct krc_lock_note *lock_note, const char *directory);
 
 #endif

@@ -21,21 +21,31 @@ struct krc_offset_range {
 
 struct krc_manifest_history;
 
-/* Which files a reader needs.  The others of a journal are not looked up, unless a commit has both. */
+/*
+ * Which files a reader needs.  A journal's other files are looked up only if they share a commit
+ * with a needed file.
+ */
 struct krc_manifest_scope {
     struct krc_offset_range offsets;
     int64_t from_ms, until_ms; /* as in -o @TIME and --until @TIME */
     bool (*selects)(const void *selection, const char *topic, int32_t partition); /* NULL: all */
     const void *selection;
     bool has_expired; /* also the expired files that the manifest still knows */
-    int64_t enough;   /* of each history, only about so many files from the start on; 0: all */
-    /* Besides: each history's last files, and all of a journal that is short or has no summaries. */
+    int64_t enough;   /* only about this many leading files of each history; 0: all */
+    /*
+     * Also look up each history's last files, and all files of a journal that is short or has no
+     * summaries.
+     */
     bool has_outline;
-    /* Where the offsets end in one history; NULL: as in all.  As `selects`, it is valid while loading. */
+    /*
+     * Returns the end offset for one history; if NULL, `offsets` applies to all histories.  Like
+     * `selects`, it is valid only while the manifest is loaded.
+     */
     int64_t (*until_in)(const void *bounds, const struct krc_manifest_history *history);
     const void *bounds;
     bool
-        omits_topics; /* a topic with journals, of which none is selected, need not be known at all */
+        /* With journals, a topic without selected partitions may be omitted entirely. */
+        omits_topics;
     bool defers_damage; /* a damaged commit fails only the readers of its partition */
 };
 
@@ -70,7 +80,7 @@ struct krc_manifest_file {
     atomic_int proven_stretches; /* from its start (archive/reading/checked.h) */
 };
 
-/* Why a file that is there is not read. */
+/* Why an existing file is not read. */
 enum krc_left_out { KRC_LEFT_EXPIRED, KRC_LEFT_ASIDE, KRC_LEFT_UNKNOWN, KRC_LEFT_REASONS };
 
 struct krc_manifest_history {
@@ -83,7 +93,7 @@ struct krc_manifest_history {
     bool is_named; /* by a path: that of one of its files, or of its directory of segments */
     struct krc_uuid topic_id;
     struct krc_account account; /* of a group's member: its last stretch */
-    int32_t leader_epoch;       /* at the end of that; -1: unknown */
+    int32_t leader_epoch;       /* at the end of the account; -1: unknown */
     bool has_anchor;
     struct krc_anchor anchor; /* the last batch that a backup has seen of the log */
 
@@ -91,14 +101,15 @@ struct krc_manifest_history {
      * other members of a group have. */
     struct krc_offset_range *read;
     size_t read_count;
-    int64_t unplaced; /* lost or skipped offsets within those; earlier releases only counted them */
+    /* Lost or skipped offsets within `read`; earlier releases only counted them. */
+    int64_t unplaced;
 
     struct krc_manifest_file *files;
     size_t file_count;
     struct krc_expired expired;
     struct krc_journal_origin journal;
     int64_t published_commit; /* the newest of that journal */
-    const char *unreadable;   /* why, if damage is deferred; NULL: it is not */
+    const char *unreadable;   /* the deferred damage; NULL: the history is readable */
     const char *stray;   /* a file that only a later state of the replay explains; NULL: none */
     bool is_read_as_log; /* it has only strays, and their directory is among the other paths */
     struct {
@@ -128,14 +139,16 @@ struct krc_manifest {
     const char *path; /* of that store or journal */
     struct krc_archive_settings settings;
     struct krc_manifest_history *histories; /* by topic, partition and number */
-    struct krc_manifest_file *files;        /* by those and their first offset */
+    struct krc_manifest_file *files;        /* by history and first offset */
     size_t history_count, file_count;
     bool is_own_store; /* it is from the directory's krc.db, and no file contradicts it */
     bool is_whole;     /* a path names all of it */
     struct krc_manifest_scope scope; /* its selection is valid only while it is loaded */
-    int64_t expiry;                  /* the number of that record */
-    /* All that is in the storage.  If files were skipped, it may have only the others and the saved
-     * groups (archive/presence.h). */
+    int64_t expiry;                  /* the number of the expiry record */
+    /*
+     * Everything in the storage.  If files were skipped, it may have only the files in the scope
+     * and the saved groups (archive/presence.h).
+     */
     struct krc_listing listing;
     struct krc_arena texts;
 };
@@ -154,7 +167,7 @@ krc_history_check_readable(const struct krc_manifest_history *history, krc_error
                                        : KRC_OK;
 }
 
-/* The path of a name, in the manifest's memory.  Without a storage, the name is one. */
+/* Builds the path of `name` in the manifest's memory.  Without a storage, `name` is the path. */
 int krc_manifest_path(struct krc_manifest *manifest, const struct krc_storage *storage,
                       const char *name, const char **path, krc_error *error) KRC_MUST_USE;
 
@@ -167,12 +180,12 @@ static inline bool krc_is_stand_in(const struct krc_manifest_file *file)
     return file->state >= KRC_ARCHIVED_SKIPPED;
 }
 
-/* INT32_MAX finds the newest.  NULL: there is none. */
+/* Returns a partition's history with this number (INT32_MAX: the newest), or NULL. */
 struct krc_manifest_history *krc_manifest_find(const struct krc_manifest *manifest,
                                                const char *topic, int32_t partition,
                                                int32_t number);
 
-/* How many histories come before this one, or are it. */
+/* Counts the histories that sort before the given history or are equal to it. */
 size_t krc_manifest_count_up_to(const struct krc_manifest *manifest, const char *topic,
                                 int32_t partition, int32_t number);
 
@@ -188,20 +201,20 @@ int64_t krc_history_kept_until(const struct krc_manifest_history *history,
 /* The offsets that a history's file stands for. */
 struct krc_offset_range krc_range_of_file(const struct krc_manifest_history *history, size_t index);
 
-/* For a stand-in: whether all its files have. */
+/* Whether a file has expired; for a stand-in, whether all its files have expired. */
 bool krc_file_has_expired(const struct krc_manifest_history *history,
                           const struct krc_manifest_file *file);
 
-/* The committed bytes that are there. */
+/* Returns how many of the file's committed bytes exist. */
 static inline int64_t krc_readable_bytes(const struct krc_manifest_file *file)
 {
     return file->size < file->row.bytes ? file->size : file->row.bytes;
 }
 
-/* Continues a sentence about a file whose committed bytes are not all there; else NULL. */
+/* Returns the rest of a sentence that says why committed bytes are missing, or else NULL. */
 const char *krc_file_lack(const struct krc_manifest_file *file);
 
-/* Of a history's `stray`; the arguments are the manifest's path and that name. */
+/* The message for a history's `stray`.  It takes the manifest's path and the file's name. */
 #define KRC_STRAY_FORMAT                                                                          \
     "%.150s lacks the commit of %.150s, which is left out: copy a running archive again, or put " \
     "back what was deleted"

@@ -1,21 +1,22 @@
-/*
- * Fills a manifest from the rows of a store.  Those of a journal are first copied into one.
- */
+/* Fills a manifest from the rows of a store.  A journal's rows are first copied into a store. */
 #ifndef KRC_ARCHIVE_MANIFEST_ROWS_H
 #define KRC_ARCHIVE_MANIFEST_ROWS_H
 
 #include "archive/manifest.h"
 
-/* 0: it is not the store of a replay to files. */
+/* Loads the settings.  Returns 0 if the store does not belong to a replay to files. */
 int krc_manifest_take_settings(struct krc_manifest *manifest, struct krc_store *store,
                                krc_error *error) KRC_MUST_USE;
 
-/* The other steps, in their order.  KRC_E_STORE: rows contradict each other. */
+/*
+ * The remaining steps follow, in the order in which to call them.  KRC_E_STORE: rows contradict
+ * each other.
+ */
 int krc_manifest_take_histories(struct krc_manifest *manifest, struct krc_store *store,
                                 krc_error *error) KRC_MUST_USE;
 int krc_manifest_take_expiry(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
-/* Files come from the store, or one by one.  The row's texts are copied. */
+/* These add files: all files of the store, or a single file.  The row's texts are copied. */
 int krc_manifest_take_files(struct krc_manifest *manifest, struct krc_store *store,
                             krc_error *error) KRC_MUST_USE;
 int krc_manifest_add_file(struct krc_manifest *manifest, const struct krc_manifest_file *file,
@@ -24,15 +25,15 @@ int krc_manifest_add_file(struct krc_manifest *manifest, const struct krc_manife
 /* Sorts the files, and gives them to their histories.  It may be repeated. */
 int krc_manifest_order_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
-/* The name must live as long as the manifest. */
+/* Records a history's `stray`.  The name must live as long as the manifest. */
 int krc_manifest_add_stray(struct krc_manifest *manifest, const char *name,
                            const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
 
-/* Marks the partition's histories, and adds one if it has none. */
+/* Marks the partition's histories as unreadable, and adds a history if the partition has none. */
 int krc_manifest_defer_damage(struct krc_manifest *manifest, const char *topic, int32_t partition,
                               const char *why, krc_error *error) KRC_MUST_USE;
 
-/* Needs the listing, too. */
+/* Completes the manifest, which must have its listing by now. */
 int krc_manifest_finish(struct krc_manifest *manifest, struct krc_store *store,
                         krc_error *error) KRC_MUST_USE;
 

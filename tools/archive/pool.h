@@ -1,13 +1,13 @@
 /*
- * Threads that wait for a server.  An *errand* is a function that makes requests one after the other;
- * many run at once.  They never call the application.
+ * A thread pool for blocking requests to a server.  An *errand* is a function that makes requests
+ * one after the other; many run at once.  Errands never call the application.
  */
 #ifndef KRC_ARCHIVE_POOL_H
 #define KRC_ARCHIVE_POOL_H
 
 #include "base/error.h"
 
-/* Its owner sets the first three; the rest begins as zero. */
+/* The owner sets `run`, `arg` and `weight`, and zeroes the rest. */
 struct krc_errand {
     int (*run)(void *arg, krc_error *error);
     void *arg;
@@ -24,13 +24,13 @@ int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), 
                  krc_error *error) KRC_MUST_USE;
 void krc_pool_free(struct krc_pool *pool); /* all errands have ended; NULL is fine */
 
-/* Calls it, for an owner that does not wait. */
+/* Calls the pool's `watch` function, for an owner that does not wait. */
 void krc_pool_watch(struct krc_pool *pool);
 
-/* The errand is new, or was waited for and has succeeded. */
+/* Queues an errand.  It must be new, or have been waited for with success. */
 void krc_pool_submit(struct krc_pool *pool, struct krc_errand *errand);
 
-/* Returns its result, as often as asked.  An errand may wait for another. */
+/* Waits for an errand and returns its result; may be repeated.  Errands may call it, too. */
 int krc_pool_wait(struct krc_pool *pool, struct krc_errand *errand, krc_error *error) KRC_MUST_USE;
 bool krc_pool_is_done(struct krc_pool *pool, struct krc_errand *errand);
 
@@ -42,7 +42,7 @@ int krc_pool_run(struct krc_pool *pool, int (*run)(void *arg, krc_error *error),
 void krc_pool_throttle(struct krc_pool *pool, int64_t weight);
 void krc_pool_sleep(int ms);
 
-/* The last wait, which frees the message. */
+/* Waits for an errand for the last time, and frees its message. */
 static inline int krc_pool_end(struct krc_pool *pool, struct krc_errand *errand, krc_error *error)
 {
     int rc = krc_pool_wait(pool, errand, error);

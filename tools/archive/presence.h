@@ -6,14 +6,17 @@
 
 #include "archive/manifest.h"
 
-/* Makes the listing for the files that a descent has found.  If that has skipped some in a large bucket,
- * it has only the others, the names that follow them, and the saved groups. */
+/*
+ * Makes the listing for the files that a descent has found.  If the descent has skipped files in a
+ * large bucket, the listing has only the files that were found, the names that follow them, and the
+ * saved groups.
+ */
 int krc_manifest_list(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
 /* Adds the files that have no path yet to the listing, if the storage needs one to find them. */
 int krc_manifest_list_new_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
-/* Sets the state and the place of each such file, by the listing. */
+/* Sets the state and the location of each file that has no path yet, from the listing. */
 int krc_manifest_look_for_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * What proves a file's bytes: their checksum, and its *marks*, which are its values after each full
- * stretch.  With those, a reader checks a part of a large file before it hands out any of it.
+ * The checksums that verify a file: one of the whole file, and its *marks*.  A mark is the running
+ * checksum after each full *stretch*, a fixed number of bytes.  With the marks, a reader can check
+ * a part of a large file before it returns any of that part.
  */
 #ifndef KRC_ARCHIVE_PROOF_H
 #define KRC_ARCHIVE_PROOF_H
@@ -20,7 +21,7 @@ bool krc_are_marks_of(const char *marks, int64_t bytes);
 /* The checksum of the first `index` + 1 stretches. */
 uint64_t krc_mark_at(const char *marks, size_t index);
 
-/* Of a file that is being written.  Without a checksum at its start, it never gets one. */
+/* The checksums of a file that is being written.  A checksum that starts unknown stays unknown. */
 struct krc_proof {
     struct krc_checksum checksum;
     int64_t bytes;
@@ -31,7 +32,9 @@ struct krc_proof {
 int krc_proof_extend(struct krc_proof *proof, struct krc_bytes bytes,
                      krc_error *error) KRC_MUST_USE;
 
-/* Whether a file's first bytes have this checksum: 1 or 0.  One that is not known fits any file. */
+/*
+ * Whether a file's first bytes have this checksum: 1 or 0.  An unknown checksum matches any file.
+ */
 int krc_has_checksum(struct krc_storage *storage, const char *name, int64_t bytes,
                      struct krc_checksum checksum, krc_error *error) KRC_MUST_USE;
 

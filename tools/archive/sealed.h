@@ -13,7 +13,10 @@ enum {
     KRC_COMPRESSED_VERSION = 3, /* of the settings and the commits of compressed segments */
 };
 
-/* `head`: its members but those two.  `rest`: the other lines.  Returns as krc_storage_ops.put does. */
+/*
+ * Writes a sealed object.  `head` has the head's members except the version and the checksum, and
+ * `rest` has the other lines.  Returns as krc_storage_ops.put does.
+ */
 int krc_sealed_put(struct krc_storage *storage, const char *name, const struct krc_strbuf *head,
                    const char *rest, enum krc_put_condition condition,
                    krc_error *error) KRC_MUST_USE;
@@ -21,15 +24,20 @@ int krc_sealed_put_as(int version, struct krc_storage *storage, const char *name
                       const struct krc_strbuf *head, const char *rest,
                       enum krc_put_condition condition, krc_error *error) KRC_MUST_USE;
 
-/* Returns its version.  Free the head also after an error.
- * KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT. */
+/*
+ * Parses a sealed object, and returns its version.  Free the head even after an error.
+ * KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT.
+ */
 int krc_sealed_parse(struct krc_bytes text, struct krc_json **head, krc_error *error) KRC_MUST_USE;
 
-/* The same from a storage, with the name in its errors.  0: there is no such object. */
+/*
+ * Reads an object, and parses it like krc_sealed_parse.  Errors name the object. 0: there is no
+ * such object.
+ */
 int krc_sealed_get(struct krc_storage *storage, const char *name, struct krc_buffer *text,
                    struct krc_json **head, krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_CORRUPT, for an object whose content makes no sense. */
+/* Fails with KRC_E_CORRUPT, for an object whose content makes no sense. */
 int krc_sealed_refuse(const struct krc_storage *storage, const char *name,
                       krc_error *error) KRC_MUST_USE;
 
@@ -43,10 +51,10 @@ struct krc_object_name {
 };
 struct krc_object_name krc_series_name(const char *directory, int64_t number);
 
-/* 0: the name is not of that series. */
+/* Returns the number in an object's name, or 0 if the name is not in the series. */
 int64_t krc_series_number(const char *directory, const char *name);
 
-/* The highest number that exists below a limit, or of all if that is 0; 0: none. */
+/* Finds the highest existing number below `below` (0: no limit), or 0 if there is none. */
 int krc_series_find(struct krc_storage *storage, const char *directory, int64_t below,
                     int64_t *number, krc_error *error) KRC_MUST_USE;
 

@@ -10,17 +10,20 @@
 /* What the spools of all threads share. */
 struct krc_scratch;
 
-/* For an output without a directory: TMPDIR. */
+/* Returns the scratch directory for an output that has no directory of its own: TMPDIR. */
 const char *krc_scratch_directory(void);
 
-/* A file that vanishes when it is closed.  Its descriptor, or -1 and errno. */
+/* Opens a file that vanishes when it is closed.  Returns its descriptor, or -1 and errno. */
 int krc_open_nameless(const char *directory);
 
-/* The file is created in `directory` when it is needed.  NULL: out of memory. */
+/*
+ * Creates the shared scratch space.  Its file is created in `directory` when it is needed.  NULL:
+ * out of memory.
+ */
 struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes);
 void krc_scratch_free(struct krc_scratch *scratch);
 
-/* Begins all zero, but for `scratch`.  It holds at most one block of memory of its own. */
+/* Starts zeroed, except for `scratch`.  It holds at most one block of memory of its own. */
 enum { KRC_SPOOL_BLOCK = 16 << 10 };
 struct krc_spool {
     struct krc_scratch *scratch;
@@ -39,7 +42,7 @@ int krc_spool_append(struct krc_spool *spool, const void *data, size_t len,
 /* Moves the oldest bytes, at most a block, to the end of `to`.  1: done; 0: the spool is empty. */
 int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *error) KRC_MUST_USE;
 
-/* Copies bytes from position `at` on, and keeps them; returns how many.  The cursor begins all zero,
+/* Copies bytes from position `at` on, and keeps them; returns how many.  The cursor starts zeroed,
  * and makes reading in order fast.  The spool must not change meanwhile. */
 struct krc_spool_cursor {
     uint32_t index, block;

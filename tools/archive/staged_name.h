@@ -1,7 +1,8 @@
 /*
- * A file is staged at the top of a directory, so that the subdirectories hold only complete ones:
- * as LAST-PART.tmp, or if it is shared, as NAME~UPLOAD.tmp with "+" for each "/".  If that is too long
- * for one name, it keeps its slashes, below KRC_LONG_STAGED.
+ * The names of staged files.  A file is staged at the top of a directory, so that the
+ * subdirectories hold only complete files: as LAST-PART.tmp, or if it is shared, as NAME~UPLOAD.tmp
+ * with "+" for each "/".  If that is too long for one name, it keeps its slashes, below
+ * KRC_LONG_STAGED.
  */
 #ifndef KRC_ARCHIVE_STAGED_NAME_H
 #define KRC_ARCHIVE_STAGED_NAME_H
@@ -15,7 +16,7 @@ struct krc_staged_name {
 };
 struct krc_staged_name krc_staged_name_of(const char *name, const char *upload);
 
-/* The reverse, in place. */
+/* Reverses krc_staged_name_of, and overwrites `text` to do so. */
 struct krc_entry krc_parse_staged_name(char *text);
 
 #endif

@@ -1,7 +1,7 @@
 /*
  * A *storage* keeps named files in a directory, below a prefix of a bucket, or in memory.  It moves
- * bytes and knows no format.  Names are relative, with "/" between their parts.  Any thread may call
- * these functions; they block, and repeat a request whose failure may pass.
+ * bytes and knows no format.  Names are relative, with "/" between their parts.  Any thread may
+ * call these functions; they block, and retry a request whose failure may be temporary.
  */
 #ifndef KRC_ARCHIVE_STORAGE_H
 #define KRC_ARCHIVE_STORAGE_H
@@ -28,29 +28,33 @@ static inline bool krc_is_staged_name(const char *name)
     return dot != NULL && strcmp(dot, KRC_STAGED) == 0;
 }
 
-/* What a kind of storage has.  Code outside the back ends asks for these, and never for the kind. */
+/* The features of a storage.  Code outside the back ends tests these, never the storage's kind. */
 enum krc_feature {
     /* Its names are paths, which SQLite and the reader of brokers' logs can open. */
     KRC_HAS_PATHS = 1 << 0,
-    /* Each look and each read is a request, which `pool` makes.  Avoid them, or make many at once. */
+    /*
+     * Each lookup and each read is a request, which `pool` makes.  Avoid them, or make many at
+     * once.
+     */
     KRC_HAS_SERVER = 1 << 1,
     /* Writers on several machines may share it, so it keeps their commits itself, in journals. */
     KRC_HAS_MANY_WRITERS = 1 << 2,
 };
 
-/* How long a request is repeated. */
+/* How long a failing request is retried. */
 enum krc_patience {
     KRC_WAITS_FOR_TIMEOUT, /* default.api.timeout.ms */
     KRC_WAITS_FOREVER,
-    KRC_WAITS_FOR_SERVER, /* but not for a name that fails while others work: KRC_E_IO */
+    KRC_WAITS_FOR_SERVER, /* forever, but not for a name that fails while others work: KRC_E_IO */
 };
 
 /* The first member of a back end's own struct. */
 struct krc_storage {
     const struct krc_storage_ops *ops;
     char *location;             /* its path or URL, without a slash at the end */
-    enum krc_patience patience; /* its owner's choice */
-    int64_t held_max; /* the same: `stage` may hold back a file of so many bytes; see `take_held` */
+    enum krc_patience patience; /* set by the owner */
+    /* Set by the owner: `stage` may hold back a file of up to this many bytes; see `take_held`. */
+    int64_t held_max;
     struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
     int connections;            /* how many requests they make at once */
     atomic_bool keeps_versions; /* a removal has only hidden its file */
@@ -62,16 +66,16 @@ struct krc_entry {
     int64_t bytes;      /* of a file */
 };
 
-/* Set the first four; the rest begins as zero. */
+/* Set `kind`, `prefix`, `after` and `enough`, and zero the rest. */
 struct krc_listing {
     enum {
         KRC_LIST_FILES,       /* at any depth */
         KRC_LIST_DIRECTORIES, /* right below the prefix, each with a slash at its end */
         KRC_LIST_STAGED,      /* files that were begun, but neither published nor abandoned */
     } kind;
-    const char *prefix;        /* of the names; may be "" */
-    const char *after;         /* only greater names; NULL: all */
-    size_t enough;             /* it may stop after so many, but leaves no gap; 0: never */
+    const char *prefix; /* of the names; may be "" */
+    const char *after;  /* only greater names; NULL: all */
+    size_t enough;      /* listing may stop after this many entries, without gaps; 0: no limit */
     struct krc_entry *entries; /* sorted by their names */
     size_t count;
     struct krc_arena texts;
@@ -84,7 +88,7 @@ enum krc_put_condition { KRC_IF_ABSENT, KRC_REPLACE };
 
 enum krc_file_mode {
     KRC_FILE_WHOLE,     /* it appears when it is published; the last part of its name is unique */
-    KRC_FILE_SHARED,    /* the same, but others may stage that name too; the usual mode of S3 */
+    KRC_FILE_SHARED,    /* like WHOLE, but others may stage that name too; the usual mode of S3 */
     KRC_FILE_GROWING,   /* readers see it grow; only where there is `truncate` */
     KRC_FILE_REPLACING, /* as SHARED, but it takes the place of a file in one step; only in S3 */
 };
@@ -96,7 +100,10 @@ struct krc_file {
     int64_t length;       /* the back end keeps it up to date */
     int64_t plain_length; /* its owner's: krc_stored_file.plain_bytes */
     enum krc_file_mode mode;
-    /* SHARED: its own, for `publish`; for `begin`, NULL or that of a lost file that it stands in for. */
+    /*
+     * Only for KRC_FILE_SHARED.  For `publish`, the file's own receipt.  For `begin`, NULL or the
+     * receipt of a lost file that this file replaces.
+     */
     const struct krc_json *receipt;
     struct krc_file *next; /* `stage` and `publish` take a list, which may be empty */
     void *state;           /* the back end's; begins as NULL */
@@ -119,41 +126,62 @@ struct krc_storage_ops {
     int (*stat)(struct krc_storage *s, const char *name, int64_t *bytes, krc_error *error);
     int (*read_at)(struct krc_storage *s, const char *name, int64_t at, size_t len,
                    struct krc_buffer *to, krc_error *error);
-    /* A small file, whole and durable.  1: written; 0: it exists, perhaps from an earlier attempt
-     * of this call. */
+    /*
+     * Writes a small file atomically and durably.  Returns 1, or 0 if the file exists, perhaps from
+     * an earlier attempt of this call.
+     */
     int (*put)(struct krc_storage *s, const char *name, struct krc_bytes content,
                enum krc_put_condition condition, krc_error *error);
     int (*remove)(struct krc_storage *s, const char *name, krc_error *error); /* if it exists */
 
-    /* With a length of 0, the file is new; else `truncate` follows. */
+    /* Opens a file for writing.  If its length is 0, it is new; otherwise `truncate` follows. */
     int (*begin)(struct krc_file *file, krc_error *error);
     int (*write)(struct krc_file *file, struct krc_bytes bytes, krc_error *error);
-    /* Makes the files durable; a shared one may not be until `receipt` returns.  That adds members to
- * a JSON object, with which any process can publish the file. */
+    /*
+     * `stage` makes the files durable, though a shared file may not be durable until `receipt`
+     * returns.  `receipt` adds members to a JSON object, with which any process can publish the
+     * file.
+     */
     int (*stage)(struct krc_file *files, krc_error *error);
     int (*receipt)(struct krc_file *file, struct krc_strbuf *json, krc_error *error);
-    /* Frees the `state`, also after a failed `begin`.  `abandons`: a shared one is of no more use. */
+    /*
+     * Frees the `state`, also after a failed `begin`.  `abandons`: a shared file is no longer
+     * needed.
+     */
     void (*end)(struct krc_file *file, bool abandons);
-    /* Needs no `state`, and may be repeated.  Returns enum krc_publication, of the first that fails. */
+    /*
+     * Publishes staged files.  It needs no `state`, and may be repeated.  Returns an enum
+     * krc_publication, for the first file that fails.
+     */
     int (*publish)(struct krc_file *files, krc_error *error);
-    /* Of an entry of KRC_LIST_STAGED.  A failure only costs space. */
+    /* Discards an entry of KRC_LIST_STAGED.  A failure only costs space. */
     void (*abandon)(struct krc_storage *s, const char *name, const char *upload);
 
-    /* The rest may be NULL.  This is durable; KRC_E_CORRUPT: the file is shorter. */
+    /*
+     * This and the following functions may be NULL.  Truncates a file durably.  KRC_E_CORRUPT: the
+     * file is shorter than `length`.
+     */
     int (*truncate)(struct krc_file *file, int64_t length, krc_error *error);
-    /* Appends the bytes of a file that `stage` has held back; 0: it has not.  Such a file has no receipt
-     * until `send_held`, which does nothing to others. */
+    /*
+     * Appends the bytes of a file that `stage` has held back, or returns 0 if the file was not held
+     * back.  Such a file has no receipt until `send_held`, which does nothing to other files.
+     */
     int (*take_held)(struct krc_file *file, struct krc_buffer *to, krc_error *error);
     void (*send_held)(struct krc_file *file);
     /* As `put` with KRC_IF_ABSENT, but the file is stored like one that is written in steps. */
     int (*put_records)(struct krc_storage *s, const char *name, struct krc_bytes content,
                        krc_error *error);
-    /* Lets all requests fail with this error, as an interrupt and a timeout do; NULL: no longer. */
+    /*
+     * Makes all requests fail with this error, as an interrupt and a timeout do.  NULL ends the
+     * cancellation.
+     */
     void (*cancel)(struct krc_storage *s, const krc_error *why);
 };
 
-/* Opens a directory that exists, or s3://BUCKET[/PREFIX] without a request.  `config` outlives the
- * storage.  krc_storage_close follows also after a failure; NULL is fine. */
+/*
+ * Opens a directory that exists, or s3://BUCKET[/PREFIX] without a request.  `config` must outlive
+ * the storage.  Call krc_storage_close even after a failure; it accepts NULL.
+ */
 int krc_storage_open(struct krc_storage **storage, const char *location, const krc_config *config,
                      krc_error *error) KRC_MUST_USE;
 int krc_storage_open_directory(struct krc_storage **storage, const char *path,
@@ -166,23 +194,28 @@ static inline bool krc_storage_has(const struct krc_storage *storage, enum krc_f
     return (storage->ops->features & feature) != 0;
 }
 
-/* The same for a location that is not open, and need not exist. */
+/* Like krc_storage_has, for a location that is not open, and need not exist. */
 bool krc_location_has(const char *location, enum krc_feature feature);
 
-/* Whether an error concerns only some files, so that others are worth a try.  A bucket that does not
- * answer fails for all. */
+/*
+ * Whether an error concerns only some files, so that others are worth a try.  A bucket that does
+ * not respond fails for all.
+ */
 bool krc_location_fails_in_part(const char *location, int rc);
 
-/* Free the listing also after an error. */
+/* Fills a listing.  Free it even after an error. */
 int krc_storage_list(struct krc_storage *storage, struct krc_listing *listing,
                      krc_error *error) KRC_MUST_USE;
 void krc_listing_sort(struct krc_listing *listing);
 const struct krc_entry *krc_listing_find(const struct krc_listing *listing, const char *name);
-/* The entries of a sorted listing that another one asks for.  They stay the first one's. */
+/* Returns the entries of a sorted listing that `wanted` asks for.  `listing` still owns them. */
 struct krc_listing krc_listing_part(const struct krc_listing *listing, struct krc_listing wanted);
 void krc_listing_free(struct krc_listing *listing);
 
-/* Replaces `content` by a whole file, with a NUL after its length.  0: there is none. */
+/*
+ * Replaces `content` by a whole file, with a NUL after its length.  Returns 0 if the file does not
+ * exist.
+ */
 int krc_storage_get(struct krc_storage *storage, const char *name, struct krc_buffer *content,
                     krc_error *error) KRC_MUST_USE;
 
@@ -203,7 +236,10 @@ enum {
 int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_storage_ops *ops,
                     const char *location, krc_error *error) KRC_MUST_USE;
 
-/* The members that every receipt has.  One of a copied archive may be from another back end. */
+/*
+ * Prints the members that every receipt has.  In a copied archive, a receipt may come from another
+ * back end.
+ */
 void krc_begin_receipt(struct krc_strbuf *json, const char *name, const char *upload);
 const char *krc_upload_of(const struct krc_file *file); /* "": it has no receipt */
 

@@ -1,7 +1,8 @@
 /*
  * The *summary* in a commit describes the files of all earlier commits, in a few *spans*.  Two
- * neighbours with equally many commits become one, so a million commits need at most 20.  The last
- * commit of a span has the spans that it was made of, so a reader can descend to any time or offset.
+ * adjacent spans with equally many commits are merged, so a million commits need at most 20 spans.
+ * The last commit of a span has the spans that it was made of, so a reader can descend to any time
+ * or offset.
  */
 #ifndef KRC_ARCHIVE_SUMMARY_H
 #define KRC_ARCHIVE_SUMMARY_H
@@ -12,7 +13,7 @@
 
 /* The files that some commits have published in one history. */
 struct krc_file_span {
-    int64_t commits;     /* how many; 0: any up to the last, and none of them has a summary */
+    int64_t commits; /* their count; 0: all commits up to `last_commit`, which have no summaries */
     int64_t last_commit; /* its number */
     int64_t history, from, to;
     /* 0 and INT64_MAX if the times of a file are unknown; INT64_MAX and 0 without records. */
@@ -28,14 +29,14 @@ struct krc_summary {
 
 struct krc_file_span krc_span_of(const struct krc_stored_file *file, int64_t commit);
 
-/* Add each file of a commit, history by history, and then fold. */
+/* To extend a summary, add each file of a commit, history by history, and then fold. */
 int krc_summary_add(struct krc_summary *summary, struct krc_file_span span,
                     krc_error *error) KRC_MUST_USE;
 void krc_summary_fold(struct krc_summary *summary);
 
 void krc_summary_print(const struct krc_summary *summary, struct krc_strbuf *json);
 
-/* 0: the array is not the summary of a commit with that number. */
+/* Parses a summary.  Returns 0 if the array is not a valid summary for this commit number. */
 int krc_summary_parse(struct krc_summary *summary, const struct krc_json *array, int64_t commit,
                       krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,7 @@
 /*
- * A *surplus* is what a directory has beyond the commits of its store: a later file, or more bytes in
- * a partition's newest one.  A crash leaves that, but so does a store that is old or another archive's.
+ * A *surplus* is what a directory has beyond the commits of its store: a later file, or more bytes
+ * in a partition's newest file.  A crash leaves a surplus, but so does a store that is outdated or
+ * belongs to another archive.
  */
 #ifndef KRC_ARCHIVE_SURPLUS_H
 #define KRC_ARCHIVE_SURPLUS_H
@@ -22,7 +23,7 @@ struct krc_surplus {
     } origin;
 };
 
-/* Set the storage and its listing; the rest begins as zero. */
+/* Set the storage and its listing; the rest starts zeroed. */
 struct krc_surplus_search {
     struct krc_storage *storage;
     const struct krc_listing *listing;
@@ -30,12 +31,15 @@ struct krc_surplus_search {
     struct krc_buffer checkpoint; /* the cleaner's, which a replay to segments writes at its end */
 
     struct krc_naming naming;
-    bool is_store_behind; /* the lock note */
+    bool is_store_behind; /* the store lacks the lock note's commit */
     struct krc_surplus *list;
     size_t count;
 };
 
-/* A replay may be running, so keep this order: list, read this evidence, and only then the store. */
+/*
+ * Reads the lock note and the checkpoint.  A replay may be running, so keep this order: list the
+ * files, call this function, and only then read the store.
+ */
 int krc_surplus_read_evidence(struct krc_surplus_search *search, krc_error *error) KRC_MUST_USE;
 int krc_surplus_find(struct krc_surplus_search *search, struct krc_store *store,
                      krc_error *error) KRC_MUST_USE;
@@ -44,7 +48,7 @@ void krc_surplus_free(struct krc_surplus_search *search);
 /* The name that a file had before it was set aside; NULL: it is not below KRC_ASIDE. */
 const char *krc_name_before_aside(const char *name);
 
-/* krc_is_own_name, which also takes the name under which a whole file is staged. */
+/* Like krc_is_own_name, but also accepts the name under which a whole file is staged. */
 bool krc_is_own_or_staged(const struct krc_naming *naming, const char *name,
                           struct krc_file_id *id);
 

@@ -17,17 +17,22 @@ struct krc_newest_commits {
 };
 void krc_newest_commits_free(struct krc_newest_commits *newest);
 
-/* The newest states of all partitions, whoever owns them.  Free `newest` also after an error. */
+/*
+ * Loads the newest states of all partitions, whoever owns them.  Free `newest` even after an error.
+ */
 int krc_survey_states(struct krc_storage *storage, struct krc_store *store,
                       struct krc_newest_commits *newest, krc_error *error) KRC_MUST_USE;
 
-/* The same, but a scope may omit topics.  1: it has. */
+/* Like krc_survey_states, but the scope may omit topics.  Returns 1 if topics were omitted. */
 int krc_survey_scope(struct krc_storage *storage, struct krc_store *store,
                      const struct krc_manifest_scope *scope, struct krc_newest_commits *newest,
                      krc_error *error) KRC_MUST_USE;
 
-/* Passes the listed files that have a replay's names, but lie beyond what the store has committed.  If
- * they were listed after a survey, `journals` is its storage, whose newer commits count; else NULL. */
+/*
+ * Passes the listed files that have a replay's names, but lie beyond what the store has committed.
+ * If the files were listed after a survey, pass the surveyed storage as `journals`, so that its
+ * newer commits count.  Otherwise pass NULL.
+ */
 typedef int krc_stray_fn(void *arg, const char *name, const struct krc_file_id *id);
 int krc_survey_strays(struct krc_storage *journals, struct krc_store *store,
                       const struct krc_listing *objects, krc_stray_fn *each, void *arg,

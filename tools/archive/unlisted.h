@@ -1,6 +1,7 @@
 /*
- * The releases b05461f and 6145e273 stored only a partition's newest file.  The others are found in
- * the directory, so one that was removed before cannot be missed, and their records are not counted.
+ * Finds the files of an archive whose store lists only each partition's newest file, as releases
+ * b05461f and 6145e273 wrote it.  The other files are found in the directory, so a removed file
+ * goes unnoticed, and their records are not counted.
  */
 #ifndef KRC_ARCHIVE_UNLISTED_H
 #define KRC_ARCHIVE_UNLISTED_H

@@ -1,6 +1,4 @@
-/*
- * Shared by the files of the directory's back end.
- */
+/* Declarations that the files of the local storage back end share. */
 #ifndef KRC_ARCHIVE_LOCAL_DIRECTORY_H
 #define KRC_ARCHIVE_LOCAL_DIRECTORY_H
 
@@ -26,7 +24,10 @@ static inline int krc_root_of(const struct krc_storage *s)
 
 int krc_close_after(int fd, int result); /* returns that result, and keeps errno */
 
-/* Follows no symbolic link.  `makes`: durably, if it is missing. */
+/*
+ * Opens the directory that contains `name`, without following symbolic links.  With `makes`,
+ * creates a missing directory durably.
+ */
 int krc_open_directory_of(const struct krc_storage *s, const char *name, bool makes);
 
 /* ---- writing.c: functions of krc_storage_ops ------------------------------------------------- */
@@ -41,7 +42,7 @@ void krc_local_end(struct krc_file *file, bool abandons);
 
 /* ---- staged.c -------------------------------------------------------------------------------- */
 
-/* With KRC_STAGED_GONE, `error` says which. */
+/* Publishes staged files.  With KRC_STAGED_GONE, `error` says which file is gone. */
 int krc_local_publish(struct krc_file *files, krc_error *error) KRC_MUST_USE;
 void krc_local_abandon(struct krc_storage *s, const char *name, const char *upload);
 

@@ -35,13 +35,16 @@ void krc_fd_release(struct krc_fd_pool *pool, struct krc_pooled_fd *file);
 
 /* ---- While a file is held -------------------------------------------------------------------- */
 
-/* To be called after each write. */
+/* Records a write.  Call it after each write. */
 void krc_fd_note_written(struct krc_pooled_fd *file, size_t bytes);
 
 /* Lets the disk work while krc continues.  This is only a hint: a flush reports the errors. */
 void krc_fd_start_writeback(struct krc_pooled_fd *file);
 
-/* 0, or -1 and errno, also if an earlier flush has failed.  The file must be open or FLUSHED. */
+/*
+ * Flushes the file.  Returns 0, or -1 and errno, also if an earlier flush has failed.  The file
+ * must be open or FLUSHED.
+ */
 int krc_fd_flush(struct krc_pooled_fd *file);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * The batches in some files of one partition, in the order of their offsets.  Segments have them as
- * they were in Kafka; the records of JSON lines are put into new ones.
+ * Reads the batches in some files of one partition, in the order of their offsets.  Segments have
+ * them as they were in Kafka; the records of JSON lines are put into new batches.
  */
 #ifndef KRC_ARCHIVE_READING_BATCHES_H
 #define KRC_ARCHIVE_READING_BATCHES_H
@@ -10,12 +10,12 @@
 #include "kafka/logdir/log.h"
 #include "kafka/records/unpacker.h"
 
-/* All of it outlives what is opened with it, except for the list of `extents`. */
+/* What to read.  Everything in it must outlive the reader, except the list of `extents`. */
 struct krc_batches_plan {
     const struct krc_log_place *place;
     const krc_config *config;
     struct krc_prefetch *prefetch;
-    struct krc_extents extents; /* whose bytes are somewhere; segments: of one history */
+    struct krc_extents extents; /* of files that exist; for segments, all of one history */
     struct krc_codecs *codecs;
     int codec; /* for large new batches */
 };
@@ -25,12 +25,16 @@ struct krc_batches {
 };
 
 struct krc_batches_ops {
-    /* 1: a batch, valid until the next call or while its chunk is held; 0: the end.  The first ones
-     * may end before the first extent begins. */
+    /*
+     * Reads the next batch, which is valid until the next call or while its chunk is held.  Returns
+     * 1, or 0 at the end.  The first batches may end before the first extent begins.
+     */
     int (*next)(struct krc_batches *batches, struct krc_batch_view *batch, krc_error *error);
 
-    /* After KRC_E_CORRUPT, with skip.corrupt.batches: goes on after the damage, and says at which
-     * offset that ends, or -1 if only the next batch will show it. */
+    /*
+     * Skips the damage after KRC_E_CORRUPT, with skip.corrupt.batches.  Sets `*to` to the offset at
+     * which the damage ends, or to -1 if only the next batch will show it.
+     */
     int (*skip)(struct krc_batches *batches, int64_t *to, krc_error *error);
 
     /* Adds the place of the last batch to an error. */

@@ -1,7 +1,8 @@
 /*
- * Hands out bytes of files only after their checksum has matched.  The manifest has a running checksum
- * after each *stretch* of a file, so a reader need not see the file's end first.  Files of earlier
- * releases have none, and neither has the last stretch of one that is too short: these pass unchecked.
+ * Hands out bytes of files only after their checksum has matched.  The manifest has a running
+ * checksum after each *stretch* of a file, so a reader need not see the file's end first.  Files of
+ * earlier releases have no checksum, and neither has the last stretch of a file that is too short:
+ * these pass unchecked.
  */
 #ifndef KRC_ARCHIVE_READING_CHECKED_H
 #define KRC_ARCHIVE_READING_CHECKED_H
@@ -19,7 +20,7 @@ struct krc_checked_reader {
     krc_error damage; /* code 0: none */
 };
 
-/* Close it after an error, too. */
+/* Opens the reader.  Close it after an error, too. */
 int krc_checked_open(struct krc_checked_reader *reader, struct krc_prefetch *shared,
                      struct krc_extents extents, const struct krc_interrupt *interrupt,
                      krc_error *error) KRC_MUST_USE;
@@ -36,7 +37,7 @@ int krc_checked_finish(struct krc_checked_reader *reader, size_t file,
 /* Whether krc_checked_finish would check bytes that no reader has checked yet. */
 bool krc_has_unproven_stretch(const struct krc_manifest_file *file);
 
-/* The file will probably not be read again. */
+/* Hints that the file will probably not be read again. */
 void krc_checked_leave(struct krc_checked_reader *reader, size_t file);
 
 #endif

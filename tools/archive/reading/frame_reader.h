@@ -1,6 +1,6 @@
 /*
- * Hands out the decompressed bytes of compressed segments (archive/frames.h).  Those that a truncated
- * file lacks are zeros, as are those of a damaged frame if damage is tolerated.
+ * Hands out the decompressed bytes of compressed segments (archive/frames.h).  The bytes that a
+ * truncated file lacks read as zeros, as do the bytes of a damaged frame if damage is tolerated.
  */
 #ifndef KRC_ARCHIVE_READING_FRAME_READER_H
 #define KRC_ARCHIVE_READING_FRAME_READER_H
@@ -13,7 +13,7 @@ struct krc_plain_frame {
     struct krc_buffer bytes; /* empty: they are zeros */
 };
 
-/* Set the first two; the rest begins as zero. */
+/* Set `source` and `batch_max`, and zero the rest. */
 struct krc_frame_reader {
     struct krc_checked_reader *source;
     int64_t batch_max; /* receive.message.max.bytes */
@@ -25,7 +25,7 @@ struct krc_frame_reader {
         int64_t at, plain_at;
     } *places; /* of the labels that were read, and of the next one */
     size_t count;
-    /* The last one that was decompressed is first.  Cursors look ahead, and then come back. */
+    /* The most recently decompressed frame is first.  Cursors look ahead, and then come back. */
     struct krc_plain_frame frames[2];
 };
 

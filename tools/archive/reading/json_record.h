@@ -6,7 +6,7 @@
 
 #include "base/json.h"
 
-/* Begins all zero; each line replaces the one before. */
+/* Starts zeroed; each line replaces the one before. */
 struct krc_json_record {
     const char *topic;
     int32_t partition;
@@ -19,8 +19,11 @@ struct krc_json_record {
     struct krc_buffer decoded, headers;
 };
 
-/* `is_base64`: it was written with --encoding base64.  KRC_E_CORRUPT: it is not such a line.
- * KRC_E_UNSUPPORTED: it does not have the original bytes.  KRC_E_TOO_LARGE: it has too many values. */
+/*
+ * Parses a line.  `is_base64`: the line was written with --encoding base64.  KRC_E_CORRUPT: it is
+ * not such a line.  KRC_E_UNSUPPORTED: it does not have the original bytes.  KRC_E_TOO_LARGE: it
+ * has too many values.
+ */
 int krc_json_record_parse(struct krc_json_record *record, struct krc_bytes line, bool is_base64,
                           krc_error *error) KRC_MUST_USE;
 void krc_json_record_free(struct krc_json_record *record);

@@ -1,6 +1,4 @@
-/*
- * The lines of a file or a pipe, plain or compressed with gzip or zstd, which is detected.
- */
+/* Reads the lines of a file or a pipe, plain or compressed with gzip or zstd, which is detected. */
 #ifndef KRC_ARCHIVE_READING_LINE_READER_H
 #define KRC_ARCHIVE_READING_LINE_READER_H
 
@@ -13,13 +11,15 @@ struct krc_line_reader;
 /* Reads up to `len` bytes, and returns how many; 0 only at the end. */
 typedef int krc_line_input_fn(void *arg, uint8_t *to, size_t len, krc_error *error);
 
-/* Close it after an error, too.  Messages do not name the file. */
+/* Opens a reader.  Close it after an error, too.  Messages do not name the file. */
 int krc_line_reader_open(struct krc_line_reader **reader, krc_line_input_fn *input, void *arg,
                          krc_error *error) KRC_MUST_USE;
 void krc_line_reader_close(struct krc_line_reader *reader);
 
-/* 1: a line without its newline, valid until the next call; 0: the end.  KRC_E_CORRUPT: compressed
- * data is damaged or truncated. */
+/*
+ * Reads a line without its newline, valid until the next call.  Returns 1, or 0 at the end.
+ * KRC_E_CORRUPT: compressed data is damaged or truncated.
+ */
 int krc_line_reader_next(struct krc_line_reader *reader, struct krc_bytes *line,
                          krc_error *error) KRC_MUST_USE;
 

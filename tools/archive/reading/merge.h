@@ -1,6 +1,6 @@
 /*
- * The records of files of JSON lines, in the order of their offsets.  Directories by time, and the
- * members of a group, each have only some of a partition's records.
+ * Merges the records of files of JSON lines, in the order of their offsets.  Directories by time,
+ * and the members of a group, each have only some of a partition's records.
  */
 #ifndef KRC_ARCHIVE_READING_MERGE_H
 #define KRC_ARCHIVE_READING_MERGE_H
@@ -11,19 +11,21 @@
 struct krc_merge {
     struct krc_extents extents;
     struct krc_checked_reader bytes;
-    size_t begun;                   /* extents, from the first on */
+    size_t begun;                   /* how many leading extents were opened */
     struct krc_merged_file **files; /* begun and not ended; the last has the next record */
     size_t count, open;
     int64_t last_offset;
 };
 
-/* Takes over the list of extents.  Close it after an error, too. */
+/* Opens a merge, and takes ownership of the list of extents.  Close it after an error, too. */
 int krc_merge_open(struct krc_merge *merge, const struct krc_batches_plan *plan,
                    krc_error *error) KRC_MUST_USE;
 void krc_merge_close(struct krc_merge *merge);
 
-/* 1: the next record, valid until the next call; 0: the end.  After KRC_E_CORRUPT, another call goes on
- * without the rest of that file. */
+/*
+ * Reads the next record, valid until the next call.  Returns 1, or 0 at the end.  After
+ * KRC_E_CORRUPT, another call goes on without the rest of that file.
+ */
 int krc_merge_next(struct krc_merge *merge, const struct krc_json_record **record,
                    krc_error *error) KRC_MUST_USE;
 

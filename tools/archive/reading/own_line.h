@@ -1,6 +1,6 @@
 /*
- * The fast way to read a JSON line: in one pass and without a tree, if it has exactly the members and
- * the layout that krc writes.  It only accepts; json_record.c judges any other line.
+ * The fast way to read a JSON line: in one pass and without a tree, if it has exactly the members
+ * and the layout that krc writes.  It never rejects a line: json_record.c handles any other line.
  */
 #ifndef KRC_ARCHIVE_READING_OWN_LINE_H
 #define KRC_ARCHIVE_READING_OWN_LINE_H
@@ -14,8 +14,10 @@ struct krc_line_fields {
     struct krc_record record;
 };
 
-/* The bytes of the fields go to `texts`, which has room for the line, and to `headers`, which is empty.
- * 1: done; 0: it is not such a line. */
+/*
+ * Parses a line.  The bytes of the fields go to `texts`, which has room for the line, and to
+ * `headers`, which is empty.  Returns 1, or 0 if the line is not in krc's own layout.
+ */
 int krc_parse_own_line(struct krc_line_fields *fields, struct krc_bytes line, bool is_base64,
                        uint8_t *texts, struct krc_buffer *headers, krc_error *error) KRC_MUST_USE;
 

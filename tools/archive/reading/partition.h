@@ -1,7 +1,8 @@
 /*
- * A partition of an archive as one log: as it was at the end of one history.  If a truncation began
- * that, the earlier offsets come from the histories before it.  JSON lines of several archives, such
- * as those of a group's members, are merged.  All of this is known without reading a file.
+ * Presents a partition of an archive as one log, as it was at the end of one history.  If a
+ * truncation began that history, the earlier offsets come from the histories before it.  JSON lines
+ * of several archives, such as those of a group's members, are merged.  All of this is known
+ * without reading a file.
  */
 #ifndef KRC_ARCHIVE_READING_PARTITION_H
 #define KRC_ARCHIVE_READING_PARTITION_H
@@ -15,8 +16,9 @@ struct krc_archived_partition {
     const krc_config *config;
     struct krc_prefetch *prefetch;
     const struct krc_manifest_history *history; /* the one that was chosen */
-    bool is_of_other_topic;                     /* of that name, than the chosen one */
-    bool is_default_history;                    /* nobody has asked for that one */
+    /* It belongs to a topic with the same name as the chosen topic, but another id. */
+    bool is_of_other_topic;
+    bool is_default_history; /* the history was not chosen explicitly */
 
     int64_t start, end;
     struct krc_extents extents;
@@ -39,17 +41,23 @@ struct krc_archive_window {
     struct krc_archived_partition log;
 };
 
-/* The partition outlives it.  Close it after an error, too; NULL is fine. */
+/*
+ * Opens a window, which the partition must outlive.  Close it after an error, too; closing NULL is
+ * allowed.
+ */
 int krc_archive_window_open(struct krc_archive_window **window,
                             const struct krc_archived_partition *partition,
                             const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;
 void krc_archive_window_close(struct krc_archive_window *window);
 
-/* The first offset of a range whose file is not looked up; else its end. */
+/* Returns the range's first offset whose file is not looked up yet, or else the range's end. */
 int64_t krc_archived_known_until(const struct krc_archived_partition *partition,
                                  struct krc_offset_range range);
 
-/* Replaces the partition by one that has all files, and lives as long.  One thread at a time. */
+/*
+ * Points `*partition` to a version with all files looked up, which lives as long as the original.
+ * Only one thread at a time may call it.
+ */
 int krc_archived_look_up_all(const struct krc_archived_partition **partition,
                              krc_error *error) KRC_MUST_USE;
 
@@ -58,8 +66,10 @@ static inline const struct krc_archived_partition *krc_archived(const struct krc
     return (const struct krc_archived_partition *)place->keeper;
 }
 
-/* Set `config` and `prefetch`, add one history of each archive, and finish it where it will stay.
- * KRC_E_AMBIGUOUS: they do not make one log. */
+/*
+ * To build a partition, set `config` and `prefetch`, add one history of each archive, and finish it
+ * at its final address.  KRC_E_AMBIGUOUS: the histories do not make one log.
+ */
 int krc_archived_add(struct krc_archived_partition *partition,
                      const struct krc_manifest_history *history, krc_error *error) KRC_MUST_USE;
 int krc_archived_finish(struct krc_archived_partition *partition, krc_error *error) KRC_MUST_USE;
@@ -73,8 +83,10 @@ int krc_archived_expect(const struct krc_archived_partition *partition,
 int krc_archived_read_ahead(const struct krc_archived_partition *partition, int64_t offset,
                             krc_error *error) KRC_MUST_USE;
 
-/* For the readable files of a range, which may be none.  Lowers `range->to` to where the files of
- * another history begin, or those that are not looked up. */
+/*
+ * Plans the reading of a range's readable files; there may be no such files.  Lowers `range->to` to
+ * the first file that belongs to another history or is not looked up.
+ */
 int krc_archived_plan(const struct krc_archived_partition *partition, const krc_config *config,
                       struct krc_offset_range *range, struct krc_batches_plan *plan,
                       krc_error *error) KRC_MUST_USE;
@@ -82,14 +94,19 @@ int krc_archived_plan(const struct krc_archived_partition *partition, const krc_
 /* Whether a marker may follow this offset, by the manifest. */
 bool krc_archived_may_have_markers(const struct krc_archived_partition *partition, int64_t offset);
 
-/* The segments from the start of a range on, in the history that has its end, with their end markers.
- * They must be looked up. */
+/*
+ * Opens the segments from the start of a range on, in the history that has the range's end, with
+ * their end markers.  The files must have been looked up.
+ */
 int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partition *partition,
                           struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
 
 /* ---- Gaps ------------------------------------------------------------------------------------ */
 
-/* Whether the replay has read this offset; `*change` is the first one for which that differs. */
+/*
+ * Whether the replay has read this offset; `*change` is the next offset for which the result
+ * differs.
+ */
 bool krc_archived_was_read(const struct krc_archived_partition *partition, int64_t offset,
                            int64_t *change);
 
@@ -102,7 +119,7 @@ struct krc_archive_gap {
 /* Expired offsets after the start are a loss only for a reader that has named an offset. */
 enum krc_reader_wish { KRC_WANTS_WHAT_IS_KEPT, KRC_WANTS_EACH_OFFSET };
 
-/* What the first offsets of a range are, in which a reader has found no batch. */
+/* Classifies the first offsets of a range in which a reader has found no batch. */
 struct krc_archive_gap krc_archived_judge_gap(const struct krc_archived_partition *partition,
                                               struct krc_offset_range range,
                                               enum krc_gap_setting setting,

@@ -1,7 +1,7 @@
 /*
- * Reads the bytes of a list of files, mostly in order.  From a server it asks for pieces, and for the
- * next ones ahead of time: of the same file, of later ones, and of those that other readers are
- * expected to want.  How far it looks ahead grows with each piece that is used, so a short read
+ * Reads the bytes of a list of files, mostly in order.  From a server it requests pieces, and
+ * prefetches further pieces: of the same file, of later files, and of files that other readers are
+ * expected to need.  How far it looks ahead grows with each piece that is used, so a short read
  * fetches little.
  */
 #ifndef KRC_ARCHIVE_READING_PREFETCH_H
@@ -27,7 +27,7 @@ struct krc_extents {
 
 enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together; a few get a piece each */
 
-/* What readers in any threads share.  Begins all zero but for the mutex. */
+/* What readers in any threads share.  Starts zeroed, except for the mutex. */
 struct krc_prefetch {
     pthread_mutex_t mutex;
     size_t readers, depth; /* how many pieces each may ask for ahead */
@@ -36,10 +36,10 @@ struct krc_prefetch {
     struct krc_fetched_piece *spare; /* the first pieces of expected files */
 };
 
-/* A reader will want this file after those that were named before.  Makes no request. */
+/* Announces that a reader will need this file after those already announced.  Makes no request. */
 int krc_prefetch_expect(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,
                         krc_error *error) KRC_MUST_USE;
-/* A reader is about to begin with this file.  Asks for its first piece. */
+/* Requests the first piece of a file that a reader is about to open. */
 int krc_prefetch_begin(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,
                        krc_error *error) KRC_MUST_USE;
 void krc_prefetch_free(struct krc_prefetch *prefetch);
@@ -54,17 +54,19 @@ struct krc_fetcher {
     struct krc_buffer local;
 };
 
-/* Close it after an error, too. */
+/* Opens a fetcher.  Close it after an error, too. */
 int krc_fetcher_open(struct krc_fetcher *fetcher, struct krc_prefetch *shared,
                      struct krc_extents extents, krc_error *error) KRC_MUST_USE;
 void krc_fetcher_close(struct krc_fetcher *fetcher);
 
-/* At least one and at most `len` bytes, which the file had when it was listed.  They are valid until
- * the next call.  KRC_E_IO: they are gone. */
+/*
+ * Gets at least one and at most `len` bytes, which the file had when it was listed.  They are valid
+ * until the next call.  KRC_E_IO: the bytes no longer exist.
+ */
 int krc_fetcher_view(struct krc_fetcher *fetcher, size_t file, int64_t at, size_t len,
                      struct krc_bytes *bytes, krc_error *error) KRC_MUST_USE;
 
-/* The file's bytes before `at` would have to be fetched again. */
+/* Releases the file's bytes before `at`.  Reading them later would fetch them again. */
 void krc_fetcher_release(struct krc_fetcher *fetcher, size_t file, int64_t at);
 
 #endif

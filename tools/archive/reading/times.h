@@ -12,14 +12,17 @@ struct krc_archive_search {
     struct krc_codecs *codecs;
 };
 
-/* The offset of the first record with this timestamp or a later one; else the end.  Lost offsets may
- * have had it.  They stay inside a range that starts or ends there, so that its reader reports them. */
+/*
+ * Finds the offset of the first record with this timestamp or a later one, or else the end.  That
+ * record may have been among lost offsets.  Such offsets stay inside a range that starts or ends at
+ * the result, so that the range's reader reports them.
+ */
 enum krc_range_edge { KRC_RANGE_START, KRC_RANGE_END };
 int krc_archived_find_time(const struct krc_archive_search *search, int64_t timestamp_ms,
                            enum krc_range_edge edge, int64_t *offset,
                            krc_error *error) KRC_MUST_USE;
 
-/* The first record with the largest timestamp; -1: none has one. */
+/* Finds the first record with the largest timestamp; -1 if no record has a timestamp. */
 int krc_archived_find_newest(const struct krc_archive_search *search, int64_t *offset,
                              krc_error *error) KRC_MUST_USE;
 

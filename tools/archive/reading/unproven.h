@@ -1,6 +1,6 @@
 /*
- * What a reader of an archive cannot prove: the files that it leaves out, and whether segments have
- * lost their krc.db or never had one.
+ * Finds what a reader of an archive cannot prove: the files that it leaves out, and whether
+ * segments have lost their krc.db or never had one.
  */
 #ifndef KRC_ARCHIVE_READING_UNPROVEN_H
 #define KRC_ARCHIVE_READING_UNPROVEN_H

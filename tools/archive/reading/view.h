@@ -9,13 +9,16 @@
 #include "archive/reading/partition.h"
 
 struct krc_history_choice {
-    int32_t number; /* a partition without it takes its newest; a path outranks it */
+    int32_t number; /* a partition without this history uses its newest; a path overrides it */
     /* The partitions whose numbers count; NULL: all. */
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
     bool mixes_topics; /* only the numbers count, not the topic ids */
     bool follows_log;  /* a history gives way to its full copy, or to the next if it has expired */
-    /* Outranks all but a path; NULL, or a result of NULL: none.  It gets a partition's first history. */
+    /*
+     * Chooses a partition's history, given its first history.  Only a path overrides the choice.
+     * The function may be NULL, or return NULL to make no choice.
+     */
     const struct krc_manifest_history *(*pin)(const void *arg,
                                               const struct krc_manifest_history *first);
     const void *pin_arg;
@@ -28,7 +31,10 @@ struct krc_archive_view {
     struct krc_prefetch prefetch;
 };
 
-/* KRC_E_AMBIGUOUS: the paths have two logs of a partition.  Close it after an error, too. */
+/*
+ * Opens the view.  KRC_E_AMBIGUOUS: the paths have two logs of a partition.  Close it after an
+ * error, too.
+ */
 int krc_archive_view_open(struct krc_archive_view **view, struct krc_archives *archives,
                           const struct krc_history_choice *choice, krc_error *error) KRC_MUST_USE;
 void krc_archive_view_close(struct krc_archive_view *view); /* NULL is fine */

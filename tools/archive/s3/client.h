@@ -25,14 +25,14 @@ struct krc_s3 {
     struct krc_aws_credentials credentials;
     struct krc_strbuf encryption; /* headers for each new object */
     atomic_bool is_minio;
-    atomic_bool has_broken_names; /* one has kept failing, and no retry has helped since */
+    atomic_bool has_broken_names; /* a name has kept failing, and no retry has helped since */
 
     pthread_mutex_t mutex; /* for what follows */
     char region[KRC_AWS_REGION_SIZE];
     int64_t skew_ms;       /* by which the server's clock is ahead */
     int64_t give_up_ms;    /* when all requests end... */
     krc_error why;         /* ...with this error */
-    int64_t last_grace_ms; /* until when a success puts that off; 0: never */
+    int64_t last_grace_ms; /* until when a success postpones `give_up_ms`; 0: never */
     int64_t quiet_until_ms;
     char note[480];                      /* for the owner; "": none */
     void *sessions[KRC_CONNECTIONS_MAX]; /* that are idle */
@@ -44,7 +44,7 @@ static inline struct krc_s3 *krc_s3_of(struct krc_storage *storage)
     return (struct krc_s3 *)storage;
 }
 
-/* Makes no request.  krc_s3_close follows also after a failure. */
+/* Initialises the client without making a request.  Call krc_s3_close even after a failure. */
 int krc_s3_init(struct krc_s3 *s3, const char *url, const krc_config *config,
                 krc_error *error) KRC_MUST_USE;
 void krc_s3_close(struct krc_storage *storage);
@@ -53,10 +53,10 @@ void krc_s3_close(struct krc_storage *storage);
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why);
 void krc_s3_cancel(struct krc_storage *storage, const krc_error *why);
 
-/* A request has succeeded. */
+/* Records that a request has succeeded. */
 void krc_s3_note_progress(struct krc_s3 *s3);
 
-/* Where the bucket is: its name is in the host or in the path. */
+/* Computes the bucket's endpoint.  The bucket's name goes into the host or into the path. */
 int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_endpoint *endpoint,
                    krc_error *error) KRC_MUST_USE;
 

@@ -6,7 +6,7 @@
 
 #include "archive/s3/client.h"
 
-/* Makes no request.  krc_storage_close follows also after a failure. */
+/* Opens the storage without making a request.  Call krc_storage_close even after a failure. */
 int krc_storage_open_s3(struct krc_storage **storage, const char *url, const krc_config *config,
                         krc_error *error) KRC_MUST_USE;
 

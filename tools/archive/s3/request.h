@@ -1,6 +1,4 @@
-/*
- * One request to S3: signed, and repeated for as long as its failure may pass.
- */
+/* Signs and sends one request to S3, and retries it while its failure may be temporary. */
 #ifndef KRC_ARCHIVE_S3_REQUEST_H
 #define KRC_ARCHIVE_S3_REQUEST_H
 
@@ -11,7 +9,7 @@ struct krc_s3_request {
     const char *method;
     const char *name;                 /* NULL: the bucket itself */
     const char *doing;                /* "cannot DOING s3://..." */
-    const char *right;                /* that it needs, in IAM's words */
+    const char *right;                /* the IAM permission that it needs */
     const char *result;               /* the closing tag of a whole response; NULL: it is not XML */
     bool is_optional;                 /* one attempt is enough */
     bool ends_at_conflict;            /* a 409 is final */
@@ -25,16 +23,19 @@ struct krc_s3_request {
     struct krc_http_response response;
 };
 
-/* KRC_E_REFUSED: see `status` and `code`.  After any error, an attempt may still take effect. */
+/*
+ * Sends the request.  KRC_E_REFUSED: see `status` and `code`.  After any error, an attempt may
+ * still take effect.
+ */
 int krc_s3_send(struct krc_s3 *s3, struct krc_s3_request *request, krc_error *error) KRC_MUST_USE;
 
-/* Frees it, and returns `rc`. */
+/* Frees the request, and returns `rc`. */
 int krc_s3_request_end(struct krc_s3_request *request, int rc);
 
-/* Add them in the order of their names. */
+/* Adds a query parameter.  Parameters must be added in the order of their names. */
 void krc_s3_add_parameter(struct krc_s3_request *request, const char *name, const char *value);
 
-/* False: the response has no such header, or it does not fit. */
+/* Copies a response header.  False: the response has no such header, or it does not fit. */
 bool krc_s3_header(const struct krc_s3_request *request, const char *name, char *value,
                    size_t size);
 

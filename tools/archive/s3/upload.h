@@ -1,6 +1,6 @@
 /*
- * A staged file is an upload in parts.  These are functions of krc_storage_ops.  Full parts are sent
- * meanwhile, so `write` and `stage` wait only if too many are unsent.
+ * The functions of krc_storage_ops that stage a file as a multipart upload.  Full parts are sent in
+ * the background, so `write` and `stage` wait only if too many are unsent.
  */
 #ifndef KRC_ARCHIVE_S3_UPLOAD_H
 #define KRC_ARCHIVE_S3_UPLOAD_H

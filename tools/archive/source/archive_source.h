@@ -7,7 +7,10 @@
 #include "archive/reading/partition.h"
 #include "consumer/source/source.h"
 
-/* `place` has a keeper.  It reads nothing yet.  KRC_E_UNSUPPORTED: see krc_manifest_check_readable. */
+/*
+ * Creates the source, without reading anything yet.  `place` must have a keeper.
+ * KRC_E_UNSUPPORTED: see krc_manifest_check_readable.
+ */
 int krc_archive_source_new(struct krc_source **source, const struct krc_log_place *place,
                            const krc_config *config, struct krc_codecs *codecs,
                            krc_error *error) KRC_MUST_USE;
@@ -15,8 +18,10 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
 /* For a producer: JSON lines become larger batches, and huge records are compressed. */
 void krc_archive_source_set_codec(struct krc_source *source, int codec);
 
-/* A source will be made for this range, after those that were announced before.  `start` and `until`
- * are as in krc_assign.  Fails as that source would. */
+/*
+ * Announces that a source will be made for this range, after the ranges that were announced before.
+ * `start` and `until` are as in krc_assign.  Fails as that source would.
+ */
 int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, int64_t until,
                               krc_error *error) KRC_MUST_USE;
 
