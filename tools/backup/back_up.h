@@ -1,6 +1,4 @@
-/*
- * krc_back_up as one round of krc_run_backup (backup/run/).
- */
+/* Runs krc_back_up as one round of krc_run_backup (backup/run/). */
 #ifndef KRC_BACKUP_BACK_UP_H
 #define KRC_BACKUP_BACK_UP_H
 
@@ -20,7 +18,10 @@ struct krc_backup_round {
     enum krc_point_outcome point; /* the result */
 };
 
-/* `config` is that of a backup (krc_runs_as_backup).  Losses of earlier runs are left to the caller. */
+/*
+ * Runs one round.  `config` must be a backup's configuration (krc_runs_as_backup).  Losses of
+ * earlier runs are left to the caller.
+ */
 int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
                       struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
 

@@ -13,7 +13,7 @@ struct krc_topic_memo {
     bool is_purged;           /* krc_saved_is_purged */
 };
 
-/* What one call leaves for the next.  Set the first two; the rest begins as zero. */
+/* What one call leaves for the next.  Set `own_group` and `is_provisional`, and zero the rest. */
 struct krc_save_memory {
     const char *own_group;         /* which is not saved; NULL: none */
     bool is_provisional;           /* a later call decides what the backup lacks */
@@ -23,11 +23,11 @@ struct krc_save_memory {
     size_t count;
 };
 
-/* A topic that has not changed costs no request to the storage. */
+/* Saves settings and groups.  A topic that has not changed costs no request to the storage. */
 int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_options *options,
                           struct krc_save_memory *memory, krc_error *error) KRC_MUST_USE;
 
-/* NULL: it was not saved. */
+/* Returns what is remembered of a topic, or NULL if it was not saved. */
 struct krc_topic_memo *krc_save_memo(const struct krc_save_memory *memory, const char *topic);
 
 /* Lets the next call look at all files. */

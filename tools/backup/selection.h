@@ -7,7 +7,7 @@
 #include "admin/options.h"
 #include "archive/manifest.h"
 
-/* KRC_E_NOT_FOUND: none of the manifests has a selected topic or partition. */
+/* Fails with KRC_E_NOT_FOUND if none of the manifests has a selected topic or partition. */
 int krc_check_archived(const krc_options *options, const char *archive,
                        struct krc_manifest *const *manifests, size_t count,
                        krc_error *error) KRC_MUST_USE;

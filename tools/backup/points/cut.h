@@ -49,13 +49,15 @@ static inline int64_t *krc_ends_at(const struct krc_evidence *evidence, int look
 
 enum krc_cut {
     KRC_CUT_NONE,  /* nothing shows where a transaction of `*producer` ends; more looks may */
-    KRC_CUT_LATER, /* transactions may be in it that have ended after the first look */
+    KRC_CUT_LATER, /* the cut may include transactions that ended after the first look */
     KRC_CUT_AT_FIRST_LOOK,
 };
 
-/* Sets `is_in` for whole transactions: all that were committed before the first question to the
- * coordinators, and with each of them those whose records or offsets it has built on.
- * Returns enum krc_cut. */
+/*
+ * Sets `is_in` for whole transactions: all that were committed before the first request to the
+ * coordinators, and the transactions whose records or offsets they depend on.  Returns enum
+ * krc_cut.
+ */
 int krc_find_cut(struct krc_evidence *evidence, int64_t *producer, krc_error *error) KRC_MUST_USE;
 
 #endif

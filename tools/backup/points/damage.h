@@ -1,13 +1,11 @@
-/*
- * Offsets that an archive should have, but cannot give.
- */
+/* Lists the offsets that an archive should have, but cannot deliver. */
 #ifndef KRC_BACKUP_POINTS_DAMAGE_H
 #define KRC_BACKUP_POINTS_DAMAGE_H
 
 #include "archive/manifest.h"
 
 enum krc_damage_cause {
-    KRC_DAMAGED_FILE, /* or a missing one; a repair may mend that */
+    KRC_DAMAGED_FILE, /* or a missing file; a repair may fix it */
     KRC_LOST_FILE,    /* a repair is about to record them as lost */
     KRC_LOST_OFFSETS, /* the manifest has recorded them as lost */
     KRC_UNPUBLISHED,  /* a backup is just writing their file, or was killed then */
@@ -29,7 +27,7 @@ struct krc_damage_list {
     struct krc_arena texts;
 };
 
-/* Copies the texts. */
+/* Adds a range, and copies its texts. */
 int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range,
                    krc_error *error) KRC_MUST_USE;
 

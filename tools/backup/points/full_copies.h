@@ -1,6 +1,6 @@
 /*
- * Which compacted partitions a backup saves anew.  One round finds them as it publishes a point, and the
- * next gives each a new history.  No I/O.
+ * Decides which compacted partitions a backup saves again in full.  One round finds them as it
+ * publishes a point, and the next round gives each a new history.  No I/O.
  */
 #ifndef KRC_BACKUP_POINTS_FULL_COPIES_H
 #define KRC_BACKUP_POINTS_FULL_COPIES_H
@@ -9,7 +9,7 @@
 
 #include "backup/points/point.h"
 
-/* Set the first two; the rest begins as zero. */
+/* Set `every_ms` and `before_ms`, and zero the rest. */
 struct krc_full_copies {
     int64_t every_ms;
     int64_t before_ms; /* later copies are never due, so that a run can end */
@@ -22,11 +22,11 @@ struct krc_full_copies {
 void krc_point_date_copy(const struct krc_saved_point *point, struct krc_point_log *log,
                          const struct krc_saved_point *last, bool is_anew);
 
-/* 1: the log gets a new copy; 0: it needs none. */
+/* Checks whether the log is due for a new full copy.  Returns 1 or 0. */
 int krc_full_copies_check(struct krc_full_copies *copies, const struct krc_saved_point *point,
                           const struct krc_point_log *log, krc_error *error) KRC_MUST_USE;
 
-/* Between two rounds.  False: no copy is due. */
+/* Begins the copies that are due; call it between two rounds.  Returns false if no copy is due. */
 bool krc_full_copies_begin(struct krc_full_copies *copies);
 
 void krc_full_copies_free(struct krc_full_copies *copies);

@@ -1,6 +1,6 @@
 /*
- * Finds the points at which topics were deleted or recreated.  Topic ids never return, so both searches
- * bisect, and load few points.
+ * Finds the points at which topics were deleted or recreated.  Topic ids are never reused, so both
+ * searches bisect, and load few points.
  */
 #ifndef KRC_BACKUP_POINTS_GONE_TOPICS_H
 #define KRC_BACKUP_POINTS_GONE_TOPICS_H
@@ -8,13 +8,14 @@
 #include "archive/manifest.h"
 #include "backup/points/point.h"
 
-/* Replaces the point by the logs of the last one up to this id that has the topic.  It passes only points
- * that omit topics, which were hidden or excluded.  The point is empty if there is none. */
+/*
+ * Loads the logs of the last point up to `highest` that has the topic.  The search skips only
+ * points that omit hidden or excluded topics.  If it finds nothing, `point` is empty.
+ */
 int krc_load_last_with_topic(struct krc_saved_point *point, struct krc_storage *storage,
                              int64_t highest, const char *topic, krc_error *error) KRC_MUST_USE;
 
-/* A topic that an earlier point has, and the newest one does not, or only under another id, or
- * truncated. */
+/* A topic of an earlier point that is missing, recreated or truncated in the newest point. */
 struct krc_gone_topic {
     const char *name; /* in the manifest's memory */
     enum { KRC_TOPIC_WAS_DELETED, KRC_TOPIC_WAS_RECREATED, KRC_TOPIC_WAS_TRUNCATED } fate;
@@ -28,15 +29,18 @@ struct krc_gone_topics {
     size_t count;
 };
 
-/* Adds the selected ones.  Of several topics of one name, it takes the last that had
- * records; a truncation of the present one is a further entry.  Free the list after an error, too. */
+/*
+ * Adds the selected topics that are gone.  Of several topics of one name, it takes the last that
+ * had records; a truncation of the current topic is a further entry.  Free the list after an error,
+ * too.
+ */
 int krc_find_gone_topics(struct krc_gone_topics *gone, const struct krc_manifest *manifest,
                          const struct krc_saved_point *newest,
                          bool (*selects)(const void *selection, const char *topic,
                                          int32_t partition),
                          const void *selection, krc_error *error) KRC_MUST_USE;
 
-/* Only a deleted or recreated one. */
+/* Looks up a deleted or recreated topic by name.  Truncated topics are ignored. */
 const struct krc_gone_topic *krc_gone_topic_named(const struct krc_gone_topics *gone,
                                                   const char *name);
 
@@ -48,14 +52,23 @@ struct krc_point_topics {
     char *gone;      /* the result: names with commas between them, to be freed; NULL: none */
 };
 
-/* Equal for two points if no topic has come or gone between them.  0: its logs are not loaded. */
+/*
+ * Returns a digest that is equal for two points if no topic has come or gone between them. 0: the
+ * point's logs are not loaded.
+ */
 uint64_t krc_digest_of_topics(const struct krc_saved_point *point);
 
-/* `points`: the newest first.  Gives each the topics that have gone since the one before. */
+/*
+ * Sets each point's `gone` to the topics that have gone since the previous point.  `points` is
+ * sorted newest first.
+ */
 int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct krc_storage *storage,
                          krc_error *error) KRC_MUST_USE;
 
-/* The last point with a topic that the newest one lacks, kept for all of its partitions.  `topic` begins as "". */
+/*
+ * The last point with a topic that the newest point lacks, cached for all of the topic's
+ * partitions.  `topic` begins as "".
+ */
 struct krc_earlier_point {
     struct krc_storage *storage;
     const char *topic;

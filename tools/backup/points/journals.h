@@ -1,6 +1,7 @@
 /*
- * What the members of a group have made durable in their bucket.  Only a journal proves that.  The
- * group's offsets, which anybody may set, only say when it is worth reading again.
+ * Tracks what the members of a group have made durable in their bucket.  Only a journal proves
+ * durability.  The group's offsets, which anybody may set, only say when a journal is worth reading
+ * again.
  */
 #ifndef KRC_BACKUP_POINTS_JOURNALS_H
 #define KRC_BACKUP_POINTS_JOURNALS_H
@@ -8,7 +9,7 @@
 #include "backup/points/point.h"
 #include "replay/supervisor.h"
 
-/* Set the first three; the rest begins as zero. */
+/* Set `group`, `config` and `newest`, and zero the rest. */
 struct krc_watched_journals {
     const char *group;
     const krc_config *config;
@@ -18,18 +19,22 @@ struct krc_watched_journals {
     struct krc_partition_map by_name;
 };
 
-/* Reads the journals of the point's logs that are unknown, or may have moved toward it.  `offsets`
- * are the group's; NULL: any may have moved. */
+/*
+ * Reads the journals of the point's logs that are unknown, or may have advanced toward the point.
+ * `offsets` are the group's; NULL: any journal may have advanced.
+ */
 int krc_journals_read(struct krc_watched_journals *journals, struct krc_storage *storage,
                       const struct krc_saved_point *point, const krc_committed_list *offsets,
                       krc_error *error) KRC_MUST_USE;
 
-/* A log may have been truncated, and its owner may not have noticed.  Asks the leaders that are newer
- * than a journal's last record whether they have that. */
+/*
+ * Asks each leader that is newer than a journal's last record whether it has that record.  A log
+ * may have been truncated without the journal's owner noticing.
+ */
 int krc_journals_validate(struct krc_watched_journals *journals, krc *handle,
                           const struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
 
-/* Its `to` is -1 unless the journal is known to be of that log. */
+/* Returns what is durable of a log.  `to` is -1 unless the journal is known to be this log's. */
 struct krc_durable krc_journals_report(const struct krc_watched_journals *journals,
                                        const struct krc_point_log *log);
 

@@ -1,6 +1,6 @@
 /*
- * Whether a restore point is good, which means that it restores with status 0.  All commands ask here,
- * and differ only in the evidence that they have gathered.  No I/O.
+ * Decides whether a restore point is good, which means that it restores with status 0.  All
+ * commands use this module, and differ only in the evidence that they have gathered.  No I/O.
  */
 #ifndef KRC_BACKUP_POINTS_JUDGE_H
 #define KRC_BACKUP_POINTS_JUDGE_H
@@ -12,11 +12,11 @@
 /* What an archive has of a point's log. */
 struct krc_found_log {
     const struct krc_manifest_history *history; /* NULL: no manifest describes it */
-    int64_t end;                                /* KRC_NO_END: unknown; or: */
+    int64_t end;                                /* KRC_NO_END: unknown; or KRC_NO_LOG */
 };
 enum { KRC_NO_LOG = -1 }; /* a point restores an empty log all the same */
 
-/* All zero: only the point itself, in all its topics. */
+/* What a point is judged by.  All zero: only by the point itself, in all its topics. */
 struct krc_point_evidence {
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
@@ -48,17 +48,19 @@ struct krc_flaw {
     const char *reason;                     /* of a doubt */
 };
 
-/* Passes each flaw, until `each` returns other than 0; returns that. */
+/* Passes each flaw of the point to `each`.  Stops at the first nonzero result, and returns it. */
 typedef int krc_flaw_fn(void *arg, const struct krc_flaw *flaw);
 int krc_judge_point(const struct krc_saved_point *point, const struct krc_point_evidence *evidence,
                     krc_flaw_fn *each, void *arg);
 
-/* If it is not, `first` gets a flaw. */
+/* Whether the point is good.  If not, `first` gets a flaw. */
 bool krc_point_is_good(const struct krc_saved_point *point,
                        const struct krc_point_evidence *evidence, struct krc_flaw *first);
 
-/* Whether it has a log, offsets or a published file that the manifest lacks.  A running backup may then have
- * saved it since, so load the manifest again before you judge. */
+/*
+ * Whether the point has a log, offsets or a published file that the manifest lacks.  A running
+ * backup may then have saved the point since, so load the manifest again before you judge.
+ */
 bool krc_point_is_ahead(const struct krc_saved_point *point,
                         const struct krc_point_evidence *evidence);
 
@@ -68,7 +70,7 @@ bool krc_point_supersedes(const struct krc_saved_point *later,
 
 /* ---- flaws.c --------------------------------------------------------------------------------- */
 
-/* A sentence, with the cure. */
+/* A sentence that describes a flaw and its cure. */
 struct krc_flaw_text {
     char text[1024];
 };

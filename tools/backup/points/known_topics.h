@@ -1,6 +1,7 @@
 /*
- * The topics of an archive, and why a point lacks some.  In a cluster's list of topics, one that may not
- * be described looks like a deleted one; only a request that names it tells them apart.
+ * Tracks the topics of an archive, and finds out why a point lacks some of them.  In a cluster's
+ * list of topics, a topic that we may not describe looks like a deleted topic; only a request that
+ * names it tells them apart.
  */
 #ifndef KRC_BACKUP_POINTS_KNOWN_TOPICS_H
 #define KRC_BACKUP_POINTS_KNOWN_TOPICS_H
@@ -8,7 +9,7 @@
 #include "backup/points/point.h"
 #include "consumer/driver/client.h"
 
-/* Set the first two, or none; the rest begins as zero. */
+/* Set both `expects` and `arg`, or neither, and zero the rest. */
 struct krc_known_topics {
     /* Whether a point needs a topic of earlier runs.  With this, deleted topics also get their ids. */
     bool (*expects)(void *arg, const char *topic, bool is_internal);
@@ -24,7 +25,7 @@ struct krc_known_topics {
 int krc_known_topics_count(struct krc_known_topics *known_topics,
                            const struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
 
-/* Gives the point its deleted topics, and doubts those that it should have, but lacks. */
+/* Adds the deleted topics to the point, and a doubt for each topic that it wrongly lacks. */
 int krc_known_topics_explain(struct krc_known_topics *known_topics, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error) KRC_MUST_USE;

@@ -1,6 +1,4 @@
-/*
- * What a restore point needs of an archive, over all histories.  No I/O.
- */
+/* Computes what a restore point needs of an archive, over all histories.  No I/O. */
 #ifndef KRC_BACKUP_POINTS_NEEDS_H
 #define KRC_BACKUP_POINTS_NEEDS_H
 
@@ -8,21 +6,25 @@
 #include "backup/points/point.h"
 #include "base/bytes.h"
 
-/* The history that a log of a point ends in; NULL: the manifest has none. */
+/* Returns the history that a point's log ends in, or NULL if the manifest lacks it. */
 const struct krc_manifest_history *krc_history_of_log(const struct krc_manifest *manifest,
                                                       const struct krc_point_log *log);
 
-/* The offsets that the cluster had at the point.  A restore also reads the earlier ones that the archive
- * still has, but does not miss those that have expired, or were never saved. */
+/*
+ * Returns the offsets that the cluster had at the point.  A restore also reads earlier offsets that
+ * the archive still has, but it is no loss if those have expired or were never saved.
+ */
 struct krc_offset_range krc_log_needs(const struct krc_point_log *log);
 
-/* The part of those that is in one history, which may be empty.  False: the point does not read that
- * history. */
+/*
+ * Gets the part of krc_log_needs that is in one history; it may be empty.  False: the point does
+ * not read that history.
+ */
 bool krc_point_needs_of(const struct krc_saved_point *point,
                         const struct krc_manifest_history *history,
                         struct krc_offset_range *offsets);
 
-/* The point needs no offset of the history below the result. */
+/* Returns the offset below which the point needs nothing of the history. */
 int64_t krc_point_floor(const struct krc_saved_point *point,
                         const struct krc_manifest_history *history);
 

@@ -18,7 +18,7 @@ struct krc_observed_memory {
     size_t log_count, piece_count;
 };
 
-/* Set the first three; the rest begins as zero. */
+/* Set `handle`, `point` and `error`, and zero the rest. */
 struct krc_observer {
     krc *handle; /* in read_uncommitted, with all topics loaded */
     const struct krc_saved_point *point;
@@ -50,30 +50,41 @@ struct krc_observer {
 int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions) KRC_MUST_USE;
 void krc_observer_free(struct krc_observer *o);
 
-/* Forgets all looks, and takes a first one; takes more, until there are so many. */
+/*
+ * The first function discards all looks, and takes a new first look.  The second takes more looks
+ * until there are `looks` in total.
+ */
 int krc_observer_look_anew(struct krc_observer *o) KRC_MUST_USE;
 int krc_observer_look_until(struct krc_observer *o, int looks) KRC_MUST_USE;
 
 /* Reads the logs up to the last look. */
 int krc_observer_read(struct krc_observer *o) KRC_MUST_USE;
 
-/* Right after krc_observer_begin; and once a point is taken.  Both replace what the memory has. */
+/*
+ * Call the first function right after krc_observer_begin, and the second once a point is taken.
+ * Both replace the contents of `memory`.
+ */
 int krc_observer_recall(struct krc_observer *o, struct krc_observed_memory *memory) KRC_MUST_USE;
 int krc_observer_remember(const struct krc_observer *o,
                           struct krc_observed_memory *memory) KRC_MUST_USE;
 void krc_observed_memory_free(struct krc_observed_memory *memory);
 
-/* Once the point has its ends: gives its logs the batches behind open transactions, as far as these
- * bytes suffice. */
+/*
+ * Copies the batches behind open transactions into the point's logs, up to `bytes` in total.  The
+ * point must have its end offsets.
+ */
 int krc_observer_copy_tails(const struct krc_observer *o, struct krc_saved_point *point,
                             size_t bytes) KRC_MUST_USE;
 
-/* The first queries are those of the point's logs.  The offset of an unseen one is -1. */
+/*
+ * Runs offset queries, which begin with one for each of the point's logs.  A log that `is_unseen`
+ * is not queried, and gets the offset -1.
+ */
 int krc_ask_seen_logs(krc *handle, const struct krc_saved_point *point,
                       struct krc_offset_query *queries, size_t count,
                       krc_error *error) KRC_MUST_USE;
 
-/* The first error of any query is that of all. */
+/* Runs offset queries, and fails with the first error of any query. */
 int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
                          krc_error *error) KRC_MUST_USE;
 

@@ -15,7 +15,10 @@ static inline bool krc_was_begun_by_backup(const struct krc_manifest *m)
     return m->settings.is_backup;
 }
 
-/* Also true if a replay began it and a backup has continued it.  May search the whole listing. */
+/*
+ * Like krc_was_begun_by_backup, but also true if a replay began the archive and a backup has
+ * continued it.  May search the whole listing.
+ */
 static inline bool krc_is_run_by_backup(const struct krc_manifest *m)
 {
     if (krc_was_begun_by_backup(m))

@@ -13,7 +13,8 @@
 #include "kafka/records/batch.h"
 
 #define KRC_POINTS "_krc/points/"
-#define KRC_NEWEST_POINT "_krc/newest-point"  /* has its name, so that a reader notices its loss */
+/* Names the newest point, so that a reader notices its loss. */
+#define KRC_NEWEST_POINT "_krc/newest-point"
 #define KRC_RUNS "_krc/runs/"                 /* backup/points/run_record.h */
 #define KRC_LAST_POINT INT64_C(9999999999999) /* the highest id */
 
@@ -21,7 +22,7 @@ struct krc_point_log {
     const char *topic;
     int32_t partition;
     struct krc_uuid topic_id;
-    int32_t history, leader_epoch; /* none of its records is of a later one; -1: unknown */
+    int32_t history, leader_epoch; /* no record has a later leader epoch; -1: unknown */
     int64_t until;                 /* it has the committed records before this offset, except: */
     struct krc_later_txns {
         int64_t producer, from;
@@ -29,12 +30,17 @@ struct krc_point_log {
     size_t later_count;
 
     int64_t absent;           /* offsets that were compacted before the archive got to them */
-    bool may_lack_tombstones; /* among those, for keys that it has */
-    /* While its settings are hidden: the longest time between two looks that has left a gap; 0: none has. */
+    bool may_lack_tombstones; /* the `absent` offsets may have had tombstones for saved keys */
+    /*
+     * While the topic's settings are hidden: the longest time between two checks of the log during
+     * which a gap appeared; 0: no gap has appeared.
+     */
     int64_t unchecked_ms;
 
-    /* A replay stops at an open transaction.  The point's batches from there on; empty: the archive
-     * has them all. */
+    /*
+     * The point's batches from the first open transaction on, where a replay stops.  Empty if the
+     * archive has all batches.
+     */
     struct krc_buffer tail;
     int64_t tail_from;
 
@@ -43,14 +49,14 @@ struct krc_point_log {
     int32_t partitions; /* how many its topic had; 0: unknown */
     int64_t copied_ms;  /* of a compacted log: when it was last saved in full; 0: unknown */
 
-    /* Only until it is saved: */
+    /* These fields are not saved with the point: */
     int64_t stable;      /* the last stable offset when the point was begun */
     int64_t read_before; /* how far a backup had read it by then; 0: unknown */
     bool are_settings_refused;
     bool is_unseen; /* its topic is in trouble, so the proof leaves it out */
 };
 
-/* How far the point needs the archive. */
+/* Returns the offset up to which the point needs the archive. */
 static inline int64_t krc_point_needs(const struct krc_point_log *log)
 {
     return log->tail.len > 0 ? log->tail_from : log->until;
@@ -73,7 +79,7 @@ static inline bool krc_is_every_topic(const char *topic)
 /* Why a point is not proven in one topic, or in KRC_EVERY_TOPIC. */
 struct krc_doubt {
     const char *topic, *reason;
-    bool is_curable; /* only until it is saved: a new point may well be rid of it */
+    bool is_curable; /* a new point may not have this doubt; not saved */
 };
 
 /* A topic of the archive that the cluster no longer had. */
@@ -82,14 +88,16 @@ struct krc_deleted_topic {
     struct krc_uuid id; /* zero: unknown */
 };
 
-/* The widest of a point's doubts.  Below the last, the records of the topics without a doubt of their own
- * are consistent with each other. */
+/*
+ * The widest of a point's doubts.  Unless it is KRC_DOUBTS_ALL, the records of the topics without a
+ * doubt of their own are consistent with each other.
+ */
 enum krc_doubt_scope { KRC_DOUBTS_TOPICS, KRC_DOUBTS_GROUPS, KRC_DOUBTS_ALL };
 
 /* All zero: empty. */
 struct krc_saved_point {
     int64_t id, time_ms;
-    int64_t taking_ms; /* only until it is saved: it was begun so long before its time */
+    int64_t taking_ms; /* how long before `time_ms` the point was begun; not saved */
     char reason[400];  /* a summary of its doubts; "": it is proven to be consistent */
     enum krc_doubt_scope scope;
     struct krc_doubt *doubts;
@@ -106,20 +114,23 @@ struct krc_saved_point {
     struct krc_arena texts;
 };
 
-/* Copies the topic's name.  1: it has that partition already. */
+/* Adds a log, and copies the topic's name.  Returns 1 if the point already has the partition. */
 int krc_point_add_log(struct krc_saved_point *point, struct krc_point_log log,
                       krc_error *error) KRC_MUST_USE;
 const struct krc_point_log *krc_point_find_log(const struct krc_saved_point *point,
                                                const char *topic, int32_t partition);
 void krc_saved_point_free(struct krc_saved_point *point); /* it is empty again */
 
-/* Whether it doubts each topic that it should have had, but lacks.  Points of 6632b9bf do not. */
+/*
+ * Whether the point has a doubt for each topic that it should have had, but lacks.  Points written
+ * by release 6632b9bf do not.
+ */
 static inline bool krc_point_knows_what_it_lacks(const struct krc_saved_point *point)
 {
     return point->log_count > 0 && (point->logs->start >= 0 || point->logs->partitions > 0);
 }
 
-/* NULL: unknown. */
+/* Returns the settings of a log's topic, or NULL if they are unknown. */
 const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point *point,
                                                     const struct krc_point_log *log);
 bool krc_is_log_compacted(const struct krc_saved_point *point, const struct krc_point_log *log);
@@ -129,8 +140,11 @@ int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topi
 const struct krc_deleted_topic *krc_point_find_deleted(const struct krc_saved_point *point,
                                                        const char *topic);
 
-/* A topic keeps its first doubt.  One about all topics hides no other, because each has its own
- * consequence: applications may repeat records, or skip them, or lack their offsets. */
+/*
+ * Adds a doubt.  A topic keeps its first doubt.  A doubt about all topics hides no other doubt,
+ * because each has its own consequence: applications may repeat records, or skip them, or lack
+ * their offsets.
+ */
 enum krc_curability { KRC_LASTING, KRC_CURABLE };
 void krc_point_add_doubt(struct krc_saved_point *point, enum krc_doubt_scope scope,
                          const char *topic, enum krc_curability curability, const char *format, ...)
@@ -146,7 +160,7 @@ static inline bool krc_point_is_doubted_whole(const struct krc_saved_point *poin
     return point->scope != KRC_DOUBTS_TOPICS;
 }
 
-/* The doubt that names this topic; NULL: none does. */
+/* Returns the reason of the doubt that names this topic, or NULL. */
 const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *topic);
 
 static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, const char *topic)
@@ -154,7 +168,7 @@ static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, c
     return !krc_point_is_doubted_whole(point) && krc_point_doubt_of(point, topic) == NULL;
 }
 
-/* Leaves the topics with a doubt out of the proof.  Returns how many logs that are new. */
+/* Leaves the topics with a doubt out of the proof.  Returns how many logs are newly left out. */
 size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point);
 
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
@@ -162,7 +176,10 @@ bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch
 /* Whether a whole batch begins at this byte. */
 bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batch_header *header);
 
-/* Only the first call for a producer counts. */
+/*
+ * Leaves a producer's transactional batches from an offset on out of the point.  Only the first
+ * call for a producer counts.
+ */
 int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later,
                         krc_error *error) KRC_MUST_USE;
 
@@ -171,21 +188,30 @@ int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later,
 struct krc_point_name {
     char text[sizeof KRC_POINTS + 48];
 };
-/* A listing begins with the newest. */
+/* Returns the name of a point's file.  The names sort newest first. */
 struct krc_point_name krc_point_name(int64_t id);
 
-/* 0: it is not the name of a point. */
+/* Returns the id in the name of a point's file, or 0 for any other name. */
 int64_t krc_point_id_of(const char *name);
 
-/* Only the first line has the id and the time.  Free the text after an error, too. */
+/*
+ * Formats a point's file.  Only the first line has the id and the time.  Free the text after an
+ * error, too.
+ */
 int krc_point_print(const struct krc_saved_point *point, char **text,
                     krc_error *error) KRC_MUST_USE;
 
-/* 1: loaded; 0: there is no such file.  Errors name it.  Free the point after one, too. */
+/*
+ * Loads a point.  Returns 1, or 0 if its file does not exist.  Errors name the file.  Free the
+ * point after an error, too.
+ */
 int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                    krc_error *error) KRC_MUST_USE;
 
-/* Where each byte is a download, it reads no more than this, and then cannot check the checksum. */
+/*
+ * The part of a point to load.  From a server, only this part is downloaded, so the checksum cannot
+ * be checked.  A local point is always loaded in full.
+ */
 enum krc_point_part {
     KRC_POINT_HEAD, /* id, time and doubts */
     KRC_POINT_LOGS, /* all but the offsets; it also checks the end of the file */
@@ -193,7 +219,10 @@ enum krc_point_part {
 int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                         enum krc_point_part part, krc_error *error) KRC_MUST_USE;
 
-/* KRC_POINT_LOGS, for a search.  0: it is gone or damaged, which others report.  It is empty then. */
+/*
+ * Loads KRC_POINT_LOGS for a search.  Returns 0 and leaves the point empty if its file is gone or
+ * damaged, which other code reports.
+ */
 int krc_point_try_logs(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                        krc_error *error) KRC_MUST_USE;
 

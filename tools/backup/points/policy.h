@@ -8,7 +8,7 @@
 
 extern const struct krc_replay_policy krc_backup_policy;
 
-/* This is about the current run.  origin.h says whether an archive is a backup. */
+/* Whether the current run is a backup. origin.h says whether an archive is a backup. */
 static inline bool krc_runs_as_backup(const krc_config *config)
 {
     return config->policy == &krc_backup_policy;

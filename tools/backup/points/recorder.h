@@ -1,9 +1,10 @@
 /*
  * Takes restore points beside a replay, and holds each back until the replay has made its records
- * durable.  Any thread may call the functions krc_recorder_note...; the other calls come from one at a
- * time.
+ * durable.  Any thread may call the functions krc_recorder_note...; the other calls come from one
+ * thread at a time.
  *
- * Each member of a group has a recorder, which goes by the journals of all.  None of them leads.
+ * Each member of a group has a recorder, which uses the journals of all members.  No recorder is a
+ * leader.
  */
 #ifndef KRC_BACKUP_POINTS_RECORDER_H
 #define KRC_BACKUP_POINTS_RECORDER_H
@@ -14,42 +15,45 @@
 
 struct krc_recorder;
 
-/* For this long, no unproven point replaces a follower's proven one. */
+/* For this long, no unproven point replaces a follower's proven point. */
 enum { KRC_UNPROVEN_AFTER_MS = 60 * 1000 };
 
 struct krc_recorder_options {
     const char *to;
     bool follows; /* so the replay also takes partitions that appear */
     bool (*covers)(void *arg, const struct krc_partition *partition);
-    /* Whether it would cover this one, too, if it began now.  NULL: no. */
+    /* Whether the replay would cover this partition if it began now.  NULL means no. */
     bool (*wants)(void *arg, const struct krc_partition *partition);
     void (*warn)(void *arg, const krc_error *what);
     void *arg;
     const char *group; /* whose members share the replay; NULL: none */
     krc_stats *stats;
 
-    /* For krc_run_backup, where trouble in one topic casts doubt on that alone: */
+    /* For krc_run_backup, where trouble in one topic casts doubt on that topic alone: */
     bool may_retake; /* a point that another round may cure is not saved */
     void (*has_published)(void *arg, int64_t id, int64_t time_ms, bool is_proven); /* NULL: none */
     struct krc_confirmation confirmed;   /* before this recorder */
     struct krc_full_copies *full_copies; /* NULL: no later round makes any */
 };
 
-/* It copies the configuration, with its interrupt.  Free it after an error, too; NULL is fine. */
+/*
+ * Creates a recorder with a copy of the configuration, including its interrupt.  Free it after an
+ * error, too; freeing NULL is allowed.
+ */
 int krc_recorder_new(struct krc_recorder **recorder, const krc_config *config,
                      struct krc_recorder_options options, krc_error *error) KRC_MUST_USE;
 void krc_recorder_free(struct krc_recorder *recorder);
 
 void krc_recorder_note(struct krc_recorder *recorder, const struct krc_durable *durable);
 
-/* The replay has given up the partition that this names. */
+/* Records that the replay has given up the partition that `failure` names. */
 void krc_recorder_note_failure(struct krc_recorder *recorder, const krc_error *failure);
 
-/* The replay cannot read or write this topic for now.  Without a reason, it goes on. */
+/* Records that the replay cannot read or write this topic for now.  A NULL `why` ends the pause. */
 void krc_recorder_note_pause(struct krc_recorder *recorder, const char *topic,
                              const krc_error *why);
 
-/* Before the last point.  From now on, the pause of a topic counts as lasting. */
+/* Makes every pause of a topic count as lasting from now on.  Call it before the last point. */
 void krc_recorder_prepare_last(struct krc_recorder *recorder);
 
 /* When the replay has last read something, by the monotonic clock; 0: not yet. */
@@ -58,10 +62,13 @@ int64_t krc_recorder_read_ms(const struct krc_recorder *recorder);
 /* How long a follower waits for the records of a point. */
 int64_t krc_recorder_patience_ms(const struct krc_recorder *recorder);
 
-/* The point waits only if it is proven, or no proven one is recent. */
+/*
+ * Takes a point, and queues it for publishing.  An unproven point is dropped if a proven point is
+ * recent, unless the backup is ending.
+ */
 int krc_recorder_take(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
-/* Grows when a point has a partition that is new, or recreated. */
+/* Returns a counter that grows when a point has a partition that is new, or recreated. */
 size_t krc_recorder_topic_changes(const struct krc_recorder *recorder);
 
 /* Learns how far the members of a group are now, as krc_recorder_take does. */
@@ -72,10 +79,10 @@ int krc_recorder_read_journals(struct krc_recorder *recorder, krc_error *error) 
 int krc_recorder_await_stable(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
 enum krc_point_outcome {
-    KRC_POINT_NONE, /* is durable yet */
+    KRC_POINT_NONE, /* no point is durable yet */
     KRC_POINT_PROVEN,
     KRC_POINT_UNPROVEN, /* the error says why */
-    KRC_POINT_SPOILED,  /* the same, but with `may_retake` it is not saved */
+    KRC_POINT_SPOILED,  /* unproven, and not saved because of `may_retake` */
     KRC_POINT_AWAITED,  /* only of a schedule: it waits for other members of the group */
 };
 
@@ -84,12 +91,17 @@ int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MU
 
 bool krc_recorder_has_waiting(const struct krc_recorder *recorder);
 
-/* KRC_E_BUSY: no point has become durable, although one was taken this long ago; or none will,
- * because the replay has given up a partition. */
+/*
+ * Fails with KRC_E_BUSY if no point has become durable, although one was taken `patience_ms` ago;
+ * or if no point ever will, because the replay has given up a partition.
+ */
 int krc_recorder_check_waiting(struct krc_recorder *recorder, int64_t patience_ms,
                                krc_error *error) KRC_MUST_USE;
 
-/* Tells later restores why the archive has no point from this time on, unless it has one. */
+/*
+ * Records for later restores why the archive has no point from `since_ms` on.  Does nothing if it
+ * has such a point.
+ */
 int krc_recorder_admit_lack(struct krc_recorder *recorder, int64_t since_ms, const krc_error *why,
                             krc_error *error) KRC_MUST_USE;
 

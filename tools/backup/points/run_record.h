@@ -34,29 +34,30 @@ struct krc_archive_size {
     int64_t lasting_bytes; /* without the records of runs; 0: unknown */
 };
 
-/* What has failed a run, and so what cures that. */
+/* Why a run has failed, which determines the cure. */
 enum krc_failure_cause {
-    KRC_FAILED_RUN,     /* only another run */
-    KRC_FAILED_ARCHIVE, /* damaged metadata: a repair, too */
-    KRC_FAILED_POINT,   /* nothing but flaws of its point: whatever makes that good */
+    KRC_FAILED_RUN,     /* cured only by another run */
+    KRC_FAILED_ARCHIVE, /* damaged metadata; a repair cures it, too */
+    KRC_FAILED_POINT,   /* only its point has flaws; cured once the point is good */
 };
 
-/* All zero: there is none.  Times are milliseconds since 1970. */
+/* All zero: no record.  Times are milliseconds since 1970. */
 struct krc_run_record {
     int64_t written_ms;
     int64_t begun_ms, ended_ms; /* 0: it has not ended */
-    char machine[160];          /* on which `process` names it */
+    char machine[160];          /* where `process` identifies the run */
     int64_t process;
     char failure[1024]; /* of this run, or else of the one before; "": none */
     enum krc_failure_cause cause;
-    int64_t mended_ms; /* when a repair took this run's failure away; 0: none has */
-    int64_t point;     /* the last proven one */
+    int64_t mended_ms; /* when a repair cleared this run's failure; 0: never */
+    int64_t point;     /* the last proven point */
     int64_t
-        confirmed_ms; /* when the cluster was last like it; without one, the first run's start */
+        /* When the cluster last matched `point`; without a point, the first run's start. */
+        confirmed_ms;
     int64_t oldest_point;
     struct krc_archive_size size;
     struct krc_loss_tally reported; /* the losses for which a run has failed already */
-    char loss[1024];                /* the last one that a run or a repair has found; "": none */
+    char loss[1024];                /* the last loss that a run or a repair has found; "": none */
     int64_t loss_ms;
     struct krc_damage_list damage; /* as backup/run/file_check.h finds it */
     int64_t checked_ms;            /* since when runs have looked for all files; 0: unknown */
@@ -65,23 +66,29 @@ struct krc_run_record {
     } pass;                         /* over the files of a large archive */
 };
 
-/* 1: there is one.  KRC_E_CORRUPT.  After an error, it is all zero. */
+/*
+ * Reads the newest run record, and returns 1 if it exists.  May fail with KRC_E_CORRUPT.  After an
+ * error, `record` is all zero.
+ */
 int krc_run_record_read(struct krc_run_record *record, struct krc_storage *storage,
                         krc_error *error) KRC_MUST_USE;
 
 void krc_run_record_free(struct krc_run_record *record);
 
-/* Adds it as the newest one, and removes old ones. */
+/* Writes the record as the newest of the series, and removes old records. */
 int krc_run_record_write(struct krc_run_record *record, struct krc_storage *storage,
                          krc_error *error) KRC_MUST_USE;
 
-/* Makes it the record of a run that this process begins. */
+/* Updates the record for a run that this process begins. */
 void krc_run_record_begin(struct krc_run_record *record);
 
-/* Whether its run has not ended, and never will.  If so, that becomes its failure. */
+/* Whether the recorded run was killed: it has not ended, and never will.  If so, sets `failure`. */
 bool krc_run_note_kill(struct krc_run_record *record);
 
-/* Lists at most so many pages of names; leaves the size as it is if there are more. */
+/*
+ * Measures the archive.  Lists at most `pages_max` pages of names; leaves the size as it is if
+ * there are more.
+ */
 int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *storage, int pages_max,
                         krc_error *error) KRC_MUST_USE;
 

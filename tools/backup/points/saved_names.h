@@ -12,16 +12,16 @@
 
 #define KRC_SAVED_NAME KRC_SAVED_DIRECTORY "/%s.json"
 
-/* How that name begins once another topic has the topic's name. */
+/* The prefix of a saved file's name once another topic has taken the topic's name. */
 #define KRC_SAVED_DELETED KRC_SAVED_DIRECTORY "/id="
 
-/* An empty marker for each such file, so that a reader notices if that is gone. */
+/* An empty marker for each saved file, so that a reader notices if the file is gone. */
 #define KRC_SAVED_MARKER KRC_SAVED_MARKERS "%s.mark"
 
-/* A lifecycle rule may delete what does not change.  So often, a backup looks whether it is there. */
+/* How often a backup checks that unchanged files still exist: a lifecycle rule may delete them. */
 enum { KRC_RECHECK_MS = 60 * 60 * 1000 };
 
-/* False: it is not the KRC_SAVED_NAME of a topic. */
+/* Extracts the topic from a KRC_SAVED_NAME.  Returns false for any other name. */
 static inline bool krc_topic_of_saved_name(const char *name, char topic[KRC_TOPIC_NAME_MAX + 1])
 {
     const char *dot = strrchr(name, '.');

@@ -1,6 +1,4 @@
-/*
- * When a backup takes and publishes restore points, and what it says if there are none.
- */
+/* Decides when a backup takes and publishes restore points, and reports if it gets no point. */
 #ifndef KRC_BACKUP_POINTS_SCHEDULE_H
 #define KRC_BACKUP_POINTS_SCHEDULE_H
 
@@ -14,7 +12,7 @@ struct krc_failing_step {
     int64_t told_ms;  /* when the archive was last told so; before that, since_ms */
 };
 
-/* Set the options; the rest begins as zero. */
+/* Set the options; the rest starts zeroed. */
 struct krc_point_schedule {
     struct krc_recorder_options options;
     struct krc_recorder *recorder; /* the owner makes and frees it */
@@ -22,34 +20,41 @@ struct krc_point_schedule {
     int64_t take_ms, publish_ms;   /* when they are due */
     int64_t taking_ms;             /* how long the last point took */
     bool is_proven;                /* the last point that it has published */
-    krc_error trouble;             /* the last one */
+    krc_error trouble;             /* the last error */
     struct krc_failing_step taking, publishing;
 };
 
-/* Before the replay. */
+/* Starts the schedule.  Call it before the replay. */
 int krc_schedule_begin(struct krc_point_schedule *schedule, krc_error *error) KRC_MUST_USE;
 
-/* Beside it.  Call them often: they do what is due, and warn of failures. */
+/* These do what is due, and warn of failures.  Call them often while the replay runs. */
 void krc_schedule_take(struct krc_point_schedule *schedule);
 void krc_schedule_publish(struct krc_point_schedule *schedule);
 
-/* In place of publishing, if the settings of a new topic could not be saved.  The time is what
- * krc_recorder_read_ms has returned before that attempt. */
+/*
+ * Replaces krc_schedule_publish if the settings of a new topic could not be saved.
+ * `read_before_ms` is what krc_recorder_read_ms has returned before that attempt.
+ */
 void krc_schedule_hold_back(struct krc_point_schedule *schedule, int64_t read_before_ms,
                             const krc_error *why);
 
 /* Why the cluster has refused all points for a minute, which only a person can cure; else NULL. */
 const krc_error *krc_schedule_refusal(const struct krc_point_schedule *schedule);
 
-/* After it has returned `replayed`, and the settings are saved.  Returns enum krc_point_outcome.
- * Only a failure to write to the archive is an error. */
+/*
+ * Saves the last points.  Call it after the replay has returned `replayed`, and the settings are
+ * saved.  Returns enum krc_point_outcome.  Only a failure to write to the archive is an error.
+ */
 int krc_schedule_end(struct krc_point_schedule *schedule, int replayed,
                      krc_error *error) KRC_MUST_USE;
 
-/* In place of that, if the cluster is gone: publishes what the last commits have made durable. */
+/*
+ * Publishes what the last commits have made durable.  Call it instead of krc_schedule_end if the
+ * cluster is gone.
+ */
 void krc_schedule_publish_last(struct krc_point_schedule *schedule);
 
-/* In place of that, if the settings could not be saved. */
+/* Replaces krc_schedule_end if the settings could not be saved. */
 void krc_schedule_give_up(struct krc_point_schedule *schedule, const krc_error *why);
 
 #endif

@@ -10,13 +10,16 @@ struct krc_point_means {
     bool may_read_groups;            /* becomes false once __consumer_offsets is refused */
     size_t tail_bytes;               /* for all logs together */
     const char *own_group;           /* of the backup's members; NULL: none */
-    krc_committed_list *own_offsets; /* gets that group's, in place of the point */
+    krc_committed_list *own_offsets; /* gets the offsets of `own_group`, which the point omits */
     bool narrows; /* a transaction that nothing explains casts doubt only on its topics */
     struct krc_observed_memory memory;
 };
 
-/* `handle` reads uncommitted records, never resets an offset, and has all topics loaded.  The point
- * comes with the names of its logs, sorted by topic, and gets all but its id and its histories. */
+/*
+ * Takes a point.  `handle` reads uncommitted records, never resets an offset, and has all topics
+ * loaded.  The point must have the names of its logs, sorted by topic, and gets everything except
+ * its id and its histories.
+ */
 int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
                    krc_error *error) KRC_MUST_USE;
 

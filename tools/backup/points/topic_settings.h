@@ -31,12 +31,12 @@ int64_t krc_settings_number(const struct krc_topic_settings *settings,
 bool krc_settings_contain(const struct krc_topic_settings *settings, const char *name,
                           const char *word);
 
-/* Adds those that have a value.  `version`: of the response. */
+/* Adds the described settings that have a value.  `version` is the version of the response. */
 int krc_settings_add_described(struct krc_topic_settings *settings,
                                const struct krc_config_result *result, int16_t version,
                                struct krc_arena *texts, krc_error *error) KRC_MUST_USE;
 
-/* The members "settings" and "defaults" of a JSON object. */
+/* These write and read the members "settings" and "defaults" of a JSON object. */
 void krc_settings_write_json(const struct krc_topic_settings *settings, FILE *out);
 int krc_settings_read_json(struct krc_topic_settings *settings, const struct krc_json *object,
                            struct krc_arena *texts, krc_error *error) KRC_MUST_USE;

@@ -11,7 +11,10 @@
 
 #define KRC_VERIFIED "_krc/verified"
 
-/* Replaces what is saved of the selected partitions by the damage among `found`; NULL: there is none. */
+/*
+ * Replaces the saved damage of the selected partitions with the damage in `found`.  NULL means no
+ * damage.
+ */
 int krc_verified_save(struct krc_storage *storage, krc_restore_selects_fn *selects,
                       const void *selection, const krc_findings *found,
                       krc_error *error) KRC_MUST_USE;

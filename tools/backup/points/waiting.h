@@ -1,6 +1,6 @@
 /*
- * The inside of a recorder, for its files: waiting.c keeps what the replay has reported, taking.c adds
- * points that wait, and publishing.c saves them.
+ * The internals of a recorder, which its files share: waiting.c keeps what the replay has reported,
+ * taking.c adds points that wait, and publishing.c saves them.
  */
 #ifndef KRC_BACKUP_POINTS_WAITING_H
 #define KRC_BACKUP_POINTS_WAITING_H
@@ -35,8 +35,9 @@ struct krc_recorder {
     krc_admin *admin; /* these two are opened when needed, and closed after a failure */
     struct krc_storage *storage;
     struct krc_point_means means;
-    int64_t prefers_proven_ms, keeps_proven_ms; /* by the last that waits; that is published */
-    bool is_ending;                             /* a following backup has stopped reading */
+    /* Until when unproven points are not queued, and until when they are not published. */
+    int64_t prefers_proven_ms, keeps_proven_ms;
+    bool is_ending; /* a following backup has stopped reading */
     struct krc_waiting_point waiting[KRC_WAITING_MAX];
     size_t count;
     struct krc_point_catalog catalog;
@@ -47,7 +48,8 @@ struct krc_recorder {
     pthread_mutex_t mutex; /* for the rest */
     struct krc_partition_map by_name;
     struct krc_partition_reports {
-        struct krc_durable newest, of_deleted; /* topic of that name */
+        /* `of_deleted`: of a deleted topic with the same name. */
+        struct krc_durable newest, of_deleted;
     } *reports;
     size_t report_count;
     _Atomic int64_t read_ms;
@@ -55,14 +57,14 @@ struct krc_recorder {
     struct krc_topic_pause *pauses;
     size_t pause_count;
     struct krc_partition_map given_up;
-    atomic_bool was_fenced; /* another run has taken one of those over */
+    atomic_bool was_fenced; /* another run has taken over a partition in `given_up` */
     krc_error failure;      /* to add a partition */
 };
 
 void krc_waiting_free(struct krc_waiting_point *w);
 void krc_recorder_drop_oldest(struct krc_recorder *r, size_t count);
 
-/* No unproven point replaces this one before. */
+/* Returns the time until which no unproven point may replace this point. */
 static inline int64_t krc_proven_lasts_until(const struct krc_recorder *r,
                                              const struct krc_waiting_point *w)
 {
@@ -71,7 +73,7 @@ static inline int64_t krc_proven_lasts_until(const struct krc_recorder *r,
 
 /* ---- The replay's reports -------------------------------------------------------------------- */
 
-/* Its `topic` is no longer valid. */
+/* Returns the replay's last report about a log.  The report's `topic` must not be used. */
 struct krc_durable krc_recorder_report_of(struct krc_recorder *r, const struct krc_point_log *log);
 bool krc_recorder_has_given_up(struct krc_recorder *r, const struct krc_point_log *log);
 
@@ -79,7 +81,10 @@ bool krc_recorder_has_given_up(struct krc_recorder *r, const struct krc_point_lo
 bool krc_recorder_is_paused(struct krc_recorder *r, const char *topic,
                             struct krc_topic_pause *pause);
 
-/* Whether the archive lacks records of this log; the first log of which it does, or NULL. */
+/*
+ * The first function tells whether the archive lacks records of a log.  The second returns the
+ * point's first such log, or NULL.
+ */
 bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
                                                      const struct krc_saved_point *point);
@@ -90,31 +95,42 @@ const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
 bool krc_recorder_has_sole_evidence(const struct krc_recorder *r,
                                     const struct krc_waiting_point *w);
 
-/* Before a point is added.  1: a log may lack tombstones, and the next round cures that. */
+/*
+ * Checks the compacted logs before a point is added.  Returns 1 if a log may lack tombstones, and
+ * the next round cures that.
+ */
 int krc_recorder_check_compacted(struct krc_recorder *r, struct krc_waiting_point *w,
                                  krc_error *error) KRC_MUST_USE;
 
 /* ---- Topics that are deleted under a follower: deleted_topics.c ------------------------------ */
 
-/* Whether the point before this one is the last that waits with some log. */
+/* Whether the waiting point at `index` lacks a log that the previous waiting point has. */
 bool krc_recorder_loses_logs_at(const struct krc_recorder *r, size_t index);
 
 /* Whether the replay is about to save more of a log that `earlier` has, and `later` lacks. */
 bool krc_recorder_awaits_deleted(struct krc_recorder *r, const struct krc_saved_point *earlier,
                                  const struct krc_waiting_point *later);
 
-/* Before `next` is added: adds a point with what was saved of such logs since the archive's newest. */
+/*
+ * Adds a point with the records that were saved of deleted logs since the archive's newest point.
+ * Call it before `next` is added.
+ */
 int krc_recorder_close_deleted(struct krc_recorder *r, const struct krc_saved_point *next,
                                krc_error *error) KRC_MUST_USE;
 
 /* ---- The cluster and the archive ------------------------------------------------------------- */
 
-/* With metadata that may be a second old; with that of this moment. */
+/*
+ * These get the cluster's handle: the first with metadata up to a second old, the second with fresh
+ * metadata.
+ */
 int krc_recorder_open_cluster(struct krc_recorder *r, krc **handle, krc_error *error) KRC_MUST_USE;
 int krc_recorder_list_anew(struct krc_recorder *r, krc **handle, krc_error *error) KRC_MUST_USE;
 int krc_recorder_open_storage(struct krc_recorder *r, krc_error *error) KRC_MUST_USE;
 
-/* Closes both, and returns the error, to which it adds what it was `doing`. */
+/*
+ * Closes the cluster and the storage after a failure.  Adds `doing` to the error, and returns it.
+ */
 int krc_recorder_close_after(struct krc_recorder *r, const char *doing, krc_error *error);
 
 int krc_recorder_explain_topics(struct krc_recorder *r, krc *handle, struct krc_saved_point *point,

@@ -13,7 +13,7 @@ struct krc_prune_request {
     int64_t before_ms;
     const krc_options *options;
     const struct krc_retention *retention; /* in place of `before_ms`; or NULL */
-    bool trusts_files;                     /* the caller knows that the newest point lacks none */
+    bool trusts_files; /* the caller knows that the newest point lacks no file */
 };
 
 /* krc_prune, with options that are valid. */

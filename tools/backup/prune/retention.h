@@ -1,7 +1,8 @@
 /*
- * Which restore points the option "keep-ms" keeps, and so which offsets.
+ * Decides which restore points the option "keep-ms" keeps, and so which offsets.
  *
- * A log's start never moves back within a history, so the earliest point that is kept needs the most.
+ * A log's start never moves back within a history, so the earliest point that is kept needs the
+ * most offsets.
  */
 #ifndef KRC_BACKUP_PRUNE_RETENTION_H
 #define KRC_BACKUP_PRUNE_RETENTION_H
@@ -11,24 +12,30 @@
 /* All zero: it has no points, and keeps everything. */
 struct krc_retention {
     struct krc_saved_point oldest, newest; /* of the period */
-    struct krc_saved_point overtaken; /* the kept one with the earliest time, if that is another */
-    struct krc_saved_point *spared;   /* earlier ones that stay */
-    int64_t *expiring;                /* the ids of the others, descending */
+    /* The kept point with the earliest time, if it is not `oldest`. */
+    struct krc_saved_point overtaken;
+    struct krc_saved_point *spared; /* earlier points that are kept */
+    int64_t *expiring;              /* the ids of all other earlier points, descending */
     size_t spared_count, expiring_count;
     bool is_young; /* no point is older than the period */
 };
 
-/* 0: there is no proven point.  Free it after an error, too. */
+/*
+ * Finds the points to keep.  Returns 0 if there is no proven point.  Free `retention` after an
+ * error, too.
+ */
 int krc_retention_find(struct krc_retention *retention, struct krc_storage *storage,
                        int64_t keep_ms, krc_error *error) KRC_MUST_USE;
 void krc_retention_free(struct krc_retention *retention);
 
-/* If the newest point has flaws, this spares the last good one, and the last that is good in each topic
- * with a flaw. */
+/*
+ * If the newest point has flaws, this spares the last good point, and the last point that is good
+ * in each topic with a flaw.
+ */
 int krc_retention_spare(struct krc_retention *retention, struct krc_storage *storage,
                         const struct krc_point_evidence *evidence, krc_error *error) KRC_MUST_USE;
 
-/* No point of the period needs the offsets of this history below the result. */
+/* Returns the offset below which no point of the period needs anything of this history. */
 int64_t krc_retention_floor(const void *retention, const struct krc_manifest_history *history);
 
 /* Whether a file with these offsets has to stay for a spared point. */

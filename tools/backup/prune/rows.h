@@ -7,7 +7,10 @@
 #include "backup/prune/request.h"
 #include "archive/manifest.h"
 
-/* After the expiry is recorded.  Only rows whose files have no `storage` are given up. */
+/*
+ * Merges the rows of expired files, but only of files without a `storage`.  Call it after the
+ * expiry is recorded.
+ */
 int krc_prune_rows(const struct krc_prune_request *request, const struct krc_manifest *manifest,
                    krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,6 @@
 /*
- * The settings and groups of the topics that are pruned: as they are, if a cluster is named and has the
- * topic; else as the archive has saved them.
+ * Gets the settings and groups of the topics that are pruned: from the cluster, if a cluster is
+ * named and has the topic; else as the archive has saved them.
  */
 #ifndef KRC_BACKUP_PRUNE_TOPICS_H
 #define KRC_BACKUP_PRUNE_TOPICS_H
@@ -9,7 +9,7 @@
 #include "backup/restore/saved.h"
 #include "archive/manifest.h"
 
-/* It begins as zero. */
+/* Starts zeroed. */
 struct krc_pruned_topics {
     struct krc_saved_point point; /* the newest; its groups may be newer than the saved ones */
     krc_admin *admin;             /* NULL: there is no cluster */
@@ -18,13 +18,19 @@ struct krc_pruned_topics {
     struct krc_arena texts;
 };
 
-/* 1: rights may hide some groups.  Close it after an error, too. */
+/*
+ * Opens the source of the topics.  Returns 1 if missing permissions may hide some groups.  Close it
+ * after an error, too.
+ */
 int krc_pruned_topics_open(struct krc_pruned_topics *topics, struct krc_storage *archive,
                            const krc_config *config, krc_error *error) KRC_MUST_USE;
 void krc_pruned_topics_close(struct krc_pruned_topics *topics);
 
-/* `history` is a partition's last one of some topic.  `topic` begins as zero, and gets what is known of
- * that; free it after an error, too.  1: the cluster has told. */
+/*
+ * Fills `topic`, which must be zeroed, with what is known of a history's topic.  `history` is a
+ * partition's last history with that topic.  Returns 1 if the information comes from the cluster.
+ * Free `topic` after an error, too.
+ */
 int krc_pruned_topic(struct krc_pruned_topics *topics, const struct krc_manifest_history *history,
                      struct krc_saved_topic *topic, krc_error *error) KRC_MUST_USE;
 

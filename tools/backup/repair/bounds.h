@@ -1,14 +1,15 @@
 /*
- * What the commits that survive say about the files of those that are gone.  A stand-in knows only where
- * its last record is.  Markers may follow that, and segments leave out aborted transactions, so offsets
- * alone show neither where a file ends nor whether a gap has lost anything.
+ * Derives the offsets of files whose commits are gone from the commits that survive.  A stand-in
+ * knows only where its last record is.  Markers may follow that record, and segments leave out
+ * aborted transactions, so offsets alone show neither where a file ends nor whether a gap has lost
+ * anything.
  */
 #ifndef KRC_BACKUP_REPAIR_BOUNDS_H
 #define KRC_BACKUP_REPAIR_BOUNDS_H
 
 #include "archive/manifest.h"
 
-/* The offsets of a file with a row, including the markers at its end. */
+/* Finds the offsets of a file with a row, including the markers at its end. */
 int krc_bounds_of_file(const struct krc_manifest_history *history, size_t index,
                        struct krc_offset_range *offsets, krc_error *error) KRC_MUST_USE;
 
@@ -19,7 +20,7 @@ struct krc_unlisted_bounds {
     int64_t records;     /* -1: unknown */
 };
 
-/* Of the stand-ins in a row from `index` on, as far as they have not expired. */
+/* Finds the bounds of the consecutive stand-ins from `index` on, without what has expired. */
 int krc_bounds_of_unlisted(const struct krc_manifest_history *history, size_t index,
                            struct krc_unlisted_bounds *bounds, krc_error *error) KRC_MUST_USE;
 

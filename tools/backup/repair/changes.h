@@ -1,12 +1,12 @@
 /*
- * How a repair changes files.  It never overwrites one that it has not kept below KRC_DAMAGED.
+ * How a repair changes files.  It never overwrites a file without keeping a copy below KRC_DAMAGED.
  */
 #ifndef KRC_BACKUP_REPAIR_CHANGES_H
 #define KRC_BACKUP_REPAIR_CHANGES_H
 
 #include "backup/repair/repair.h"
 
-/* Each repair has a directory there, with the next number. */
+/* Each repair creates a subdirectory with the next number. */
 #define KRC_DAMAGED "_krc/damaged/"
 
 /* Reports a step.  In a plan, "would" precedes the text, so begin it with "set", "put", "read", or
@@ -25,11 +25,11 @@ const char *krc_repair_path(struct krc_repairing *r, const char *name);
 /* Moves a file out of the way, and reports that step.  `why` is a sentence about it. */
 int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why) KRC_MUST_USE;
 
-/* Gives a damaged file other content in one step, and sets the old one aside. */
+/* Gives a damaged file other content in one step, and sets the old content aside. */
 int krc_repair_replace(struct krc_repairing *r, const char *name,
                        struct krc_bytes content) KRC_MUST_USE;
 
-/* Leaves only the first bytes of a file, and sets all of it aside. */
+/* Truncates a file to `bytes`, and sets a full copy aside. */
 int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes,
                        const char *why) KRC_MUST_USE;
 

@@ -11,23 +11,28 @@ struct krc_hole {
     struct krc_mended_history *history;
     struct krc_offset_range offsets;
     const struct krc_manifest_file *file; /* that was there; NULL: unknown */
-    /* Sets aside what is left there, right before it is replaced.  NULL: there is nothing. */
+    /* Sets the remains of the file aside, right before it is replaced.  NULL: no remains. */
     int (*clear)(void *arg, const struct krc_hole *hole);
     void *arg;
 };
 
-/* Gives the history rows for it, or records it as lost.  Fill holes in the order of their offsets. */
+/*
+ * Adds rows for the hole to its history, or records the hole as lost.  Fill holes in the order of
+ * their offsets.
+ */
 int krc_fill_hole(struct krc_repairing *r, struct krc_hole hole) KRC_MUST_USE;
 
-/* The same, but only if a commit has its file, or the cluster has all that remains of it, which begins at
- * this offset: 1 or 0. */
+/*
+ * Like krc_fill_hole, but only if a commit carries the file, or the cluster has everything that
+ * remains of the file, from `remains_from` on.  Returns 1 if it has filled the hole, else 0.
+ */
 int krc_replace_file(struct krc_repairing *r, const struct krc_hole *hole,
                      int64_t remains_from) KRC_MUST_USE;
 
-/* For a gap that has lost no record, but perhaps markers: takes those from the cluster, if it has them. */
+/* Fills a gap that has lost no record, but perhaps markers, if the cluster has those markers. */
 int krc_fill_markers(struct krc_repairing *r, struct krc_hole gap) KRC_MUST_USE;
 
-/* If the newest history needs a successor, saves all of the log as that. */
+/* Saves the whole log as a new history, if the newest history needs a successor. */
 int krc_renew_history(struct krc_repairing *r, struct krc_mended_partition *p) KRC_MUST_USE;
 
 #endif

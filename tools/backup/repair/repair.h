@@ -45,7 +45,7 @@ struct krc_mended_partition {
     size_t count;
     int64_t last_commit;   /* the highest number among the names, also of a damaged one */
     bool is_changed;       /* its journal no longer describes it */
-    bool is_left;          /* as it is: it is not selected, or its repair has failed */
+    bool is_left;          /* left unchanged: it is not selected, or its repair has failed */
     bool lacks_saved_file; /* of its topic; only a first partition does */
 };
 
@@ -61,7 +61,7 @@ struct krc_repairing {
 
     struct krc_storage *storage;
     struct krc_listing listing; /* before any change */
-    struct krc_listing damaged; /* the metadata among it that is of no use */
+    struct krc_listing damaged; /* the unusable metadata objects in `listing` */
     int64_t number;             /* of its directory below KRC_DAMAGED */
 
     struct krc_manifest *manifest; /* what the rest of the metadata says; NULL: nothing */
@@ -82,8 +82,10 @@ static inline bool krc_repair_has_journals(const struct krc_repairing *r)
     return r->manifest != NULL && r->manifest->origin == KRC_FROM_JOURNAL;
 }
 
-/* It was begun with a store, which a repair may have given up since, or may have begun to.  Any one sign
- * of that may be lost. */
+/*
+ * Whether the archive was begun with a store, even if a repair has since dropped the store or begun
+ * to drop it.  It checks several signs, because any of them may be lost.
+ */
 bool krc_repair_had_store(const struct krc_repairing *r);
 
 static inline bool krc_is_sound_object(const struct krc_repairing *r, const char *name)
@@ -97,7 +99,7 @@ static inline bool krc_is_sound_object(const struct krc_repairing *r, const char
 
 /* ---- table.c --------------------------------------------------------------------------------- */
 
-/* These two find it, or add it.  Each call may move the others. */
+/* These find or add a partition or a history.  Each call may move the other entries in memory. */
 int krc_repair_partition(struct krc_repairing *r, const char *topic, int32_t partition,
                          struct krc_mended_partition **found) KRC_MUST_USE;
 int krc_repair_history(struct krc_repairing *r, struct krc_mended_partition *p, int32_t number,
@@ -111,11 +113,11 @@ void krc_repair_free_table(struct krc_repairing *r);
 struct krc_listing krc_mended_names(const struct krc_repairing *r,
                                     const struct krc_mended_history *h);
 
-/* Copies the row's texts, and gives it the history's key and a name. */
+/* Adds a row.  Copies its texts, and gives it the history's key and a name. */
 int krc_mended_add_row(struct krc_repairing *r, struct krc_mended_history *h,
                        struct krc_stored_file row) KRC_MUST_USE;
 
-/* Counts the offsets as lost that the history does not count so already. */
+/* Counts these offsets as lost, unless the history already does. */
 int krc_mended_lose(struct krc_repairing *r, struct krc_mended_history *h,
                     struct krc_offset_range lost) KRC_MUST_USE;
 
@@ -124,7 +126,7 @@ int krc_repair_note_damage(struct krc_repairing *r, struct krc_damage_list *list
                            const struct krc_mended_partition *p,
                            struct krc_damaged_range range) KRC_MUST_USE;
 
-/* Moves the end of the account forward, over so many records. */
+/* Advances the end of the account to `to`, and counts `records` more records. */
 void krc_mended_extend(struct krc_mended_history *h, int64_t to, int64_t records);
 
 /* ---- The steps, in their order --------------------------------------------------------------- */
@@ -141,7 +143,10 @@ int krc_repair_set_damaged_aside(struct krc_repairing *r) KRC_MUST_USE;
 /* files.c: checks the files of all partitions, and gives each history its rows. */
 int krc_repair_files(struct krc_repairing *r) KRC_MUST_USE;
 
-/* points.c: doubts the points that need what is gone, and mends what is saved beside them. */
+/*
+ * points.c: adds doubts to the points that need what is gone, and repairs what is saved beside
+ * them.
+ */
 int krc_repair_points(struct krc_repairing *r) KRC_MUST_USE;
 
 /* journals.c: describes each changed partition anew, in one commit. */
@@ -150,11 +155,13 @@ int krc_repair_journals(struct krc_repairing *r) KRC_MUST_USE;
 /* verdict.c: brings the record of the last run up to date. */
 int krc_repair_record(struct krc_repairing *r) KRC_MUST_USE;
 
-/* Tells that record of a damaged file before the file is touched, in case the repair never ends. */
+/*
+ * Adds a damaged file to the run record before the file is touched, in case the repair never ends.
+ */
 void krc_repair_record_file(struct krc_repairing *r, const struct krc_mended_partition *p,
                             const struct krc_manifest_file *file, struct krc_offset_range offsets);
 
-/* Why the repair has left a partition as it is, perhaps damaged; NULL: it has left none. */
+/* Returns why the repair left a partition unchanged, and perhaps damaged; NULL if it left none. */
 const struct krc_restore_finding *krc_repair_failure(const struct krc_repairing *r);
 
 #endif

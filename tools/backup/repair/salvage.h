@@ -6,7 +6,7 @@
 
 #include "backup/repair/repair.h"
 
-/* The bytes of a segment in the archive's format, with consecutive batches of the damaged one. */
+/* The bytes of a segment in the archive's format, with consecutive batches of the damaged file. */
 struct krc_salvaged_piece {
     struct krc_buffer bytes; /* the callee may take them */
     int64_t first_offset;
@@ -15,7 +15,9 @@ struct krc_salvaged_piece {
 };
 typedef int krc_salvaged_fn(void *arg, struct krc_salvaged_piece *piece);
 
-/* Passes the pieces in their order.  `offsets`: those that the file may have. */
+/*
+ * Passes the salvaged pieces to `each`, in order.  `offsets` is the range that the file may have.
+ */
 int krc_salvage(const struct krc_repairing *r, const struct krc_manifest_file *file,
                 struct krc_offset_range offsets, krc_salvaged_fn *each, void *arg) KRC_MUST_USE;
 

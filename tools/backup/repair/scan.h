@@ -15,7 +15,7 @@ struct krc_epoch_bound {
     struct krc_epoch_bound *next;
 };
 
-/* It describes the sound beginning of the file, which may be empty.  Free `proof.marks`. */
+/* Describes the intact beginning of the file, which may be empty.  Free `proof.marks`. */
 struct krc_scanned_segment {
     struct krc_stored_file row; /* without key and name, but for its first offset */
     struct krc_proof proof;
@@ -33,7 +33,10 @@ struct krc_scan_request {
     const struct krc_entry *entry;
     int64_t first_offset;
     bool is_compressed, may_end_early;
-    /* A batch's checksum covers neither its offset nor its epoch, so only these show damage there: */
+    /*
+     * A batch's checksum covers neither its offset nor its epoch, so only these bounds reveal
+     * damage to those fields:
+     */
     int64_t end; /* no batch reaches this offset; 0: unknown */
     const struct krc_epoch_bound *epochs;
     int64_t
@@ -43,7 +46,7 @@ struct krc_scan_request {
 int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_request *request,
                      krc_error *error) KRC_MUST_USE;
 
-/* The same for bytes in memory.  The request has no storage and no entry. */
+/* Like krc_scan_segment, for bytes in memory.  The request has no storage and no entry. */
 int krc_scan_bytes(struct krc_scanned_segment *found, struct krc_bytes bytes,
                    struct krc_scan_request request, krc_error *error) KRC_MUST_USE;
 

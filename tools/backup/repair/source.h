@@ -13,11 +13,17 @@ enum krc_live_log {
     KRC_LOG_THERE,
 };
 
-/* Returns that.  If it is there, `offsets` gets its start and its last stable offset. */
+/*
+ * Looks for the history's log in the cluster, and returns an enum krc_live_log.  If the log exists,
+ * `offsets` gets its start and its last stable offset.
+ */
 int krc_repair_find_log(struct krc_repairing *r, struct krc_mended_history *h,
                         struct krc_offset_range *offsets) KRC_MUST_USE;
 
-/* Compares a saved batch with the log, which does not start after it.  Returns enum krc_identity. */
+/*
+ * Compares a saved batch with the log, which must not start after the batch.  Returns enum
+ * krc_identity.
+ */
 int krc_repair_check_anchor(struct krc_repairing *r, const struct krc_mended_history *h,
                             struct krc_anchor anchor, struct krc_offset_range log) KRC_MUST_USE;
 
@@ -28,12 +34,15 @@ struct krc_second_reading {
     const struct krc_manifest_history *history;
 };
 
-/* The offsets are within the log.  Free it after an error, too. */
+/*
+ * Reads offsets, which must be within the log, into a temporary archive.  Free `reread` after an
+ * error, too.
+ */
 int krc_reread(struct krc_second_reading *reread, struct krc_repairing *r,
                const struct krc_mended_history *h, struct krc_offset_range offsets) KRC_MUST_USE;
 void krc_reread_free(struct krc_second_reading *reread);
 
-/* Of its last file, without the proof.  All zero: it has none. */
+/* Scans the last file of `reread`, without the proof.  `found` is all zero if there is no file. */
 int krc_reread_scan_last(const struct krc_second_reading *reread, const struct krc_repairing *r,
                          struct krc_scanned_segment *found) KRC_MUST_USE;
 

@@ -1,16 +1,19 @@
 /*
- * A killed backup leaves the files of its last commit to the next one, as uploads.  A repair publishes them
- * first.  A plan cannot, and reads them where they are.
+ * Publishes the uploads that a killed backup's last commit has left for the next run.  A repair
+ * does this first.  A plan cannot, and reads them where they are.
  */
 #ifndef KRC_BACKUP_REPAIR_UNPUBLISHED_H
 #define KRC_BACKUP_REPAIR_UNPUBLISHED_H
 
 #include "backup/repair/repair.h"
 
-/* One that fails here is a hole. */
+/* Publishes a partition's pending uploads.  A file that fails becomes a hole. */
 int krc_publish_pending(struct krc_repairing *r, const struct krc_mended_partition *p) KRC_MUST_USE;
 
-/* For a copy of a file that had no bytes yet when the manifest was loaded. */
+/*
+ * Sets the location in a copy of a manifest entry, whose file had no bytes yet when the manifest
+ * was loaded.
+ */
 static inline void krc_locate_file(const struct krc_repairing *r, struct krc_manifest_file *file,
                                    const char *name, int64_t size)
 {
@@ -19,7 +22,7 @@ static inline void krc_locate_file(const struct krc_repairing *r, struct krc_man
     file->size = size;
 }
 
-/* In a plan, returns what the repair would publish for a missing file, and locates that. */
+/* In a plan, returns what the repair would publish for a missing file, and locates the upload. */
 enum { KRC_NO_UPLOAD, KRC_SOUND_UPLOAD, KRC_DAMAGED_UPLOAD };
 int krc_find_upload(struct krc_repairing *r, struct krc_manifest_file *file) KRC_MUST_USE;
 

@@ -1,5 +1,6 @@
 /*
- * A directory in TMPDIR.  If its process is killed, the next one that makes such a directory removes it.
+ * A temporary directory in TMPDIR.  If its process is killed, the next process that makes such a
+ * directory removes it.
  */
 #ifndef KRC_BACKUP_REPAIR_WORKSPACE_H
 #define KRC_BACKUP_REPAIR_WORKSPACE_H
@@ -15,7 +16,7 @@ struct krc_workspace {
     int lock; /* a descriptor of the parent */
 };
 
-/* Remove it after an error, too. */
+/* Creates the directory.  Remove it after an error, too. */
 int krc_workspace_make(struct krc_workspace *workspace, krc_error *error) KRC_MUST_USE;
 void krc_workspace_remove(struct krc_workspace *workspace);
 

@@ -7,7 +7,7 @@
 #include "backup/restore/backup.h"
 #include "backup/points/origin.h"
 
-/* Opens the backup's view of its archives, and says which histories that has chosen. */
+/* Opens the backup's view of its archives, and says which histories the view has chosen. */
 int krc_backup_add_archived(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 /* Reports the losses that an earlier release has only counted, if there are any. */
@@ -18,8 +18,10 @@ int krc_backup_report_unplaced(struct krc_findings *findings,
 /* The offsets and the path of a file. */
 struct krc_spot krc_spot_of_file(const struct krc_manifest_file *file);
 
-/* 1: since the manifest was loaded, a prune has expired the file that has this offset.  That then
- * moves past all that has expired with it. */
+/*
+ * Returns 1 if a prune has expired the file with this offset since the manifest was loaded.
+ * `*offset` then advances past everything that has expired with the file.
+ */
 int krc_has_expired_meanwhile(const struct krc_manifest_history *history, int64_t *offset,
                               krc_error *error) KRC_MUST_USE;
 

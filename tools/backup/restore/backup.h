@@ -19,7 +19,7 @@ struct krc_checkpoint {
     int64_t records_end, records_target; /* the offset after the last of them, on each side */
     int64_t target;                      /* the end of the target's log then */
     int64_t late_end; /* records before this offset may have been restored after later ones */
-    int64_t begun_ms; /* tells it from an earlier one that the target has lost */
+    int64_t begun_ms; /* distinguishes it from an earlier checkpoint that the target has lost */
     int64_t mappings, records, bytes, changes_offsets;
 };
 
@@ -34,12 +34,12 @@ struct krc_backup_part {
     /* which log of this name it is: */
     int32_t history; /* 0: no replay's store says it */
     struct krc_uuid topic_id;
-    bool was_truncated;    /* its first records are from an earlier history */
-    bool is_saved_anew;    /* the history before is another copy of the same log */
-    bool is_doubtful;      /* there are several, and saved offsets may belong to any */
-    int64_t saved_from;    /* where the replay began; 0: not known */
-    int64_t expired_until; /* the last expired offset is before it */
-    int64_t current_until; /* a later history has other records from here on */
+    bool was_truncated; /* its first records are from an earlier history */
+    bool is_saved_anew; /* the history before is another copy of the same log */
+    bool is_doubtful; /* there are several histories, and saved offsets may belong to any of them */
+    int64_t saved_from;                   /* where the replay began; 0: not known */
+    int64_t expired_until;                /* the last expired offset is before it */
+    int64_t current_until;                /* a later history has other records from here on */
     const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
     struct krc_checkpoint checkpoint;     /* `from` is after it, but the survey's sums include it */
 
@@ -49,9 +49,10 @@ struct krc_backup_part {
     int64_t read_until;
     int64_t purged_until; /* of a repartition topic: where its last lost offsets end */
     int32_t last_epoch;
-    bool is_incomplete;          /* a finding says that it lacks records */
-    int64_t transactions_end;    /* the offset after the last record of any; 0: there is none */
-    bool has_later_transactions; /* than the point */
+    bool is_incomplete; /* a finding says that it lacks records */
+    /* The offset after the last transactional record; 0: no such record. */
+    int64_t transactions_end;
+    bool has_later_transactions; /* it has transactions after the point */
     enum { KRC_KEYS_UNSEEN, KRC_KEYS_PRESENT, KRC_KEYS_LACKING } keys;
     struct krc_index open_transactions; /* by producer: no marker is in the range */
     struct krc_commit_marker *markers;  /* around its end: torn.h */
@@ -77,7 +78,7 @@ struct krc_backup_range {
     bool ends_at_high_watermark;
 };
 
-/* For a range that ends at a time. */
+/* Whether a timestamp is within the range, which must end at a time. */
 static inline bool krc_is_within_times(const struct krc_backup_range *range, int64_t ms)
 {
     return ms >= 0 && ms >= range->from_ms && ms < range->until_ms;
@@ -102,7 +103,7 @@ struct krc_backup {
 
     struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
-    struct krc_partition_map by_name; /* until then */
+    struct krc_partition_map by_name; /* only until the backup is open */
     bool is_surveyed;
     struct krc_codecs *codecs;
     struct krc_arena arena;
@@ -135,7 +136,7 @@ struct krc_backup {
     } parked[KRC_PARKED_MAX];
 };
 
-/* Only while the plan is made. */
+/* Whether groups are to be restored.  Call it only while the plan is made. */
 static inline bool krc_backup_wants_groups(const struct krc_backup *backup)
 {
     return !krc_option_number(backup->options, KRC_OPTION_NO_GROUPS);
@@ -149,7 +150,7 @@ void krc_backup_sort(struct krc_backup *backup);
 /* How many parts have the same topic, from this one on. */
 size_t krc_backup_parts_of_topic(const struct krc_backup *backup, size_t first);
 
-/* With the view that they refer to. */
+/* Frees the parts, and the view that they refer to. */
 void krc_backup_free_parts(struct krc_backup *backup);
 
 #endif

@@ -6,8 +6,10 @@
 
 #include "backup/restore/restore.h"
 
-/* Sets their `initial`, `replicas` and `preview`, and reports what the target rejects.  It creates
- * nothing. */
+/*
+ * Sets the topics' `initial`, `replicas` and `preview`, and reports what the target rejects.  It
+ * creates nothing.
+ */
 int krc_restore_negotiate_topics(krc_restore *r) KRC_MUST_USE;
 
 #endif

@@ -7,7 +7,7 @@
 #include "backup/restore/backup.h"
 #include "consumer/source/tracker.h"
 
-/* It stays in place until it has ended. */
+/* A cursor must not move in memory until it has ended. */
 struct krc_backup_cursor {
     struct krc_backup *backup;
     const struct krc_backup_part *part;
@@ -22,31 +22,36 @@ struct krc_backup_cursor {
     krc_error failure; /* that an event has caused */
 };
 
-/* NULL: the partition has no records. */
+/* Gets the source of a part.  `*source` is NULL if the partition has no records. */
 int krc_backup_source(struct krc_backup *backup, const struct krc_backup_part *part,
                       struct krc_source **source, krc_error *error) KRC_MUST_USE;
 
 /* How many of a surveyed part's files are in a bucket. */
 int64_t krc_backup_downloads(const struct krc_backup_part *part);
 
-/* Both say that a cursor will begin there, and spare round trips.  The first is for few small parts
- * that are read in this order; the second for those that are read side by side, now. */
+/*
+ * These announce that a cursor will begin at `offset`, to save round trips.  The first is for a few
+ * small parts that are read in this order; the second for parts that are about to be read
+ * concurrently.
+ */
 int krc_backup_expect(const struct krc_backup *backup, const struct krc_backup_part *part,
                       int64_t offset, krc_error *error) KRC_MUST_USE;
 int krc_backup_read_ahead(const struct krc_backup *backup, const struct krc_backup_part *part,
                           int64_t offset, krc_error *error) KRC_MUST_USE;
 
-/* `offset` is the part's `from`, or where an item has begun or ended.  End a cursor after an error,
- * too.  One that is all zero, or has ended, may be ended. */
+/*
+ * Starts a cursor.  `offset` is the part's `from`, or where an item has begun or ended.  End a
+ * cursor after an error, too.  It is safe to end a cursor that is all zero or has already ended.
+ */
 int krc_backup_seek(struct krc_backup_cursor *cursor, struct krc_backup *backup,
                     const struct krc_backup_part *part, int64_t offset,
                     krc_error *error) KRC_MUST_USE;
 void krc_backup_end(struct krc_backup_cursor *cursor);
 
-/* 1: an item; 0: the end. */
+/* Advances to the next item.  Returns 1, or 0 at the end. */
 int krc_backup_next(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
-/* The same, but it also stops at what a restore passes, such as a marker. */
+/* Like krc_backup_next, but also stops at items that a restore skips, such as markers. */
 int krc_backup_step(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
 /* Whether the present item belongs to the backup's restore point. */
@@ -55,8 +60,11 @@ bool krc_backup_is_in_point(const struct krc_backup_cursor *cursor);
 /* Prepares the present item for krc_item_next_record. */
 int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
-/* Passes each committed record of a range to a function, until that returns other than 0.  It reports no
- * findings.  Returns 1 if it has passed all, and 0 if it was stopped or the backup lacks some. */
+/*
+ * Passes each committed record of a range to `each`, until `each` returns nonzero.  It reports no
+ * findings.  Returns 1 if it has passed all records, and 0 if it was stopped or the backup lacks
+ * some.
+ */
 typedef int krc_saved_record_fn(void *arg, const struct krc_batch_header *header,
                                 const struct krc_record *record, krc_error *error);
 int krc_backup_read_range(const struct krc_backup *backup, const struct krc_backup_part *part,

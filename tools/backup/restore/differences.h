@@ -6,10 +6,13 @@
 
 #include "backup/restore/restore.h"
 
-/* For the plan, once the progress is known: replicas, cleanup policies and inherited settings. */
+/*
+ * Compares replicas, cleanup policies and inherited settings for the plan, once the progress is
+ * known.
+ */
 int krc_restore_compare_topics(krc_restore *r) KRC_MUST_USE;
 
-/* The settings that an existing topic has from its brokers. */
+/* Compares the settings that an existing topic inherits from its brokers. */
 int krc_restore_compare_inherited(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
 #endif

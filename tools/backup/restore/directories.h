@@ -6,7 +6,7 @@
 
 #include "backup/restore/backup.h"
 
-/* From the paths that are no archives. */
+/* Adds the partitions in the paths that are not archives. */
 int krc_backup_add_directories(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -7,13 +7,16 @@
 #include "backup/restore/backup.h"
 #include "archive/reading/json_record.h"
 
-/* What was reported already.  Begins all zero. */
+/* What was reported already.  Starts zeroed. */
 struct krc_dump_remarks {
     size_t members;
     bool names_rpk, names_replaced_bytes;
 };
 
-/* For each record that is restored.  KRC_E_UNSUPPORTED: it has lost bytes, and is not forced. */
+/*
+ * Checks a line; call it for each record that is restored.  KRC_E_UNSUPPORTED: the line has lost
+ * bytes, and the restore is not forced.
+ */
 int krc_dump_remark(struct krc_backup *backup, struct krc_dump_remarks *said,
                     const struct krc_json_record *line, krc_error *error) KRC_MUST_USE;
 

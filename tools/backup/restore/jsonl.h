@@ -6,7 +6,7 @@
 
 #include "backup/restore/backup.h"
 
-/* From the paths that are no archives. */
+/* Adds the JSON lines in the paths that are not archives. */
 int krc_backup_add_lines(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,13 +1,15 @@
 /*
- * A time ends a partition at the first record that has reached it.  Timestamps need not ascend, so
- * earlier records may follow.
+ * Reports the records that an end time leaves out.  A partition ends at the first record that has
+ * reached that time.  Timestamps need not ascend, so older records may follow.
  */
 #ifndef KRC_BACKUP_RESTORE_LEFT_OUT_H
 #define KRC_BACKUP_RESTORE_LEFT_OUT_H
 
 #include "backup/restore/cursor.h"
 
-/* Counts those after a cursor that has reached the end of its range, and warns of them. */
+/*
+ * Counts the older records after a cursor that has reached the end of its range, and warns of them.
+ */
 int krc_backup_report_left_out(const struct krc_backup_cursor *ended,
                                krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,7 @@
 /*
- * JSON lines do not tell how their records were compressed.  They are sent plain, unless the target
- * takes them only compressed.  They then get gzip, which every consumer can read.
+ * Compresses the batches of JSON lines where necessary.  JSON lines do not tell how their records
+ * were compressed.  They are sent plain, unless the target takes them only compressed.  They then
+ * get gzip, which every consumer can read.
  */
 #ifndef KRC_BACKUP_RESTORE_PACKING_H
 #define KRC_BACKUP_RESTORE_PACKING_H

@@ -1,7 +1,8 @@
 /*
- * The records in a target do not show at which point an interrupted restore was to end.  So while a
- * restore runs, the group krc-restore has a mark for its first partition of each topic: the offset -1,
- * which all tools take for none, with the point in its metadata.  Kafka deletes it with the topic.
+ * Records a running restore's point in the target.  The records in a target do not show at which
+ * point an interrupted restore was to end.  So while a restore runs, the group krc-restore has a
+ * mark for its first partition of each topic: the offset -1, which all tools treat as no offset,
+ * with the point in its metadata.  Kafka deletes the mark with the topic.
  *
  * Without that group's rights or coordinator, a restore uses point_tags.h.
  */
@@ -28,7 +29,10 @@ struct krc_point_marks {
     struct krc_arena texts;
 };
 
-/* Replaces the list.  This and the next two return 0 if the group is unusable. */
+/*
+ * Reads the marks into the list.  This and the next two functions return 0 if the group is
+ * unusable.
+ */
 int krc_point_marks_read(struct krc_point_marks *marks, struct krc_client *client,
                          krc_error *error) KRC_MUST_USE;
 
@@ -36,7 +40,7 @@ int krc_point_marks_commit(struct krc_point_marks *marks, struct krc_client *cli
                            const struct krc_point_mark_row *rows, size_t count,
                            krc_error *error) KRC_MUST_USE;
 
-/* Removes those of the list that have point 0, and with the last one the group. */
+/* Removes the listed marks whose point is 0.  Deletes the group with its last mark. */
 int krc_point_marks_remove(struct krc_point_marks *marks, struct krc_client *client,
                            krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,6 @@
 /*
- * The producer of one epoch.  It appends batches to some partitions of a topic, and knows the offset
- * that each must get: any other one is a surprise, and stops it.
+ * The producer of one epoch.  It appends batches to some partitions of a topic, and knows the
+ * offset that each must get: any other offset stops the producer.
  */
 #ifndef KRC_BACKUP_RESTORE_PRODUCER_H
 #define KRC_BACKUP_RESTORE_PRODUCER_H
@@ -10,23 +10,25 @@
 
 enum { KRC_QUEUES_MAX = 16 };
 
-/* As a member's requests, these may wait long, and must not delay metadata. */
+/*
+ * Like a group member's requests, a producer's requests may wait long, and must not delay metadata.
+ */
 #define KRC_FOR_PRODUCING KRC_FOR_GROUP
 
 /* The batches of a partition that are not acknowledged yet. */
 struct krc_queue {
     int32_t partition;
-    int64_t end_offset; /* after the last one */
-    int32_t sequence;   /* of the next one */
+    int64_t end_offset; /* after the last batch */
+    int32_t sequence;   /* of the next batch */
     struct krc_queued_batch *first, *last, *unsent;
     int in_flight;
     int rank; /* among the queues of its leader, also of other topics; it chooses the connection */
-    const struct krc_conn *conn; /* that has those in flight; only for comparing */
+    const struct krc_conn *conn; /* has the batches in flight; only for comparing */
     enum {
         KRC_QUEUE_PROBING, /* one at a time: a leader without our state would accept any sequence */
         KRC_QUEUE_FLOWING,
-        KRC_QUEUE_DRAINING, /* one has failed; all are sent again when none is in flight */
-        KRC_QUEUE_ENDED,    /* one was too large; it and all later ones are dropped */
+        KRC_QUEUE_DRAINING, /* a batch has failed; all are resent when none is in flight */
+        KRC_QUEUE_ENDED,    /* a batch was too large; it and all later ones are dropped */
     } state;
     struct krc_backoff backoff;
 };
@@ -44,7 +46,7 @@ struct krc_producer {
     struct krc_topic *topic;
     const char *unit; /* what messages call the base offset of a batch */
     bool accepts_append_time;
-    bool is_far;     /* from the brokers: it queues more, and sends large batches at once */
+    bool is_far;     /* far from the brokers: it queues more, and sends large batches at once */
     int connections; /* to each leader, at most */
     struct krc_send_rate *rate;
     struct krc_producer *previous; /* of another topic: it sends, too, while this one waits */
@@ -57,7 +59,7 @@ struct krc_producer {
     int16_t rejected_code; /* Kafka's, for the last batch that was rejected; 0: none */
     size_t rejected_bytes; /* of the last batch that was too large; 0: none */
     int32_t rejected_count;
-    krc_error error; /* why it has stopped, or else about that batch */
+    krc_error error; /* why the producer has stopped, or else why the batch was rejected */
 };
 
 struct krc_queue *krc_producer_add_queue(struct krc_producer *producer, int32_t partition,
@@ -73,7 +75,7 @@ int krc_producer_send(struct krc_producer *producer, struct krc_queue *queue,
 /* Waits until all in-sync replicas have all batches. */
 int krc_producer_flush(struct krc_producer *producer, krc_error *error) KRC_MUST_USE;
 
-/* Requests in flight may still be appended. */
+/* Closes the producer.  Requests in flight may still be appended. */
 void krc_producer_close(struct krc_producer *producer);
 
 #endif

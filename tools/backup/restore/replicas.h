@@ -6,8 +6,11 @@
 
 #include "backup/restore/backup.h"
 
-/* Reports what only the others have.  The chosen one gets the highest high watermark that holds for
- * it.  KRC_E_AMBIGUOUS: they are not replicas of one log. */
+/*
+ * Chooses a replica, and reports what only the other replicas have.  The chosen replica gets the
+ * highest high watermark that holds for it.  KRC_E_AMBIGUOUS: the copies are not replicas of one
+ * log.
+ */
 int krc_choose_replica(struct krc_backup *backup, struct krc_log_place *places, size_t count,
                        struct krc_log_place **chosen, krc_error *error) KRC_MUST_USE;
 

@@ -47,7 +47,7 @@ struct krc_restore_place {
     struct krc_restore_mapping mapping; /* and the one after those */
 };
 
-/* An offset at which groups stand, and that of their next record in the target. */
+/* A committed offset of some groups, and the offset of their next record in the target. */
 struct krc_group_stop {
     int64_t source, target;
 };
@@ -83,24 +83,25 @@ struct krc_restore_topic {
     size_t count;
     int32_t partition_count; /* that it had */
     struct krc_saved_topic saved;
-    struct krc_topic_facts facts;       /* in the target, as the next two */
+    struct krc_topic_facts facts;       /* this and the next two fields describe the target */
     struct krc_topic_settings settings; /* none: not known */
     size_t batch_max;
-    bool converges;  /* its settings are a restore's, so this one may change them */
+    bool converges;  /* a restore has set its settings, so this restore may change them */
     bool lacks_keys; /* it was compacted, but a record has no key */
     bool packs;      /* its plain batches get gzip (packing.h) */
-    enum { KRC_OTHERS_EMPTY, KRC_OTHERS_FILLED, KRC_OTHERS_BUSY } others; /* not selected */
+    /* The unselected partitions. */
+    enum { KRC_OTHERS_EMPTY, KRC_OTHERS_FILLED, KRC_OTHERS_BUSY } others;
     uint64_t others_ends;                               /* the sum of their end offsets */
     int64_t found_ms, found_bytes;                      /* its retention before this run's holds */
     struct krc_topic_settings wanted, initial, changes; /* settings.h */
-    bool has_stale_logs; /* a leader went by other settings, and left nothing that stays */
-    int16_t replicas;    /* to create it with; -1: the target's default */
+    bool has_stale_logs;              /* a leader used outdated settings, without lasting effect */
+    int16_t replicas;                 /* to create it with; -1: the target's default */
     struct krc_topic_preview preview; /* of a topic to create */
     struct krc_topic_call *call;
     struct krc_overdue_records { /* overdue.h */
         int64_t records;
         bool are_given_up;
-        const char *objection; /* why they are not; NULL: there is none, or nobody has asked */
+        const char *objection; /* why they are not given up; NULL: no objection, or not requested */
     } overdue;
 };
 
@@ -113,11 +114,11 @@ struct krc_restore {
     bool has_chosen_point; /* by its id or time */
     bool is_behind;        /* standby.h */
     struct krc_point_marks marks;
-    int64_t marks_due_ms; /* when to renew its own; 0: it has none */
+    int64_t marks_due_ms; /* when to renew this run's marks; 0: it has no marks */
     int64_t settled_ms;   /* when the logs should have the settings that their topics show */
     int tag;              /* of its point, in place of marks; 0: none */
     const struct krc_point_mark_row
-        *resumed; /* NULL: none; as the next, only while the plan is made */
+        *resumed; /* NULL: none; this and `excluded` are valid only while the plan is made */
     struct krc_topic_filter excluded;
     struct krc_backup backup;
     struct krc_findings findings;
@@ -141,7 +142,7 @@ struct krc_restore {
 #define KRC_REPORT(r, kind, spot, ...) \
     krc_report(&(r)->findings, KRC_FOUND_##kind, spot, (r)->error, __VA_ARGS__)
 
-/* KRC_E_STATE: the plan has one. */
+/* Fails with KRC_E_STATE if the plan has an obstacle. */
 static inline int krc_restore_refuse_obstacle(const krc_restore *r)
 {
     const struct krc_restore_finding *obstacle =
@@ -187,37 +188,40 @@ static inline bool krc_restore_is_untouched(const struct krc_restore_topic *t)
 
 struct krc_restore_walk {
     struct krc_restore_partition *partition;
-    struct krc_backup_cursor cursor; /* end it, also after an error */
+    struct krc_backup_cursor cursor; /* end it, even after an error */
     struct krc_restore_place at, last_item;
     int32_t left; /* records of the present item */
 };
 
-/* At the partition's `done`. */
+/* Starts a walk at the partition's `done`. */
 int krc_restore_walk_begin(krc_restore *r, struct krc_restore_partition *p,
                            struct krc_restore_walk *walk) KRC_MUST_USE;
 
-/* 1: the cursor has an item with records left; or, the next of them.  0: the end. */
+/*
+ * The first function advances to an item that has records left; the second reads the next record.
+ * Both return 1, or 0 at the end.
+ */
 int krc_restore_walk_item(struct krc_restore_walk *walk, krc_error *error) KRC_MUST_USE;
 int krc_restore_walk_record(struct krc_restore_walk *walk, struct krc_record *record,
                             krc_error *error) KRC_MUST_USE;
 
-/* The next records have consecutive offsets on both sides, from these on. */
+/* Advances over `count` records that have consecutive offsets from `source` and `target` on. */
 int krc_restore_walk_pass(struct krc_restore_walk *walk, int64_t source, int64_t target,
                           int32_t count, krc_error *error) KRC_MUST_USE;
 
-/* All that it has passed is committed. */
+/* Moves the partition's `done` to the walk's position, once all records before it are committed. */
 void krc_restore_walk_keep(const struct krc_restore_walk *walk);
 
 /* ---- store.c --------------------------------------------------------------------------------- */
 
-/* Does nothing without one. */
+/* Opens the store, if the restore has one. */
 int krc_restore_open_store(krc_restore *r, bool writes) KRC_MUST_USE;
 /* Begins a transaction; krc_store_end follows only after a success. */
 int krc_restore_begin_storing(krc_restore *r) KRC_MUST_USE;
 
-/* False: the text does not go on with a number of at least `least`. */
+/* Parses the next number of a text.  Returns false if it is missing or below `least`. */
 bool krc_restore_take_number(const char **text, int64_t least, int64_t *number);
-/* 1: the row has so many, and none is negative. */
+/* Loads a row of numbers.  Returns 1 if the row has `count` numbers, none of them negative. */
 int krc_restore_load_numbers(krc_restore *r, const char *key, int64_t *numbers,
                              int count) KRC_MUST_USE;
 int krc_restore_put_numbers(krc_restore *r, const char *key, const int64_t *numbers,
@@ -230,16 +234,18 @@ int krc_restore_load_checkpoints(krc_restore *r) KRC_MUST_USE;
 /* Once the partitions have their stops: moves `done` over the checkpoints. */
 int krc_restore_begin_at_checkpoints(krc_restore *r) KRC_MUST_USE;
 
-/* For stored progress.  1: `earlier_mappings` counts the mappings up to there. */
+/*
+ * Loads `earlier_mappings`, the number of mappings up to the stored progress.  Returns 1 if found.
+ */
 int krc_restore_load_mappings(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p) KRC_MUST_USE;
-/* In a transaction: the mappings, and the checkpoint of a complete partition. */
+/* Stores the mappings, and the checkpoint of a complete partition.  Call it in a transaction. */
 int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
                                 struct krc_restore_partition *p) KRC_MUST_USE;
 
 /* ---- progress.c: without a store these do nothing -------------------------------------------- */
 
-/* 1: `done` is what the store has; the target's log has to confirm it. */
+/* Loads `done` from the store, and returns 1 if found.  The target's log has yet to confirm it. */
 int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p) KRC_MUST_USE;
 int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
@@ -247,21 +253,29 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
 
 /* ---- catch_up.c ------------------------------------------------------------------------------ */
 
-/* Asks for the offsets of the first incomplete partitions of each topic together, and forgets older
- * ones.  That only spares round trips, but must be repeated after a fence that has changed them. */
+/*
+ * Asks for the offsets of the first incomplete partitions of each topic together, and forgets older
+ * results.  This only saves round trips, but must be repeated after a fence that has changed the
+ * offsets.
+ */
 int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,
                           size_t partitions) KRC_MUST_USE;
 
 /* Whether the listed logs end at `done`, but for the markers of our commit. */
 bool krc_restore_logs_are_as_left(const struct krc_restore_topic *t);
 
-/* Moves `done` over the target's committed records, and sets `end_offset`.  KRC_E_MISMATCH: they are not
- * those of the backup.  KRC_E_BUSY: a transaction is open after them.  KRC_E_TRUNCATED: the log ends
- * before `done`, or its leader does not know better yet. */
+/*
+ * Moves `done` over the target's committed records, and sets `end_offset`.  KRC_E_MISMATCH: they
+ * are not those of the backup.  KRC_E_BUSY: a transaction is open after them.  KRC_E_TRUNCATED: the
+ * log ends before `done`, or its leader does not know the true end yet.
+ */
 int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                          struct krc_restore_partition *p) KRC_MUST_USE;
 
-/* The same for the first time, from the stored progress if the log confirms it. */
+/*
+ * Like krc_restore_catch_up, for the first call.  Starts from the stored progress if the log
+ * confirms it.
+ */
 int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p) KRC_MUST_USE;
 
@@ -275,16 +289,24 @@ int krc_restore_copy(krc_restore *r) KRC_MUST_USE;
 
 /* ---- topics.c -------------------------------------------------------------------------------- */
 
-/* Report findings: of rights and partitions; of settings, once the progress is known. */
+/*
+ * These report findings: the first about permissions and partitions; the second about settings,
+ * once the progress is known.
+ */
 int krc_restore_look_up_topics(krc_restore *r) KRC_MUST_USE;
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
 
-/* Before the records: creates those that are missing.  After them: applies what is due. */
+/*
+ * The first function creates the missing topics, before the records are written.  The second
+ * applies the settings that are due afterwards.
+ */
 int krc_restore_prepare_topics(krc_restore *r) KRC_MUST_USE;
 int krc_restore_configure_topics(krc_restore *r) KRC_MUST_USE;
 
-/* After a failed copy.  1: another run has changed a topic's settings, or its logs may still get them.
- * `waits` counts the latter. */
+/*
+ * Checks whether settings explain a failed copy.  Returns 1 if another run has changed a topic's
+ * settings, or if its logs may not have received the settings yet.  `waits` counts the second case.
+ */
 int krc_restore_has_lost_holds(krc_restore *r, int *waits) KRC_MUST_USE;
 
 /* ---- groups.c -------------------------------------------------------------------------------- */
@@ -298,7 +320,7 @@ struct krc_restore_group {
     bool reads_original; /* in the target, it has an offset under the topic's old name */
 };
 
-/* Lists them, and gives the partitions their stops. */
+/* Lists the groups, and gives the partitions their stops. */
 int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
 
 /* Once the progress is known: reports groups that would stay past inputs whose results are lost. */
@@ -307,7 +329,7 @@ int krc_restore_commit_groups(krc_restore *r) KRC_MUST_USE;
 
 /* ---- plan.c ---------------------------------------------------------------------------------- */
 
-/* The backup is open. */
+/* Makes the plan.  The backup must be open. */
 int krc_restore_make_plan(krc_restore *r) KRC_MUST_USE;
 
 #endif

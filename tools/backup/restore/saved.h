@@ -30,28 +30,33 @@ struct krc_saved_topic {
  * has such a name, no retention, and offsets of the group after which it is named. */
 bool krc_saved_is_purged(const struct krc_saved_topic *saved, const char *topic);
 
-/* What stands for the topic in KRC_SAVED_NAME once another one has its name. */
+/* The name that stands for the topic in KRC_SAVED_NAME once another topic has its name. */
 enum { KRC_DELETED_NAME_SIZE = sizeof "id=" + KRC_UUID_LETTERS };
 void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE]);
 
-/* Free the text after an error, too. */
+/* Formats the file.  Free the text after an error, too. */
 int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text,
                           krc_error *error) KRC_MUST_USE;
 
-/* Appends a local file.  1: done; 0: there is none. */
+/* Appends a local file to `text`.  Returns 1, or 0 if the file does not exist. */
 int krc_saved_load(const char *directory, const char *name, struct krc_buffer *text,
                    krc_error *error) KRC_MUST_USE;
 
-/* Free it after an error, too.  KRC_E_CORRUPT: its checksum is wrong, for example. */
+/*
+ * Parses the file.  Free `saved` after an error, too.  KRC_E_CORRUPT: its checksum is wrong, for
+ * example.
+ */
 int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
                           struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 
-/* The same for a file of an archive, by KRC_SAVED_NAME.  It refuses that of another topic, and its
- * errors have the name. */
+/*
+ * Like krc_saved_topic_parse, for an archive's file with a KRC_SAVED_NAME.  It refuses the file of
+ * another topic, and its errors name the file.
+ */
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
                          struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 
-/* The same from a storage.  1: done; 0: there is no such file. */
+/* Like krc_saved_topic_read, from a storage.  Returns 1, or 0 if the file does not exist. */
 int krc_saved_topic_get(struct krc_saved_topic *saved, struct krc_storage *storage,
                         const char *name, struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 void krc_saved_topic_free(struct krc_saved_topic *saved);

@@ -1,18 +1,21 @@
 /*
- * Downloads the files of saved settings and groups side by side, before they are needed one by one.
+ * Downloads the files of saved settings and groups concurrently, before they are needed one by one.
  */
 #ifndef KRC_BACKUP_RESTORE_SAVED_FILES_H
 #define KRC_BACKUP_RESTORE_SAVED_FILES_H
 
 #include "backup/restore/backup.h"
 
-/* Those of the selected parts, which are sorted, if the backup is one archive in a bucket. */
+/*
+ * Downloads the files of the selected parts, which must be sorted, if the backup is one archive in
+ * a bucket.
+ */
 int krc_backup_download_saved(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
-/* NULL: it was not downloaded. */
+/* Returns the content of a downloaded file, or NULL if it was not downloaded. */
 const struct krc_buffer *krc_backup_downloaded(const struct krc_backup *backup, const char *name);
 
-/* 1: what was downloaded, or the point, shows that the part's topic was compacted. */
+/* Returns 1 if a downloaded file or the point shows that the part's topic was compacted. */
 int krc_backup_seems_compacted(const struct krc_backup *backup, const struct krc_backup_part *part,
                                krc_error *error) KRC_MUST_USE;
 

@@ -8,8 +8,11 @@
 #include "backup/restore/backup.h"
 #include "backup/restore/saved.h"
 
-/* `parts`: all that the backup has of one topic, sorted.  `saved` begins all zero, and stays so if none
- * of them is selected.  Its texts are in the backup's arena.  Free it after an error, too. */
+/*
+ * Loads a topic's saved settings and groups.  `parts` is all that the backup has of one topic,
+ * sorted.  `saved` starts zeroed, and stays so if no part is selected.  Its texts are in the
+ * backup's arena.  Free it after an error, too.
+ */
 int krc_backup_load_saved(struct krc_backup *backup, const struct krc_backup_part *parts,
                           size_t count, struct krc_saved_topic *saved,
                           krc_error *error) KRC_MUST_USE;
@@ -19,14 +22,14 @@ int32_t krc_backup_lacking_partition(const struct krc_backup *backup,
                                      const struct krc_backup_part *parts, size_t count,
                                      const struct krc_saved_topic *saved);
 
-/* 1: a file of that name was found. */
+/* Reads the saved file with this name.  Returns 1 if it was found. */
 int krc_backup_read_saved(struct krc_backup *backup, const char *name,
                           struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
 
 /* Reports the topics that have settings, but no partition. */
 int krc_backup_check_saved_names(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
-/* Whether the topic is selected, but none of its partitions is there. */
+/* Whether the topic is selected, but the backup has none of its partitions. */
 bool krc_backup_lacks_topic(const struct krc_backup *b, const char *topic);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * How fast the target takes batches.  A restore queues only what it has recently got through in two
- * seconds, so that its transactions end in time on any link and under any quota.  No I/O.
+ * Measures how fast the target accepts batches.  A restore queues only as much as the target has
+ * recently accepted in two seconds, so that its transactions end in time on any link and under any
+ * quota.  No I/O.
  */
 #ifndef KRC_BACKUP_RESTORE_SEND_RATE_H
 #define KRC_BACKUP_RESTORE_SEND_RATE_H
@@ -9,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* After a kill, consumers wait so long, or for the next run. */
+/* The least transaction timeout.  After a kill, consumers wait this long, or for the next run. */
 enum { KRC_TRANSACTION_MS_MIN = 60000 };
 
 /* All producers of a restore share it.  All zero: nothing was sent yet. */
@@ -19,23 +20,29 @@ struct krc_send_rate {
     int64_t
         excused_ms; /* the last progress, or the end of the pause that a quota has imposed on it */
     int64_t longest_round_ms;
-    bool is_throttled; /* at any time */
+    bool is_throttled; /* a quota has throttled it at some time */
 };
 
 void krc_send_rate_queued(struct krc_send_rate *rate, size_t bytes, int64_t now_ms);
 void krc_send_rate_acknowledged(struct krc_send_rate *rate, size_t bytes, int32_t throttle_ms,
                                 int64_t now_ms);
 
-/* The most bytes in all queues.  `wanted` would fill the next requests, and may take ten seconds. */
+/*
+ * Returns the limit on the bytes in all queues.  `wanted` would fill the next requests, and may
+ * take ten seconds.
+ */
 int64_t krc_send_rate_queue_limit(const struct krc_send_rate *rate, int64_t wanted);
 
 /* Whether the target is so slow that a batch of this size is better split. */
 bool krc_send_rate_splits(const struct krc_send_rate *rate, int64_t bytes);
 
-/* The most bytes in a batch that is built for one of so many partitions. */
+/* Returns the size limit of a batch that is built for one of `partitions` partitions. */
 int64_t krc_send_rate_batch_limit(const struct krc_send_rate *rate, int partitions);
 
-/* A record cannot be split, so a large one may need a longer transaction. */
+/*
+ * Returns the transaction timeout.  A record cannot be split, so a large record may need a longer
+ * transaction.
+ */
 int32_t krc_send_rate_transaction_ms(const struct krc_send_rate *rate, int64_t largest_batch);
 
 #endif

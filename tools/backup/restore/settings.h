@@ -1,15 +1,15 @@
 /*
- * Which settings a topic gets, and when.  These functions send no request.
+ * Decides which settings a topic gets, and when.  These functions send no request.
  *
- * The wanted settings are the saved ones.  A hold is a looser value for one that would spoil the
- * restore; it lasts while records are written.
+ * The wanted settings are the saved ones.  A hold is a looser value for a setting that would spoil
+ * the restore; it lasts while records are written.
  */
 #ifndef KRC_BACKUP_RESTORE_SETTINGS_H
 #define KRC_BACKUP_RESTORE_SETTINGS_H
 
 #include "backup/restore/restore.h"
 
-/* In the order in which they are offered to a target that has a policy. */
+/* The sets of holds, in the order in which they are offered to a target that has a policy. */
 enum krc_holds {
     KRC_HOLDS_AMPLE,   /* unlimited values, for all that may do harm soon */
     KRC_HOLDS_NEEDED,  /* only for what does harm now; a retention stays finite */
@@ -20,45 +20,65 @@ enum krc_holds {
 /* Sets `wanted`. */
 int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
 
-/* Sets `initial` to a way to create the topic; the best is 0.  Returns 0 if there are no more. */
+/*
+ * Sets `initial` to the `number`-th choice of settings for creating the topic; choice 0 is the
+ * best.  Returns 0 if there are no more choices.
+ */
 int krc_restore_offer_settings(krc_restore *r, struct krc_restore_topic *t,
                                int number) KRC_MUST_USE;
 
 /* Whether a wanted setting decides how records are stored, so that it should come before them. */
 bool krc_restore_setting_is_urgent(const struct krc_restore_topic *t, const char *name);
 
-/* Whether it is about old message formats, which Kafka 4.0 has removed with their settings. */
+/*
+ * Whether a setting is about old message formats, which Kafka 4.0 has removed with their settings.
+ */
 bool krc_setting_is_obsolete(const char *name);
 
-/* Those of the old cluster, so it is not restored. */
+/* Whether a setting names brokers.  They belong to the old cluster, so a restore skips it. */
 bool krc_setting_names_brokers(const char *name);
 
 /* Whether the topic's own settings are just those that a restore of this backup gives it: 1 or 0. */
 int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
-/* Set `changes`: to the holds that the topic lacks; to what leads from `actual` to the wanted
- * settings, in a safe order.  The second reports a retention that it leaves off. */
+/*
+ * These set `changes`.  The first lists the holds that the topic lacks.  The second lists the
+ * changes from `actual` to the wanted settings, in a safe order, and reports a retention that it
+ * leaves off.
+ */
 int krc_restore_list_holds(krc_restore *r, struct krc_restore_topic *t,
                            enum krc_holds holds) KRC_MUST_USE;
 int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
                              const struct krc_topic_settings *actual) KRC_MUST_USE;
 
-/* Whether a wanted setting deletes records that the saved topic kept, unless it has `other`, too. */
+/*
+ * Whether the wanted setting `name`, applied without `other`, would delete records that the saved
+ * topic kept.
+ */
 bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *name,
                                const char *other);
 
-/* Report what the topic's settings would spoil; where they are not the wanted ones. */
+/*
+ * The first function reports what the topic's settings would spoil.  The second reports where they
+ * differ from the wanted settings.
+ */
 int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 int krc_restore_report_differences(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
 /* Whether the topic's retention.bytes would delete restored records at once. */
 bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t);
 
-/* Whether it shows CreateTime; a looser retention than one that would delete restored records. */
+/*
+ * The first function tells whether the topic uses CreateTime.  The second tells whether it has a
+ * looser retention in place of a wanted retention that would delete restored records.
+ */
 bool krc_restore_keeps_timestamps(const struct krc_restore_topic *t);
 bool krc_restore_holds_retention(const struct krc_restore_topic *t);
 
-/* Whether its settings allow a batch that a leader has rejected.  `bytes`: of one that is too large. */
+/*
+ * Whether the topic's settings allow a batch that a leader has rejected.  `bytes` is the size of a
+ * batch that was too large.
+ */
 bool krc_restore_contradicts_settings(const struct krc_restore_topic *t, int16_t code,
                                       size_t bytes);
 
@@ -67,7 +87,7 @@ bool krc_restore_changes_protect_records(const struct krc_restore_topic *t);
 
 bool krc_settings_have_retention(const struct krc_topic_settings *settings);
 
-/* The size of the largest batch that such a topic takes. */
+/* The size of the largest batch that a topic with these settings accepts. */
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings);
 
 /* Whether `settings` has all values of `some`. */

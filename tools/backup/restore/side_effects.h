@@ -6,7 +6,7 @@
 
 #include "backup/restore/restore.h"
 
-/* For the plan, once the progress is known. */
+/* Adds the findings to the plan.  Call it once the progress is known. */
 int krc_restore_report_side_effects(krc_restore *r) KRC_MUST_USE;
 
 #endif

@@ -9,7 +9,10 @@
 
 int krc_spool_open(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
-/* 1: added; 0: it is not selected or not in range.  KRC_E_CORRUPT: the offset is out of order. */
+/*
+ * Adds a record.  Returns 1, or 0 if it is not selected or not in range.  KRC_E_CORRUPT: the offset
+ * is out of order.
+ */
 int krc_spool_add(struct krc_backup *backup, const char *topic, int32_t partition,
                   const struct krc_record *record, krc_error *error) KRC_MUST_USE;
 int krc_spool_flush(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;

@@ -6,7 +6,10 @@
 
 #include <krc-admin.h>
 
-/* After the plan of a restore that resumes an interrupted one; and after a restore has ended. */
+/*
+ * Call the first function after planning a restore that resumes an interrupted restore; it sets
+ * `is_behind`.  Call the second after a restore has ended.
+ */
 int krc_restore_recognise_standby(krc_restore *r) KRC_MUST_USE;
 int krc_restore_record_completion(krc_restore *r) KRC_MUST_USE;
 

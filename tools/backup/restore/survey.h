@@ -15,7 +15,7 @@ void krc_backup_close(struct krc_backup *backup);
 int krc_backup_list_parts(struct krc_backup *backup, enum krc_option paths,
                           krc_error *error) KRC_MUST_USE;
 
-/* Reads and checks all batches of the selected ones, but for those of their checkpoints. */
+/* Reads and checks all batches of the selected parts, except what their checkpoints cover. */
 int krc_backup_survey(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

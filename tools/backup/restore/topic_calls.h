@@ -30,9 +30,10 @@ struct krc_topic_preview {
 
 enum krc_topic_verb {
     KRC_TOPIC_SKIP,
-    KRC_TOPIC_LOOK_UP,         /* sets `facts` */
-    KRC_TOPIC_DESCRIBE,        /* replaces `settings`; after a refusal there are none */
-    KRC_TOPIC_DESCRIBE_LISTED, /* the same; KRC_E_NOT_FOUND once the metadata lacks it, too */
+    KRC_TOPIC_LOOK_UP,  /* sets `facts` */
+    KRC_TOPIC_DESCRIBE, /* replaces `settings`; after a refusal there are none */
+    /* Like DESCRIBE; KRC_E_NOT_FOUND once the metadata lacks the topic, too. */
+    KRC_TOPIC_DESCRIBE_LISTED,
     KRC_TOPIC_ALTER,
     KRC_TOPIC_VALIDATE, /* whether it could be created; if so, it replaces `preview` */
     KRC_TOPIC_CREATE,   /* no error if it exists: that may be the work of our own earlier request */
@@ -52,7 +53,10 @@ struct krc_topic_call {
     krc_error refusal;
 };
 
-/* Sends them together, and sets their verbs to KRC_TOPIC_SKIP.  A refusal does not fail it. */
+/*
+ * Sends the calls together, and sets their verbs to KRC_TOPIC_SKIP.  A refusal is not an error of
+ * this function.
+ */
 int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count,
                     struct krc_arena *texts, krc_error *error) KRC_MUST_USE;
 

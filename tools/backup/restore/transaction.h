@@ -1,6 +1,6 @@
 /*
- * The producer id of a restore, and its transactions.  Each has an epoch of its own, so that no
- * delayed request of one can affect the next.
+ * The producer id of a restore, and its transactions.  Each transaction has an epoch of its own, so
+ * that no delayed request of one can affect the next.
  */
 #ifndef KRC_BACKUP_RESTORE_TRANSACTION_H
 #define KRC_BACKUP_RESTORE_TRANSACTION_H
@@ -11,7 +11,7 @@
 struct krc_restore_txn {
     struct krc_client *client;
     const char *id;     /* the transactional id; NULL: the producer is only idempotent */
-    int32_t timeout_ms; /* for the next fence, as the next */
+    int32_t timeout_ms; /* this and `tag` apply to the next fence */
     int tag;            /* point_tags.h; 0: none */
     int64_t producer_id;
     int16_t epoch;
@@ -26,8 +26,10 @@ struct krc_restore_txn {
     } body;
 };
 
-/* The next five only start a request, so that those of many ids can travel together.  Without an id,
- * all but the fence do nothing. */
+/*
+ * The next five functions only start a request, so that the requests of many ids can travel
+ * together.  Without an id, all but the fence do nothing.
+ */
 
 /* Asks whether we may write with this id.  It changes nothing in the cluster. */
 void krc_restore_txn_probe(struct krc_restore_txn *txn, const char *topic, int32_t *partition);
@@ -42,8 +44,10 @@ void krc_restore_txn_begin(struct krc_restore_txn *txn, const char *topic, int32
                            int32_t count);
 void krc_restore_txn_commit(struct krc_restore_txn *txn);
 
-/* One of these must follow each.  KRC_E_FENCED: the epoch is over.  KRC_E_REFUSED after a probe: we
- * may not. */
+/*
+ * Each request must be awaited or dropped.  KRC_E_FENCED: the epoch is over.  KRC_E_REFUSED after a
+ * probe: we may not write with this id.
+ */
 int krc_restore_txn_await(struct krc_restore_txn *txn, krc_error *error) KRC_MUST_USE;
 void krc_restore_txn_drop(struct krc_restore_txn *txn);
 

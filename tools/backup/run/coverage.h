@@ -17,12 +17,12 @@ struct krc_coverage {
     pthread_mutex_t mutex; /* a pattern keeps its state while it matches */
 };
 
-/* `options` outlive it.  Close it after an error, too. */
+/* Builds the coverage, which `options` must outlive.  Close it after an error, too. */
 int krc_coverage_open(struct krc_coverage *coverage, const krc_config *config,
                       const krc_options *options, krc_error *error) KRC_MUST_USE;
 void krc_coverage_close(struct krc_coverage *coverage);
 
-/* Any thread may ask. */
+/* Whether the backup saves this topic.  Any thread may call it. */
 bool krc_covers(struct krc_coverage *coverage, const char *topic, bool is_internal);
 
 /* All zero: empty. */
@@ -36,7 +36,7 @@ struct krc_covered_partitions {
     const char *idle_exclusion; /* the first that matches no topic of the cluster; NULL: none */
 };
 
-/* Asks the cluster.  Free the list after an error, too. */
+/* Lists the cluster's covered partitions.  Free the list after an error, too. */
 int krc_coverage_list(struct krc_coverage *coverage, const krc_config *config,
                       struct krc_covered_partitions *found, krc_error *error) KRC_MUST_USE;
 void krc_covered_free(struct krc_covered_partitions *found);
@@ -46,7 +46,10 @@ void krc_covered_free(struct krc_covered_partitions *found);
 int krc_coverage_check(struct krc_coverage *coverage, const struct krc_covered_partitions *found,
                        bool may_come, krc_findings *findings, krc_error *error) KRC_MUST_USE;
 
-/* Whether the topic was neither deleted nor recreated; whether that holds for all, and none was added. */
+/*
+ * The first function tells whether a topic was neither deleted nor recreated.  The second tells
+ * whether that holds for all topics, and nothing was added.
+ */
 bool krc_covered_keeps(const struct krc_covered_partitions *before,
                        const struct krc_covered_partitions *now, const char *topic);
 bool krc_covered_are_same(const struct krc_covered_partitions *before,

@@ -1,12 +1,13 @@
-/*
- * Looks whether the files that a backup's points need are still there.  It reads no records.
- */
+/* Checks whether the files that a backup's points need still exist.  It reads no records. */
 #ifndef KRC_BACKUP_RUN_FILE_CHECK_H
 #define KRC_BACKUP_RUN_FILE_CHECK_H
 
 #include "backup/points/judge.h"
 
-/* The partitions whose names hash into this range.  Those that had damage are checked in any case. */
+/*
+ * The partitions whose names hash into this range.  Partitions that had damage are checked in any
+ * case.
+ */
 enum { KRC_SLICE_END = 1 << 16 };
 struct krc_file_slice {
     int64_t from, to;
@@ -14,8 +15,10 @@ struct krc_file_slice {
 #define KRC_CHECK_DAMAGED ((struct krc_file_slice){0, 0})
 #define KRC_CHECK_ALL ((struct krc_file_slice){0, KRC_SLICE_END}) /* this reads every commit */
 
-/* Replaces `damage` by the first that each log of the point has now, and by the first missing file of
- * each history that only earlier points have. */
+/*
+ * Replaces `damage` by the first damage that each log of the point has now, and by the first
+ * missing file of each history that only earlier points have.
+ */
 int krc_check_files(struct krc_damage_list *damage, struct krc_file_slice which,
                     const struct krc_saved_point *point, const char *archive,
                     const krc_config *config, krc_error *error) KRC_MUST_USE;

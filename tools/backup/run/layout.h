@@ -14,17 +14,19 @@ struct krc_archive_layout {
     char cluster_id[64]; /* "": unknown */
 };
 
-/* KRC_E_MISMATCH: it is an archive of another format than segments. */
+/* Reads the layout.  KRC_E_MISMATCH: the archive's format is not segments. */
 int krc_archive_layout_read(struct krc_archive_layout *layout, struct krc_storage *storage,
                             const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* The same from a store that has the settings.  `layout` begins as zero. */
+/* Reads the layout from a store that has the settings.  `layout` must be zeroed. */
 struct krc_store;
 int krc_archive_layout_of(struct krc_archive_layout *layout, struct krc_store *store,
                           const char *location, krc_error *error) KRC_MUST_USE;
 
-/* Opens a store that has the archive's settings.  `store_file`: NULL or "" if the archive has its own.
- * 0: there are none.  Close the store after an error, too. */
+/*
+ * Opens a store that has the archive's settings.  `store_file`: NULL or "" if the archive has its
+ * own.  Returns 0 if there are no settings.  Close the store after an error, too.
+ */
 int krc_archive_open_settings(struct krc_store **store, struct krc_storage *storage,
                               const char *store_file, const krc_config *config,
                               krc_error *error) KRC_MUST_USE;

@@ -10,7 +10,7 @@
 #include "backup/run/layout.h"
 #include "backup/run/outcome.h"
 
-/* Set the first six; the rest begins as zero. */
+/* Set the fields up to `is_member`, and zero the rest. */
 struct krc_maintenance {
     const char *archive;
     const krc_config *given; /* outlives it */
@@ -24,16 +24,16 @@ struct krc_maintenance {
     struct krc_archive_layout layout;
     struct krc_run_record record;
     bool had_record, has_thread;
-    bool had_succeeded; /* the run before, and not just by a repair */
+    bool had_succeeded; /* the previous run succeeded, and not just through a repair */
     pthread_t thread;
     atomic_bool is_archive, is_ending;
     _Atomic int64_t newest_point;        /* of this run; 0: none yet */
-    _Atomic int64_t point, confirmed_ms; /* the same for its last proven one */
+    _Atomic int64_t point, confirmed_ms; /* this run's last proven point; 0: none yet */
     _Atomic int64_t interrupted_ms;
     int64_t pruned_ms, look_ms; /* the last prune, and the next look at the files; monotonic */
     int64_t
         shared_loss_ms; /* when another running member has found the record's loss; 0: none has */
-    krc_error flaw;     /* the first of the newest point, other than a doubt; KRC_OK: none */
+    krc_error flaw;     /* the newest point's first flaw, other than a doubt; KRC_OK: none */
 };
 
 /* Reads the layout, and records that a run has begun if there is an archive.  Close it after an error,
@@ -44,7 +44,7 @@ void krc_maintenance_close(struct krc_maintenance *maintenance);
 /* Before the first round: creates the directory, and starts the thread. */
 int krc_maintenance_start(struct krc_maintenance *maintenance, krc_error *error) KRC_MUST_USE;
 
-/* From any thread: the cluster was like this point at that time. */
+/* Records that the cluster matched this point at `time_ms`.  Any thread may call it. */
 void krc_maintenance_note_point(struct krc_maintenance *maintenance, int64_t point, int64_t time_ms,
                                 bool is_proven);
 

@@ -19,35 +19,41 @@ struct krc_backup_outcome {
     size_t held_count;
     krc_error worst;  /* the first of the most severe findings; KRC_OK: all is well */
     int64_t worst_ms; /* the latest of them, by the monotonic clock */
-    int64_t harm_ms;  /* the same, without the mere lack of a proof; 0: none */
+    int64_t harm_ms;  /* like `worst_ms`, but ignoring unproven points; 0: none */
     krc_error loss;   /* the latest */
     int64_t loss_ms;  /* since 1970; 0: none */
     krc_error refusal;
     struct krc_loss_tally counted;
-    struct krc_partition_map explained; /* partitions and topics whose losses need no more words */
+    /* Partitions and topics whose losses need no further report. */
+    struct krc_partition_map explained;
 };
 
-/* `parent` may be NULL.  Close it after an error, too. */
+/* Initialises the outcome.  `parent` may be NULL.  Close it after an error, too. */
 int krc_outcome_open(struct krc_backup_outcome *outcome, krc_findings *parent, bool has_rounds,
                      krc_error *error) KRC_MUST_USE;
 void krc_outcome_close(struct krc_backup_outcome *outcome);
 
-/* Another round follows.  Of this one's failures, only the records of topics that are gone count. */
+/*
+ * Drops this round's failures, because another round follows.  Only the unsaved records of topics
+ * that are gone still count.
+ */
 void krc_outcome_retake(struct krc_backup_outcome *outcome,
                         const struct krc_covered_partitions *before,
                         const struct krc_covered_partitions *now);
 
-/* No other round follows. */
+/* Makes this round's failures final, because no other round follows. */
 void krc_outcome_settle(struct krc_backup_outcome *outcome);
 
-/* Takes an account that covers all runs. */
+/* Records the lost and skipped offsets of an account that covers all runs. */
 void krc_outcome_count(struct krc_backup_outcome *outcome, const struct krc_replay_result *result);
 
-/* Why the cluster refuses a follower now, or NULL.  That may be cured yet, so it is no finding, but the
- * record shows it as a failure for as long as it lasts. */
+/*
+ * Sets why the cluster refuses a follower now, or NULL.  A refusal may still be cured, so it is not
+ * a finding, but the record shows it as a failure for as long as it lasts.
+ */
 void krc_outcome_set_refusal(struct krc_backup_outcome *outcome, const krc_error *why);
 
-/* What the topic lacks was deleted by the application that had read it. */
+/* Excuses a topic's losses: the application that had read the records has deleted them. */
 void krc_outcome_excuse(struct krc_backup_outcome *outcome, const char *topic);
 
 /* Reports, as this kind, the losses that neither this run nor an earlier one has reported, and adds

@@ -1,7 +1,7 @@
 /*
- * Whether a backup has seen another topic under a name.  The topic ids in the surviving histories tell that,
- * and those in the saved settings, which outlast the loss of the other metadata.  They cannot tell the
- * opposite: a run may have saved records, and no settings.
+ * Tells whether a backup has seen another topic under a name.  The topic ids in the surviving
+ * histories can prove it, and so can the ids in the saved settings, which outlast the loss of the
+ * other metadata.  They cannot prove the opposite: a run may have saved records, and no settings.
  */
 #ifndef KRC_BACKUP_RUN_REUSED_NAMES_H
 #define KRC_BACKUP_RUN_REUSED_NAMES_H
@@ -10,13 +10,13 @@
 #include "base/partition_map.h"
 #include "base/uuid.h"
 
-/* It begins as zero. */
+/* Starts zeroed. */
 struct krc_reused_names {
     struct krc_partition_map topics;
     struct krc_partition_map read_files; /* of deleted topics */
 };
 
-/* 1 or 0.  `id`: of the topic that has the name now. */
+/* Returns 1 if the name was reused, else 0.  `id` belongs to the topic that has the name now. */
 int krc_is_name_reused(struct krc_reused_names *names, const struct krc_manifest *manifest,
                        const char *topic, const struct krc_uuid *id, krc_error *error) KRC_MUST_USE;
 

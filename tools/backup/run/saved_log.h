@@ -6,7 +6,10 @@
 
 #include "backup/restore/backup.h"
 
-/* The newest history of each partition.  It stays in place while it is open.  All zero: closed. */
+/*
+ * The newest history of each partition.  The struct must not move while it is open.  All zero:
+ * closed.
+ */
 struct krc_saved_logs {
     struct krc_backup backup;
     krc_config *config; /* also for a consumer of the cluster */
@@ -19,23 +22,31 @@ static inline bool krc_is_archive_damage(int rc)
     return rc == KRC_E_CORRUPT || rc == KRC_E_NOT_FOUND;
 }
 
-/* 1: open; 0: the archive is empty or damaged.  Close it in any case. */
+/*
+ * Opens the saved logs.  Returns 1, or 0 if the archive is empty or damaged.  Close it in any case.
+ */
 int krc_saved_logs_open(struct krc_saved_logs *saved, const char *archive, const krc_config *config,
                         krc_restore_selects_fn *selects, const void *selection,
                         krc_error *error) KRC_MUST_USE;
 void krc_saved_logs_close(struct krc_saved_logs *saved);
 
-/* -1: no manifest describes the partition. */
+/* Returns the end offset of the saved log, or -1 if no manifest describes the partition. */
 int64_t krc_saved_log_end(const struct krc_backup_part *part);
 
-/* Such a log cannot continue the history, because a prune deletes the files before the point's start. */
+/*
+ * Whether the cluster's log starts before the point's log.  Such a log cannot continue the history,
+ * because a prune deletes the files before the point's start.
+ */
 static inline bool krc_starts_before_point(const struct krc_backup_part *part,
                                            const struct krc_log_offsets *live)
 {
     return part->in_point != NULL && live->log_start_offset < part->in_point->start;
 }
 
-/* From this offset to the saved end, and the batch after that.  `live` has the offsets of the cluster's log. */
+/*
+ * Compares the records from `from` to the saved end, and the batch after that end.  `live` has the
+ * offsets of the cluster's log.
+ */
 int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_part *part,
                           krc *cluster, const struct krc_log_offsets *live, int64_t from,
                           struct krc_record_evidence *match, krc_error *error) KRC_MUST_USE;

@@ -6,7 +6,7 @@
 
 #include "krc-admin.h"
 
-/* The last run has failed, but has no `failure`, because a repair has removed the cause. */
+/* Whether the last run has failed, but has no `failure`, because a repair has removed the cause. */
 bool krc_last_run_was_mended(const struct krc_backup_status *status);
 
 #endif

@@ -1,6 +1,7 @@
 /*
- * A history has no topic id if its brokers had none, or if a repair has rebuilt it from files alone.  Its
- * records then tell whether it belongs to the cluster's topic.
+ * Identifies the topic of a history without a topic id.  A history has no topic id if its brokers
+ * had none, or if a repair has rebuilt it from files alone.  Its records then tell whether it
+ * belongs to the cluster's topic.
  */
 #ifndef KRC_BACKUP_RUN_UNKNOWN_TOPIC_H
 #define KRC_BACKUP_RUN_UNKNOWN_TOPIC_H
@@ -25,7 +26,10 @@ void krc_unknown_topics_open(struct krc_unknown_topics *topics, const char *arch
                              const krc_config *config);
 void krc_unknown_topics_close(struct krc_unknown_topics *topics);
 
-/* 1: the cluster's log continues this history; 0: it needs a new one.  From any thread. */
+/*
+ * Returns 1 if the cluster's log continues this history, or 0 if it needs a new history.  Any
+ * thread may call it.
+ */
 int krc_unknown_topic_continues(struct krc_unknown_topics *topics,
                                 const struct krc_history_end *end, krc_error *error) KRC_MUST_USE;
 

@@ -1,7 +1,7 @@
 /*
- * Proves archives of any format against their manifests, without a cluster.  Each file is read once.
- * Segments and JSON lines are read as a restore reads them, in all their histories; other formats are
- * checked by their checksums.
+ * Verifies archives of any format against their manifests, without a cluster.  Each file is read
+ * once.  Segments and JSON lines are read as a restore reads them, in all their histories; other
+ * formats are checked by their checksums.
  */
 #ifndef KRC_BACKUP_VERIFY_ARCHIVE_H
 #define KRC_BACKUP_VERIFY_ARCHIVE_H
@@ -14,7 +14,7 @@
 struct krc_archive_summary {
     const struct krc_manifest_history *history;
     int64_t start, end;
-    int64_t files, bytes;     /* that are there */
+    int64_t files, bytes;     /* of the files that exist */
     int64_t unchecked;        /* of those files: an earlier release stored no checksum */
     int64_t records;          /* that were read; or else, that the manifest counts in those files */
     int64_t batches, markers; /* that were read */
@@ -35,7 +35,10 @@ struct krc_archive_checks {
 /* Lets krc_open look up no more of an archive than these checks need. */
 void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks);
 
-/* An error means that not everything could be checked.  Paths that are no archives are left out. */
+/*
+ * Verifies the archives.  An error means that not everything could be checked.  Paths that are not
+ * archives are left out.
+ */
 int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_checks *checks,
                         krc_error *error) KRC_MUST_USE;
 

@@ -27,7 +27,9 @@ struct krc_verify_summary {
     int64_t faults, notes;
 };
 
-/* The archives among a handle's log folders (backup/verify/archive.h); NULL: it has a cluster. */
+/*
+ * The archives among a handle's log directories (backup/verify/archive.h); NULL: it has a cluster.
+ */
 struct krc_archives *krc_archives_of(const krc *krc);
 
 enum krc_log_kind {
@@ -38,7 +40,7 @@ enum krc_log_kind {
 enum krc_log_kind krc_log_kind(const krc *krc, const char *topic, int32_t partition);
 
 /*
- * Reads a whole partition of log folders, and checks batches and records, and against them the
+ * Reads a whole partition of log directories, and checks batches and records, and against them the
  * indexes, producer snapshots, leader epochs and checkpoints. Faults are findings; an error means
  * that not everything could be read. KRC_E_NOT_FOUND: no such partition. KRC_E_TOO_LARGE: a batch
  * beyond "receive.message.max.bytes".

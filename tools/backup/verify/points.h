@@ -1,6 +1,4 @@
-/*
- * Whether the restore points of an archive restore, given what is wrong with its files.
- */
+/* Checks whether an archive's points can be restored, given the damage to its files. */
 #ifndef KRC_BACKUP_VERIFY_POINTS_H
 #define KRC_BACKUP_VERIFY_POINTS_H
 

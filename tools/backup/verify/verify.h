@@ -72,12 +72,15 @@ struct krc_verify {
 void krc_verify_report(struct krc_verify *v, enum krc_found kind, const char *format, ...)
     KRC_PRINTF(3, 4);
 
-/* Like krc_load_file, from the log's folder.  Anything but a regular file is reported as a
+/* Like krc_load_file, from the log's directory.  Anything but a regular file is reported as a
  * fault. */
 int krc_verify_load(struct krc_verify *v, const char *name, struct krc_buffer *file,
                     krc_error *error) KRC_MUST_USE;
 
-/* The kind of a file that is newer than the log: damage, unless the broker was killed or is running. */
+/*
+ * Returns the kind of finding for a file that is newer than the log: damage, unless the broker was
+ * killed or is running.
+ */
 enum krc_found krc_verify_lag_kind(const struct krc_verify *v);
 
 /* ---- Indexes ------------------------------------------------------------------------------- */
