@@ -12,9 +12,11 @@
      KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) | KRC_USES(SAFE_OFFSETS) | KRC_USES(NO_JSON) | \
      KRC_USES(PROGRESS))
 
-/* A plan that is only for reading: no group is looked at.  Each row has an offset, and there is at
- * least one.  `is_history`: nobody will read on from these offsets, so only their places are
- * searched.  Free the plan whatever this returns. */
+/*
+ * Makes a read-only plan, without looking at any group.  `offsets` must not be empty, and each row
+ * must have an offset.  `is_history`: nobody will read on from these offsets, so only their places
+ * are searched.  Free the plan whatever this returns.
+ */
 int krc_find_in_copy(krc_admin *source, krc_admin *target, const krc_committed_list *offsets,
                      const krc_options *options, bool is_history, krc_plan **plan,
                      krc_error *error) KRC_MUST_USE;

@@ -26,7 +26,7 @@ struct krc_anchor_search {
     int64_t index[KRC_SIDES]; /* of the next record; in the end, of the anchor */
 };
 
-/* Begins as zeros, except for `window` and `counts`. */
+/* Starts zeroed, except for `window` and `counts`. */
 struct krc_aligner {
     size_t window; /* records; at least 32 */
     struct krc_counts counts;
@@ -42,8 +42,10 @@ static inline size_t krc_align_queued(const struct krc_aligner *aligner, enum kr
     return aligner->queues[side].end - aligner->queues[side].head;
 }
 
-/* Appends `count` records to a side, for the caller to fill.  Memory stays bounded if that is always
- * the side with fewer queued ones. */
+/*
+ * Appends `count` records to a side, for the caller to fill.  Memory stays bounded if the caller
+ * always appends to the side with fewer queued records.
+ */
 int krc_align_append(struct krc_aligner *aligner, enum krc_side side, size_t count,
                      struct krc_record_digest **digests, krc_error *error) KRC_MUST_USE;
 

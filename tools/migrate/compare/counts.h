@@ -1,5 +1,6 @@
 /*
- * Turns the pairs and the lone records of a partition, in their order, into its row.
+ * Counts the paired and the unpaired (*lone*) records of a partition, in order, into its result
+ * row.
  *
  * Lone records of the source before the first pair mean that the copy begins later; after the last
  * pair, that it is behind.  But they are missing if the copy has records of unknown origin there.
@@ -31,14 +32,14 @@ struct krc_counts {
 void krc_count_pair(struct krc_counts *counts, const struct krc_record_digest *original,
                     const struct krc_record_digest *copy);
 
-/* So many equal pairs in a row, at least one. */
+/* Counts `count` consecutive equal pairs; `count` is at least 1. */
 void krc_count_equal(struct krc_counts *counts, const struct krc_record_digest *originals,
                      size_t count);
 
 int krc_count_lone(struct krc_counts *counts, enum krc_side side,
                    const struct krc_record_digest *digest, krc_error *error) KRC_MUST_USE;
 
-/* A record of the source, when that is read again at either isolation level. */
+/* Counts a source record when the source is read again, at either isolation level. */
 void krc_count_origin(struct krc_counts *counts, const struct krc_record_digest *digest,
                       bool reads_uncommitted);
 

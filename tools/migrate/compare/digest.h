@@ -29,7 +29,7 @@ struct krc_digester {
 void krc_digest_fields(const struct krc_digester *digester, const struct krc_record *record,
                        struct krc_record_digest *digest);
 
-/* One number for some fields, a sum of KRC_BY_...; never 0. */
+/* Hashes some fields, given as a sum of KRC_BY_..., to one number, which is never 0. */
 uint64_t krc_digest_identity(const struct krc_record_digest *digest, unsigned fields);
 
 /* The fields that differ. */

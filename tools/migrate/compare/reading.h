@@ -2,8 +2,9 @@
  * Reads partitions and their copies, and feeds their aligners.
  *
  * A handle delivers its partitions in any order, so one side of a partition may arrive whole before
- * the other begins.  Partitions are therefore read in sets whose digests fit into memory; small ones
- * then share their requests.  A large one is a set of its own, whose sides are read in step.
+ * the other begins.  Partitions are therefore read in sets whose digests fit into memory; small
+ * partitions then share their requests.  A large partition is a set of its own, whose sides are
+ * read in step.
  */
 #ifndef KRC_MIGRATE_COMPARE_READING_H
 #define KRC_MIGRATE_COMPARE_READING_H

@@ -17,10 +17,10 @@ struct krc_tally {
     size_t count, capacity;
 };
 
-/* An identity's numbers, valid until the next one is added; NULL: it has none. */
+/* Returns an identity's numbers, or NULL.  They are valid until the next identity is added. */
 int64_t *krc_tally_find(const struct krc_tally *tally, uint64_t identity);
 
-/* The same, but adds zeros for a new one. */
+/* Like krc_tally_find, but adds an unknown identity, with zeros. */
 int krc_tally_add(struct krc_tally *tally, uint64_t identity, int64_t **numbers,
                   krc_error *error) KRC_MUST_USE;
 

@@ -34,20 +34,20 @@ struct krc_audit {
 
     int64_t missing;
     int64_t not_copied;
-    bool may_be_missing;  /* nothing shows that those not copied are still to come */
-    int64_t first_absent; /* of either, the offset in FROM; -1: none */
+    bool may_be_missing;  /* nothing shows that the `not_copied` records are still to come */
+    int64_t first_absent; /* FROM's first missing or uncopied offset; -1: none */
     bool is_behind;       /* the copier has not reached the committed offset */
     bool has_gaps;        /* the copy has offsets without a record, as compaction leaves them */
 
     int64_t again;   /* at most, with read_committed; -1: unknown */
     int64_t aborted; /* at most so many more with read_uncommitted */
 
-    int64_t extra;       /* records there that FROM does not deliver */
-    int64_t next_offset; /* of the first record there; else the last stable offset */
-    int64_t leading;     /* records there before the first unread one */
+    int64_t extra;       /* records from the place on that FROM does not deliver */
+    int64_t next_offset; /* of the first record from the place on; else the last stable offset */
+    int64_t leading;     /* records from the place on, before the first unread record */
 };
 
-/* After krc_search_run. */
+/* Audits the copy from `place` on.  Call it after krc_search_run. */
 int krc_audit_run(const struct krc_search *search, const struct krc_place *place,
                   struct krc_audit *audit, krc_error *error) KRC_MUST_USE;
 

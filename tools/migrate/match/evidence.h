@@ -1,6 +1,4 @@
-/*
- * A verdict while it is made, and the sentence that supports it.
- */
+/* Builds a verdict, and the sentence that supports it. */
 #ifndef KRC_MIGRATE_MATCH_EVIDENCE_H
 #define KRC_MIGRATE_MATCH_EVIDENCE_H
 
@@ -27,8 +25,10 @@ int krc_conclude(struct migrating *g, enum krc_verdict verdict, int64_t offset, 
 /* Adds a clause to the evidence. */
 void krc_remark(struct migrating *g, const char *format, ...) KRC_PRINTF(2, 3);
 
-/* Says which field differs in the records from an offset on, if one does.  That reads whole
- * records, so it is found out once for all groups. */
+/*
+ * Says which field differs in the records from an offset on, if one does.  This needs whole
+ * records, so it is done once for all groups.
+ */
 int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset) KRC_MUST_USE;
 
 /* Audits the copy around the offset, and adds what the group will pass, miss or read again. */

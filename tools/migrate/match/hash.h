@@ -11,7 +11,7 @@ struct krc_content {
     uint64_t low, high;
 };
 
-/* With 128 bits, and with 64. */
+/* These hash bytes to 128 bits and to 64 bits. */
 struct krc_content krc_content_digest(struct krc_bytes bytes);
 uint64_t krc_content_hash(struct krc_bytes bytes, uint64_t seed);
 

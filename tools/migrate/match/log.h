@@ -9,8 +9,8 @@
  * What is too large to keep is read directly.  From then on neither log of that search waits, so
  * that it is not read a second time.
  *
- * The groups of a partition are searched one after the other, from the lowest offset on, in the same
- * two logs.  So the first one loads what all of them need.
+ * The groups of a partition are searched one after the other, from the lowest offset on, in the
+ * same two logs.  So the first group's search loads what all of them need.
  */
 #ifndef KRC_MIGRATE_MATCH_LOG_H
 #define KRC_MIGRATE_MATCH_LOG_H
@@ -20,7 +20,7 @@
 enum {
     KRC_MIGRATE_WAITS = -1000,    /* not an error, and no message is set */
     KRC_KEPT_OFFSETS = 1 << 18,   /* of one log, at most */
-    KRC_SHARED_OFFSETS = 1 << 21, /* the same, if more groups will use them */
+    KRC_SHARED_OFFSETS = 1 << 21, /* the limit if more groups will use the offsets */
     KRC_KEPT_TIMES = 8,
 };
 
@@ -28,10 +28,10 @@ enum {
 struct krc_unseen {
     int64_t aborted;
     int64_t gone;    /* compacted, lost or skipped */
-    int64_t gone_to; /* none of those is at this offset or later */
+    int64_t gone_to; /* no `gone` offset is at or after this offset */
 };
 
-/* Those in [from, until); the aborted ones are before `first`. */
+/* The unseen offsets in [from, until).  The aborted offsets are before `first`. */
 struct krc_unseen_range {
     struct krc_unseen unseen;
     int64_t from, first, until;
@@ -59,7 +59,8 @@ enum krc_foreign_doubt { KRC_FOREIGN_SURE, KRC_FOREIGN_OLDER, KRC_FOREIGN_TOO_FA
 
 /* What is known of a copy's foreign records (foreign.h).  All zero: nothing. */
 struct krc_foreign_records {
-    int64_t committed_to, place_to; /* it serves searches up to these offsets, here and there */
+    /* It serves searches up to these offsets, in FROM and in the copy. */
+    int64_t committed_to, place_to;
     struct krc_foreign_range {
         int64_t offset, count;
     } *list;
@@ -81,7 +82,7 @@ struct krc_migrate_log {
     const struct krc_migrate_options *options;
     bool *is_direct;        /* shared by the logs of one search */
     bool is_shared;         /* by searches of several offsets */
-    int64_t last_committed; /* the highest of them */
+    int64_t last_committed; /* the highest of those offsets */
 
     struct krc_partition found;
     bool has_offsets;
@@ -93,7 +94,7 @@ struct krc_migrate_log {
     size_t time_count;
     bool has_floor;
     struct krc_time_offset floor; /* of an earlier search; later times are found in the tail */
-    size_t twins;                 /* how many of the last marks are (twins.h) */
+    size_t twins;                 /* how many of the last marks are twins (twins.h) */
     const char *evidence;         /* of the last search; NULL: none */
     const char *hint;             /* of an earlier search (hint.h); NULL: none has needed one */
     struct krc_foreign_records foreign;
@@ -102,7 +103,7 @@ struct krc_migrate_log {
     int64_t wanted; /* the time, or the offset where the tail should begin */
 };
 
-/* Forgets the records, and all that rests on them. */
+/* Forgets the records, and everything derived from them. */
 void krc_migrate_log_trim(struct krc_migrate_log *side);
 
 /* Ends a search, and keeps what the next one can use. */
@@ -126,24 +127,28 @@ int64_t krc_migrate_log_end(const struct krc_migrate_log *side);
 /* The topic's number of partitions; only in a cluster, after krc_migrate_log_find. */
 int32_t krc_migrate_log_partitions(const struct krc_migrate_log *side);
 
-/* An offset before which no record has this timestamp or a later one: the first that has, or an
- * earlier offset if there seems to be none; the log start for a negative time, so that records
- * without a timestamp are included. */
+/*
+ * Finds an offset before which no record has this timestamp or a later one.  It is the offset of
+ * the first such record, or an earlier offset if there seems to be no such record.  A negative time
+ * yields the log start, so that records without a timestamp are included.
+ */
 int krc_migrate_log_find_time(struct krc_migrate_log *side, int64_t timestamp_ms, int64_t *offset,
                               krc_error *error) KRC_MUST_USE;
 
 /* Announces a read from this offset on.  KRC_MIGRATE_WAITS or KRC_OK. */
 int krc_migrate_log_expect(struct krc_migrate_log *side, int64_t from) KRC_MUST_USE;
 
-/* Calls `each` for every record delivered in [from, until), until it returns other than 0. A
- * negative number is an error, which is returned.  `unseen`, if not NULL: at least as many as were
- * passed.  `each` may be NULL. */
+/*
+ * Calls `each` for every record delivered in [from, until), until it returns nonzero.  A negative
+ * number is an error, which is returned.  `unseen`, if not NULL, counts at least the unseen offsets
+ * that were passed.  `each` may be NULL.
+ */
 typedef int krc_mark_fn(void *arg, const struct krc_mark *mark, krc_error *error);
 int krc_migrate_log_read(struct krc_migrate_log *side, int64_t from, int64_t until,
                          krc_mark_fn *each, void *arg, struct krc_unseen *unseen,
                          krc_error *error) KRC_MUST_USE;
 
-/* The same with whole records, which are always read directly. */
+/* Like krc_migrate_log_read, with whole records, which are always read directly. */
 typedef int krc_migrate_record_fn(void *arg, const struct krc_record *record,
                                   const krc_batch *batch, krc_error *error);
 int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t until,
@@ -156,7 +161,7 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
 int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *event,
                                krc_error *error) KRC_MUST_USE;
 
-/* What was passed since the log was assigned. */
+/* Returns the unseen offsets that were passed since the log was assigned. */
 struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side);
 
 int krc_migrate_log_mark(struct krc_migrate_log *side, const struct krc_record *record,

@@ -1,5 +1,7 @@
 /*
- * Finds, record by record, where a group continues in a copy of the log that it has read.
+ * Finds, record by record, where a group continues in a copy of the log that it has read.  In this
+ * module, FROM is the original log, and the *place* is the offset in the copy at which the group
+ * continues.
  *
  * The rule: no record of the copy that FROM would still deliver is before the place that is found;
  * in doubt, an earlier place is used. This rests on one fact: whatever copies a log reads it in
@@ -50,7 +52,7 @@ struct krc_match {
     int64_t met;          /* an unprocessed unique record after the first one; -1 */
 
     int64_t found;     /* the place, exactly; -1 */
-    bool is_unique;    /* because the record at the committed offset is */
+    bool is_unique;    /* the record at the committed offset is unique */
     int before, after; /* neighbours that agree, up to KRC_NEIGHBOURS */
 
     struct krc_content last[KRC_NEIGHBOURS + 1]; /* a ring of the last records */
@@ -61,7 +63,7 @@ void krc_match_init(struct krc_match *match, struct krc_window *window);
 /* Compares the next record of the copy; true: more are needed. */
 bool krc_match_next(struct krc_match *match, const struct krc_content *content, int64_t offset);
 
-/* The copy has no more records. */
+/* Ends the comparison, when the copy has no more records. */
 void krc_match_end(struct krc_match *match);
 
 #endif

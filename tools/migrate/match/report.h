@@ -35,7 +35,10 @@ struct krc_previous {
     bool is_known;
 };
 
-/* What a line has besides the result.  Neighbours mostly have the same, and then share it. */
+/*
+ * What a line has besides the result.  Adjacent lines mostly have the same context, and then share
+ * it.
+ */
 struct krc_line_context {
     const char *to_group;
     struct krc_previous previous;
@@ -49,7 +52,7 @@ struct krc_report_entry {
     const struct krc_line_context *at_commit; /* takes its place if the commit succeeds */
 };
 
-/* Sets `*kept` to an equal one, which is valid until the report is closed. */
+/* Sets `*kept` to an equal context, which is valid until the report is closed. */
 int krc_report_set_context(struct krc_report *report, const struct krc_line_context **kept,
                            const struct krc_line_context *context, krc_error *error) KRC_MUST_USE;
 
@@ -57,8 +60,11 @@ int krc_report_set_context(struct krc_report *report, const struct krc_line_cont
 int krc_report_open(struct krc_report *report, krc_error *error) KRC_MUST_USE;
 void krc_report_close(struct krc_report *report);
 
-/* Takes over what an earlier run has committed for a partition, if the source's offset and the
- * topics on both sides are still the same.  1: it has; 0: the partition has to be searched. */
+/*
+ * Takes over what an earlier run has committed for a partition, if the source's offset and the
+ * topics on both sides are still the same.  Returns 1 if so, or 0 if the partition has to be
+ * searched.
+ */
 int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
                       krc_error *error) KRC_MUST_USE;
 
@@ -81,11 +87,11 @@ struct krc_reported_move {
     bool is_committed;
 };
 
-/* 1: `move` is filled; 0: the line has no offset in the target. */
+/* Parses a line into `move`.  Returns 1, or 0 if the line has no offset in the target. */
 int krc_report_read_move(struct krc_report *report, const struct krc_report_line *line,
                          struct krc_reported_move *move, krc_error *error) KRC_MUST_USE;
 
-/* Appends a line after which this one is no longer recalled. */
+/* Appends a line that revokes `line`, so that later runs no longer recall it. */
 int krc_report_revoke(struct krc_report *report, const struct krc_report_line *line,
                       krc_error *error) KRC_MUST_USE;
 

@@ -23,8 +23,10 @@ struct krc_copy_sample {
     size_t reads;                       /* of other partitions */
 };
 
-/* What the partitions of a topic have shown.  To look elsewhere may read all other partitions, so
- * once KRC_ROUTE_READS were read, the remaining ones rely on the result. */
+/*
+ * What the partitions of a topic have shown.  Looking elsewhere may read all other partitions, so
+ * once KRC_ROUTE_READS were read, the remaining partitions rely on the result.
+ */
 enum { KRC_ROUTE_READS = 64 };
 struct krc_routes {
     size_t reads;
@@ -37,14 +39,14 @@ struct krc_routes {
 int krc_sample_take(struct krc_search *search, struct krc_copy_sample *sample,
                     krc_error *error) KRC_MUST_USE;
 
-/* Searches the misses in the topic's other partitions there, until most are found. */
+/* Searches for the misses in the other side's other partitions, until most are found. */
 int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_copy_sample *sample,
                               krc_error *error) KRC_MUST_USE;
 
 /* Whether most of the misses are in other partitions. */
 bool krc_sample_is_elsewhere(const struct krc_copy_sample *sample);
 
-/* Whether at least two thirds of the records are there. */
+/* Whether at least two thirds of the records are on the other side. */
 bool krc_sample_agrees(const struct krc_copy_sample *sample);
 
 #endif

@@ -31,7 +31,10 @@ struct krc_search {
 int krc_search_run(struct krc_search *search, size_t most, krc_error *error) KRC_MUST_USE;
 void krc_search_free(struct krc_search *search);
 
-/* After the place was found: 1 if the copy has the record that has decided once more, later. */
+/*
+ * Returns 1 if the record that decided the place occurs again later in the copy.  Call it after the
+ * place was found.
+ */
 int krc_search_finds_another(struct krc_search *search, krc_error *error) KRC_MUST_USE;
 
 /* ---- For sample.c and audit.c ---------------------------------------------------------------- */
@@ -40,8 +43,10 @@ int krc_search_finds_another(struct krc_search *search, krc_error *error) KRC_MU
 int krc_search_fill(struct krc_search *search, size_t most, krc_error *error) KRC_MUST_USE;
 void krc_search_measure(struct krc_search *search);
 
-/* The offset from which a log can have the window's records; with `slack_ms`, also those that
- * followed them. */
+/*
+ * Finds the offset from which a log can have the window's records; with `slack_ms`, also the
+ * records that followed them.
+ */
 int krc_search_find_start(const struct krc_search *search, struct krc_migrate_log *side,
                           int64_t slack_ms, int64_t *offset, krc_error *error) KRC_MUST_USE;
 
@@ -54,9 +59,11 @@ bool krc_search_was_past(const struct krc_search *search);
 
 /* ---------------------------------------------------------------------------------------------- */
 
-/* Instead, searches the copy's first record in FROM. `*side`: 1 if FROM has its content only at
- * or above the committed offset, -1 only below it, 0 on both sides or nowhere. `*first`: its
- * offset in the copy; -1: the copy is empty. */
+/*
+ * Searches in the opposite direction: for the copy's first record in FROM.  `*side`: 1 if FROM has
+ * its content only at or above the committed offset, -1 only below it, 0 on both sides or nowhere.
+ * `*first`: its offset in the copy; -1: the copy is empty.
+ */
 int krc_search_begin(struct krc_search *search, int *side, int64_t *first,
                      krc_error *error) KRC_MUST_USE;
 

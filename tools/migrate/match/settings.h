@@ -16,7 +16,7 @@ enum krc_foreign_policy {
 };
 
 struct krc_migrate_options {
-    bool same_offsets;                  /* offsets are the same there, even if ids differ */
+    bool same_offsets;                  /* the copy has the same offsets, even if ids differ */
     bool timeless;                      /* the copy has timestamps of its own */
     bool ignores_headers;               /* all of them */
     bool ignores_schema_ids;            /* set for a partition (schema_ids.h) */

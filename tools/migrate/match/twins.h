@@ -1,14 +1,18 @@
 /*
- * At a cutover, a log and its copy usually end with the same records.  The *twins* are the last ones
- * that are equal one by one, and unique in both logs.  Once a search has found an offset among them,
- * every later offset's search would find its twin, so that is looked up instead.
+ * A shortcut for repeated searches.  At a cutover, a log and its copy usually end with the same
+ * records.  The *twins* are the last records that are equal one by one, and unique in both logs.
+ * Once a search has found an offset among them, every later offset's search would find its twin, so
+ * the twin is looked up instead.
  */
 #ifndef KRC_MIGRATE_MATCH_TWINS_H
 #define KRC_MIGRATE_MATCH_TWINS_H
 
 #include "migrate/match/search.h"
 
-/* Sets `twins` of FROM, after a search has handed over.  They begin at its offset or later. */
+/*
+ * Sets `twins` of FROM, after krc_migrate_log_hand_over.  The twins begin at that search's offset
+ * or later.
+ */
 int krc_twins_count(struct krc_migrate_log *from, const struct krc_migrate_log *to,
                     const struct krc_migration *found, krc_error *error) KRC_MUST_USE;
 

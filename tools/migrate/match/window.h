@@ -37,7 +37,7 @@ void krc_window_free(struct krc_window *window);
 
 /* Adds a record below the committed offset; drops the oldest if there are too many. */
 void krc_window_add_done(struct krc_window *window, const struct krc_mark *mark);
-/* Ends this part. */
+/* Ends the part below the committed offset, and puts its ring in order. */
 void krc_window_unroll(struct krc_window *window);
 
 /* Adds a record from the committed offset on; false: there are enough. */

@@ -1,6 +1,7 @@
 /*
- * Who has written a copy?  foreign.h *trusts* a record if FROM has lost an offset of which it may be
- * the copy.  The original cannot be compared any more, so producer ids and the other records decide.
+ * Finds out who has written a copy.  foreign.h *trusts* a record if FROM has lost an offset of
+ * which it may be the copy.  The original cannot be compared any more, so producer ids and the
+ * other records decide.
  *
  *   - The copier's writers are those of the anchors.  What they have written is a copy.  A batch
  *     without an id shows that only if all known producers have ids.
@@ -29,7 +30,7 @@ struct krc_writers {
     bool changes_ids, copier_has_id, copier_lacks_id, producer_lacks_id;
 };
 
-/* Add the copy's records in their order.  `original`: the anchor's writer in FROM. */
+/* These add the copy's records in their order.  `original`: the anchor's writer in FROM. */
 int krc_writers_add_anchor(struct krc_writers *writers, uint32_t writer, uint32_t original,
                            krc_error *error) KRC_MUST_USE;
 int krc_writers_add_trusted(struct krc_writers *writers, uint32_t writer, int64_t offset,

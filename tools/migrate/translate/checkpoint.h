@@ -29,7 +29,7 @@ struct krc_spark_checkpoint {
 int krc_spark_checkpoint_read(struct krc_spark_checkpoint *checkpoint, struct krc_documents *all,
                               krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_BUSY: a batch was planned or committed since it was read. */
+/* Fails with KRC_E_BUSY if a batch was planned or committed since the checkpoint was read. */
 int krc_spark_checkpoint_check_idle(const struct krc_spark_checkpoint *checkpoint,
                                     krc_error *error) KRC_MUST_USE;
 

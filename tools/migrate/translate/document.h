@@ -1,6 +1,4 @@
-/*
- * A text with offsets, which can be written again with other ones.  All other bytes stay.
- */
+/* Rewrites the offsets in a text, and keeps all other bytes. */
 #ifndef KRC_MIGRATE_TRANSLATE_DOCUMENT_H
 #define KRC_MIGRATE_TRANSLATE_DOCUMENT_H
 
@@ -11,7 +9,7 @@ enum { KRC_DOCUMENT_MAX = 64 << 20, KRC_SITES_MAX = 1000000 };
 
 enum krc_site_role {
     KRC_SITE_POSITION, /* the consumer resumes there */
-    KRC_SITE_FALLBACK, /* before that; some triggers of Spark resume there instead */
+    KRC_SITE_FALLBACK, /* before the position; some triggers of Spark resume there instead */
     KRC_SITE_END,      /* of a batch that Spark has planned, and will run again */
     KRC_SITE_HISTORY,  /* of a batch that Spark has finished before */
 };
@@ -50,7 +48,7 @@ struct krc_documents {
     struct krc_arena texts;
 };
 
-/* Appends an empty one, which is valid until the next call.  The name is copied. */
+/* Appends an empty document, which is valid until the next call.  The name is copied. */
 int krc_documents_add(struct krc_documents *all, const char *name, struct krc_document **added,
                       krc_error *error) KRC_MUST_USE;
 

@@ -12,21 +12,23 @@
 int krc_input_path(char path[PATH_MAX], const char *directory, const char *name,
                    krc_error *error) KRC_MUST_USE;
 
-/* "-" is standard input. */
+/* Returns a path's name for messages.  "-" is standard input. */
 const char *krc_input_name(const char *path);
 bool krc_input_is_directory(const char *path);
 int krc_input_load(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
 
-/* Passes a regular file to `take` in pieces, until that returns something else than 0, which is
- * then the result.  KRC_E_CORRUPT: it does not have the checksums that Hadoop has kept. */
+/*
+ * Passes a regular file to `take` in pieces.  Stops at the first nonzero result, and returns it.
+ * KRC_E_CORRUPT: the file does not match the checksums that Hadoop has kept.
+ */
 typedef int krc_piece_fn(void *arg, struct krc_bytes piece, krc_error *error);
 int krc_hadoop_read(const char *path, krc_piece_fn *take, void *arg, krc_error *error) KRC_MUST_USE;
 
-/* The content of the checksum file of a text. */
+/* Computes the content of the checksum file of a text. */
 int krc_hadoop_sums(const struct krc_buffer *text, struct krc_buffer *sums,
                     krc_error *error) KRC_MUST_USE;
 
-/* `path` has a slash.  False: the result is too long. */
+/* Builds the path of a file's checksum file.  `path` must have a slash.  False: it is too long. */
 bool krc_hadoop_sums_path(char sums[PATH_MAX], const char *path);
 
 /* Calls `visit` with each name in a directory but "." and "..". */
