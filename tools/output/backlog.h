@@ -1,6 +1,6 @@
 /*
  * Records that wait to be encoded.  They come back sorted by their period of time, and within a
- * period in the order in which they came.  The memory for that does not depend on their number, nor
+ * period in the order in which they came.  The memory needed does not depend on their number, nor
  * on the number of periods.
  */
 #ifndef KRC_OUTPUT_BACKLOG_H
@@ -9,17 +9,17 @@
 #include "output/columns/slice.h"
 #include "archive/spool.h"
 
-/* Begins all zero, but for spool.scratch. */
+/* Starts zeroed, except for spool.scratch. */
 struct krc_backlog {
     struct krc_spool spool;
     int32_t first_period, last_period; /* unless it is empty */
 };
 
-/* `period`: krc_period_of all these records. */
+/* Adds a slice.  `period` is the krc_period_of each of its records. */
 int krc_backlog_add(struct krc_backlog *backlog, const struct krc_slice *slice, int32_t period,
                     krc_error *error) KRC_MUST_USE;
 
-/* Passes all records to `each`, and leaves the backlog empty, also after an error. */
+/* Passes all records to `each`, and leaves the backlog empty, even after an error. */
 typedef int krc_backlog_fn(void *arg, const struct krc_slice *slice, int32_t period,
                            krc_error *error);
 int krc_backlog_drain(struct krc_backlog *backlog, krc_backlog_fn *each, void *arg,

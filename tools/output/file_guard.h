@@ -13,24 +13,33 @@ struct krc_file_guard;
 
 enum { KRC_FILE_GUARD_NOTE_MAX = 512 };
 
-/* The target's lock is held.  Free the guard after an error, too. */
+/* Opens the guard; the target's lock must be held.  Free the guard after an error, too. */
 int krc_file_guard_open(struct krc_file_guard **guard, const struct krc_target *target,
                         struct krc_store *db, bool had_log, krc_error *error) KRC_MUST_USE;
 
 /* Checks an existing store, before its write-ahead log is flushed. */
 int krc_file_guard_check_store(struct krc_file_guard *guard, krc_error *error) KRC_MUST_USE;
 
-/* The others do nothing for NULL.  This one comes before recovery.  `note` gets a warning, or "". */
+/*
+ * Starts guarding; call it before recovery.  `note` gets a warning, or "".  This and the following
+ * functions do nothing for a NULL guard.
+ */
 int krc_file_guard_begin(struct krc_file_guard *guard, char note[KRC_FILE_GUARD_NOTE_MAX],
                          krc_error *error) KRC_MUST_USE;
 
-/* After a commit that is final, by the thread that has the store.  Call krc_file_guard_write then. */
+/*
+ * Records a final commit.  Call it from the thread that has the store, and then call
+ * krc_file_guard_write.
+ */
 void krc_file_guard_note_commit(struct krc_file_guard *guard,
                                 const struct krc_topic_partition *place,
                                 const struct krc_stored_sink *at);
 void krc_file_guard_write(struct krc_file_guard *guard);
 
-/* After a run's last commit.  Removes what was set aside if the archive has the same bytes again. */
+/*
+ * Removes what was set aside, if the archive has the same bytes again.  Call it after a run's last
+ * commit.
+ */
 int krc_file_guard_end(struct krc_file_guard *guard, char note[KRC_FILE_GUARD_NOTE_MAX],
                        krc_error *error) KRC_MUST_USE;
 

@@ -29,7 +29,7 @@ void krc_files_describe(struct krc_stored_file *row, const struct krc_written *w
 /* Passes an item to the encoder, and counts its records and bytes. */
 int krc_files_encode(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
 
-/* Whether the next batch does not belong into a file that has earlier ones. */
+/* Whether the next batch does not belong in a file that has earlier batches. */
 bool krc_files_rotates(const struct krc_sink *sink, const struct krc_item *next);
 
 #endif

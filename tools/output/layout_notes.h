@@ -7,7 +7,7 @@
 #include "output/output.h"
 #include "output/schema/change.h"
 
-/* What a new layout means for the files before it.  Begins all zero. */
+/* What a new layout means for the files before it.  Starts zeroed. */
 struct krc_layout_news {
     enum krc_layout_change change;
     struct krc_strbuf rounded[2]; /* from krc_build_rounded_type, for keys and values */

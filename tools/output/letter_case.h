@@ -1,6 +1,7 @@
 /*
- * Kafka tells the topics "Orders" and "orders" apart, but many disks do not.  There they would share
- * their files, so an output admits only the first of them.
+ * Refuses topics whose names differ only in case.  Kafka tells the topics "Orders" and "orders"
+ * apart, but many disks do not.  On such a disk they would share their files, so an output admits
+ * only the first of them.
  */
 #ifndef KRC_OUTPUT_LETTER_CASE_H
 #define KRC_OUTPUT_LETTER_CASE_H
@@ -13,12 +14,15 @@ struct krc_topic_spellings {
     void *tree;           /* of names, compared without case */
 };
 
-/* Examines the disk, and learns the topics that the output has.  Free it also after a failure. */
+/* Examines the disk, and learns the topics that the output has.  Free it even after a failure. */
 int krc_spellings_load(struct krc_topic_spellings *spellings, const struct krc_output *out,
                        krc_error *error) KRC_MUST_USE;
 void krc_spellings_free(struct krc_topic_spellings *spellings);
 
-/* KRC_E_MISMATCH: its files would be those of another topic.  One thread at a time calls this. */
+/*
+ * Admits a topic.  KRC_E_MISMATCH: its files would be those of another topic.  One thread at a time
+ * calls this.
+ */
 int krc_spellings_admit(struct krc_topic_spellings *spellings, const char *topic,
                         krc_error *error) KRC_MUST_USE;
 

@@ -54,7 +54,9 @@ struct krc_output {
         char id[64];
         bool moved; /* it is another one: drop topic ids and leader epochs of the old one */
     } cluster;
-    /* A member continues the output of a single replay, whose offsets have this group; "": no. */
+    /*
+     * The group of a single replay's offsets, if a member continues that replay's output; else "".
+     */
     char single_group[256];
     struct krc_lock lock;
     struct krc_target target;     /* files */
@@ -65,16 +67,21 @@ struct krc_output {
     struct krc_journals *journals; /* of a shared target; then `db` is in memory, and only a copy */
 };
 
-/* Creates it if necessary, takes the lock, opens the store, and compares this run's settings with
- * those of the first.  krc_output_close follows also after a failure. */
+/*
+ * Creates the output if necessary, takes the lock, opens the store, and compares this run's
+ * settings with those of the first run.  Call krc_output_close even after a failure.
+ */
 int krc_output_open(struct krc_output *out, const krc_config *config,
                     const krc_replay_options *options, struct krc_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 
-/* `discards`: after a failure; removes what this run has created without committing anything. */
+/*
+ * Closes the output.  With `discards`, which is for failures, it removes what this run has created
+ * without committing anything.
+ */
 void krc_output_close(struct krc_output *out, bool discards);
 
-/* krc_sink_ops.recover.  It would take a pending commit for a confirmed one: resolve those first. */
+/* Calls krc_sink_ops.recover.  Resolve pending commits first, or they would count as confirmed. */
 int krc_output_recover(const struct krc_output *out, const struct krc_topic_partition *only,
                        krc_error *error) KRC_MUST_USE;
 
@@ -96,8 +103,10 @@ int krc_output_checkpoint(const struct krc_output *out, bool has_failed,
 int krc_sink_load(struct krc_sink *sink, const struct krc_output *out,
                   krc_error *error) KRC_MUST_USE;
 
-/* Continues at that commit, if it is of this history.  krc_sink_close may follow whatever happens,
- * also twice. */
+/*
+ * Opens the sink at the loaded commit, if the commit belongs to this history.  It is always safe to
+ * call krc_sink_close, even twice.
+ */
 int krc_sink_open(struct krc_sink *sink, const struct krc_output *out, int32_t history,
                   krc_error *error) KRC_MUST_USE;
 void krc_sink_close(struct krc_sink *sink);

@@ -27,7 +27,7 @@ struct krc_replay_policy {
     bool keeps_anchors;
     /* After a move to another cluster, old histories keep their topic ids. */
     bool moves_each_partition;
-    /* The refusal of another cluster says to restore a lost one first. */
+    /* The error that refuses another cluster advises restoring a lost cluster first. */
     bool advises_restore;
 
     /* A partition is committed at once when it first reaches its end. */

@@ -37,8 +37,10 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
                      const struct krc_record *record, const char *time,
                      krc_error *error) KRC_MUST_USE;
 
-/* Lets a text decode records, as the handle's properties say; it uses the handle's offset store,
- * so not beside krc_commit_async.  1: there is something to decode; 0: nothing. */
+/*
+ * Lets a text decode records, as the handle's properties say; it uses the handle's offset store, so
+ * do not combine it with krc_commit_async. 1: there is something to decode; 0: nothing.
+ */
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_text_report_decoding(const krc_text *text); /* a note that counts the failures */
 

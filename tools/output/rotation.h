@@ -25,7 +25,10 @@
 bool krc_rotation_step(int64_t period_ms, int64_t *newest_ms, struct krc_late_batches *late,
                        int64_t time_ms);
 
-/* The same for a batch of records.  Without a period, it only keeps the highest timestamp. */
+/*
+ * Like krc_rotation_step, for a batch of records.  Without a period, it only keeps the highest
+ * timestamp.
+ */
 bool krc_rotation_take(int64_t period_ms, int64_t *newest_ms, struct krc_late_batches *late,
                        const struct krc_item *item);
 

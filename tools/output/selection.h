@@ -12,7 +12,9 @@
 
 struct krc_selection;
 
-/* `*selection` is NULL if there are no terms.  Free it also after an error. */
+/*
+ * Parses the property.  `*selection` is NULL if there are no terms.  Free it even after an error.
+ */
 int krc_selection_new(struct krc_selection **selection, const krc_config *config,
                       krc_error *error) KRC_MUST_USE;
 void krc_selection_free(struct krc_selection *selection);
@@ -21,7 +23,10 @@ void krc_selection_free(struct krc_selection *selection);
 int krc_selection_add(krc_config *config, const char *kind, const char *text,
                       krc_error *error) KRC_MUST_USE;
 
-/* The same for any order and spelling of the same terms; "none" for NULL. */
+/*
+ * Returns a canonical text, which is the same for any order and spelling of the terms; "none" for
+ * NULL.
+ */
 const char *krc_selection_text(const struct krc_selection *selection);
 
 bool krc_is_selected(const struct krc_selection *selection, const struct krc_record *record);

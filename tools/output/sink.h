@@ -26,7 +26,7 @@ struct krc_written {
 };
 #define KRC_NOTHING_WRITTEN ((struct krc_written){0, -1, -1, -1})
 
-/* As an unsigned number, no negative time is less than a real one. */
+/* Extends the range of times.  Compared as unsigned, a negative time never becomes the minimum. */
 static inline void krc_written_add_time(struct krc_written *w, int64_t time_ms)
 {
     time_ms |= -(int64_t)(time_ms < 0);
@@ -34,7 +34,7 @@ static inline void krc_written_add_time(struct krc_written *w, int64_t time_ms)
     w->max_time_ms = time_ms > w->max_time_ms ? time_ms : w->max_time_ms;
 }
 
-/* Its owner sets `place`, `worker` and `decoded`; the rest begins as zero. */
+/* Its owner sets `place`, `worker` and `decoded`; the rest starts zeroed. */
 struct krc_sink {
     const struct krc_output *output; /* NULL: closed */
     const struct krc_topic_partition *place;
@@ -55,7 +55,7 @@ struct krc_sink {
     struct krc_encoder encoder;
     struct krc_written written; /* into the present file, since the last commit */
     bool is_finished;           /* the token's file, as of the last commit */
-    struct krc_proof proof;     /* the same, until the stream takes it */
+    struct krc_proof proof;     /* of the token's file, until the stream takes it */
     struct krc_whole_files *whole;
     const struct krc_stored_file *only_file; /* whole files: leave out other periods; NULL: none */
 };
@@ -70,7 +70,7 @@ struct krc_sink_ops {
     /* ---- The whole output.  `claim` (required) creates and locks it; then the store is opened. */
     int (*claim)(struct krc_output *out, krc_error *error);
     int (*start)(struct krc_output *out, krc_error *error);
-    void (*stop)(struct krc_output *out); /* required; also after a failure of those two */
+    void (*stop)(struct krc_output *out); /* required; called even if `claim` or `start` failed */
     int (*check_empty)(const struct krc_output *out, krc_error *error);
     /* Completes the stored commits of a partition (NULL: of all), and removes what else a run left;
      * none of its sinks is written to afterwards. */
@@ -91,7 +91,7 @@ struct krc_sink_ops {
 
     /* ---- A list of sinks.  After a failure, none of them may be committed again. */
     int (*prepare)(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error);
-    /* For each of them, in the transaction, before its token is stored. */
+    /* Called for each sink, in the transaction, before its token is stored. */
     int (*store)(const struct krc_sink *sink, krc_error *error);
     int (*publish)(struct krc_sink *sinks, krc_error *error); /* required */
 };
@@ -102,7 +102,7 @@ extern const struct krc_format krc_table_format;
 /* After `prepare`: describes what `only_file` has now.  False: it got nothing. */
 bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *row);
 
-/* The next batch begins a new file; all that was written is committed. */
+/* Makes the next batch begin a new file.  Everything written must be committed. */
 static inline void krc_sink_end_file(struct krc_sink *sink)
 {
     if (sink->encoder.stream.state == KRC_STREAM_OPEN)

@@ -12,19 +12,21 @@ struct krc_topic_layouts;
 struct krc_topic_layouts *krc_topic_layouts_new(const struct krc_output *out); /* NULL: no memory */
 void krc_topic_layouts_free(struct krc_topic_layouts *all);
 
-/* What a commit has of one topic.  Begins all zero, but for `spans.topic`. */
+/* What a commit has of one topic.  Starts zeroed, except for `spans.topic`. */
 struct krc_layout_request {
     struct krc_commit_spans spans;
     struct krc_census census[2];
-    bool begins_history; /* a later one, so the topic may have been recreated */
+    bool begins_history; /* a later history, so the topic may have been recreated */
 };
 
 int krc_layout_request_add(struct krc_layout_request *request, int32_t partition,
                            const struct krc_census census[2], krc_error *error) KRC_MUST_USE;
 void krc_layout_request_clear(struct krc_layout_request *request);
 
-/* For any thread that is not using the store.  `text` gets a stored layout with columns for these
- * schemas, and a NUL. */
+/*
+ * Fills `text` with a stored layout that has columns for these schemas, and a NUL.  Any thread that
+ * is not using the store may call it.
+ */
 int krc_topic_layout_for(struct krc_topic_layouts *all, const struct krc_layout_request *request,
                          struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
 

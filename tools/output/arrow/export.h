@@ -1,6 +1,6 @@
 /*
- * Columns as Arrow's structs.  Each child owns its memory, because a reader may move it elsewhere.
- * Both return false if memory has run out; `out` is then released.
+ * Exports columns as Arrow's structs.  Each child owns its memory, because a reader may move it
+ * elsewhere.  Both functions return false if memory has run out; `out` is then released.
  */
 #ifndef KRC_OUTPUT_ARROW_EXPORT_H
 #define KRC_OUTPUT_ARROW_EXPORT_H

@@ -1,7 +1,8 @@
 /*
- * Nested values as flat columns.  A column has a *slot* for each value of the record around it, or for
- * each item of the list or map.  A slot that gets no value is null, so a null costs nothing, however
- * many columns are below it.  levels.h turns that into the terms of Parquet and Arrow.
+ * Stores nested values as flat columns.  A column has a *slot* for each value of the record around
+ * it, or for each item of the list or map.  A slot that gets no value is null, so a null costs
+ * nothing, however many columns are below it. levels.h turns that into the terms of Parquet and
+ * Arrow.
  */
 #ifndef KRC_OUTPUT_COLUMNS_COLUMN_H
 #define KRC_OUTPUT_COLUMNS_COLUMN_H
@@ -11,9 +12,11 @@
 /* Columns are in an array, each followed by its members.  A MAP has two: its keys and its values. */
 struct krc_column {
     size_t slots; /* up to that of its last value */
-    /* A value is a number up to KRC_TYPE_DOUBLE, a real one as its bits.  Of other leaves, the number
-     * is the length in `bytes`; a decimal has 16, and is big-endian.  Of a list or map, it counts the
-     * items.  A record has none. */
+    /*
+     * For kinds up to KRC_TYPE_DOUBLE, `numbers` has the values, with floating-point values as
+     * their bits.  For other leaves, it has each value's length in `bytes`; a decimal takes 16
+     * big-endian bytes.  For a list or map, it has the item counts.  A record has no numbers.
+     */
     size_t values, capacity;
     int64_t *numbers;
     struct krc_buffer bytes;
@@ -23,7 +26,7 @@ struct krc_column {
     } *gaps; /* the null slots before `slots` */
     size_t gap_count, gap_capacity;
     size_t copies; /* of the last value, which have slots, but are neither stored nor in `values` */
-    size_t headroom; /* the first of the bytes are not values; only krc_column_prepend adds any */
+    size_t headroom; /* leading bytes that are not values; only krc_column_prepend adds any */
     size_t rows;     /* a member of the row: all its slots */
     bool has_failed; /* memory has run out, so values are missing */
 
@@ -36,23 +39,32 @@ struct krc_column {
     size_t members;
 };
 
-/* The columns of a RECORD, which is the first.  They refer to the type's names.  NULL: no memory. */
+/*
+ * Creates the columns of a RECORD; the record itself is the first column.  They refer to the type's
+ * names.  NULL: no memory.
+ */
 struct krc_column *krc_columns_new(const struct krc_type *row, bool is_portable);
 void krc_columns_free(struct krc_column *row);
 
 #define KRC_EACH_MEMBER(member, of) \
     for ((member) = (of) + 1; (member) < (of) + (of)->span; (member) += (member)->span)
 
-/* Such as "value.lines.price". */
+/* Formats a column's path, such as "value.lines.price". */
 void krc_column_path(const struct krc_column *column, char *text, size_t size);
 
-/* These four include the columns below.  Check that all values were kept before they are used. */
+/*
+ * These four functions include the nested columns.  Before using the values, call krc_columns_check
+ * to see that all were stored.
+ */
 int krc_columns_check(const struct krc_column *column, krc_error *error) KRC_MUST_USE;
 void krc_column_clear(struct krc_column *column, size_t kept_bytes); /* frees a larger buffer */
 void krc_column_truncate(struct krc_column *column, size_t slot);    /* null from there on */
 void krc_column_expand(struct krc_column *column);                   /* stores the copies */
 
-/* Lets `*head` continue with the leaf's bytes, until the leaf changes.  Those are seldom moved. */
+/*
+ * Makes `*head` a contiguous view of its own bytes followed by the leaf's bytes, valid until the
+ * leaf changes.  The leaf's bytes seldom have to be moved.
+ */
 int krc_column_prepend(struct krc_column *leaf, struct krc_bytes *head,
                        krc_error *error) KRC_MUST_USE;
 
@@ -80,13 +92,13 @@ static inline bool krc_put_record(struct krc_column *column, size_t slot)
     return true;
 }
 
-/* A wide row appends to more arrays than a processor follows by itself. */
+/* Prefetches memory: a wide row appends to more arrays than the hardware prefetcher tracks. */
 static inline void krc_prefetch_after(const void *end)
 {
     __builtin_prefetch((const void *)((uintptr_t)end + 64), 1);
 }
 
-/* With 0, this also begins a list or a map. */
+/* Appends a number.  With 0, this also begins a list or a map. */
 static inline bool krc_put_number(struct krc_column *column, size_t slot, int64_t number)
 {
     if (column->values == column->capacity && !krc_column_grow(column))
@@ -96,7 +108,10 @@ static inline bool krc_put_number(struct krc_column *column, size_t slot, int64_
     return krc_put_record(column, slot);
 }
 
-/* Returns the end.  Short strings are two words that may overlap, which is faster than a call. */
+/*
+ * Copies a value, and returns the end of the copy.  Short strings are copied as two words that may
+ * overlap, which is faster than a call.
+ */
 static inline uint8_t *krc_copy_value(uint8_t *to, struct krc_bytes from)
 {
     if (from.len >= 8 && from.len <= 16) {

@@ -21,15 +21,18 @@ struct krc_levels {
     size_t count;
 };
 
-/* `outer`: the levels of the record around the column, or of the items; NULL: it is in the row. */
+/*
+ * Computes a column's levels.  `outer` has the levels of the record around the column, or of the
+ * items; NULL: the column is directly in the row.
+ */
 bool krc_levels_of(const struct krc_column *column, const struct krc_levels *outer,
                    struct krc_levels *levels);
 
-/* `own`: the levels of this list or map. */
+/* Computes the levels of the items of a list or map, whose own levels are `own`. */
 bool krc_levels_of_items(const struct krc_column *list, const struct krc_levels *own,
                          struct krc_levels *levels);
 
-/* The entries with at least this definition level. */
+/* Counts the entries with at least this definition level. */
 size_t krc_count_entries(const struct krc_levels *levels, int definition);
 
 #endif

@@ -32,14 +32,14 @@ struct krc_route {
     uint8_t copy_scale; /* of its timestamps */
 };
 
-/* The route to a variant.  While it is taken, it has changed places with the usual one. */
+/* The route to a variant.  While it is in use, it is swapped with the usual route. */
 struct krc_detour {
     struct krc_route route;
     struct krc_route *usual; /* NULL: the present record does not need it */
     struct krc_detour *next;
 };
 
-/* Begins all zero, but for `type` and `column`, which was laid out from it. */
+/* Starts zeroed, except for `type` and `column`, which was laid out from it. */
 struct krc_column_routes {
     const struct krc_type *type;
     struct krc_column *column;
@@ -49,7 +49,10 @@ struct krc_column_routes {
     const struct krc_schema_route *last;
 };
 
-/* The route is valid until the next call.  KRC_E_CORRUPT: the schema is of another type of record. */
+/*
+ * Finds the route for a schema.  It is valid until the next call.  KRC_E_CORRUPT: the schema is of
+ * another type of record.
+ */
 int krc_routes_find(struct krc_column_routes *routes, const struct krc_writer_schema *schema,
                     const struct krc_route **route, krc_error *error) KRC_MUST_USE;
 void krc_routes_free(struct krc_column_routes *routes);

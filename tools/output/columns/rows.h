@@ -10,7 +10,7 @@
 
 enum { KRC_ROW_COLUMNS = 16 };
 
-/* Begins all zero, but for the first two members. */
+/* Starts zeroed, except for the first two members. */
 struct krc_rows {
     struct krc_layout layout;
     bool is_dense;              /* nulls take memory in the owner's format */
@@ -26,7 +26,10 @@ struct krc_rows {
 int krc_rows_open(struct krc_rows *rows, krc_error *error) KRC_MUST_USE;
 void krc_rows_close(struct krc_rows *rows);
 
-/* The slice is not empty.  After an error, the columns must not be used.  `error` is not NULL. */
+/*
+ * Adds the records of a slice, which must not be empty.  After an error, the columns must not be
+ * used.  `error` is not NULL.
+ */
 int krc_rows_add(struct krc_rows *rows, const struct krc_topic_partition *place,
                  const struct krc_slice *slice, krc_error *error) KRC_MUST_USE;
 

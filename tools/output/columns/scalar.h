@@ -15,8 +15,10 @@ enum krc_fit krc_put_scalar(struct krc_column *leaf, size_t slot, const struct k
 
 bool krc_is_within_day(const struct krc_value *time);
 
-/* Engines fail a whole query for one time that they cannot represent: some outside the years 1 to
- * 9999, and most beyond 260,000 years. */
+/*
+ * Whether query engines can read this time.  They fail a whole query for one time that they cannot
+ * represent: some outside the years 1 to 9999, and most beyond 260,000 years.
+ */
 static inline bool krc_is_readable_time(const struct krc_column *leaf, int64_t ms)
 {
     const int64_t day = 86400000, far = INT64_C(8200000000000000);
@@ -27,7 +29,10 @@ static inline bool krc_is_readable_time(const struct krc_column *leaf, int64_t m
 /* The length of the longest beginning of a text that is valid UTF-8. */
 size_t krc_utf8_prefix(struct krc_bytes text);
 
-/* Most strings are short and ASCII: two words that may overlap show that without a loop. */
+/*
+ * Whether the text is valid UTF-8.  Most strings are short and ASCII: two words that may overlap
+ * show that without a loop.
+ */
 static inline bool krc_is_utf8_text(struct krc_bytes text)
 {
     const uint8_t *p = text.data;
@@ -39,8 +44,10 @@ static inline bool krc_is_utf8_text(struct krc_bytes text)
     return (bits & UINT64_C(0x8080808080808080)) == 0 || krc_utf8_prefix(text) == text.len;
 }
 
-/* For a decimal with a larger scale than the column's, or a timestamp of another type that has `scale`.
- * The slot stays null unless it holds the value exactly. */
+/*
+ * Stores a copy of a decimal with a larger scale than the column's, or a timestamp of another type
+ * that has `scale`.  The slot stays null unless it holds the value exactly.
+ */
 void krc_put_copy(struct krc_column *leaf, size_t slot, struct krc_value value, int scale);
 
 #endif

@@ -8,11 +8,11 @@
 #include "output/columns/route.h"
 #include "output/decode/json_printer.h"
 
-/* Begins all zero, and is reused. */
+/* Starts zeroed, and is reused. */
 struct krc_shredder {
     struct krc_visitor visitor;
     char faults[1024];                  /* why the first fields of the last value are null */
-    size_t null_fields, unnamed_fields; /* all of those; the ones that `faults` leaves out */
+    size_t null_fields, unnamed_fields; /* how many are null; how many `faults` omits */
     struct krc_detour *wanted;          /* a list: fields that would fit into variants */
     bool is_truncated; /* its columns lack some of its digits, or a repeated member */
 
@@ -37,12 +37,15 @@ struct krc_shredder {
     struct krc_buffer scratch;
 };
 
-/* Before a value of `len` bytes is decoded into a slot of the routes' column.  Each item of its lists
- * and maps counts against `cells`, once for each column.  If it fails to decode, truncate the column. */
+/*
+ * Prepares to decode a value of `len` bytes into a slot of the routes' column.  Each item of its
+ * lists and maps counts against `cells`, once for each column.  If it fails to decode, truncate the
+ * column.
+ */
 void krc_shredder_begin(struct krc_shredder *shredder, struct krc_column_routes *routes,
                         size_t slot, size_t len, size_t cells);
 
-/* After a value with `wanted` detours: they apply when it is decoded again, until they are left. */
+/* Activates the `wanted` detours for decoding the value again, until krc_shredder_leave_detours. */
 void krc_shredder_take_detours(struct krc_shredder *shredder);
 void krc_shredder_leave_detours(struct krc_shredder *shredder);
 

@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 
-enum { KRC_SLICE_RECORDS = 64 }; /* enough to pay, and few enough for the stack */
+enum { KRC_SLICE_RECORDS = 64 }; /* enough to be fast, and few enough for the stack */
 
 struct krc_slice {
     const struct krc_record *begin, *end;

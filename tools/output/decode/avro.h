@@ -7,13 +7,16 @@
 #include "output/decode/avro_schema.h"
 #include "output/decode/decoding.h"
 
-/* `depth`: how many values are around this one. */
+/* Decodes a value, which is nested in `depth` other values. */
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth);
 
-/* Confluent's serializers write a value of the type "bytes" without its length. */
+/*
+ * Decodes a value of Confluent's serializers, which write a value of the type "bytes" without its
+ * length.
+ */
 void krc_decode_confluent_avro(struct krc_decoding *d, const struct krc_avro_type *type);
 
-/* For a struct krc_writer_schema, whose `self` is a struct krc_avro_type. */
+/* The `describe` function of a struct krc_writer_schema, whose `self` is a struct krc_avro_type. */
 void krc_describe_avro(const void *avro, struct krc_types *types, struct krc_type *type);
 
 extern const char *const krc_avro_duration_fields[3];

@@ -61,7 +61,7 @@ struct krc_avro_type {
     bool is_of_connect;
 };
 
-/* Begins all zero, but for the arena, which owns the types, and `has_connect_types`. */
+/* Starts zeroed, except for the arena, which owns the types, and `has_connect_types`. */
 struct krc_avro_parser {
     struct krc_arena *arena;
     struct krc_partition_map names; /* indexes of `named` */
@@ -72,16 +72,18 @@ struct krc_avro_parser {
     bool has_connect_types;
 };
 
-/* A schema may use the names of those that were parsed before it.  KRC_E_CORRUPT: it is not valid;
- * KRC_E_NOMEM: also if the arena is over its limit. */
+/*
+ * Parses a schema, which may use the names of the schemas that were parsed before it.
+ * KRC_E_CORRUPT: it is not valid; KRC_E_NOMEM: also if the arena is over its limit.
+ */
 int krc_avro_parse(struct krc_avro_parser *parser, const char *text,
                    const struct krc_avro_type **type, krc_error *error) KRC_MUST_USE;
 void krc_avro_parser_free(struct krc_avro_parser *parser);
 
-/* What one of the logical types of Kafka Connect and Debezium stands for; PLAIN: it is none. */
+/* Maps a logical type of Kafka Connect or Debezium to Avro's.  Returns PLAIN for other names. */
 enum krc_avro_logical krc_connect_logical_type(const char *name, int32_t *scale);
 
-/* The unit of such a type if it stays an integer; NULL: it has none. */
+/* Returns the unit of a Connect or Debezium type that stays an integer, or NULL. */
 const char *krc_connect_unit(const char *name);
 
 #endif

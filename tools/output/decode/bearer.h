@@ -14,8 +14,10 @@ struct krc_bearer {
     struct krc_buffer cluster, pool; /* headers; empty: none */
 };
 
-/* `bearer` is all zero.  1: tokens come from krc_bearer_add; 0: they do not.  Free it also after an
- * error. */
+/*
+ * Initialises a zeroed `bearer`.  Returns 1 if tokens come from krc_bearer_add, else 0.  Free it
+ * even after an error.
+ */
 int krc_bearer_init(struct krc_bearer *bearer, const krc_config *config,
                     krc_error *error) KRC_MUST_USE;
 void krc_bearer_free(struct krc_bearer *bearer);
@@ -24,7 +26,9 @@ void krc_bearer_free(struct krc_bearer *bearer);
 int krc_bearer_add(struct krc_bearer *bearer, struct krc_http_request *request,
                    struct krc_buffer *authorization, krc_error *error) KRC_MUST_USE;
 
-/* The registry has refused the last token.  true: a new one may succeed. */
+/*
+ * Records that the registry has refused the last token.  Returns whether a new token may succeed.
+ */
 bool krc_bearer_refused(struct krc_bearer *bearer);
 
 #endif

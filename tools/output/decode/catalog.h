@@ -13,12 +13,15 @@
 struct krc_catalog;
 struct krc_storage;
 
-/* Free it also after an error. */
+/* Creates a catalog.  Free it even after an error. */
 int krc_catalog_new(struct krc_catalog **catalog, const struct krc_decoder_owner *owner,
                     krc_error *error) KRC_MUST_USE;
 void krc_catalog_free(struct krc_catalog *catalog);
 
-/* `store` may be NULL.  KRC_E_MISMATCH: it has the schemas of another registry. */
+/*
+ * Sets the store for schemas, which may be NULL.  KRC_E_MISMATCH: it has the schemas of another
+ * registry.
+ */
 int krc_catalog_use_store(struct krc_catalog *catalog, struct krc_store *store,
                           krc_error *error) KRC_MUST_USE;
 
@@ -33,9 +36,11 @@ struct krc_schema_query {
     bool is_ahead; /* do not wait for the registry: errors as in output/decode/lookups.h */
 };
 
-/* For any thread; the type is a struct krc_avro_type, krc_proto_pool or krc_json_shape, and lives as
- * long as the catalog.
- * KRC_E_CORRUPT: it is certain that the id has no valid schema of that format. */
+/*
+ * Finds a schema; any thread may call it.  The type is a struct krc_avro_type, krc_proto_pool or
+ * krc_json_shape, and lives as long as the catalog.  KRC_E_CORRUPT: it is certain that the id has
+ * no valid schema of that format.
+ */
 int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query *query,
                      const void **type, krc_error *error) KRC_MUST_USE;
 
@@ -43,8 +48,11 @@ int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query 
 int krc_catalog_copy(struct krc_catalog *catalog, const struct krc_schema_query *query,
                      struct krc_storage *to, krc_error *error) KRC_MUST_USE;
 
-/* For versions.h.  These two store only references, and give up soon if the registry fails.  The first
- * gets a list, or the description of a schema; 0: there is none, or no registry. */
+/*
+ * For versions.h.  These two store only references, and give up soon if the registry fails.  The
+ * first gets a list, or the description of a schema; it returns 0 if the registry lacks it, or if
+ * there is no registry.
+ */
 int krc_catalog_ask(struct krc_catalog *catalog, const char *path, bool is_list,
                     struct krc_json **response, krc_error *error) KRC_MUST_USE;
 int krc_catalog_parse(struct krc_catalog *catalog, const struct krc_schema_query *query,

@@ -14,8 +14,10 @@ struct krc_credentials {
     struct krc_buffer authorization;
 };
 
-/* `credentials` is all zero.  Free it also after an error.  `in_url`: the USER:PASSWORD of
- * schema.registry.url, or "". */
+/*
+ * Initialises a zeroed `credentials`.  Free it even after an error.  `in_url`: the USER:PASSWORD of
+ * schema.registry.url, or "".
+ */
 int krc_credentials_init(struct krc_credentials *credentials, const krc_config *config,
                          const char *in_url, krc_error *error) KRC_MUST_USE;
 void krc_credentials_free(struct krc_credentials *credentials);

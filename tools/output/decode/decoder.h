@@ -12,22 +12,28 @@
 #include "output/decode/visitor.h"
 #include "store/store.h"
 
-/* `*decoder` is NULL if nothing is to be decoded; the next five functions accept that.  Close it
- * also after an error. */
+/*
+ * Opens a decoder.  `*decoder` is NULL if nothing is to be decoded; the next five functions accept
+ * NULL.  Close it even after an error.
+ */
 int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
                      krc_error *error) KRC_MUST_USE;
 void krc_decoder_close(struct krc_decoder *decoder);
 
-/* Where schemas are kept, or NULL; call it before the first record. */
+/* Sets the store where schemas are kept, or NULL; call it before the first record. */
 int krc_decoder_use_store(struct krc_decoder *decoder, struct krc_store *store,
                           krc_error *error) KRC_MUST_USE;
 
-/* "key=string,value=avro", with a checksum in place of a file, and the properties that change the
- * result; "none". */
+/*
+ * Describes the decoder, as in "key=string,value=avro", or as "none".  The text has a checksum in
+ * place of a file, and includes the properties that change the result.
+ */
 void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t size);
 
-/* `begun`: that text, as an output has stored it.  If an earlier release made fewer columns of the same
- * JSON Schema, the output keeps them. */
+/*
+ * Continues an output that has stored `begun`, a text of krc_decoder_describe.  If an earlier
+ * release made fewer columns of the same JSON Schema, the output keeps them.
+ */
 void krc_decoder_continue(struct krc_decoder *decoder, const char *begun);
 
 /* Notes how many keys and values could not be decoded since the last report, if any. */
@@ -42,16 +48,21 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 #define KRC_KEY_AND_VALUE(which) \
     for (enum krc_record_field which = KRC_RECORD_KEY; which <= KRC_RECORD_VALUE; which++)
 
-/* Whether the field is decoded.  `schema` serves if no record names one: that of all records, or
- * the main message of a file; with a registry, its `self` is NULL.  Both pointers may be NULL. */
+/*
+ * Whether the field is decoded.  `schema` gets the fallback for when no record names a schema: the
+ * schema of all records, or the main message of a file; with a registry, its `self` is NULL.  Both
+ * pointers may be NULL.
+ */
 bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
                          struct krc_writer_schema *schema);
 
 /* Whether its records may name any number of schemas, unlike the messages of one file. */
 bool krc_decoder_has_versions(const struct krc_decoder *decoder, enum krc_record_field which);
 
-/* The schema that a record names: 1 found; 0 none.  If it is not kept, its `self` is NULL, and `parts`
- * is filled.  `error` is not NULL. */
+/*
+ * Finds the schema that a record names.  Returns 1, or 0 if there is none.  If the schema is not
+ * kept, its `self` is NULL, and `parts` is filled.  `error` is not NULL.
+ */
 int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field which,
                             const struct krc_topic_partition *place,
                             const struct krc_record *record, struct krc_writer_schema *schema,
@@ -62,12 +73,15 @@ int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field w
 int krc_decoder_prepare(struct krc_decoder *decoder, const char *topic,
                         const struct krc_record *record, krc_error *error) KRC_MUST_USE;
 
-/* The versions of the subject that `usual` (NULL: none) is from, as far as a registry lists them. */
+/*
+ * Lists the versions of the subject that `usual` (NULL: none) is from, as far as a registry lists
+ * them.
+ */
 int krc_decoder_list_versions(struct krc_decoder *decoder, enum krc_record_field which,
                               const char *topic, const struct krc_writer_schema *usual,
                               struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
 
-/* Begins all zero, and is reused. */
+/* Starts zeroed, and is reused. */
 struct krc_decoded_field {
     enum { KRC_NOT_DECODED /* it is null, or has no type */, KRC_DECODED, KRC_UNDECODABLE } outcome;
     struct krc_buffer text;     /* UNDECODABLE: the reason; else emptied, for the visitor's use */
@@ -78,19 +92,21 @@ struct krc_decoded_field {
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
 };
 
-/* For any thread.  Bytes that cannot be decoded are not an error.  After an error, the record must
- * not be written: a later run may decode it.  `error` is not NULL. */
+/*
+ * Decodes a key or value; any thread may call it.  Bytes that cannot be decoded are not an error.
+ * After an error, the record must not be written: a later run may decode it.  `error` is not NULL.
+ */
 int krc_decode_field(struct krc_decoder *decoder, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_visitor *visitor, struct krc_decoded_field *field,
                      krc_error *error) KRC_MUST_USE;
 
-/* For a key or value that was decoded, but some of whose fields the visitor could not keep. */
+/* Counts a key or value that was decoded, but some of whose fields the visitor could not keep. */
 void krc_decoder_count_null_fields(struct krc_decoder *decoder, enum krc_record_field which,
                                    const struct krc_topic_partition *place,
                                    const struct krc_record *record, size_t fields, const char *why);
 
-/* For JSON without a schema, which the visitor has read by the types of its columns. */
+/* Warns of JSON without a schema, which the visitor has read by the types of its columns. */
 void krc_decoder_note_unschemed(struct krc_decoder *decoder, enum krc_record_field which,
                                 const struct krc_topic_partition *place);
 

@@ -18,7 +18,7 @@ struct krc_decoding {
     krc_error *error;
 };
 
-/* The result; bytes that are left over are a failure. */
+/* Ends the decoding, and returns its result.  Leftover bytes are a failure. */
 int krc_decoding_end(struct krc_decoding *d) KRC_MUST_USE;
 
 static inline bool krc_decoding_ok(const struct krc_decoding *d)
@@ -28,7 +28,7 @@ static inline bool krc_decoding_ok(const struct krc_decoding *d)
 
 void krc_decoding_refuse(struct krc_decoding *d, const char *why);
 
-/* Empty after a failure. */
+/* Takes `len` bytes.  The result is empty after a failure. */
 static inline struct krc_bytes krc_decoding_take(struct krc_decoding *d, int64_t len)
 {
     if (len < 0)
@@ -42,8 +42,10 @@ struct krc_bytes krc_decoding_take_rest(struct krc_decoding *d);
 uint64_t krc_decoding_take_fixed(struct krc_decoding *d, int len, bool little_endian);
 int64_t krc_decoding_take_long_varlong(struct krc_decoding *d);
 
-/* Zig-zag.  Lengths vary too much to be predicted, so this reads 8 bytes without a loop.  False: there
- * are fewer, or the number has more; the cursor has not moved. */
+/*
+ * Reads a zig-zag varint.  Lengths vary too much to be predicted, so this reads 8 bytes without a
+ * loop.  False: fewer than 8 bytes are left, or the number is longer; the cursor has not moved.
+ */
 __attribute__((always_inline)) static inline bool krc_take_short_varlong(struct krc_cursor *in,
                                                                          int64_t *number)
 {
@@ -68,7 +70,7 @@ krc_decoding_take_varlong(struct krc_decoding *d)
     return krc_take_short_varlong(&d->in, &number) ? number : krc_decoding_take_long_varlong(d);
 }
 
-/* The same for lengths and indexes, which mostly have one byte. */
+/* Reads a zig-zag varint.  It is optimised for lengths and indexes, which mostly have one byte. */
 static inline int64_t krc_decoding_take_small(struct krc_decoding *d)
 {
     if (d->in.p == d->in.end || *d->in.p >= 0x80)

@@ -1,5 +1,6 @@
 /*
- * With schemas.enable, Kafka Connect's JsonConverter writes {"schema":...,"payload":...}.
+ * Reads Kafka Connect's envelopes.  With schemas.enable, its JsonConverter writes
+ * {"schema":...,"payload":...}.
  */
 #ifndef KRC_OUTPUT_DECODE_ENVELOPE_H
 #define KRC_OUTPUT_DECODE_ENVELOPE_H
@@ -7,21 +8,27 @@
 #include "base/bytes.h"
 #include "output/decode/json_shape.h"
 
-/* Keeps the first schemas of each topic.  But a schema may follow each payload, as an outbox router's
- * does, so later ones are only *passing*, and just their distinct fields are kept. */
+/*
+ * Keeps the first schemas of each topic.  But the schema may vary with each payload, as an outbox
+ * router's does, so later schemas are only temporary (*passing*), and just their distinct fields
+ * are kept.
+ */
 struct krc_envelopes;
 
 struct krc_envelopes *krc_envelopes_new(void); /* NULL: no memory */
 void krc_envelopes_free(struct krc_envelopes *all);
 
-/* These are for any thread.  If `in` has an envelope, it is narrowed to the payload; else the shape is
- * krc_any_json.  Free `*passing` in any case if it is set: it owns a shape that is not kept. */
+/*
+ * Opens an envelope.  Any thread may call this and the following functions.  If `in` has an
+ * envelope, it is narrowed to the payload; else the shape is krc_any_json.  Free `*passing` in any
+ * case if it is set: it owns a shape that is not kept.
+ */
 int krc_envelope_open(struct krc_envelopes *all, const char *topic, struct krc_cursor *in,
                       const struct krc_json_shape **shape, struct krc_arena **passing,
                       krc_error *error) KRC_MUST_USE;
 void krc_passing_schema_free(struct krc_arena *passing);
 
-/* After an error, there are no parts. */
+/* Splits a passing schema into schemas of one field each.  After an error, there are no parts. */
 int krc_envelope_split(struct krc_envelopes *all, const struct krc_json_shape *passing,
                        struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
 

@@ -12,7 +12,7 @@
 /* Continues a fingerprint. */
 uint64_t krc_fingerprint(uint64_t before, const void *data, size_t len);
 
-/* That of a schema's Parsing Canonical Form. */
+/* Computes the fingerprint of a schema's Parsing Canonical Form. */
 int krc_avro_fingerprint(const struct krc_avro_type *type, uint64_t *fingerprint,
                          krc_error *error) KRC_MUST_USE;
 

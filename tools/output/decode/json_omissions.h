@@ -11,13 +11,13 @@
 
 enum { KRC_OMISSIONS_LINE_MAX = 300 };
 
-/* Their paths, such as "lines.note, tags.*".  Each line ends with a newline. */
+/* The paths of the omitted fields, such as "lines.note, tags.*".  Each line ends with a newline. */
 struct krc_json_omissions {
     atomic_bool is_told;
     char text[];
 };
 
-/* Sets the shape's `omissions`, if there are any.  Failures are in the reading. */
+/* Sets the shape's `omissions`, if there are any.  Failures are stored in `r`. */
 void krc_find_omissions(struct krc_schema_reading *r, struct krc_subschema root,
                         struct krc_json_shape *shape, struct krc_arena *arena);
 

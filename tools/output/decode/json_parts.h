@@ -19,37 +19,40 @@ enum {
     KRC_MAY_BE_ANYTHING = 63,
 };
 
-/* Begins all zero, but for the first three members. */
+/* Starts zeroed, except for the first three members. */
 struct krc_json_parts {
     const struct krc_json_parts *outer;
     int depth;
     bool only_sure; /* the others are not looked for */
     struct krc_subschema *list;
-    size_t count, sure; /* the sure ones are first */
+    size_t count, sure; /* the sure parts come first */
     unsigned types;
     const char *lost; /* a reference that leads nowhere; NULL: none */
     bool is_cut;      /* there are too many */
 };
 
-/* The parts of a value that one subschema declares.  Failures are in the reading. */
+/* Collects the parts of a value that one subschema declares.  Failures are stored in `r`. */
 void krc_parts_gather(struct krc_schema_reading *r, struct krc_json_parts *parts,
                       struct krc_subschema declared);
 
-/* Those of the value that the outer parts declare under a keyword, or under a `name` (NULL: none) in it. */
+/*
+ * Collects the parts of the value that the outer parts declare under a keyword, or under a `name`
+ * (NULL: none) in it.
+ */
 void krc_parts_gather_member(struct krc_schema_reading *r, struct krc_json_parts *parts,
                              const char *keyword, const char *name);
 
-/* Of the first `count` parts, the first that has it counts. */
+/* Returns a keyword's value in the first part that has it, among the first `count` parts. */
 const struct krc_json *krc_parts_keyword(const struct krc_json_parts *parts, size_t count,
                                          const char *keyword);
 
 /* The only type beside null that the sure parts name; NULL: none. */
 const char *krc_parts_sure_type(const struct krc_json_parts *parts);
 
-/* Whether a value around this one has all of its sure parts that have members. */
+/* Whether an enclosing value has all of this value's sure parts that have members. */
 bool krc_parts_extend_outer(const struct krc_json_parts *parts);
 
-/* Whether a value around this one has just the same parts with members. */
+/* Whether an enclosing value has exactly the same parts with members as this value. */
 bool krc_parts_recur(const struct krc_json_parts *parts);
 
 /* The distinct properties of the first `count` parts, in their order.  The caller frees the list. */

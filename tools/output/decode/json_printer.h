@@ -15,7 +15,7 @@ struct krc_json_printer {
 };
 struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit);
 
-/* Begins all zero, and is reused for the records of one thread. */
+/* Starts zeroed, and is reused for the records of one thread. */
 struct krc_decoded {
     struct krc_decoded_field key, value;
 };

@@ -22,7 +22,7 @@ struct krc_subschema {
 
 struct krc_subschema krc_json_document_root(const struct krc_json_documents *document);
 
-/* It remembers its first failure. */
+/* The state of reading a schema.  It remembers its first failure. */
 struct krc_schema_reading {
     struct krc_json_documents *documents;
     int files;    /* that were read; 0: the documents are a registry's */
@@ -31,11 +31,13 @@ struct krc_schema_reading {
     krc_error *error;
 };
 
-/* Where the "$ref" of a subschema leads.  A path to a file that cannot be read is a failure. */
+/* Follows the "$ref" of a subschema.  A path to a file that cannot be read is a failure. */
 struct krc_subschema krc_follow_reference(struct krc_schema_reading *r, struct krc_subschema at);
 
-/* The same, but it fails only for want of memory.  `takes_urls`: also one that stands for a local
- * file, which is one of the scheme "file", or one beside the document's "$id". */
+/*
+ * Like krc_follow_reference, but fails only if out of memory.  With `takes_urls`, it also follows a
+ * URL that stands for a local file: a "file" URL, or a URL beside the document's "$id".
+ */
 struct krc_subschema krc_try_reference(struct krc_schema_reading *r, struct krc_subschema at,
                                        bool takes_urls);
 

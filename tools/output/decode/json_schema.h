@@ -8,7 +8,7 @@
 #include "output/decode/json_references.h"
 #include "output/decode/json_shape.h"
 
-/* The shape of the newest.  KRC_E_NOMEM: also if the arena is over its limit. */
+/* Builds the shape of the newest document.  KRC_E_NOMEM: also if the arena is over its limit. */
 int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *arena,
                           const struct krc_json_shape **shape, krc_error *error) KRC_MUST_USE;
 
@@ -17,8 +17,10 @@ struct krc_json_schema_file {
     const struct krc_json_shape *sure; /* without choices and conditions, as in release 0.2.0 */
 };
 
-/* The same for the text of a file, whose references are paths from its directory.  KRC_E_CORRUPT: it
- * gives no columns. */
+/*
+ * Like krc_json_schema_shape, for the text of a file, whose references are paths from its
+ * directory.  KRC_E_CORRUPT: it gives no columns.
+ */
 int krc_json_schema_read(const char *path, const char *text, struct krc_arena *arena,
                          struct krc_json_schema_file *file, krc_error *error) KRC_MUST_USE;
 

@@ -36,20 +36,22 @@ extern const struct krc_json_shape krc_any_json;
 const struct krc_json_shape *krc_json_shape_field(const struct krc_json_shape *record,
                                                   struct krc_bytes name); /* or NULL */
 
-/* For a struct krc_writer_schema, whose `self` is a shape. */
+/* The `describe` function of a struct krc_writer_schema, whose `self` is a shape. */
 void krc_describe_json(const void *shape, struct krc_types *types, struct krc_type *type);
 
 /* ---- For the readers of schemas -------------------------------------------------------------- */
 
-/* Begins all zero, but for the arena, which owns the shapes. */
+/* Starts zeroed, except for the arena, which owns the shapes. */
 struct krc_shape_builder {
     struct krc_arena *arena;
     size_t count;
     bool has_failed;
-    bool is_full; /* some were refused as too many */
+    bool is_full; /* some shapes were refused, because of the limit */
 };
 
-/* Of the kind JSON.  NULL: none, too many, or no memory. */
+/*
+ * Allocates shapes of the kind JSON.  Returns NULL if `count` is 0 or too large, or out of memory.
+ */
 struct krc_json_shape *krc_shapes_new(struct krc_shape_builder *b, size_t count);
 
 /* As krc_type_nest. */
@@ -59,8 +61,10 @@ void krc_shape_set_name(struct krc_shape_builder *b, struct krc_json_shape *fiel
                         const char *name);
 void krc_shape_sort_fields(struct krc_shape_builder *b, struct krc_json_shape *record);
 
-/* Makes a shape of the kind JSON that of the values that a type at this depth can hold.  A field that
- * has had several types or units gets the kind NOTHING, which no value has. */
+/*
+ * Turns a shape of the kind JSON into the shape of the values that a type at this depth can hold.
+ * A field that has had several types or units gets the kind NOTHING, which no value has.
+ */
 void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *shape,
                          const struct krc_type *type, int depth);
 

@@ -49,7 +49,7 @@ static inline const uint8_t *krc_json_end_of_plain_text(const uint8_t *p, const 
     return p;
 }
 
-/* Appends at least one to `*number`, which may wrap around, and returns how many. */
+/* Reads one or more digits into `*number`, which may wrap around.  Returns the number of digits. */
 static inline size_t krc_json_take_digits(struct krc_cursor *in, uint64_t *number)
 {
     const uint8_t *first = in->p, *p = first;
@@ -87,7 +87,10 @@ static inline bool krc_json_take_simple_integer(struct krc_cursor *in, int64_t *
 /* The text of the next value.  Only its quotes and brackets are looked at. */
 struct krc_bytes krc_json_take_value(struct krc_cursor *in);
 
-/* The result is in the input, or in `scratch` if it had escapes.  It may not be UTF-8. */
+/*
+ * Reads a string.  The result is in the input, or in `scratch` if it had escapes.  It is not
+ * necessarily UTF-8.
+ */
 int krc_json_take_string(struct krc_cursor *in, struct krc_buffer *scratch,
                          struct krc_bytes *string, krc_error *error) KRC_MUST_USE;
 
@@ -101,10 +104,13 @@ struct krc_json_number {
 };
 struct krc_json_number krc_json_take_number(struct krc_cursor *in); /* after the blanks */
 
-/* Whether its double, printed with as many digits, is the same number. */
+/* Whether `real`, printed with as many digits, is the same number. */
 bool krc_json_is_kept(const struct krc_json_number *number, double real);
 
-/* False: it is out of range, or is not whole.  A decimal is written into `room`. */
+/*
+ * These convert a number.  False: it is out of range, or is not whole.  A decimal is written into
+ * `room`.
+ */
 bool krc_json_to_integer(const struct krc_json_number *number, int64_t *integer);
 bool krc_json_to_real(const struct krc_json_number *number, bool is_float, double *real);
 bool krc_json_to_decimal(const struct krc_json_number *number, uint8_t room[KRC_DECIMAL_BYTES_MAX],

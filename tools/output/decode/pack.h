@@ -12,10 +12,10 @@
 
 bool krc_pack_is_valid(const char *letters);
 
-/* Several values are a list. */
+/* Decodes packed data.  Several values become a list. */
 void krc_decode_pack(struct krc_decoding *d, const char *letters);
 
-/* One number or string has its own type; several are JSON. */
+/* Describes the type of packed data.  One number or string has its own type; several are JSON. */
 void krc_describe_pack(const void *letters, struct krc_types *types, struct krc_type *type);
 
 #endif

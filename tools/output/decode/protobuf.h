@@ -1,6 +1,4 @@
-/*
- * Protobuf, by the module of protobuf_module.h.
- */
+/* Decodes Protobuf through the module of protobuf_module.h. */
 #ifndef KRC_OUTPUT_DECODE_PROTOBUF_H
 #define KRC_OUTPUT_DECODE_PROTOBUF_H
 
@@ -8,29 +6,34 @@
 #include "output/decode/decoding.h"
 #include "output/decode/protobuf_module.h"
 
-/* Comes before all other functions.  KRC_E_UNSUPPORTED: the module is not installed. */
+/*
+ * Loads the module; call it before all other functions.  KRC_E_UNSUPPORTED: the module is not
+ * installed.
+ */
 int krc_protobuf_load(krc_error *error) KRC_MUST_USE;
 
-/* The pools of a registry's schemas, which share those of their references.  Begins all zero. */
+/* The pools of a registry's schemas, which share those of their references.  Starts zeroed. */
 struct krc_proto_pools {
     struct krc_proto_pool **list;
     size_t count, bytes; /* a rough measure of their memory */
     struct krc_index by_content;
 };
 
-/* Replaces `*pool`, which may be NULL, by one that also has this file. */
+/* Replaces `*pool`, which may be NULL, with a pool that also has this file. */
 int krc_protobuf_add(struct krc_proto_pools *all, const struct krc_proto_pool **pool,
                      const char *name, const char *text, krc_error *error) KRC_MUST_USE;
 void krc_protobuf_free_all(struct krc_proto_pools *all);
 void krc_protobuf_free(struct krc_proto_pool *pool); /* NULL is always fine */
 
 struct krc_proto_file {
-    struct krc_proto_pool *pool; /* free it also after an error */
+    struct krc_proto_pool *pool; /* free it even after an error */
     const struct krc_proto_message *message;
     uint32_t checksum; /* of the definitions, and of the message's name */
 };
 
-/* `text` stands in for the file's own.  Both it and `message` may be NULL. */
+/*
+ * Reads a schema file.  `text` replaces the file's content.  Both `text` and `message` may be NULL.
+ */
 int krc_protobuf_read(struct krc_proto_file *file, const char *path, const char *text,
                       const char *message, krc_error *error) KRC_MUST_USE;
 
@@ -44,10 +47,13 @@ const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct 
 const struct krc_proto_message *krc_message_like(const struct krc_proto_pool *pool,
                                                  const char *name);
 
-/* Returns whether fields were left out, because the schema lacks them. */
+/* Decodes a message.  Returns whether fields were left out, because the schema lacks them. */
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message);
 
-/* For a struct krc_writer_schema, whose `self` is a struct krc_proto_message. */
+/*
+ * The `describe` function of a struct krc_writer_schema, whose `self` is a struct
+ * krc_proto_message.
+ */
 void krc_describe_protobuf(const void *message, struct krc_types *types, struct krc_type *type);
 
 #endif

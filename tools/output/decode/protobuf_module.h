@@ -20,25 +20,39 @@ typedef struct krc_type *krc_nest_fn(struct krc_types *types, struct krc_type *t
 /* A failure fills in only the message of the error, which is not safe to print yet.
  * KRC_E_CORRUPT: the schema or the data is not valid. */
 struct krc_protobuf_ops {
-    /* Both create `*pool`, which is to be freed also after an error.  `add` takes a registry's text,
-     * whose references are in `base` (NULL: none); that does not change, and is freed later.  `load`
-     * takes a .proto file or a descriptor set. */
+    /*
+     * Both create `*pool`, which is to be freed even after an error.  `add` takes a registry's
+     * text, whose references are in `base` (NULL: none); `base` does not change, and is freed
+     * later.  `load` takes a .proto file or a descriptor set.
+     */
     int (*add)(struct krc_proto_pool **pool, const struct krc_proto_pool *base, const char *name,
                const char *text, krc_error *error);
     int (*load)(struct krc_proto_pool **pool, const char *path, krc_error *error);
     void (*free)(struct krc_proto_pool *pool);
 
-    /* The rest is for any thread.  All of the pool's definitions, without comments. */
+    /*
+     * Returns all of the pool's definitions, without comments.  Any thread may call this and the
+     * following functions.
+     */
     struct krc_bytes (*definitions)(const struct krc_proto_pool *pool);
 
-    /* A message in another one, or (NULL) in the pool's own file; one by its full name.  NULL: none. */
+    /*
+     * `nested` finds a message by its index in `outer`, or in the pool's own file if `outer` is
+     * NULL.  `named` finds a message by its full name.  Both return NULL if it does not exist.
+     */
     const struct krc_proto_message *(*nested)(const struct krc_proto_pool *pool,
                                               const struct krc_proto_message *outer, int index);
     const struct krc_proto_message *(*named)(const struct krc_proto_pool *pool, const char *name);
-    /* The same in any package of the pool's own file; for NULL, its first one that no other contains. */
+    /*
+     * Like `named`, but in the pool's own file, whatever the package.  For a NULL name, returns the
+     * file's first message that no other message contains.
+     */
     const struct krc_proto_message *(*like)(const struct krc_proto_pool *pool, const char *name);
 
-    /* 1: the data has fields that the schema lacks, which are left out; else 0. */
+    /*
+     * Decodes a message.  Returns 1 if the data has fields that the schema lacks, which are left
+     * out; else 0.
+     */
     int (*decode)(const struct krc_proto_message *message, struct krc_bytes data,
                   struct krc_visitor *visitor, krc_error *error);
     void (*describe)(const struct krc_proto_message *message, krc_nest_fn *nest,

@@ -21,7 +21,7 @@ struct krc_registry {
     bool is_stopped;    /* by the application */
 };
 
-/* `registry` is all zero.  Free it also after an error. */
+/* Initialises a zeroed `registry`.  Free it even after an error. */
 int krc_registry_init(struct krc_registry *registry, const struct krc_decoder_owner *owner,
                       krc_error *error) KRC_MUST_USE;
 void krc_registry_free(struct krc_registry *registry);
@@ -37,8 +37,10 @@ struct krc_registry_query {
 
 enum { KRC_REGISTRY_LACKS_IT, KRC_REGISTRY_HAS_IT, KRC_REGISTRY_LACKS_API };
 
-/* Returns one of these; `answer` then has the body and a NUL.  Failures that may pass are retried
- * for default.api.timeout.ms. */
+/*
+ * Sends a request, and returns one of the constants above.  `answer` gets the body and a NUL.
+ * Failures that may be temporary are retried for default.api.timeout.ms.
+ */
 int krc_registry_get(struct krc_registry *registry, const struct krc_registry_query *query,
                      struct krc_buffer *answer, krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * The inside of a decoder: its rules, and the table of the types that they can have.
- */
+/* The internals of a decoder: its rules, and the table of the types that they can have. */
 #ifndef KRC_OUTPUT_DECODE_RULES_H
 #define KRC_OUTPUT_DECODE_RULES_H
 
@@ -29,7 +27,7 @@ struct krc_decoder {
     struct krc_decoder_owner owner;
     struct krc_decode_rule key, value;
     struct krc_catalog *catalog;     /* NULL: no rule needs it */
-    struct krc_envelopes *envelopes; /* NULL: the same */
+    struct krc_envelopes *envelopes; /* NULL: no rule needs them */
     struct krc_arena schemas;        /* of files */
     atomic_uint notes;               /* a bit for each that was made */
     pthread_mutex_t mutex;           /* for what follows */
@@ -63,11 +61,11 @@ struct krc_decode_type {
     enum krc_schema_format format;
 };
 
-/* `text`: the value of decode.key or decode.value. */
+/* Sets a rule from `text`, the value of decode.key or decode.value. */
 int krc_rule_set(struct krc_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
 
-/* `begun`: the rule's setting, and more, that an output was begun with. */
+/* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */
 void krc_rule_continue(struct krc_decode_rule *rule, const char *begun);
 
 #endif

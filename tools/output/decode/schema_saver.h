@@ -9,13 +9,18 @@
 struct krc_item;
 struct krc_schema_saver;
 
-/* `to` outlives it, and need not exist yet.  Close it also after an error; NULL is fine. */
+/*
+ * Opens a saver.  `to` must outlive it, and need not exist yet.  Close it even after an error;
+ * closing NULL is allowed.
+ */
 int krc_schema_saver_open(struct krc_schema_saver **saver, const struct krc_decoder_owner *owner,
                           const char *to, krc_error *error) KRC_MUST_USE;
 void krc_schema_saver_close(struct krc_schema_saver *saver);
 
-/* For any thread, before the item is written: its schemas are durable then.  `is_ahead`: as in
- * struct krc_schema_query.  `saver` may be NULL. */
+/*
+ * Saves an item's schemas durably.  Call it before the item is written, from any thread.
+ * `is_ahead`: as in struct krc_schema_query.  `saver` may be NULL.
+ */
 int krc_save_schemas(struct krc_schema_saver *saver, const char *topic, const struct krc_item *item,
                      bool is_ahead, krc_error *error) KRC_MUST_USE;
 

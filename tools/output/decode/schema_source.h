@@ -18,16 +18,23 @@ struct krc_schema_source {
     struct krc_registry registry;
     struct krc_store *store; /* NULL: none */
     struct krc_schema_archives archives;
-    struct krc_storage *copy_to; /* set by the caller: an archive that gets each one; NULL: none */
+    /* Set by the caller: an archive that gets each description; NULL: none. */
+    struct krc_storage *copy_to;
     struct krc_lookups lookups;
     bool asks_ahead; /* set by the caller: through `lookups`, with their errors */
 };
 
-/* `store` may be NULL.  KRC_E_MISMATCH: it has the schemas of another registry. */
+/*
+ * Sets the store for schemas, which may be NULL.  KRC_E_MISMATCH: it has the schemas of another
+ * registry.
+ */
 int krc_schema_source_use_store(struct krc_schema_source *source, struct krc_store *store,
                                 krc_error *error) KRC_MUST_USE;
 
-/* 1: found; 0: there is no such schema.  Free `*description` in any case. */
+/*
+ * Gets a description.  Returns 1, or 0 if there is no such schema.  Free `*description` in any
+ * case.
+ */
 int krc_schema_source_get(struct krc_schema_source *source, const char *path, int64_t doubt_ms,
                           struct krc_json **description, krc_error *error) KRC_MUST_USE;
 

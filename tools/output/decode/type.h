@@ -7,8 +7,11 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 
-/* Stores have these names.  NOTHING: no schema was seen yet.  JSON takes any value, such as one of a
- * recursive type.  A UINT32 is written as an INT64, but can widen to a UINT64. */
+/*
+ * The kinds of types; stores save them by these names.  NOTHING: no schema was seen yet.  JSON
+ * takes any value, such as one of a recursive type.  A UINT32 is written as an INT64, but can widen
+ * to a UINT64.
+ */
 /* clang-format off */
 #define KRC_TYPE_KINDS(X) \
     X(NOTHING) X(BOOLEAN) X(INT32) X(UINT32) X(INT64) X(UINT64) X(DATE) X(TIME) X(TIMESTAMP) \
@@ -40,7 +43,7 @@ struct krc_type {
     enum krc_type_kind kind;
     int32_t scale;                 /* digits after the point: of a decimal; 3, 6 or 9 of a second */
     const char *record;            /* the type's own name in its schema; NULL: none */
-    struct krc_type *first, *next; /* its first member; the one after itself */
+    struct krc_type *first, *next; /* its first member, and its next sibling */
     bool is_required;              /* never null; decoded values can always be null */
     bool is_branch;
     bool is_stored;           /* files have, or will have, it under this name */
@@ -51,8 +54,8 @@ struct krc_type {
     enum krc_vacancy vacancy;
     bool has_mixed_units; /* in its versions: so a number without a schema could mean either */
     bool is_of_connect;   /* Kafka Connect has described it */
-    uint32_t variant_of;  /* the position, from 1, of the field that also has this type; 0: none */
-    const char *unit;     /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
+    uint32_t variant_of; /* the position, from 1, of the field that this is a variant of; 0: none */
+    const char *unit;    /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
 };
 
 #define KRC_EACH_TYPE(member, of) \
@@ -70,23 +73,25 @@ static inline bool krc_is_temporal(const struct krc_type *type)
 
 const char *krc_kind_name(enum krc_type_kind kind);
 
-/* Owns types.  Begins all zero, and remembers if memory has run out. */
+/* Owns types.  Starts zeroed, and remembers if memory has run out. */
 struct krc_types {
     struct krc_arena arena;
     size_t count;
     bool has_failed;
-    bool is_full; /* some were refused as too many */
+    bool is_full; /* some types were refused, because of the limit */
 };
 
-/* All zero, and linked.  NULL: none, or too many. */
+/* Allocates `count` zeroed, linked types.  Returns NULL if `count` is 0 or too large. */
 struct krc_type *krc_types_new(struct krc_types *types, size_t count);
 
-/* A copy; NULL stays NULL, and without memory it is empty. */
+/* Copies a text.  Returns NULL for NULL, and an empty text if out of memory. */
 const char *krc_types_text(struct krc_types *types, const char *text);
 void krc_types_add_alias(struct krc_types *types, struct krc_type_alias **list, const char *name);
 
-/* Gives a type at this depth (from 0) a kind and `count` members, and returns the first.  If that is
- * none or exceeds a limit, the type becomes JSON, and the result is NULL. */
+/*
+ * Gives a type at this depth (from 0) a kind and `count` members, and returns the first member.  If
+ * `count` is 0 or a limit is exceeded, the type becomes JSON, and the result is NULL.
+ */
 struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
                                enum krc_type_kind kind, size_t count, int depth);
 
@@ -104,10 +109,10 @@ struct krc_schema_parts {
     size_t count;
 };
 
-/* A precision below 1 is unknown. */
+/* Describes a decimal type.  A precision below 1 is unknown. */
 void krc_describe_decimal(int32_t precision, int32_t scale, struct krc_type *type);
 
-/* Without its namespace; "" for NULL. */
+/* Returns a name without its namespace, or "" for NULL. */
 const char *krc_short_name(const char *name);
 
 /* What columns.portable makes of a type, but not of its members. */

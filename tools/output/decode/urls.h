@@ -11,7 +11,7 @@
 int krc_urls_parse(const char *text, struct krc_buffer *urls, struct krc_buffer *user_info,
                    krc_error *error) KRC_MUST_USE;
 
-/* NULL after the last one. */
+/* Returns the next URL of a list, or NULL after the last. */
 const char *krc_urls_next(const char *url);
 
 /* The length of a URL in a list, without slashes at its end. */

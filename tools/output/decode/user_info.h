@@ -6,7 +6,7 @@
 
 #include "consumer/config/secrets.h"
 
-/* USER:PASSWORD, or "".  `in_url` is what schema.registry.url has. */
+/* Gets USER:PASSWORD, or "".  `in_url` is what schema.registry.url has. */
 int krc_user_info_of(struct krc_secrets *secrets, const krc_config *config, const char *in_url,
                      const char **user_info, krc_error *error) KRC_MUST_USE;
 

@@ -6,7 +6,7 @@
 
 #include "output/decode/catalog.h"
 
-/* Begins all zero; the owner frees `list`. */
+/* Starts zeroed; the owner frees `list`. */
 struct krc_versions {
     const void **list; /* from the oldest on, as krc_catalog_find has them */
     size_t count;
@@ -20,8 +20,10 @@ int krc_versions_list(struct krc_versions *versions, struct krc_catalog *catalog
                       struct krc_schema_query query, const char *record,
                       krc_error *error) KRC_MUST_USE;
 
-/* Of a Protobuf file, the message with the name of `record`, or (NULL) the main one.  Without such a
- * message, `self` is NULL. */
+/*
+ * Returns the schema of a version.  For a Protobuf file, it is the message with the name of
+ * `record`, or (NULL) the main message.  Without such a message, `self` is NULL.
+ */
 struct krc_writer_schema krc_version_at(const struct krc_versions *versions, size_t index,
                                         const char *record);
 

@@ -32,7 +32,7 @@ enum krc_value_type {
     KRC_VALUE_JSON,    /* a document that has no schema */
     KRC_VALUE_DECIMAL, /* a big-endian two's complement number, divided by 10^scale */
     KRC_VALUE_UUID,    /* 16 bytes, or 36 characters */
-    KRC_VALUE_INVALID, /* stands for one that cannot be decoded, and says why; the rest can be */
+    KRC_VALUE_INVALID, /* replaces an undecodable value, and says why; decoding continues */
 };
 
 enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 }; /* 1,000 digits */
@@ -62,13 +62,18 @@ struct krc_visitor {
     /* Gets the schema before the first value.  It is NULL if `is_typed` is. */
     int (*begin)(struct krc_visitor *visitor, const struct krc_writer_schema *schema,
                  krc_error *error);
-    /* For now, it needs no FIELD before a record's first member, or the one after the last. */
+    /*
+     * While this is set, the visitor needs no FIELD before a record's first member, or before a
+     * member that directly follows the previous member.
+     */
     bool counts_fields;
     /* How to read the next value, if that keeps its type, and is JSON whose own schema
      * leaves its type or its members open.  NULL: as one document. */
     const struct krc_json_shape *(*shape_of_document)(const struct krc_visitor *visitor);
-    /* As `visit` for each of the next fields of a record, but much faster.  None is nested, invalid or
-     * truncated.  Only while it counts fields. */
+    /*
+     * As `visit` for each of the next fields of a record, but much faster.  No value may be nested,
+     * invalid or truncated.  Call it only while `counts_fields` is set.
+     */
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
                         krc_error *error);
 };

@@ -1,6 +1,6 @@
 /*
- * An encoder turns batches into the bytes of a format.  It writes to a stream, and knows no file.  A
- * new one is a file in this directory and a row in output/formats.h.
+ * An encoder turns batches into the bytes of a format.  It writes to a stream, and knows no file.
+ * A new encoder is a file in this directory and a row in output/formats.h.
  */
 #ifndef KRC_OUTPUT_ENCODERS_ENCODER_H
 #define KRC_OUTPUT_ENCODERS_ENCODER_H
@@ -28,7 +28,7 @@ static inline bool krc_asks_for_compression(const krc_replay_options *options)
            options->compression != KRC_REPLAY_UNCOMPRESSED;
 }
 
-/* By this size, whole files end.  It is known before anything is encoded. */
+/* Returns the size that decides where whole files end.  It is known before anything is encoded. */
 static inline size_t krc_record_size(const struct krc_record *record)
 {
     return 2 * sizeof(int64_t) + record->key.len + record->value.len + record->headers.len;
@@ -42,7 +42,7 @@ struct krc_origin {
     const char *filter;         /* krc_selection_text */
 };
 
-/* One partition's.  It writes one file at a time. */
+/* The encoder of one partition.  It writes one file at a time. */
 struct krc_encoder {
     const krc_config *config;
     const krc_replay_options *options;
@@ -69,10 +69,16 @@ struct krc_encoder_ops {
     int (*write_record)(struct krc_encoder *e, const struct krc_record *record,
                         enum krc_timestamp_type type, krc_error *error);
     int (*write_batch)(struct krc_encoder *e, struct krc_item *item, krc_error *error);
-    /* A format that is not appendable may have this instead.  The slice is not empty. */
+    /*
+     * A format that is not appendable may have this instead of `write_record`.  The slice is not
+     * empty.
+     */
     int (*write_slice)(struct krc_encoder *e, const struct krc_slice *slice, krc_error *error);
 
-    /* The others may be NULL.  Completes a file that is not appendable, for example with a footer. */
+    /*
+     * This and the following functions may be NULL.  Completes a file that is not appendable, for
+     * example with a footer.
+     */
     int (*seal)(struct krc_encoder *e, const struct krc_origin *origin, krc_error *error);
     /* Truncates the stream of an earlier run, for a format that keeps some of the uncommitted tail. */
     int (*resume)(struct krc_encoder *e, krc_error *error);

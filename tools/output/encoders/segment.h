@@ -1,6 +1,6 @@
 /*
- * End markers (replay/end_markers.c) follow the committed length of a segment.  After the last
- * commit, add them in the order of their offsets, then flush.
+ * Writes end markers (replay/end_markers.c), which follow the committed length of a segment.  After
+ * the last commit, add them in the order of their offsets, then flush.
  */
 #ifndef KRC_OUTPUT_ENCODERS_SEGMENT_H
 #define KRC_OUTPUT_ENCODERS_SEGMENT_H

@@ -47,7 +47,7 @@ struct krc_uploaded_file {
     char name[];
 };
 
-/* What a commit adds.  Several become one if the bucket is slower than the writer. */
+/* What a commit adds.  Several changes are merged if the bucket is slower than the writer. */
 struct krc_journal_change {
     struct krc_uploaded_file *first, *last;
     size_t count;
@@ -84,15 +84,18 @@ struct krc_journal {
     struct krc_journal_mark confirmed;
 };
 
-/* NULL: out of memory. */
+/* Creates a journal.  NULL: out of memory. */
 struct krc_journal *krc_journal_new(const struct krc_journal_site *site, const char *topic,
                                     int32_t partition);
 void krc_journal_free(struct krc_journal *journal);
 
-/* Begins to take it over.  `seems_empty` saves a request if it is right. */
+/* Begins to take the journal over.  `seems_empty` saves a request if it is right. */
 void krc_journal_claim(struct krc_journal *journal, bool seems_empty);
 
-/* Waits, and drops what is not committed.  It can be claimed again. */
+/*
+ * Waits for the background task, and drops what is not committed.  The journal can be claimed
+ * again.
+ */
 void krc_journal_release(struct krc_journal *journal);
 
 /* Adds a staged file to `next`, and takes its `state` unless this fails. */
@@ -103,13 +106,15 @@ int krc_journal_add(struct krc_journal *journal, struct krc_file *staged,
 int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored_file *row,
                          krc_error *error) KRC_MUST_USE;
 
-/* These three return the failure of the claim or of any earlier commit; none follows it.
- * KRC_E_FENCED: the journal has another owner. */
+/*
+ * These three return the failure of the claim or of any earlier commit; no commit follows a
+ * failure.  KRC_E_FENCED: the journal has another owner.
+ */
 int krc_journal_commit(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 int krc_journal_wait(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 int krc_journal_is_idle(struct krc_journal *journal, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
 
-/* Whether it has failed in a way that the next claim is likely to cure. */
+/* Whether the journal has failed in a way that the next claim is likely to cure. */
 bool krc_journal_is_repairable(struct krc_journal *journal);
 
 /* Sets `mark` to that of the last commit that was published since the claim, if there is one. */

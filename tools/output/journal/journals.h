@@ -31,7 +31,9 @@ struct krc_journals {
 
 extern const struct krc_target_ops krc_journals_target; /* its `state` is a krc_journals */
 
-/* Sets `site.pool`, and makes no request.  Close the result also after a failure; it may be NULL. */
+/*
+ * Sets `site.pool`, and makes no request.  Close the result even after a failure; it may be NULL.
+ */
 int krc_journals_open(struct krc_journals **journals, const struct krc_journal_site *site,
                       struct krc_store *store, krc_error *error) KRC_MUST_USE;
 void krc_journals_close(struct krc_journals *journals);
@@ -48,7 +50,10 @@ int krc_journals_claim(struct krc_journals *journals, const struct krc_replay_pa
 int krc_journals_describe(struct krc_journals *journals, struct krc_journal *journal,
                           const char *group, const char *cluster_id, krc_error *error) KRC_MUST_USE;
 
-/* The same for a commit that amends the newest: only what its missing files lose changes the state. */
+/*
+ * Like krc_journals_describe, for a commit that amends the newest commit.  The state changes only
+ * by the losses of its missing files.
+ */
 int krc_journals_amend(struct krc_journals *journals, struct krc_journal *journal,
                        const char *group, krc_error *error) KRC_MUST_USE;
 
@@ -57,7 +62,7 @@ int krc_journals_amend(struct krc_journals *journals, struct krc_journal *journa
 /* Copies the settings into the store.  Returns their version; 0: no replay has begun here. */
 int krc_journals_load_settings(struct krc_journals *journals, krc_error *error) KRC_MUST_USE;
 
-/* Copies them from the store, and returns as krc_storage_ops.put does. */
+/* Copies the settings from the store, and returns as krc_storage_ops.put does. */
 int krc_journals_create_settings(struct krc_journals *journals, krc_error *error) KRC_MUST_USE;
 int krc_journals_change_setting(struct krc_journals *journals, const char *name, const char *value,
                                 krc_error *error) KRC_MUST_USE;
@@ -67,7 +72,10 @@ int krc_journals_change_setting(struct krc_journals *journals, const char *name,
 int krc_journals_upgrade(struct krc_journals *journals, char note[KRC_UPGRADE_NOTE_MAX],
                          krc_error *error) KRC_MUST_USE;
 
-/* Call it once the settings exist.  KRC_E_UNSUPPORTED: the server ignores If-None-Match. */
+/*
+ * Checks the server's conditional writes; call it once the settings exist.  KRC_E_UNSUPPORTED: the
+ * server ignores If-None-Match.
+ */
 int krc_journals_check_server(struct krc_journals *journals, krc_error *error) KRC_MUST_USE;
 
 /* Takes all partitions over, and so publishes what is committed. */

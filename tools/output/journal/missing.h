@@ -15,7 +15,7 @@ struct krc_missing_file {
     struct krc_stored_file row;
     int64_t next_offset; /* at which the commit's next file begins; INT64_MAX: there is none */
     bool is_replaced;    /* by a new upload... */
-    int64_t lost;        /* ...or not: the records that none has */
+    int64_t lost;        /* ...or else, the number of records that no file has */
 };
 
 struct krc_missing_files {
@@ -24,12 +24,15 @@ struct krc_missing_files {
     size_t count;
 };
 
-/* Runs in a background task.  Free `missing` also after an error. */
+/* Publishes a commit's files, in a background task.  Free `missing` even after an error. */
 int krc_complete_files(const struct krc_commit_object *commit, struct krc_missing_files *missing,
                        krc_error *error) KRC_MUST_USE;
 void krc_missing_free(struct krc_missing_files *missing);
 
-/* KRC_E_CORRUPT: a file may have been published, and s3.missing.files does not say what to do. */
+/*
+ * Fails with KRC_E_CORRUPT if a file may have been published, and s3.missing.files does not say
+ * what to do.
+ */
 int krc_missing_check(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, int64_t policy,
                       krc_error *error) KRC_MUST_USE;
@@ -38,8 +41,10 @@ int krc_missing_check(const struct krc_commit_object *commit,
 int krc_missing_defer(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
 
-/* Replaces `files` by the commit's, with a mark on the damaged ones.  If the server drops such an
- * upload, the next owner still knows that it was never published. */
+/*
+ * Replaces `files` with the commit's files, and marks the damaged files.  If the server drops such
+ * an upload, the next owner still knows that it was never published.
+ */
 int krc_missing_mark_damaged(const struct krc_missing_files *missing, struct krc_strbuf *files,
                              krc_error *error) KRC_MUST_USE;
 

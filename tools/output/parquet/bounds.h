@@ -10,7 +10,7 @@
 
 enum { KRC_PQ_BOUND_MAX = 64 }; /* longer strings are truncated */
 
-/* Begins all zero. */
+/* Starts zeroed. */
 struct krc_pq_bounds {
     enum { KRC_PQ_NO_VALUES, KRC_PQ_BOUNDED, KRC_PQ_UNORDERED /* there is a NaN */ } state;
     struct krc_pq_bound {
@@ -23,7 +23,7 @@ void krc_pq_bounds_add(struct krc_pq_bounds *bounds, const struct krc_column *le
 void krc_pq_bounds_add_bytes(struct krc_pq_bounds *bounds, const struct krc_column *leaf,
                              struct krc_bytes value);
 
-/* The fields of Statistics from max_value on, if there are bounds. */
+/* Writes the fields of Statistics from max_value on, if there are bounds. */
 void krc_pq_put_bounds(struct krc_thrift *t, const struct krc_pq_bounds *bounds,
                        const struct krc_column *leaf);
 

@@ -6,11 +6,14 @@
 
 #include "kafka/records/compress.h"
 
-/* zstd's level 1 is faster with a hash table that fits the processor's first cache.  Events lose
- * nothing by that, but prose does.  So a column's first large page is compressed both ways. */
+/*
+ * zstd's level 1 is faster with a hash table that fits the processor's first cache.  Event data
+ * compresses as well with the small table, but prose does not.  So a column's first large page is
+ * compressed both ways.
+ */
 enum krc_pq_table { KRC_PQ_TABLE_UNTRIED, KRC_PQ_TABLE_SMALL, KRC_PQ_TABLE_USUAL };
 
-/* Begins all zero, but for `how`. */
+/* Starts zeroed, except for `how`. */
 struct krc_pq_compressor {
     struct krc_compression how;
     void *small_table;

@@ -1,13 +1,13 @@
 /*
- * The distinct values of a column chunk.  A dictionary that does not pay is closed: it keeps the
- * values of the pages before, and takes no more.
+ * The distinct values of a column chunk.  A dictionary that saves too little is closed: it keeps
+ * the values of the pages before, and takes no more.
  */
 #ifndef KRC_OUTPUT_PARQUET_DICTIONARY_H
 #define KRC_OUTPUT_PARQUET_DICTIONARY_H
 
 #include "output/columns/column.h"
 
-/* Begins all zero. */
+/* Starts zeroed. */
 struct krc_pq_dictionary {
     struct krc_buffer page; /* the values in their PLAIN form */
     uint32_t count;
@@ -31,12 +31,12 @@ int krc_pq_look_up_strings(struct krc_pq_dictionary *d, const struct krc_column 
 int krc_pq_look_up_numbers(struct krc_pq_dictionary *d, const struct krc_column *leaf, size_t size,
                            uint32_t *indexes, krc_error *error) KRC_MUST_USE;
 
-/* Reads the page; `*at` is 0 at first. */
+/* Returns the next string of the dictionary page.  `*at` starts at 0. */
 struct krc_bytes krc_pq_next_string(const struct krc_pq_dictionary *d, size_t *at);
 
 size_t krc_pq_dictionary_memory(const struct krc_pq_dictionary *d);
 
-/* It can be used again. */
+/* Empties the dictionary for reuse. */
 void krc_pq_dictionary_clear(struct krc_pq_dictionary *d);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * How Parquet packs numbers (Encodings.md of apache/parquet-format).  Each function writes into room
- * that was made, and returns the end.
+ * How Parquet packs numbers (Encodings.md of apache/parquet-format).  Each function writes into
+ * space that the caller has reserved, and returns the end of its output.
  */
 #ifndef KRC_OUTPUT_PARQUET_ENCODINGS_H
 #define KRC_OUTPUT_PARQUET_ENCODINGS_H
@@ -43,7 +43,10 @@ static inline uint8_t *krc_pq_little_endian(uint8_t *out, uint64_t number, size_
     return out + size;
 }
 
-/* Numbers of `width` bits, from the lowest bit of each byte on.  That is also their PLAIN form. */
+/*
+ * Packs numbers of `width` bits, from the lowest bit of each byte on.  That is also their PLAIN
+ * form.
+ */
 uint8_t *krc_pq_pack(uint8_t *out, const int64_t *numbers, size_t count, int width);
 
 /* PLAIN, for numbers of 4 or 8 bytes. */
@@ -62,7 +65,7 @@ uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uin
 /* DELTA_BINARY_PACKED, for numbers of 4 or 8 bytes; there is at least one. */
 uint8_t *krc_pq_deltas(uint8_t *out, const int64_t *numbers, size_t count, size_t size);
 
-/* The same encodings of one number, `count` times. */
+/* Like krc_pq_indexes and krc_pq_deltas, for one number that is repeated `count` times. */
 uint8_t *krc_pq_same_indexes(uint8_t *out, uint32_t index, size_t count, uint32_t largest);
 uint8_t *krc_pq_same_deltas(uint8_t *out, int64_t number, size_t count);
 

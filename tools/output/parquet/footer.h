@@ -1,6 +1,4 @@
-/*
- * What follows the row groups of a file: column indexes, offset indexes and FileMetaData.
- */
+/* Writes what follows the row groups of a file: column indexes, offset indexes and FileMetaData. */
 #ifndef KRC_OUTPUT_PARQUET_FOOTER_H
 #define KRC_OUTPUT_PARQUET_FOOTER_H
 
@@ -27,12 +25,12 @@ struct krc_pq_footer {
     const struct krc_column *row;
     int codec; /* enum krc_codec */
     size_t leaves;
-    struct krc_pq_chunk *chunks; /* so many for each row group */
+    struct krc_pq_chunk *chunks; /* `leaves` chunks for each row group */
     size_t chunk_count;
     int64_t position; /* of the next byte in the file */
 };
 
-/* `t` is empty.  Returns the length of FileMetaData. */
+/* Writes the footer into `t`, which must be empty.  Returns the length of FileMetaData. */
 size_t krc_pq_put_footer(struct krc_thrift *t, struct krc_pq_footer *footer,
                          const struct krc_pq_property *properties, size_t count);
 

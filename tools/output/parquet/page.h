@@ -19,7 +19,7 @@ struct krc_pq_page {
     int64_t first_row;                 /* in its row group; the caller sets it */
 };
 
-/* A leaf, and what its pages share.  Begins all zero, but for `leaf`. */
+/* A leaf, and what its pages share.  Starts zeroed, except for `leaf`. */
 struct krc_pq_column {
     struct krc_column *leaf;
     struct krc_pq_dictionary dictionary;
@@ -27,8 +27,10 @@ struct krc_pq_column {
     struct krc_pq_bounds bounds; /* of its chunk, once that has its dictionary page */
 };
 
-/* Begins all zero, but for compressor.how.  The last page is `header.bytes` and then `body`, which may
- * lie in its leaf. */
+/*
+ * Starts zeroed, except for compressor.how.  The last page is `header.bytes` and then `body`, which
+ * may lie in its leaf.
+ */
 struct krc_pq_pager {
     struct krc_pq_compressor compressor;
     struct krc_thrift header;
@@ -36,7 +38,7 @@ struct krc_pq_pager {
     struct krc_buffer indexes, plain;
 };
 
-/* Of all entries of the leaf; `is_last`: of its chunk. */
+/* Encodes all entries of the leaf as a data page.  `is_last`: it is the chunk's last page. */
 int krc_pq_data_page(struct krc_pq_pager *p, struct krc_pq_column *c,
                      const struct krc_levels *levels, bool is_last, struct krc_pq_page *page,
                      krc_error *error) KRC_MUST_USE;

@@ -22,7 +22,7 @@ enum krc_pq_type krc_pq_type_of(const struct krc_column *leaf);
 /* The bytes of a minimum or maximum; 0: the column has none, as it is not of signed integers. */
 size_t krc_pq_bound_size(const struct krc_column *leaf);
 
-/* As fields: list<SchemaElement>, and the list of names that leads to a leaf. */
+/* These write Thrift fields: list<SchemaElement>, and the list of names that leads to a leaf. */
 void krc_pq_put_schema(struct krc_thrift *t, int id, const struct krc_column *row);
 void krc_pq_put_path(struct krc_thrift *t, int id, const struct krc_column *leaf);
 

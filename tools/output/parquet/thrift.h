@@ -19,7 +19,7 @@ enum krc_thrift_type {
     KRC_THRIFT_STRUCT = 12,
 };
 
-/* Begins all zero.  It remembers if memory has run out. */
+/* Starts zeroed.  It remembers if memory has run out. */
 struct krc_thrift {
     struct krc_buffer bytes;
     uint64_t last_ids; /* a byte for each open struct */
@@ -35,16 +35,16 @@ void krc_thrift_i64(struct krc_thrift *t, int id, int64_t number);
 void krc_thrift_binary(struct krc_thrift *t, int id, const void *bytes, size_t len);
 void krc_thrift_text(struct krc_thrift *t, int id, const char *text);
 
-/* A binary that has a little-endian number of `size` bytes, as statistics do. */
+/* Writes a binary that has a little-endian number of `size` bytes, as statistics do. */
 void krc_thrift_plain(struct krc_thrift *t, int id, int64_t number, size_t size);
 
-/* Its items follow. */
+/* Writes the header of a list.  The caller then writes its items. */
 void krc_thrift_list(struct krc_thrift *t, int id, enum krc_thrift_type type, size_t count);
 
 void krc_thrift_begin(struct krc_thrift *t, int id);
 void krc_thrift_end(struct krc_thrift *t);
 
-/* A union whose member `choice` is an empty struct. */
+/* Writes a union whose member `choice` is an empty struct. */
 void krc_thrift_choice(struct krc_thrift *t, int id, int choice);
 
 #endif

@@ -11,13 +11,13 @@
 
 struct krc_pq_writer;
 
-/* The stream's file has begun.  Free the writer also after a failure. */
+/* Creates a writer; the stream's file must have begun.  Free the writer even after a failure. */
 int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
                       const struct krc_compression *how, struct krc_scratch *scratch,
                       struct krc_stream *out, krc_error *error) KRC_MUST_USE;
 void krc_pq_writer_free(struct krc_pq_writer *writer);
 
-/* After rows of about so many bytes were put into the columns.  Pages end only here. */
+/* Accounts for rows of about `bytes` bytes that were put into the columns.  Pages end only here. */
 int krc_pq_add_rows(struct krc_pq_writer *writer, size_t rows, size_t bytes,
                     krc_error *error) KRC_MUST_USE;
 

@@ -7,7 +7,7 @@
 #include "base/index.h"
 #include "output/decode/decoder.h"
 
-/* Begins all zero. */
+/* Starts zeroed. */
 struct krc_census {
     struct krc_schema_count {
         struct krc_writer_schema schema;

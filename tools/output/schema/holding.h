@@ -7,16 +7,23 @@
 
 #include "output/schema/match.h"
 
-/* A record holds any other, because its members have variants of their own. */
+/*
+ * How many values a column can hold.  A record holds any other record, because its members have
+ * variants of their own.
+ */
 enum krc_holding { KRC_HOLDS_NONE, KRC_HOLDS_SOME, KRC_HOLDS_ALL };
 enum krc_holding krc_holding(const struct krc_type *column, const struct krc_type *from,
                              bool is_portable);
 
-/* Whether a column that holds none by its type still gets a copy of each value that it holds exactly,
- * because the meaning is the same: Connect's timestamps of one unit, and its decimals. */
+/*
+ * Whether a column that holds no values by its type still gets a copy of each value that it holds
+ * exactly, because the meaning is the same: Connect's timestamps of one unit, and its decimals.
+ */
 bool krc_gets_copies(const struct krc_type *column, const struct krc_type *from);
 
-/* 3, 6 or 9, also for an undecoded one; 0: it is no timestamp. */
+/*
+ * Returns the scale of a timestamp, even an undecoded one: 3, 6 or 9.  Returns 0 for other types.
+ */
 int krc_timestamp_scale(const struct krc_type *type);
 
 /* Whether JSON can be read as this type without a schema.  Only a schema can say that a string is

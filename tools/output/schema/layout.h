@@ -8,7 +8,7 @@
 #include "base/strbuf.h"
 #include "output/schema/census.h"
 
-/* Begins all zero, but for `decoder` (NULL: none) and `is_portable`. */
+/* Starts zeroed, except for `decoder` (NULL: none) and `is_portable`. */
 struct krc_layout {
     struct krc_decoder *decoder;
     bool is_portable;
@@ -48,7 +48,10 @@ bool krc_layout_depends_on_use(struct krc_layout *layout, enum krc_record_field 
 bool krc_layout_lacks_units(struct krc_layout *layout, enum krc_record_field which,
                             const struct krc_census *census);
 
-/* Gives its columns the units of the records that were `written` last, or else of the `next` ones. */
+/*
+ * Gives the side's columns the units of the records that were `written` last, or else of the `next`
+ * records.
+ */
 void krc_layout_add_units(struct krc_layout *layout, enum krc_record_field which,
                           const struct krc_census *written, const struct krc_census *next);
 

@@ -1,6 +1,6 @@
 /*
- * Which parts of two versions of a type are the same.  Merging types and filling columns both ask
- * here, so a value goes into the column that was made for it.
+ * Decides which parts of two versions of a type are the same.  Merging types and filling columns
+ * both use this module, so a value goes into the column that was made for it.
  */
 #ifndef KRC_OUTPUT_SCHEMA_MATCH_H
 #define KRC_OUTPUT_SCHEMA_MATCH_H
@@ -14,7 +14,9 @@ static inline const char *krc_field_name_of(const struct krc_type *field)
 
 size_t krc_count_types(const struct krc_type *first);
 
-/* By their names and aliases.  As in Avro, namespaces may differ. */
+/*
+ * Whether two records are the same, by their names and aliases.  As in Avro, namespaces may differ.
+ */
 bool krc_is_same_record(const struct krc_type *a, const struct krc_type *b);
 
 /* Whether these are records of different names, which cannot both be a topic's type. */
@@ -26,7 +28,7 @@ enum krc_type_kind krc_common_kind(const struct krc_type *a, const struct krc_ty
 /* Whether the same number means the same in both, apart from the digits of a second. */
 bool krc_has_same_unit(const struct krc_type *a, const struct krc_type *b);
 
-/* Before the point, of a decimal or an integer. */
+/* Returns the number of digits before the point of a decimal or an integer. */
 static inline int32_t krc_whole_digits(const struct krc_type *type)
 {
     return type->kind == KRC_TYPE_DECIMAL ? type->precision - type->scale : KRC_UINT64_DIGITS;

@@ -6,19 +6,25 @@
 
 #include "output/decode/type.h"
 
-/* All add fields.  Only the first three are for a type that files may have. */
+/* All modes add fields.  Only the first three are for a type that files may have. */
 enum krc_merge_mode {
     /* Widens numbers, so that engines can join earlier files with later ones. */
     KRC_MERGE_EXTEND,
-    /* The same, but only to a type that has all values of the earlier files. */
+    /* Like EXTEND, but only to a type that has all values of the earlier files. */
     KRC_MERGE_EXACT,
     /* Widens nothing.  A column that was stored without its unit gets that of the first version. */
     KRC_MERGE_UNITS,
     /* Takes over the other's names and types, and makes a union of a single type. */
     KRC_MERGE_RESHAPE,
-    /* The same for a version that records use, whose fields have the first claim to their names. */
+    /*
+     * Like RESHAPE, for a version that records use, whose fields have the first claim to their
+     * names.
+     */
     KRC_MERGE_RECLAIM,
-    /* Takes over its types, but no integer that a later version has promoted to a real number. */
+    /*
+     * Takes over the other's types, but no integer that a later version has promoted to a real
+     * number.
+     */
     KRC_MERGE_PREVAIL,
     /* Widens to any common type. */
     KRC_MERGE_UNITE,
@@ -26,7 +32,10 @@ enum krc_merge_mode {
     KRC_MERGE_LOSSLESS,
 };
 
-/* Afterwards, `type` does not refer to `other`.  Returns whether any part had no common type. */
+/*
+ * Merges `other` into `type`.  Afterwards, `type` does not refer to `other`.  Returns whether any
+ * part had no common type.
+ */
 bool krc_type_merge(struct krc_types *types, struct krc_type *type, const struct krc_type *other,
                     enum krc_merge_mode mode);
 

@@ -6,8 +6,10 @@
 
 #include "output/decode/type.h"
 
-/* SQL engines ignore case, so of the fields "e" and "E", the second becomes "E_1", unless only it is
- * stored already.  Doing this again changes nothing. */
+/*
+ * Names the columns.  SQL engines ignore case, so of the fields "e" and "E", the second becomes
+ * "E_1", unless only "E" is stored already.  Doing this again changes nothing.
+ */
 void krc_name_columns(struct krc_types *types, struct krc_type *type, bool is_portable);
 
 #endif

@@ -6,8 +6,10 @@
 
 #include "output/decode/type.h"
 
-/* `from` was merged into `type` before.  A later merge may widen a column, which may then need more
- * variants for the same writer. */
+/*
+ * Adds the variants for `from`, which must have been merged into `type` before.  A later merge may
+ * widen a column, which may then need more variants for the same writer.
+ */
 void krc_add_variants(struct krc_types *types, struct krc_type *type, const struct krc_type *from,
                       bool is_portable);
 

@@ -11,7 +11,10 @@
 int krc_set_aside(struct krc_storage *directory, const char *name, const char *new_name,
                   bool copies, krc_error *error) KRC_MUST_USE;
 
-/* Whether its bytes from `at` on are those of the other file, until one of them ends: 1 or 0. */
+/*
+ * Whether the bytes of `aside` from `at` on equal the bytes of `other`, until either file ends: 1
+ * or 0.
+ */
 int krc_aside_continues_as(struct krc_storage *directory, const struct krc_entry *aside, int64_t at,
                            const struct krc_entry *other, krc_error *error) KRC_MUST_USE;
 

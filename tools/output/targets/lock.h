@@ -1,6 +1,6 @@
 /*
- * One process at a time uses a local output.  The kernel releases the lock when the process ends;
- * the first line of the lock's file names the owner.
+ * A lock that lets one process at a time use a local output.  The kernel releases the lock when the
+ * process ends; the first line of the lock's file names the owner.
  */
 #ifndef KRC_OUTPUT_TARGETS_LOCK_H
 #define KRC_OUTPUT_TARGETS_LOCK_H
@@ -14,7 +14,7 @@ struct krc_lock {
     const char *new_directory; /* that was made to hold it; or NULL */
 };
 
-/* `path` is the lock's file, which is "in" or "beside" the `output`. */
+/* Takes the lock.  `path` is the lock's file, which is "in" or "beside" the `output`. */
 int krc_lock_take(struct krc_lock *lock, const char *path, const char *where, const char *output,
                   krc_error *error) KRC_MUST_USE;
 
@@ -22,7 +22,10 @@ int krc_lock_take(struct krc_lock *lock, const char *path, const char *where, co
 int krc_lock_write(const struct krc_lock *lock, const char *lines, bool flushes,
                    krc_error *error) KRC_MUST_USE;
 
-/* `leaves_no_trace`: removes the file and the directory, if this run has made them. */
+/*
+ * Releases the lock.  With `leaves_no_trace`, removes the file and the directory, if this run has
+ * made them.
+ */
 void krc_lock_release(struct krc_lock *lock, bool leaves_no_trace);
 
 /* Whether the name does not exist, not even as a dangling link. */

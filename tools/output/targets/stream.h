@@ -21,7 +21,10 @@ struct krc_stream_write {
     krc_error error;
 };
 
-/* Its owner sets file.storage, file.mode, naming, place, at and compressor.how; the rest begins as zero. */
+/*
+ * Its owner sets file.storage, file.mode, naming, place, at and compressor.how; the rest starts
+ * zeroed.
+ */
 struct krc_stream {
     struct krc_buffer plain;
     enum {
@@ -41,10 +44,11 @@ struct krc_stream {
     /* For compressed segments (archive/frames.h).  The owner sets `has_labels` and the scratch. */
     bool has_labels;
     struct krc_spool rested; /* what precedes `plain` in the next frame */
-    size_t dense_bytes;      /* of both: the encoder counts those that are not worth compressing */
+    /* Counted by the encoder: the bytes of `rested` and `plain` that are not worth compressing. */
+    size_t dense_bytes;
 };
 
-/* NULL, or the invariant that does not hold. */
+/* Returns the invariant that is violated, or NULL. */
 const char *krc_stream_check(const struct krc_stream *s);
 
 /* Opens the file of `at`; krc_stream_truncate has to follow. */
@@ -53,31 +57,35 @@ void krc_stream_close(struct krc_stream *s); /* drops what was not written */
 
 /* ---- For encoders ---------------------------------------------------------------------------- */
 
-/* Before a batch is appended: if a new file is due, this is its first offset. */
+/* Begins a new file at `offset`, if one is due.  Call it before a batch is appended. */
 int krc_stream_begin(struct krc_stream *s, int64_t offset, krc_error *error) KRC_MUST_USE;
 
 /* After each append: writes `plain` once it is large enough. */
 int krc_stream_spill(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
-/* What follows the committed length of a resumed stream: reads from `at` on, or keeps `len` bytes
- * of it and continues there. */
+/*
+ * These handle the bytes after the committed length of a resumed stream.  The first reads them from
+ * `at` on.  The second keeps `len` of them, and continues writing there.
+ */
 int krc_stream_read_tail(struct krc_stream *s, size_t at, uint8_t *bytes, size_t len,
                          krc_error *error) KRC_MUST_USE;
 int krc_stream_truncate(struct krc_stream *s, size_t len, krc_error *error) KRC_MUST_USE;
 
-/* Makes all durable, without a commit. */
+/* Makes everything written durable, without a commit. */
 int krc_stream_flush(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
 /* ---- For the sink ---------------------------------------------------------------------------- */
 
-/* Writes `plain`, however small, and frees unused memory.  Not to a compressor, whose output
- * depends on how much it gets at a time. */
+/*
+ * Writes `plain`, however small, and frees unused memory.  It passes nothing to a compressor, whose
+ * output depends on how much it gets at a time.
+ */
 int krc_stream_rest(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
 /* For a commit: ends the frame, and writes everything. */
 int krc_stream_drain(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
-/* After that: closes the stream, and leaves its file and its marks to the caller. */
+/* After krc_stream_drain: closes the stream, and leaves its file and its marks to the caller. */
 struct krc_file krc_stream_take_file(struct krc_stream *s, struct krc_proof *proof);
 
 #endif

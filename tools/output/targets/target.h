@@ -34,13 +34,16 @@ struct krc_target_ops {
     /* Stages the files of a commit. */
     int (*prepare)(const struct krc_target *target, struct krc_file *files, krc_error *error);
 
-    /* Unless it is shared.  `publish` follows once the commit is stored, and may be repeated.  `recover`
- * publishes the files that `judge` finds COMMITTED, and removes UNCOMMITTED ones for good. */
+    /*
+     * Only for a target that is not shared.  `publish` follows once the commit is stored, and may
+     * be repeated.  `recover` publishes the files that `judge` finds COMMITTED, and removes
+     * UNCOMMITTED ones for good.
+     */
     int (*publish)(const struct krc_target *target, struct krc_file *files, krc_error *error);
     int (*recover)(const struct krc_target *target, krc_file_fn *judge, void *arg,
                    krc_error *error);
 
-    /* If it is shared: copies what all replays have committed into the store. */
+    /* Only for a shared target: copies what all replays have committed into the store. */
     int (*refresh)(const struct krc_target *target, krc_error *error);
 };
 
