@@ -46,7 +46,10 @@ struct krc_committer {
 void krc_committer_init(struct krc_committer *committer, struct krc_output *output);
 void krc_committer_free(struct krc_committer *committer);
 
-/* KRC_OK: the commit is on disk, with those after it. Otherwise nothing of them is. */
+/*
+ * Stores a commit and the commits linked by `next`.  After KRC_OK, all of them are on disk; after
+ * an error, none is.
+ */
 int krc_committer_commit(struct krc_committer *committer, struct krc_commit *commit,
                          krc_error *error) KRC_MUST_USE;
 
@@ -57,7 +60,7 @@ int krc_committer_store_cluster(struct krc_committer *committer, krc_error *erro
 void krc_committer_pause(struct krc_committer *committer);
 void krc_committer_resume(struct krc_committer *committer);
 
-/* A member's commit is final once its group has taken it. */
+/* Updates the lock note for a member's commit, which is final once its group has accepted it. */
 int krc_lock_note_stored_commit(const struct krc_output *out,
                                 const struct krc_topic_partition *place,
                                 krc_error *error) KRC_MUST_USE;

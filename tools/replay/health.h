@@ -26,7 +26,7 @@ struct krc_health {
     struct krc_health *next;             /* of the job */
 
     int64_t start, until;          /* for the next writer, if the topic is still that of `place` */
-    struct krc_full_result result; /* of the last one, while another may follow */
+    struct krc_full_result result; /* of the last writer, while another may follow */
 
     struct krc_setback {
         int failures, reported_code;
@@ -35,8 +35,11 @@ struct krc_health {
     int64_t unwritable_ms; /* since when it is closed or unconfirmed */
 };
 
-/* Makes the move, with its backoff, metrics and notes; the caller does what concerns the writer.  `why`
- * is for events of faults.  Does nothing if `health` is NULL, as in a replay that does not follow. */
+/*
+ * Makes the state transition, with its backoff, metrics and notes; the caller does what concerns
+ * the writer.  `why` is for events of faults.  Does nothing if `health` is NULL, as in a replay
+ * that does not follow.
+ */
 enum krc_health_doing krc_health_step(struct krc_health *health, enum krc_health_event event,
                                       const krc_error *why);
 

@@ -9,7 +9,7 @@
 struct krc_replay_job {
     struct krc_replay_run *run;
     size_t number;
-    struct krc_client *client; /* NULL: log folders */
+    struct krc_client *client; /* NULL: log directories */
     struct krc_worker worker;
     struct krc_unpacker *unpacker;
     struct krc_buffer scratch;
@@ -17,7 +17,7 @@ struct krc_replay_job {
     struct krc_partition_writer **writers; /* which have not ended */
     size_t count;
     struct krc_partition_writer
-        *done[KRC_WRITERS_PER_COMMIT]; /* of these, the ones that wait for their last commit */
+        *done[KRC_WRITERS_PER_COMMIT]; /* the writers that wait for their last commit */
     size_t done_count;
     bool is_caught_up;              /* all of its partitions are, or have ended */
     struct krc_health *health;      /* following: a list of all partitions that were ever begun, */
@@ -28,12 +28,12 @@ struct krc_replay_job {
     int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
     int64_t waited_ms;              /* for the cluster, since a partition last made progress */
     int64_t note_ms;                /* journals: when the group may get offsets again */
-    int64_t group_retry_ms;         /* following: when to forget that it has refused them */
-    int64_t refusal_ms;             /* following: when to report refused credentials again */
-    int64_t retake_ms; /* when to begin the partitions again that it has fenced; 0: none */
+    int64_t group_retry_ms; /* following: when to forget that the group has refused offsets */
+    int64_t refusal_ms;     /* following: when to report refused credentials again */
+    int64_t retake_ms;      /* when to begin the partitions again that it has fenced; 0: none */
 };
 
-/* krc_job_close may follow whatever happens. */
+/* Opens a job.  It is safe to call krc_job_close whatever the result. */
 int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
                  krc_error *error) KRC_MUST_USE;
 void krc_job_close(struct krc_replay_job *job);
@@ -48,26 +48,28 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
 void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t partition,
                    int64_t start, int64_t until, const struct krc_joined *joined);
 
-/* Ends it and frees the writer.  `rc` and `error` are what ended the reading. */
+/* Ends a partition, and frees the writer.  `rc` and `error` are what ended the reading. */
 void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                  krc_error *error);
 
-/* The same without a failure, but the last commit may wait for those of other partitions: until
- * enough have gathered, or until krc_job_end_done or krc_job_confirm. */
+/*
+ * Like krc_job_end without a failure, but the last commit may wait for those of other partitions:
+ * until enough have gathered, or until krc_job_end_done or krc_job_confirm.
+ */
 void krc_job_end_soon(struct krc_replay_job *job, struct krc_partition_writer *writer);
 void krc_job_end_done(struct krc_replay_job *job);
 
-/* krc_commit_ops.confirm, if there is one.  Call it often. */
+/* Calls krc_commit_ops.confirm, if the protocol has it.  Call it often. */
 void krc_job_confirm(struct krc_replay_job *job, size_t waiting_max);
 
-/* A member loses all its partitions at once: ends them, and walks the output only once. */
+/* Ends all partitions of a member that has lost them at once.  It walks the output only once. */
 void krc_job_end_lost(struct krc_replay_job *job);
 
 /* Whether no more writers should share a commit with these. */
 bool krc_job_fills_commit(const struct krc_replay_job *job,
                           struct krc_partition_writer *const *writers, size_t count);
 
-/* ---- Log folders: replay/folders.c ----------------------------------------------------------- */
+/* ---- Log directories: replay/folders.c ------------------------------------------------------- */
 
 /* Replays partitions, one after another, until none is left. */
 void krc_replay_folders(struct krc_replay_job *job);
@@ -77,7 +79,10 @@ void krc_replay_folders(struct krc_replay_job *job);
 /* Unless heartbeat.thread is false, the job holds its client from now on, except in KRC_AWAY. */
 int krc_job_join_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 
-/* Begins and ends partitions as the group assigns them.  KRC_E_REFUSED...: it does not admit us. */
+/*
+ * Begins and ends partitions as the group assigns them.  KRC_E_REFUSED...: the group does not admit
+ * us.
+ */
 int krc_job_follow_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 
 /* For krc_commit_ops.rebalance. */
@@ -102,7 +107,7 @@ void krc_job_leave_group(struct krc_replay_job *job);
 /* Connects the run, and finds the partitions that it wants. */
 int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
 
-/* Runs a job from begin to end. */
+/* Runs a job from start to finish. */
 void krc_replay_cluster(struct krc_replay_job *job);
 
 /* ---- replay/healing.c ------------------------------------------------------------------------ */

@@ -24,7 +24,7 @@ struct krc_lossy_account {
 };
 struct krc_lossy_account krc_lossy_account_of(const struct krc_replay_result *result);
 
-/* Set the first; the rest begins as zero. */
+/* Set `findings`, and zero the rest. */
 struct krc_replay_losses {
     krc_findings *findings;
     bool has_reported; /* a loss of this run */
@@ -38,11 +38,13 @@ void krc_losses_add_failure(struct krc_replay_losses *losses, const krc_error *e
 void krc_losses_add_result(struct krc_replay_losses *losses,
                            const struct krc_replay_result *result);
 
-/* The lost offsets of this topic do not count.  False: it has none. */
+/* Excuses the lost offsets of this topic.  Returns false if it has no lost offsets. */
 bool krc_losses_excuse(struct krc_replay_losses *losses, const char *topic);
 
-/* Reports the losses of earlier runs, and frees the rows.  `new_only`: those that a run has reported
- * are only a note. */
+/*
+ * Reports the losses of earlier runs, and frees the rows.  With `new_only`, losses that a run has
+ * reported are only a note.
+ */
 void krc_losses_end(struct krc_replay_losses *losses, bool new_only);
 
 #endif

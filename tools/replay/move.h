@@ -1,5 +1,6 @@
 /*
- * A partition whose last commit is from another cluster or an unknown topic, or that a backup saves anew.
+ * Decides whether to continue the history of a partition whose last commit is from another cluster
+ * or an unknown topic, or that a backup saves anew.
  */
 #ifndef KRC_REPLAY_MOVE_H
 #define KRC_REPLAY_MOVE_H
@@ -19,8 +20,10 @@ static inline void krc_writer_continue_if(bool is_same_log, struct krc_partition
     start->is_of_other_log = !is_same_log;
 }
 
-/* A replay gets here only if it has found no difference (move_check.h).  A backup has listed the
- * partitions that continue (backup/run/moved_cluster.h). */
+/*
+ * Handles a move to another cluster.  A replay gets here only if it has found no difference
+ * (move_check.h).  A backup has listed the partitions that continue (backup/run/moved_cluster.h).
+ */
 static inline void krc_writer_move(struct krc_partition_writer *w, struct krc_start *start)
 {
     const struct krc_partition_map *continued = krc_supervisor_of(w->run->config)->continued;
@@ -32,7 +35,10 @@ static inline void krc_writer_move(struct krc_partition_writer *w, struct krc_st
             start);
 }
 
-/* To continue the history of a deleted topic would lose records (backup/run/unknown_topic.h). */
+/*
+ * Decides whether a history without a topic id continues.  Continuing the history of a deleted
+ * topic would lose records (backup/run/unknown_topic.h).
+ */
 static inline int krc_writer_identify_topic(struct krc_partition_writer *w, struct krc_start *start,
                                             krc_error *error)
 {

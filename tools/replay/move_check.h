@@ -7,9 +7,11 @@
 
 #include "replay/run.h"
 
-/* Call it before the output is opened, which may store the new cluster id.  Returns 1 if it has
- * compared or warned, and 0 if the output has no manifest or has not moved.  KRC_E_MISMATCH: the
- * cluster has other records at the output's offsets. */
+/*
+ * Makes the comparison.  Call it before the output is opened, which may store the new cluster id.
+ * Returns 1 if it has compared or warned, and 0 if the output has no manifest or has not moved.
+ * KRC_E_MISMATCH: the cluster has other records at the output's offsets.
+ */
 int krc_check_move(struct krc_replay_run *run, const char *cluster_id,
                    krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,4 @@
-/*
- * A partition that a replay writes: what is known of it, and the files that work on it.
- */
+/* The partition writer of a replay: its state, and the functions that work on it. */
 #ifndef KRC_REPLAY_PARTITION_H
 #define KRC_REPLAY_PARTITION_H
 
@@ -9,7 +7,7 @@
 
 struct krc_commit_entry;
 
-/* What the group says of a partition that it gave. */
+/* What the group says of a partition that it has assigned. */
 struct krc_joined {
     struct krc_start start;     /* the group's committed offset */
     struct krc_lineage lineage; /* and whose records are before it */
@@ -38,15 +36,16 @@ struct krc_partition_writer {
     struct krc_replay_run *run;
     struct krc_unpacker *unpacker; /* the job's */
     int64_t start, until;          /* as they were asked for */
-    struct krc_client *client;     /* a cluster: the job's; NULL: a log folder */
-    bool has_noted, cannot_note;   /* the group (replay/store_protocol.c) */
-    int64_t group_offset;          /* when the run began (replay/starts.h); 0 or -1: unknown */
+    struct krc_client *client;     /* a cluster: the job's; NULL: a log directory */
+    /* Whether the group was, or cannot be, sent offsets (replay/store_protocol.c). */
+    bool has_noted, cannot_note;
+    int64_t group_offset; /* when the run began (replay/starts.h); 0 or -1: unknown */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
     struct krc_history history;
     struct krc_incidents incidents;
-    int64_t unknown_ms;      /* since when the cluster has not known its topic; 0: it does */
+    int64_t unknown_ms;      /* since when the cluster has not known its topic; 0: known */
     int32_t unchecked_epoch; /* as in struct krc_durable */
     int64_t
         history_begun_commit; /* the number of its first commit in `durability`; 0: an earlier run's */
@@ -82,7 +81,10 @@ struct krc_partition_writer {
 
 /* ---- From begin to end: replay/partition_writer.c -------------------------------------------- */
 
-/* Takes the source over, also if it fails.  krc_writer_close may follow whatever happens. */
+/*
+ * Begins the partition, and takes ownership of the source even on failure.  It is safe to call
+ * krc_writer_close whatever the result.
+ */
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
                      krc_error *error) KRC_MUST_USE;
 
@@ -105,11 +107,13 @@ enum { KRC_WRITERS_PER_COMMIT = 64 };
 void krc_writers_commit(struct krc_partition_writer *const *writers, size_t count,
                         enum krc_commit_reason reason);
 
-/* The commit of krc_writer_finish, ahead of it.  A failure is kept in `rc`. */
+/* Makes the commit of krc_writer_finish in advance.  A failure is kept in `rc`. */
 void krc_writer_commit_last(struct krc_partition_writer *writer);
 
-/* Commits what was read, and fills in the result.  `rc` and `error` are what ended the reading;
- * returns what came of the whole. */
+/*
+ * Commits what was read, and fills in the result.  `rc` and `error` are what ended the reading;
+ * returns the overall result.
+ */
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_full_result *result,
                       krc_error *error) KRC_MUST_USE;
 
@@ -124,26 +128,32 @@ static inline bool krc_writer_has_position(const struct krc_partition_writer *wr
 
 /* ---- For restore points: replay/point_reports.c ---------------------------------------------- */
 
-/* With its last commit. */
+/* Loads `lost_until`, along with the writer's last commit. */
 int krc_writer_load_losses(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
-/* After each step of the tracker. */
+/* Updates `unchecked_epoch`.  Call it after each step of the tracker. */
 void krc_writer_note_leader(struct krc_partition_writer *writer);
 
-/* To the configuration's `durable`, if there is anything to tell. */
+/* Reports to the supervisor's `durable` function, if there is anything to report. */
 void krc_writer_report_durable(const struct krc_partition_writer *writer);
 
-/* Its history is about to end, and no leader epoch would tell the points so. */
+/*
+ * Reports that the writer's history is about to end, when no leader epoch would show that to the
+ * restore points.
+ */
 void krc_writer_report_replaced(const struct krc_partition_writer *writer);
 
 /* ---- What is durable: replay/durability.c ---------------------------------------------------- */
 
-/* A commit of this offset begins; the commits of a tally have become durable. */
+/*
+ * The first function records that a commit of this offset begins.  The second records that the
+ * commits of a tally have become durable.
+ */
 void krc_durability_submit(struct krc_partition_writer *writer, int64_t offset);
 void krc_durability_confirm(struct krc_partition_writer *writer, struct krc_commit_tally tally);
 void krc_durability_show_bytes(const struct krc_partition_writer *writer);
 
-/* Call it often, between items. */
+/* Updates the durability metrics and the health.  Call it often, between items. */
 void krc_durability_look(struct krc_partition_writer *writer, bool has_uncommitted);
 
 static inline bool krc_durability_waits(const struct krc_durability *d)
@@ -153,7 +163,10 @@ static inline bool krc_durability_waits(const struct krc_durability *d)
 
 /* ---- replay/patient_source.c ----------------------------------------------------------------- */
 
-/* For a cluster's source, whose owner is a writer with `health`. */
+/*
+ * Makes a cluster's source pause instead of failing when a permission or a schema is missing.  Its
+ * owner must be a writer with `health`.
+ */
 void krc_source_make_patient(struct krc_source *source);
 
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
@@ -162,30 +175,38 @@ int krc_append_end_markers(struct krc_partition_writer *writer, krc_error *error
 
 /* ---- A member's partition: replay/group/take_over.c ------------------------------------------------ */
 
-/* Compares the group's offset with the store's in `start`, which becomes where reading begins.
- * 1: the output goes on; 0: with another file.  KRC_E_MISMATCH: records would be, or are, written
- * twice, or not at all.  KRC_E_RECREATED. */
+/*
+ * Compares the group's offset with the store's in `start`, which becomes where reading begins.
+ * Returns 1 if the output continues, or 0 if it continues with another file.  KRC_E_MISMATCH:
+ * records would be, or are, written twice, or not at all.  KRC_E_RECREATED.
+ */
 int krc_writer_take_over(struct krc_partition_writer *writer, struct krc_start *start,
                          krc_error *error) KRC_MUST_USE;
 
 /* ---- A member's commit: replay/group/commit_decision.c --------------------------------------------- */
 
-/* Whether a commit may succeed: else KRC_E_FENCED, or the topic is gone. */
+/* Checks that a commit may succeed.  Fails with KRC_E_FENCED, or because the topic is gone. */
 int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
-/* What the store keeps of a commit of `offset` until the group has decided; its texts are valid
- * until the next call of any function here. */
+/*
+ * Fills `pending` with what the store keeps of a commit of `offset` until the group has decided;
+ * its texts are valid until the next call of any function here.
+ */
 int krc_writer_note_pending(const struct krc_partition_writer *writer, int64_t offset,
                             struct krc_pending *pending, krc_error *error) KRC_MUST_USE;
 
-/* Commits to the group what the store keeps as pending.  KRC_OK: the group has it.  KRC_E_FENCED
- * and others: it has not, and the output is cut; or nobody knows, it stays pending, and the
- * error says so. */
+/*
+ * Commits to the group what the store keeps as pending.  KRC_OK: the group has accepted the commit.
+ * After KRC_E_FENCED or another error, either the group has not, and the output is truncated; or
+ * the result is unknown, the commit stays pending, and the error says so.
+ */
 int krc_writer_decide(struct krc_partition_writer *writer, const struct krc_pending *pending,
                       int32_t epoch, krc_error *error) KRC_MUST_USE;
 
-/* Sends an OffsetCommit, as the member if a group is joined, and waits for the answer.  Fills in
- * the entry's topic and partition. */
+/*
+ * Sends an OffsetCommit, as the member if a group is joined, and waits for the response.  Fills in
+ * the entry's topic and partition.
+ */
 int krc_writer_send_commit(struct krc_partition_writer *writer, struct krc_commit_entry *entry,
                            krc_error *error) KRC_MUST_USE;
 

@@ -6,18 +6,21 @@
 
 #include "replay/partition.h"
 
-/* After the history is loaded, by the thread that has the store. */
+/*
+ * Loads the stored policy.  Call it after the history is loaded, from the thread that has the
+ * store.
+ */
 int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
-/* What the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
+/* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
 enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *writer);
 void krc_writer_policy_committed(struct krc_partition_writer *writer,
                                  enum krc_stored_policy policy);
 
-/* Whether that is worth a commit of its own. */
+/* Whether the new policy is worth a commit of its own. */
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *writer);
 
-/* A new history begins. */
+/* Forgets the stored policy, because a new history begins. */
 void krc_writer_forget_policy(struct krc_partition_writer *writer);
 
 #endif

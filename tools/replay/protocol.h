@@ -13,9 +13,9 @@ struct krc_replay_job;
 struct krc_partition_writer;
 
 struct krc_commit_ops {
-    bool shares_commits; /* one may have many partitions */
+    bool shares_commits; /* one commit may cover many partitions */
 
-    /* ---- The run.  `recover` is required, and takes up what the last one has left. */
+    /* ---- The run.  `recover` is required, and takes up what the last run has left. */
     int (*recover)(struct krc_replay_run *run, krc_error *error);
     /* Waits until the run owns a partition, and the store has its state.  1: that state is of a
      * cluster from which the topics have moved since. */
@@ -26,32 +26,45 @@ struct krc_commit_ops {
      * newest file goes on. */
     int (*take_over)(struct krc_partition_writer *writer, struct krc_start *start,
                      krc_error *error);
-    /* 1: the last commit lacks files, so `repair` gets the items, until it returns 1. */
+    /*
+     * `begin_repair` returns 1 if the last commit lacks files.  `repair` then gets the items, until
+     * it returns 1.
+     */
     int (*begin_repair)(struct krc_partition_writer *writer, const struct krc_start *start,
                         krc_error *error);
     int (*repair)(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                   struct krc_item *item, krc_error *error);
-    /* A commit: before its files are prepared, before it is stored, and before they are published. */
+    /*
+     * The steps of a commit: `admit` runs before its files are prepared, `propose` before it is
+     * stored, and `submit` before the files are published.
+     */
     int (*admit)(const struct krc_partition_writer *writer, krc_error *error);
     int (*propose)(struct krc_partition_writer *writer, struct krc_commit *commit,
                    krc_error *error);
     int (*submit)(struct krc_partition_writer *writer, const struct krc_commit *commit,
                   krc_error *error);
-    /* Tells a group that does not decide. */
+    /* Sends the committed position to a group that does not decide commits. */
     void (*announce)(struct krc_partition_writer *writer, const struct krc_commit_position *point);
-    /* Only if `submit` returns before the decision: waits for all, keeps a failure in the writer's
-     * `rc`, and takes the result back to what counts. */
+    /*
+     * Only if `submit` returns before the decision: waits for all commits, keeps a failure in the
+     * writer's `rc`, and rolls the result back to what is confirmed.
+     */
     void (*settle)(struct krc_partition_writer *writer, struct krc_account *account,
                    int64_t *filtered);
     void (*release)(struct krc_partition_writer *writer);
 
-    /* ---- A job.  With `settle`: ends the writers whose last commit is decided, or that have failed,
-     * and waits until at most so many are left that are done. */
+    /*
+     * ---- A job.  With `settle`: ends the writers whose last commit is decided, or that have
+     * failed, and waits until at most `waiting_max` finished writers are left.
+     */
     void (*confirm)(struct krc_replay_job *job, size_t waiting_max);
-    /* After a failure of a writer that does not follow.  1: the run will begin its partition again. */
+    /*
+     * Handles a failure of a writer that does not follow. 1: the run will begin its partition
+     * again.
+     */
     int (*postpone)(struct krc_replay_job *job, const struct krc_partition_writer *writer,
                     krc_error *error);
-    /* Another member has this partition (NULL: all), whose writer has ended. */
+    /* Called when another member has this partition (NULL: all), whose writer has ended. */
     int (*fenced)(struct krc_replay_job *job, const struct krc_topic_partition *place,
                   krc_error *error);
     /* Ends and begins writers, as the group has assigned. */

@@ -1,7 +1,8 @@
 /*
  * A replay writes topics to files or a SQLite table, each record exactly once.  A run of it has
- * jobs, a thread each, and writes each partition by a partition writer.  This module sees consumer/'s
- * sources, store/ and output/.  Here is what all of a run share: krc_replay owns it.
+ * jobs, a thread each, and writes each partition by a partition writer.  This module may use
+ * consumer/'s sources, store/ and output/.  This header has the state that the whole run shares,
+ * which krc_replay owns.
  */
 #ifndef KRC_REPLAY_RUN_H
 #define KRC_REPLAY_RUN_H
@@ -27,8 +28,8 @@ struct krc_replay_run {
     const krc_replay_options *options;
     const struct krc_replay_partition *partitions; /* of the options, then the postponed ones */
     size_t partition_count;
-    struct krc_log_places places;          /* log folders */
-    struct krc_client *client;             /* a cluster: the first job's; NULL: log folders */
+    struct krc_log_places places;          /* log directories */
+    struct krc_client *client;             /* a cluster: the first job's; NULL: log directories */
     struct krc_decoder *decoder;           /* NULL: none */
     struct krc_schema_saver *schema_saver; /* NULL: none */
     struct krc_output output;
@@ -45,11 +46,11 @@ struct krc_replay_run {
     atomic_size_t writers;           /* of all jobs */
     atomic_size_t closed;            /* partitions that wait for a new writer */
     atomic_size_t rewrites;          /* writers that a limit of records must not end yet */
-    atomic_size_t next_partition;    /* of log folders */
+    atomic_size_t next_partition;    /* of log directories */
     struct krc_replay_losses losses; /* under the mutex */
     pthread_mutex_t mutex;           /* for what follows, and the callbacks */
     _Atomic(enum krc_run_state) state;
-    atomic_bool group_unreachable; /* its coordinator does not answer: send no more notes */
+    atomic_bool group_unreachable; /* its coordinator does not respond: send no more notes */
     atomic_int notes;              /* that were reported, and are not repeated: a bit each */
     atomic_size_t caught_up_jobs;
     int64_t records_left;                   /* that the output may take; KRC_NO_END */
@@ -77,13 +78,16 @@ static inline bool krc_run_is_first(struct krc_replay_run *run, int note)
     return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
 }
 
-/* Hands it to the application, if there is one, and clears it. */
+/* Passes the result to the application, unless it is empty, and clears it. */
 void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *full);
 
 /* Whether a partition begins again at its last commit after this error of its output. */
 bool krc_run_retries(const struct krc_replay_run *run, int rc);
 
-/* Whether the others go on after this failure to write a partition: a backup may lack the right only there. */
+/*
+ * Whether the other partitions continue after this failure to write a partition.  A backup may lack
+ * permission for that partition only.
+ */
 bool krc_run_isolates(const struct krc_replay_run *run, int rc);
 
 int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partition *place,
@@ -92,7 +96,7 @@ int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partitio
 /* Hands an event to the application. */
 void krc_run_report(struct krc_replay_run *run, const struct krc_event *event);
 
-/* The same, with a message about offsets [from, to) of a partition. */
+/* Like krc_run_report, with a message about offsets [from, to) of a partition. */
 void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
                    const struct krc_topic_partition *place, int64_t from, int64_t to,
                    const char *format, ...) KRC_PRINTF(6, 7);
@@ -104,18 +108,20 @@ krc_noted_fn krc_run_note_kind;
 /* Reports the failure of a partition, and keeps the first; an interrupt only ends the run. */
 void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error);
 
-/* After a failure that all partitions would have. */
+/* Ends the run after a failure that all partitions would have. */
 void krc_run_end(struct krc_replay_run *run);
 
 /* Stores a setting of the output, in a transaction of its own. */
 int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
                           krc_error *error) KRC_MUST_USE;
 
-/* Asks the application whether to stop, for krc_config.interrupt; and the same with its mutex free,
- * by way of that. */
+/*
+ * krc_run_ask asks the application whether to stop; it serves as krc_config.interrupt.
+ * krc_run_is_stopped asks through that interrupt; the run's mutex must not be held.
+ */
 bool krc_run_ask(void *run);
 bool krc_run_is_stopped(const struct krc_replay_run *run);
 
-enum { KRC_REPLAY_LOOK_MS = 50 }; /* how often that is asked */
+enum { KRC_REPLAY_LOOK_MS = 50 }; /* how often the application is asked */
 
 #endif

@@ -16,7 +16,7 @@ struct krc_durable {
     int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
     int64_t all_absent; /* with those of earlier runs */
     int64_t kept_from;  /* where the history begins, or its last loss ends */
-    bool has_loss;      /* so it is the latter */
+    bool has_loss;      /* `kept_from` is the end of a loss */
     int64_t
         earlier_gaps_to; /* other runs have met compacted offsets, and read up to here; else 0 */
     int32_t

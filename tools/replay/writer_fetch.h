@@ -1,5 +1,6 @@
 /*
- * From a writer to the fetching of its partition, and back.  Only for a writer that reads a cluster.
+ * Maps a writer to the fetch state of its partition, and back.  Only for a writer that reads a
+ * cluster.
  */
 #ifndef KRC_REPLAY_WRITER_FETCH_H
 #define KRC_REPLAY_WRITER_FETCH_H

@@ -1,12 +1,12 @@
 /*
- * Which output has which offsets of a partition that several members of a group replay, each into
- * its own. It is the metadata of each committed offset:
+ * A *lineage* says which output has which offsets of a partition that several members of a group
+ * replay, each into its own. It is the metadata of each committed offset:
  *
  *     krc1 SINK@OFFSET SINK@OFFSET ...
  *
  * Each entry is an ownership: the sink (16 hexadecimal digits) that took the partition over at that
  * offset, and had it until the next entry's; the last one has it up to the committed offset. So a
- * sink that crashed before it got the answer to its last commit can find out later, however many
+ * sink that crashed before it got the response to its last commit can find out later, however many
  * others have committed since. If the first entry is not where the group began, "..." precedes it.
  */
 #ifndef KRC_REPLAY_GROUP_LINEAGE_H
@@ -22,16 +22,16 @@ struct krc_lineage {
         int64_t from;
     } ownerships[KRC_LINEAGE_MOST];
     int count;
-    bool is_cut; /* older ones were dropped, or somebody committed without a lineage */
+    bool is_cut; /* older entries were dropped, or somebody committed without a lineage */
 };
 
 /* Parses a committed offset's metadata; empty if it has no lineage. */
 void krc_lineage_read(struct krc_lineage *lineage, const char *text);
 
-/* The text; the caller frees it. NULL: out of memory. */
+/* Formats the lineage as text; the caller frees it.  NULL: out of memory. */
 char *krc_lineage_write(const struct krc_lineage *lineage);
 
-/* The sink takes over at `from`; nothing changes if it has the last ownership, from there. */
+/* Records that the sink takes over at `from`, unless the last ownership already says so. */
 void krc_lineage_add(struct krc_lineage *lineage, const char *sink, int64_t from);
 
 /* Drops the oldest quarter, for a broker that limits the size of metadata.  False: only the last
@@ -49,8 +49,8 @@ const struct krc_ownership *krc_lineage_owner(const struct krc_lineage *lineage,
                                               int64_t committed);
 
 /*
- * Whether the group has taken a commit of `to`, by a sink that has owned the partition from
- * `owned_from` on, and whose last known commit was `from` (-1: none). `committed` is the group's
+ * Whether the group has accepted a commit of `to`, by a sink that has owned the partition from
+ * `owned_from` on, and whose last known commit was `from` (-1: none).  `committed` is the group's
  * offset now, -1: none.
  */
 enum krc_verdict_on_commit { KRC_TAKEN, KRC_NOT_TAKEN, KRC_UNDECIDABLE };

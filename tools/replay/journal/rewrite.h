@@ -7,7 +7,10 @@
 
 #include "replay/partition.h"
 
-/* Borrows the writer's source and its open sink.  `start`: the commit's position.  0: no file is missing. */
+/*
+ * Starts a rewrite, which borrows the writer's source and its open sink.  `start`: the commit's
+ * position. 0: no file is missing.
+ */
 int krc_rewrite_begin(struct krc_partition_writer *writer, const struct krc_start *start,
                       krc_error *error) KRC_MUST_USE;
 
@@ -15,7 +18,7 @@ int krc_rewrite_begin(struct krc_partition_writer *writer, const struct krc_star
 int krc_rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                      struct krc_item *item, krc_error *error) KRC_MUST_USE;
 
-/* Also if none has begun. */
+/* Ends the rewrite.  It is safe to call if no rewrite has begun. */
 void krc_rewrite_end(struct krc_partition_writer *writer);
 
 #endif

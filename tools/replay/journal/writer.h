@@ -1,7 +1,8 @@
 /*
- * A replay into a bucket.  A writer reads on while its commit is on its way, and hears later that the
- * bucket has *confirmed* it.  The bucket alone decides, so a member of a group has no pending commits:
- * the group only deals out partitions, and gets the confirmed offsets for other tools to see.
+ * A replay into a bucket.  A writer keeps reading while its commit is in flight, and learns later
+ * that the bucket has *confirmed* it.  The bucket alone decides, so a member of a group has no
+ * pending commits: the group only assigns partitions, and gets the confirmed offsets for other
+ * tools to see.
  */
 #ifndef KRC_REPLAY_JOURNAL_WRITER_H
 #define KRC_REPLAY_JOURNAL_WRITER_H
@@ -19,7 +20,7 @@ void krc_writer_settle(struct krc_partition_writer *writer, struct krc_account *
                        int64_t *filtered);
 void krc_writer_release_journal(struct krc_partition_writer *writer);
 
-/* Updates `confirmed`, and keeps a failure in `rc`.  Returns whether nothing is on its way. */
+/* Updates `confirmed`, and keeps a failure in `rc`.  Returns whether no commit is in flight. */
 bool krc_writer_confirm(struct krc_partition_writer *writer, bool waits);
 
 #endif
