@@ -10,8 +10,9 @@ int64_t krc_backoff_ms(struct krc_link *link, int64_t first, int64_t most, int f
     return krc_retry_wait_ms(first, most, failures, krc_random(link));
 }
 
-/* Rounds up to common times, so that many failed partitions are retried together: at most an eighth
- * later, and not after `latest_ms`. */
+/* Rounds a retry time up to a common grid, so that many failed partitions are retried together.
+ * The wait grows by at most an eighth, and is rounded down instead if it would end after
+ * `latest_ms`. */
 static int64_t align(int64_t now_ms, int64_t wait, int64_t latest_ms)
 {
     int64_t step = 1;

@@ -1,6 +1,4 @@
-/*
- * Backoff: whatever is repeated waits longer each time, until there is progress.
- */
+/* Exponential backoff for retries.  The backoff resets only on progress. */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_BACKOFF_H
 #define KRC_KAFKA_CLUSTER_BROKER_BACKOFF_H
 
@@ -12,22 +10,25 @@ struct krc_backoff {
     int failures;          /* failures and repetitions since the last progress */
 };
 
-/* After a failure: waits retry.backoff.ms, doubled each time, up to retry.backoff.max.ms. */
+/* Backs off after a failure: for retry.backoff.ms, doubled each time, up to
+ * retry.backoff.max.ms. */
 void krc_backoff_fail(struct krc_link *link, struct krc_backoff *backoff);
 
-/* After an answer that asks for a repetition: immediate the first time; without progress since
- * then, like a failure. */
+/* Schedules a retry that a response has asked for.  The first retry is immediate; further retries
+ * without progress back off like failures. */
 void krc_backoff_repeat(struct krc_link *link, struct krc_backoff *backoff);
 
-/* After progress.  An answer alone is not progress: it may be the same every time. */
+/* Resets the backoff after progress.  A response alone is not progress, because the broker may send
+ * the same response every time. */
 void krc_backoff_clear(struct krc_backoff *backoff);
 
-/* For a new question, which earlier failures must not delay: it waits as after a first failure. */
+/* Resets the backoff for a new request, which earlier failures must not delay.  A running wait is
+ * limited to the wait after a first failure. */
 void krc_backoff_restart(const struct krc_link *link, struct krc_backoff *backoff);
 
 bool krc_backoff_waits(const struct krc_link *link, const struct krc_backoff *backoff);
 
-/* krc_retry_wait_ms, with the link's random numbers. */
+/* Calls krc_retry_wait_ms with the link's random number generator. */
 int64_t krc_backoff_ms(struct krc_link *link, int64_t first, int64_t most, int failures);
 
 #endif

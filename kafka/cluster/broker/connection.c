@@ -12,7 +12,8 @@
 #include "base/printable.h"
 #include "kafka/cluster/broker/backoff.h"
 
-/* The highest version that all brokers since 2.4 have.  Older ones need a second request. */
+/* The highest ApiVersions version that all brokers since 2.4 support.  Older brokers need a second
+ * request. */
 enum { GREETING_VERSION = 3 };
 
 const char krc_no_address[] = "not a valid address (advertised.listeners)";
@@ -88,7 +89,7 @@ static void keep_error(struct krc_conn *conn, const char *why)
     krc_printable(conn->error, sizeof conn->error, why, strlen(why)); /* it may quote the broker */
 }
 
-/* Ends this attempt with the error that is kept.  `rc` is the error for requests in flight. */
+/* Ends this attempt with the error in conn->error.  `rc` is the error for requests in flight. */
 static void back_off(struct krc_conn *conn, int rc, bool refused)
 {
     const struct krc_cluster_settings *s = &conn->link->settings;
@@ -126,8 +127,9 @@ static void try_next_address(struct krc_conn *conn, int rc, bool refused, const 
     connect_next(conn);
 }
 
-/* A load balancer without a back end accepts connections, so only a response shows that an address
- * works.  If no address does, the error of one that accepted the connection is the most telling. */
+/* Fails the connection, or tries the next address.  A load balancer without a back end accepts
+ * connections, so only a response proves that an address works.  If no address works, we prefer the
+ * error of an address that accepted the connection, because it says the most. */
 KRC_PRINTF(4, 5)
 static void fail(struct krc_conn *conn, int rc, bool refused, const char *format, ...)
 {
@@ -161,8 +163,9 @@ void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...
     conn->auth_failure_reported = conn->is_extra;
 }
 
-/* A listener that requires SASL answers ApiVersions, and closes the connection at the next request.
- * Connections also break, so this must happen several times, and before any broker has answered. */
+/* Guesses whether the listener requires SASL.  Such a listener responds to ApiVersions, and closes
+ * the connection at the next request.  Connections also break for other reasons, so this must
+ * happen several times, and before any broker has responded. */
 static bool wants_sasl(struct krc_conn *conn)
 {
     enum { ENOUGH = 3 };
@@ -247,7 +250,8 @@ void krc_conn_connected(struct krc_conn *conn)
     greet(conn, GREETING_VERSION);
 }
 
-/* The broker lacks this version of ApiVersions; its answer may list those that it has. */
+/* Retries ApiVersions with a lower version.  The broker's rejection may list the versions that it
+ * supports. */
 static void greet_again(struct krc_conn *conn, int16_t tried)
 {
     int16_t version = krc_conn_version(conn, &krc_api_versions_api);
@@ -300,9 +304,10 @@ static void greeted(void *arg, const struct krc_answer *answer)
 
 static void sasl_answered(void *arg, const struct krc_answer *answer);
 
-/* We authenticate again at 85 to 95 percent of the session, as the Java client does, so that
- * clients spread out.  Brokers refuse it within a second of the last time; if a token expires
- * sooner they close the connection, and the next one starts with an exchange. */
+/* Makes the connection ready, and schedules reauthentication at 85 to 95 percent of the session
+ * lifetime, as the Java client does, so that clients spread out.  Brokers refuse to reauthenticate
+ * within a second of the last time.  If a token expires sooner, they close the connection, and the
+ * next connection authenticates from scratch. */
 static void be_authenticated(struct krc_conn *conn, int64_t lifetime_ms)
 {
     enum { APART_MS = 1000 };
@@ -320,10 +325,14 @@ static bool has_been_ready(const struct krc_conn *conn)
     return conn->used_at_ms != INT64_MAX;
 }
 
-/* `rc`: 1: send the next request; 0: done; else the error of the exchange.  Brokers refuse another
- * principal on the same connection, and the subject of tokens may change.  And a credential may
- * have been revoked while it was cached.  So only a new connection with a new credential shows that
- * the settings are invalid. */
+/*
+ * Continues the SASL exchange.  `rc` is 1 to send the next request, 0 if the exchange is done, or
+ * its error.
+ *
+ * Brokers refuse another principal on the same connection, and the subject of tokens may change.  A
+ * credential may also have been revoked while it was cached.  So only a new connection with a new
+ * credential shows that the settings are invalid.
+ */
 static void go_on_with_sasl(struct krc_conn *conn, int rc, krc_error *error)
 {
     struct krc_sasl_exchange *sasl = &conn->sasl;
@@ -366,7 +375,7 @@ static void begin_sasl(struct krc_conn *conn, struct krc_credential *credential)
 static void authenticate(struct krc_conn *conn)
 {
     struct krc_link *link = conn->link;
-    if (conn->state == KRC_CONN_READY) /* its session ends */
+    if (conn->state == KRC_CONN_READY) /* its SASL session is about to expire */
         conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
     conn->state = KRC_CONN_AUTHENTICATING;
     end_sasl(conn);
@@ -408,7 +417,8 @@ static void refuse_size(struct krc_conn *conn, int32_t size)
         fail(conn, rc, greeting, "%s", other != NULL ? other : "invalid size of a response");
 }
 
-/* Starts a response whose size has arrived; it includes the 4 bytes of the correlation id. */
+/* Starts a response whose size has arrived.  The size includes the 4 bytes of the correlation
+ * id. */
 static bool begin_frame(struct krc_conn *conn)
 {
     enum { GREETING_MOST = 1 << 20 };

@@ -1,20 +1,21 @@
 /*
- * A connection to a broker, without a socket: bytes and time go in, requests and answers come out.
+ * The state machine of a connection to a broker.  It does no I/O: the driver supplies received
+ * bytes and the time, and the connection encodes requests and decodes responses.
  *
- *   in              on                to              doing
+ *   state           event             next state      action
  *   CLOSED          wanted            RESOLVING       resolves the host name
  *   RESOLVING       addresses         CONNECTING      connects to the first address
  *   CONNECTING      connected         GREETING        sends ApiVersions, after any TLS handshake
- *   CONNECTING      failed, too late  CONNECTING      tries the next address; after all: CLOSED
- *   GREETING        answer            READY           API versions are known
- *   GREETING        answer            AUTHENTICATING  the same, with SASL: sasl.h
+ *   CONNECTING      failure, timeout  CONNECTING      tries the next address, or goes to CLOSED
+ *   GREETING        response          READY           API versions are known
+ *   GREETING        response          AUTHENTICATING  the same, with SASL: sasl.h
  *   GREETING        UNSUPPORTED       GREETING        repeats ApiVersions with a lower version
- *   GREETING        failed, too late  CONNECTING      tries the next address; after all: CLOSED
+ *   GREETING        failure, timeout  CONNECTING      tries the next address, or goes to CLOSED
  *   AUTHENTICATING  done              READY
  *   READY           session ends      AUTHENTICATING  when no request is in flight
  *   AUTHENTICATING  refused           CLOSED          an error, unless it was READY before, or
  *                                                     its credential came from a cache
- *   any             failed, too late  CLOSED          requests are lost; reconnects when wanted
+ *   any             failure, timeout  CLOSED          requests are lost; reconnects when wanted
  */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_CONNECTION_H
 #define KRC_KAFKA_CLUSTER_BROKER_CONNECTION_H
@@ -42,7 +43,7 @@ struct krc_address {
 
 enum {
     KRC_ADDRESSES_MOST = 16,
-    KRC_CONN_PATIENCE_MS = 2000 /* until another broker is asked as well */
+    KRC_CONN_PATIENCE_MS = 2000 /* how long to wait before also trying another broker */
 };
 
 /* The response to a request, or why there is none. */
@@ -81,27 +82,28 @@ struct krc_conn_traffic {
 struct krc_conn {
     struct krc_link *link;
     struct krc_node *node;
-    bool is_server;                /* the node is a bootstrap server */
-    int purpose;                   /* enum krc_purpose, or beyond: its place in the node */
-    bool is_extra;                 /* see krc_node_extra_conn */
+    bool is_server; /* the node is a bootstrap server */
+    int purpose;    /* the index in node->conns: an enum krc_purpose, or higher if is_extra */
+    bool is_extra;  /* see krc_node_extra_conn */
     struct krc_conn *next, **back; /* in the list of all connections */
     const char *host;              /* of the node */
     int32_t port;
     bool has_address; /* host and port are valid */
     enum krc_conn_state state;
-    void *io; /* the driver's link; NULL while closed */
+    void *io; /* the driver's state for this connection; NULL while closed */
 
     struct krc_address *addresses; /* CONNECTING and GREETING; else NULL */
     size_t address_count, address_at;
-    /* Whether an earlier one of these addresses failed in GREETING.  Then `error` says how. */
+    /* Whether an earlier entry of `addresses` failed in GREETING.  If so, `error` describes the
+     * failure. */
     enum { KRC_NONE_GREETED, KRC_GREETING_FAILED, KRC_GREETING_REFUSED } earlier_address;
     uint64_t attempt;   /* the number of this connection in the trace */
-    int64_t attempt_ms; /* when it was begun */
+    int64_t attempt_ms; /* when this connection attempt began */
     struct krc_api_range
         versions[KRC_API_COUNT]; /* supported by the broker; lowest -1: not supported */
     bool is_mock;                /* see kafka/protocol/mock_cluster.h */
 
-    struct krc_inflight *first, **last; /* requests without an answer, oldest first */
+    struct krc_inflight *first, **last; /* requests without a response, oldest first */
     int in_flight;
     int32_t next_correlation_id;
 
@@ -109,72 +111,72 @@ struct krc_conn {
     size_t prefix_len;
     struct krc_frame *frame; /* the response being received; NULL until its size is known */
     size_t frame_len;        /* how many of its bytes arrived */
-    int64_t began_ms;        /* when the first of them did */
+    int64_t began_ms;        /* when its first byte arrived */
     int64_t heard_ms;        /* when bytes last arrived */
     int64_t uploaded_ms;     /* when a large request was last seen to advance */
-    int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: none has */
+    int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: unknown */
 
     struct krc_sasl_exchange sasl; /* AUTHENTICATING */
     uint64_t credential_id;        /* AUTHENTICATING: as in struct krc_credential */
     bool is_credential_reused;
     int64_t session_ends_ms; /* when to authenticate again; INT64_MAX: never */
-    int unanswered;          /* consecutive connections that ended before an answer began */
+    int unanswered;          /* consecutive connections that ended before a response began */
 
-    int64_t overdue_ms;     /* when connecting takes too long */
-    int64_t deadline_ms;    /* of connecting, or of fetching a token */
+    int64_t overdue_ms;     /* the time from which the connection attempt counts as slow */
+    int64_t deadline_ms;    /* for connecting, or for obtaining a token */
     int64_t retry_at_ms;    /* CLOSED: reconnect no sooner */
     int failures;           /* since the last answered request */
-    uint64_t link_failures; /* those of all connections, when this one last became ready */
-    int32_t refused_size;   /* of a response over the limit */
-    size_t cut_at;          /* how many bytes had arrived of a response that was cut off */
+    uint64_t link_failures; /* link->failures when this connection last became ready */
+    int32_t refused_size;   /* the size of a response that exceeded the limit */
+    size_t cut_at;          /* how many bytes of a truncated response had arrived */
     bool refused; /* the last failure will repeat: connection refused, or not a Kafka broker */
-    bool failed_in_use;         /* not while it was idle; until the node has seen that */
+    bool failed_in_use;         /* failed while not idle; cleared when the node has noticed */
     bool auth_failed;           /* authentication failed, ours or the broker's... */
     bool auth_failure_reported; /* ...and krc_cluster_auth_failed has returned it */
     int64_t throttled_to_ms;
     int64_t used_at_ms, wanted_ms;
     struct krc_conn_traffic traffic;
     bool was_reached; /* the address was reached once */
-    char error[400];  /* of the last failure; "" after an answered request */
+    char error[400];  /* describes the last failure; "" after an answered request */
 };
 
 extern const char krc_no_address[]; /* the error text for an invalid address */
 
-/* NULL, or the law that does not hold (base/check.h). */
+/* Returns the invariant that is violated, or NULL if all invariants hold (base/check.h). */
 const char *krc_conn_check(const struct krc_conn *conn);
 
 /* Sets the address and resets everything else. */
 void krc_conn_init(struct krc_conn *conn, const char *host, int32_t port);
 
-/* Connects, unless that is under way or has to back off after a failure. */
+/* Starts to connect, unless the connection is already open, is being opened, or is in backoff. */
 void krc_conn_want(struct krc_conn *conn);
 
-/* Whether a request may be sent now. */
+/* Returns whether a request may be sent now. */
 bool krc_conn_usable(const struct krc_conn *conn);
 
-/* Whether connecting, or the oldest answer, takes longer than usual.  We keep waiting, but may ask
- * another broker. */
+/* Returns whether connecting, or the oldest request, is taking longer than usual.  We keep waiting,
+ * but may also try another broker. */
 bool krc_conn_is_overdue(const struct krc_conn *conn);
 
-/* The API version to use; -1: no common version. */
+/* Returns the API version to use; -1: no common version. */
 int16_t krc_conn_version(const struct krc_conn *conn, const struct krc_api *api);
 
 /* Sends a request; `answer` is called exactly once, later.  `wait_ms`: how long the broker may
- * delay the answer, in addition to request.timeout.ms. */
+ * delay the response, in addition to request.timeout.ms. */
 int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
                   const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
                   krc_error *error) KRC_MUST_USE;
 
-/* Closes it without a failure; requests in flight are answered as lost. */
+/* Closes the connection without counting a failure.  Requests in flight are reported as lost. */
 void krc_conn_close(struct krc_conn *conn, const char *why);
 
-/* Handles time-outs, idle connections and expiring sessions. */
+/* Handles timeouts, idle connections and expiring sessions. */
 void krc_conn_tick(struct krc_conn *conn);
 
-/* When it closes, if it has no request until then. */
+/* Returns when the connection will be closed as idle, unless a request is sent before then. */
 int64_t krc_conn_idle_end_ms(const struct krc_conn *conn);
 
-/* When to call krc_conn_tick next. */
+/* Returns when to call krc_conn_tick next. */
 int64_t krc_conn_deadline(const struct krc_conn *conn);
 
 /* ---- For the driver ------------------------------------------------------------------------ */
@@ -182,32 +184,34 @@ int64_t krc_conn_deadline(const struct krc_conn *conn);
 void krc_conn_resolved(struct krc_conn *conn, const struct krc_address *addresses, size_t count);
 void krc_conn_connected(struct krc_conn *conn);
 
-/* `refused`: the failure will repeat. */
+/* Reports that the connection has failed.  `refused` means that a retry will fail in the same
+ * way. */
 void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ...) KRC_PRINTF(3, 4);
 
-/* The buffer for the next bytes; len 0: the connection has failed. */
+/* Provides the buffer to receive into.  A `*len` of 0 means that the connection has failed. */
 void krc_conn_space(struct krc_conn *conn, uint8_t **bytes, size_t *len);
 void krc_conn_received(struct krc_conn *conn, size_t len);
 
-/* The peer has taken so many more bytes of the requests.  Only large ones need this. */
+/* Reports that the peer has accepted `len` more request bytes.  Only large requests need this
+ * call. */
 void krc_conn_uploaded(struct krc_conn *conn, size_t len);
 
-/* Whether a response has arrived in part. */
+/* Returns whether a response has arrived in part. */
 bool krc_conn_is_hearing(const struct krc_conn *conn);
 
 /* Like krc_conn_failed, for failed authentication, ours or the broker's: retrying would not
  * help, and might lock an account. */
 void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...) KRC_PRINTF(3, 4);
 
-/* Whether it waits for the credential that it has requested with krc_io_ops' token. */
+/* Returns whether the connection is waiting for a credential requested with krc_io_ops.token. */
 bool krc_conn_wants_token(const struct krc_conn *conn);
 
-/* Provides that credential; the caller still frees it. */
+/* Provides the requested credential.  The caller still frees it. */
 void krc_conn_token(struct krc_conn *conn, struct krc_credential *credential);
 
 /* ---- connection_requests.c, for connection.c ------------------------------------------------ */
 
-/* Answers all requests in flight with this error. */
+/* Fails all requests in flight with this error. */
 void krc_conn_lose_requests(struct krc_conn *conn, int rc, const char *why);
 
 /* Removes and returns the oldest request, because brokers respond in order.  NULL: the frame is not
@@ -218,12 +222,13 @@ struct krc_inflight *krc_conn_take_answered(struct krc_conn *conn, const struct 
 int krc_conn_read_response(struct krc_conn *conn, const struct krc_inflight *sent,
                            struct krc_frame *frame, void *response, krc_error *error) KRC_MUST_USE;
 
-/* Gives the requests in flight more time, because so many bytes were transferred. */
+/* Extends the deadlines of the requests in flight after `len` bytes were transferred. */
 void krc_conn_extend_deadlines(struct krc_conn *conn, size_t len);
 
 /* ---- The trace ------------------------------------------------------------------------------ */
 
-/* A table, so that only programs that trace link kafka/cluster/trace/. */
+/* Tracing is called through this table, so that kafka/cluster/trace/ is linked only into programs
+ * that use it. */
 struct krc_conn_trace_ops {
     void (*event)(const struct krc_conn *conn, unsigned categories, const char *format, ...)
         KRC_PRINTF(3, 4);
@@ -234,7 +239,8 @@ struct krc_conn_trace_ops {
     void (*loss)(const struct krc_conn *conn, const struct krc_inflight *sent);
 };
 
-/* Calls a function of that table.  Without a trace, the other arguments are not evaluated. */
+/* Calls a function of struct krc_conn_trace_ops.  Without a trace, the other arguments are not
+ * evaluated. */
 #define KRC_TRACE_CONN(conn, function, ...)                                                 \
     ((conn)->link->trace_ops != NULL ? (conn)->link->trace_ops->function(conn, __VA_ARGS__) \
                                      : (void)0)

@@ -81,7 +81,8 @@ struct krc_inflight *krc_conn_take_answered(struct krc_conn *conn, const struct 
     return sent;
 }
 
-/* Meanwhile the broker does not read the requests that are in flight. */
+/* Applies a throttle time.  The broker reads no requests during that time, so the requests in
+ * flight get later deadlines. */
 static void be_throttled(struct krc_conn *conn, int32_t throttle_ms)
 {
     conn->throttled_to_ms = conn->link->now_ms + throttle_ms;
@@ -108,7 +109,8 @@ int krc_conn_read_response(struct krc_conn *conn, const struct krc_inflight *sen
     return KRC_OK;
 }
 
-/* A timeout measures silence.  But each byte earns only so much time, so a trickle cannot stretch it. */
+/* The timeout applies to time without traffic.  Each byte extends the deadline only a little, so
+ * that a trickle of bytes cannot keep a request alive. */
 void krc_conn_extend_deadlines(struct krc_conn *conn, size_t len)
 {
     enum { BYTES_PER_MS_MIN = 8 };

@@ -1,6 +1,4 @@
-/*
- * Queries of a connection's state, which change nothing.
- */
+/* Read-only accessors for the state of a connection. */
 #include "kafka/cluster/broker/connection.h"
 #include "kafka/protocol/mock_cluster.h"
 
@@ -19,14 +17,15 @@ bool krc_conn_wants_token(const struct krc_conn *conn)
     return conn->state == KRC_CONN_AUTHENTICATING && conn->sasl.settings == NULL;
 }
 
-/* When its session ends, no more requests are sent; authentication starts when none is in flight. */
+/* When the SASL session is due for renewal, no more requests are sent.  Reauthentication starts
+ * once no request is in flight. */
 bool krc_conn_usable(const struct krc_conn *conn)
 {
     return conn->state == KRC_CONN_READY && now(conn) >= conn->throttled_to_ms &&
            now(conn) < conn->session_ends_ms;
 }
 
-/* INT64_MAX: nothing is expected. */
+/* Returns when the connection becomes overdue, or INT64_MAX if it is not waiting for anything. */
 static int64_t overdue_ms(const struct krc_conn *conn)
 {
     if (conn->state == KRC_CONN_CLOSED)

@@ -8,10 +8,10 @@
 
 enum {
     LEAST = 1024,
-    IDLE_MOST = 2,        /* kept for reuse */
+    IDLE_MOST = 2,        /* how many frames are kept for reuse */
     IDLE_BYTES = 8 << 20, /* larger frames are only kept while such responses are expected */
     LARGE = 2 << 20,      /* larger frames are kept only... */
-    LARGE_PATIENCE = 8,   /* ...until so many responses did not need them */
+    LARGE_PATIENCE = 8,   /* ...until this many responses have not needed them */
 };
 
 static void free_frame(struct krc_frame *frame)
@@ -71,7 +71,7 @@ static struct krc_frame *unlink_idle(struct krc_frames *frames, struct krc_frame
     return frame;
 }
 
-/* An idle one that is large enough and not much too large. */
+/* Takes an idle frame that is large enough, but not much too large. */
 static struct krc_frame *find_idle(struct krc_frames *frames, size_t len)
 {
     for (struct krc_frame **link = &frames->idle; *link != NULL; link = &(*link)->next)
@@ -81,7 +81,8 @@ static struct krc_frame *find_idle(struct krc_frames *frames, size_t len)
     return NULL;
 }
 
-/* The largest idle one that is too small: responses grow, and each would leave a frame behind. */
+/* Takes the largest idle frame that is too small, to enlarge it.  Otherwise growing responses would
+ * each leave an unused frame behind. */
 static struct krc_frame *find_smaller(struct krc_frames *frames, size_t len)
 {
     struct krc_frame **best = NULL;
@@ -92,7 +93,7 @@ static struct krc_frame *find_smaller(struct krc_frames *frames, size_t len)
     return best == NULL ? NULL : unlink_idle(frames, best);
 }
 
-/* Returns the memory of large responses after a reader has caught up. */
+/* Frees large idle frames, which are no longer needed after a reader has caught up. */
 static void free_unneeded(struct krc_frames *frames)
 {
     for (struct krc_frame **link = &frames->idle; *link != NULL;) {
@@ -103,13 +104,15 @@ static void free_unneeded(struct krc_frames *frames)
     }
 }
 
-/* Full responses differ a little in size, and should fit into the same frame. */
+/* Adds headroom to large sizes.  Full responses differ a little in size, and should fit into the
+ * same frame. */
 static size_t capacity_for(size_t len)
 {
     return len > LARGE ? len + len / 16 : len < LEAST ? LEAST : len;
 }
 
-/* Of a smaller one, or in place of another where enough are idle. */
+/* Makes a frame for `len` bytes.  It resizes a smaller idle frame if possible, or any idle frame if
+ * the pool is full. */
 static struct krc_frame *make(struct krc_frames *frames, size_t len)
 {
     size_t capacity = capacity_for(len);

@@ -1,6 +1,6 @@
 /*
- * A received response: its bytes, and the arrays decoded from them.  Batches point into it, so it
- * is freed after the last one is released.  Frames are reused to save allocations.
+ * A received response: its bytes, and the arrays decoded from them.  Batches point into the frame,
+ * so it is freed after the last batch is released.  Frames are reused to save allocations.
  */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_FRAME_H
 #define KRC_KAFKA_CLUSTER_BROKER_FRAME_H
@@ -19,10 +19,10 @@ struct krc_frames {
 
 struct krc_frame {
     struct krc_chunk chunk; /* first member: holding the chunk holds the frame */
-    struct krc_arena arena; /* of the decoded arrays */
+    struct krc_arena arena; /* holds the decoded arrays */
     struct krc_frames *frames;
     struct krc_frame *next; /* while idle */
-    unsigned passed_over;   /* by so many responses, while idle */
+    unsigned passed_over;   /* how many responses have not used this frame while it was idle */
     unsigned readers;       /* partitions with unread records in it, except paused ones */
     unsigned *undrained;    /* the counter of frames with readers */
 };
@@ -30,7 +30,7 @@ struct krc_frame {
 /* Returns a frame with room for `len` bytes and one holder; NULL: out of memory. */
 struct krc_frame *krc_frame_take(struct krc_frames *frames, size_t len);
 
-/* The pool is freed after its last frame. */
+/* Create and close a pool.  A closed pool is freed when its last frame is released. */
 struct krc_frames *krc_frames_new(void);
 void krc_frames_close(struct krc_frames *frames);
 
@@ -56,7 +56,8 @@ static inline void krc_frame_remove_reader(struct krc_frame *frame)
         --*frame->undrained;
 }
 
-/* Explains the first 4 bytes of a response if another protocol sent them; else NULL. */
+/* Returns an explanation if the first 4 bytes of a response belong to another protocol, else
+ * NULL. */
 const char *krc_other_protocol(const uint8_t prefix[4]);
 
 #endif

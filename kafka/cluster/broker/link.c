@@ -1,6 +1,4 @@
-/*
- * Opens and closes what all connections share.
- */
+/* Opens and closes the state that all connections share. */
 #include "kafka/cluster/broker/link.h"
 
 int krc_link_open(struct krc_link *link, const struct krc_cluster_settings *settings,

@@ -1,6 +1,7 @@
 /*
- * What all connections to a cluster share: settings, the driver, the clock, random numbers, and
- * memory for requests and responses.  Nothing of topics, groups or fetching.
+ * The state that all connections to a cluster share: settings, the driver, the clock, random
+ * numbers, and memory for requests and responses.  The link knows nothing about topics, groups or
+ * fetching.
  */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_LINK_H
 #define KRC_KAFKA_CLUSTER_BROKER_LINK_H
@@ -18,9 +19,9 @@ struct krc_sasl_settings;
 
 /* The properties of the same names (docs/reference/properties.md); times are in milliseconds. */
 struct krc_cluster_settings {
-    enum krc_address_family address_family; /* of host names */
+    enum krc_address_family address_family; /* for resolving host names */
     const char *client_id, *rack, *group;
-    const char *only_cluster; /* metadata with another cluster id is refused; NULL or "": none is */
+    const char *only_cluster; /* if not NULL or "", metadata with another cluster id is refused */
     bool read_committed;
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */
@@ -32,24 +33,32 @@ struct krc_cluster_settings {
     int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
     int64_t retry_backoff_ms, retry_backoff_max_ms;
     int64_t metadata_max_age_ms, rebootstrap_trigger_ms, idle_close_ms;
-    size_t many_partitions; /* no property: see fetch_wait_ms() in kafka/cluster/fetch/request.c */
-    int32_t
-        fetch_grown_bytes; /* no property: fetch_max_bytes for many partitions; 0: it never grows */
-    bool fetches_ahead;    /* work.between.polls */
-    bool partition_grows;  /* no property: partition_max_bytes may grow */
-    size_t spare_partitions; /* no property: requested beyond those that fill a response; >= 1 */
+    /* Not a property: see fetch_wait_ms() in kafka/cluster/fetch/request.c. */
+    size_t many_partitions;
+    /* Not a property: how far fetch_max_bytes may grow for many partitions; 0: it never grows. */
+    int32_t fetch_grown_bytes;
+    bool fetches_ahead;   /* work.between.polls */
+    bool partition_grows; /* not a property: partition_max_bytes may grow */
+    /* Not a property: how many partitions to request in addition to the number that fills a
+     * response; at least 1. */
+    size_t spare_partitions;
     const struct krc_sasl_settings *sasl; /* NULL: none */
 };
 
-/* What the driver does for us.  Resolving and connecting may report a result at once; sending and
- * closing never do. */
+/* The I/O operations that the driver implements.  `resolve` and `connect` may report their result
+ * before they return; `send` and `close` never do. */
 struct krc_io_ops {
-    void (*resolve)(void *io, struct krc_conn *conn); /* then krc_conn_resolved or _failed */
+    /* Reports its result with krc_conn_resolved or krc_conn_failed. */
+    void (*resolve)(void *io, struct krc_conn *conn);
     void (*connect)(void *io, struct krc_conn *conn, const struct krc_address *address);
-    void (*send)(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len); /* copied */
-    void (*close)(void *io, struct krc_conn *conn); /* nothing of it may be reported after this */
-    void (*token)(void *io, struct krc_conn *conn); /* for SASL: then krc_conn_token, _failed */
-    void (*refused)(void *io, uint64_t id); /* a broker refused the credential that has this id */
+    /* Copies the bytes. */
+    void (*send)(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len);
+    /* After this call, the driver must report no more events of the connection. */
+    void (*close)(void *io, struct krc_conn *conn);
+    /* Obtains a SASL credential, and then calls krc_conn_token or krc_conn_failed. */
+    void (*token)(void *io, struct krc_conn *conn);
+    /* Tells the driver that a broker refused the credential with this id. */
+    void (*refused)(void *io, uint64_t id);
 };
 
 struct krc_link {
@@ -69,11 +78,11 @@ struct krc_link {
     struct krc_arena arena; /* the arrays of a request while it is built */
     struct krc_buffer out;  /* a request while it is written */
 
-    uint64_t answers;     /* counts answers to requests other than ApiVersions and SASL */
-    uint64_t attempts;    /* counts connections that were begun */
+    uint64_t answers;     /* counts responses to requests other than ApiVersions and SASL */
+    uint64_t attempts;    /* counts connection attempts */
     uint64_t failures;    /* counts connections that failed */
     uint64_t assignments; /* counts partitions that groups have assigned */
-    char lost[500];       /* errors of brokers that were forgotten, until another one answers; "" */
+    char lost[500];       /* the last errors of removed brokers; "" once a broker responds */
 };
 
 int krc_link_open(struct krc_link *link, const struct krc_cluster_settings *settings,
@@ -83,7 +92,7 @@ void krc_link_close(struct krc_link *link);
 
 uint64_t krc_random(struct krc_link *link);
 
-/* Reports something that the user should know about a topic ("": about none). */
+/* Reports something that the user should know.  `topic` is "" if the note is not about a topic. */
 void krc_note(const struct krc_link *link, enum krc_kind kind, const char *topic, const char *text);
 
 static inline int64_t krc_sooner(int64_t a, int64_t b)

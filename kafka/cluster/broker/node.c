@@ -61,7 +61,7 @@ static void free_conn(struct krc_conn *conn)
     free(conn);
 }
 
-/* NULL: out of memory. */
+/* Returns the connection for `purpose`, created and started if needed.  NULL: out of memory. */
 static struct krc_conn *want_conn(struct krc_node *node, int purpose)
 {
     struct krc_conn *conn = node->conns[purpose];
@@ -166,7 +166,8 @@ static bool set_rack(struct krc_node *node, struct krc_bytes rack)
     return node->rack != NULL;
 }
 
-/* Reported once; krc_cluster_describe lists all such brokers. */
+/* Reports an invalid address, for the first such broker only.  krc_cluster_describe lists them
+ * all. */
 static void note_bad_address(struct krc_nodes *nodes, int32_t id, const char *host, int32_t port)
 {
     char text[400];
@@ -242,7 +243,8 @@ struct krc_conn *krc_node_first_fetch_conn(struct krc_node *node)
     return krc_node_conn(node, KRC_FOR_FETCHING);
 }
 
-/* Requests with records may be slow for their size or their replicas, which says nothing of the broker. */
+/* Returns whether a connection is overdue, ignoring Fetch and Produce.  These requests may be slow
+ * because of their size or of replication, even if the broker is healthy. */
 static bool is_overdue(const struct krc_node *node, int purpose)
 {
     const struct krc_conn *conn = node->conns[purpose];
@@ -277,7 +279,7 @@ int64_t krc_node_round_trip_ms(const struct krc_node *node)
 void krc_node_approach(struct krc_node *node)
 {
     if (node->conns[KRC_FOR_FETCHING] == NULL)
-        (void)want_conn(node, KRC_FOR_FETCHING); /* else later */
+        (void)want_conn(node, KRC_FOR_FETCHING); /* a failure is retried later */
 }
 
 static bool is_for_any_question(const struct krc_nodes *nodes, const struct krc_conn *conn)
@@ -285,7 +287,7 @@ static bool is_for_any_question(const struct krc_nodes *nodes, const struct krc_
     return conn->purpose == KRC_FOR_REQUESTS && conn->node->is_server == (nodes->count == 0);
 }
 
-/* The usable connection with the fewest requests in flight. */
+/* Returns the usable connection with the fewest requests in flight. */
 static struct krc_conn *least_loaded(const struct krc_nodes *nodes, bool may_be_overdue)
 {
     struct krc_conn *best = NULL;
@@ -297,7 +299,7 @@ static struct krc_conn *least_loaded(const struct krc_nodes *nodes, bool may_be_
     return best;
 }
 
-/* Whether a connection is being made, or throttled, and not overdue. */
+/* Returns whether a connection is being made, or throttled, and not overdue. */
 static bool any_underway(const struct krc_nodes *nodes)
 {
     for (const struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
@@ -307,7 +309,7 @@ static bool any_underway(const struct krc_nodes *nodes)
     return false;
 }
 
-/* Connects to one more node, in random order.  False: there is none now. */
+/* Connects to one more node, in random order.  Returns false if no node can be tried now. */
 static bool try_another(struct krc_nodes *nodes, struct krc_node *const *list, size_t count)
 {
     size_t first = count == 0 ? 0 : krc_random(nodes->link) % count;
@@ -358,7 +360,9 @@ static bool has_open_extras(const struct krc_node *node)
     return false;
 }
 
-/* At max.connections.per.ip a broker closes a new connection; at max.connections it lets it wait. */
+/* Suspends extra connections if the broker seems to have reached a limit.  At
+ * max.connections.per.ip a broker closes a new connection; at max.connections it leaves the
+ * connection waiting. */
 static void notice_refusal(struct krc_conn *conn)
 {
     enum { PAUSE_MS = 60000, DOUBLINGS_MOST = 5 };
@@ -379,9 +383,10 @@ static void close_refused_extras(struct krc_nodes *nodes)
             krc_conn_close(conn, "the broker refuses further connections");
 }
 
-/* ---- What is wrong -------------------------------------------------------------------------- */
+/* ---- Error reporting ------------------------------------------------------------------------ */
 
-/* Fetch sessions report their own quota. */
+/* Returns whether a quota blocks the connection.  Fetch sessions report their throttling
+ * themselves. */
 static bool is_throttled(const struct krc_conn *conn)
 {
     return conn->purpose != KRC_FOR_FETCHING && conn->state == KRC_CONN_READY &&
@@ -403,7 +408,7 @@ static const char *what_it_does(const struct krc_conn *conn)
     return conn->error[0] != '\0' ? conn->error : states[conn->state];
 }
 
-/* Whether the connection was needed recently. */
+/* Returns whether the connection was needed recently. */
 static bool is_wanted(const struct krc_conn *conn)
 {
     enum { LATELY_MS = 3000 };
@@ -411,7 +416,8 @@ static bool is_wanted(const struct krc_conn *conn)
     return conn->first != NULL || conn->link->now_ms - ms < LATELY_MS;
 }
 
-/* `describing`: includes what is only not finished yet, except fetches, which may wait. */
+/* Returns whether to report the connection.  With `describing`, a connection attempt or a request
+ * that is merely unfinished counts too, except for fetches, which are expected to wait. */
 static bool is_stalled(const struct krc_conn *conn, bool describing)
 {
     bool is_ill = conn->error[0] != '\0' || krc_conn_is_overdue(conn) || is_throttled(conn);
@@ -458,7 +464,7 @@ void krc_nodes_look(struct krc_nodes *nodes, struct krc_look *look)
         look_at(look, nodes->servers[i]);
 }
 
-/* The last errors of all brokers; "" for none. */
+/* Writes the last errors of all brokers to `text`, or "" if there are no errors. */
 static void describe_brokers(struct krc_nodes *nodes, char *text, size_t size)
 {
     struct krc_look look = {.link = nodes->link, .text = text, .size = size};

@@ -33,7 +33,7 @@ static int send_message(struct krc_sasl_exchange *x)
     return 1;
 }
 
-/* ---- Answers -------------------------------------------------------------------------------- */
+/* ---- Responses ------------------------------------------------------------------------------ */
 
 static int refuse_mechanism(const struct krc_sasl_exchange *x,
                             const struct krc_sasl_handshake_response *response, krc_error *error)

@@ -1,6 +1,4 @@
-/*
- * Notes or describes errors that last.
- */
+/* Reports or describes persistent errors. */
 #include "kafka/cluster/broker/stall.h"
 
 #include <stdarg.h>

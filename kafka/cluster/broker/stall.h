@@ -1,21 +1,21 @@
 /*
- * Reports what keeps a reader from making progress: after five seconds, and then every half a
- * minute.
+ * Reports errors that keep a reader from making progress: after 5 seconds, and then every 30
+ * seconds.
  *
- * Where something goes wrong, its place keeps the error (a connection its text, a partition its
- * code).  A look goes through all places and finds what lasts.
+ * Each object stores its own last error: a connection stores a message, and a partition an error
+ * code.  A scan (struct krc_look) visits all objects and finds the errors that persist.
  */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_STALL_H
 #define KRC_KAFKA_CLUSTER_BROKER_STALL_H
 
 #include "kafka/cluster/broker/link.h"
 
-/* Of one place: when its error is to be noted next, by the cluster's clock.  0: it has none. */
+/* When to report an object's error next, by the cluster's clock.  0: the object has no error. */
 struct krc_stall {
     int64_t note_ms;
 };
 
-/* There is an error, since now unless there was one already. */
+/* Starts the timer for an error, unless it is already running. */
 static inline void krc_stall_begin(struct krc_stall *stall, int64_t now_ms)
 {
     enum { FIRST_MS = 5000 };
@@ -23,7 +23,7 @@ static inline void krc_stall_begin(struct krc_stall *stall, int64_t now_ms)
         stall->note_ms = now_ms + FIRST_MS;
 }
 
-/* The same, and whether it is to be noted now. */
+/* Like krc_stall_begin, but also returns whether to report the error now. */
 static inline bool krc_stall_is_due(struct krc_stall *stall, int64_t now_ms)
 {
     enum { AGAIN_MS = 30000 };
@@ -34,25 +34,28 @@ static inline bool krc_stall_is_due(struct krc_stall *stall, int64_t now_ms)
     return true;
 }
 
-/* One look through all places: to note what lasts, or to describe all there is. */
+/* One scan of all objects.  It either reports persistent errors as notes, or describes all current
+ * errors in `text`. */
 struct krc_look {
     const struct krc_link *link;
-    char *text; /* where it is described; NULL: it is noted */
+    char *text; /* receives the description; NULL: report notes instead */
     size_t size;
-    enum krc_kind kind; /* of its notes */
-    bool any;           /* something was found */
-    int notes, more;    /* that were noted, and that would be too many */
+    enum krc_kind kind; /* the kind of the notes */
+    bool any;           /* an error was found */
+    int notes, more;    /* how many errors were reported, and how many were over the limit */
 };
 
-/* An error of that place; `topic` is "" where it is not about one. */
+/* Adds an error of the object that owns `stall`.  `topic` is "" if the error is not about a
+ * topic. */
 void krc_look_found(struct krc_look *look, struct krc_stall *stall, const char *topic,
                     const char *format, ...) KRC_PRINTF(4, 5);
 
-/* The same for a request that is repeated after this error code; 0: it got no result. */
+/* Like krc_look_found, for a request that is being retried after `error_code`.  A code of 0 means
+ * that the request got no result. */
 void krc_look_failed(struct krc_look *look, struct krc_stall *stall, const struct krc_api *api,
                      int16_t error_code);
 
-/* It has none. */
+/* Records that the object that owns `stall` has no error. */
 void krc_look_fine(const struct krc_look *look, struct krc_stall *stall);
 
 /* Adds a sentence to the description. */
