@@ -24,7 +24,8 @@ static int64_t first_batch_bytes(struct krc_bytes records)
     return krc_batch_parse(records.data, records.len, &header, NULL) > 0 ? header.size : 0;
 }
 
-/* Takes all offsets to be as large as those in this response.  Sums of offsets could overflow an integer. */
+/* Estimates the backlog, assuming the same number of bytes per offset as in this response.  It uses
+ * doubles because sums of offsets could overflow an integer. */
 static void estimate_backlog(const struct krc_session *session, const struct krc_frame *frame,
                              struct krc_spread_response *seen)
 {

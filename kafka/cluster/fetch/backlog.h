@@ -1,12 +1,13 @@
 /*
- * Tells spread.h of each response and of the backlog at its broker.
+ * Passes measurements of each Fetch response, and an estimate of the broker's backlog, to spread.h.
  */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_BACKLOG_H
 #define KRC_KAFKA_CLUSTER_FETCH_BACKLOG_H
 
 #include "kafka/cluster/fetch/session.h"
 
-/* Call it after a response with `bytes` of records was distributed.  `idle_from_ms`: since when the reader had waited; INT64_MAX: it was busy. */
+/* Measures a response with `bytes` of records, after it was distributed to its partitions.
+ * `idle_from_ms` is when the reader began to wait, or INT64_MAX if it was busy. */
 void krc_backlog_answered(struct krc_session *session, const struct krc_answer *answer,
                           size_t bytes, int64_t idle_from_ms);
 

@@ -108,7 +108,8 @@ void krc_fetch_close(struct krc_partition_fetch *fetch)
     free(fetch);
 }
 
-/* Records and offsets from the old leader may not exist in the new leader's log. */
+/* Discards what was fetched from the previous leader.  Records and offsets from the old leader may
+ * not exist in the new leader's log. */
 static void leader_changed(void *arg, struct krc_topic *topic, int32_t index)
 {
     struct krc_fetching *fetching = arg;

@@ -5,7 +5,7 @@
  *   session.h    fetch sessions (KIP-227)
  *   lanes.h      several fetches in flight to one broker
  *   request.h    which partitions to fetch from which broker, and when
- *   response.h   handles the answers
+ *   response.h   handles the responses
  *   stalled.h    reports partitions that make no progress
  */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_FETCHING_H
@@ -18,20 +18,20 @@ void krc_fetching_open(struct krc_fetching *fetching, struct krc_link *link,
                        struct krc_nodes *nodes, struct krc_metadata *metadata,
                        struct krc_queries *queries);
 
-/* Call after all partitions and connections were closed. */
+/* Frees the fetch state.  Close all partitions and connections first. */
 void krc_fetching_close(struct krc_fetching *fetching);
 
-/* Starts fetching a partition that metadata has.  `owner` is its reader. */
+/* Starts fetching a partition that is in the metadata.  `owner` is its reader. */
 int krc_fetch_open(struct krc_partition_fetch **fetch, struct krc_fetching *fetching,
                    struct krc_topic *topic, int32_t index, void *owner,
                    krc_error *error) KRC_MUST_USE;
 void krc_fetch_close(struct krc_partition_fetch *fetch);
 
-/* Asks for an unknown high watermark ahead of `query`, which has just been asked.  The answer counts
- * only if it comes before that query's. */
+/* Queries the high watermark ahead of `fetch->query`, which has just been started.  The result is
+ * used only if it arrives first and the high watermark is still unknown. */
 void krc_fetch_ask_high_watermark(struct krc_partition_fetch *fetch);
 
-/* The largest number of unread responses that one broker has. */
+/* Returns the largest number of unread responses that one broker has. */
 int64_t krc_fetching_unread(const struct krc_fetching *fetching);
 
 #endif

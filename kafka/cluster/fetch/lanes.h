@@ -2,17 +2,19 @@
  * Several fetches in flight to one broker, for different partitions.
  *
  * A partition's next fetch begins where its last response ends, but other partitions need not wait
- * for that.  If the window is too large for one response (sizing.h), the partitions that are behind
- * are spread over *lanes*, whose requests follow each other on the one connection.  The first lane
- * is the broker's fetch session, and has all other partitions.  The others are unknown to the
- * broker: their requests open no session, and they keep no partition after a response.
+ * for that response.  If the window is too large for one response (sizing.h), the partitions that
+ * are behind are spread over *lanes*, whose requests follow each other on a single connection.  The
+ * first lane is the broker's fetch session, and has all other partitions.  The other lanes are
+ * unknown to the broker: their requests open no session, and they keep no partition after a
+ * response.
  *
- * A broker answers in order, so a request that it delays would hold up all lanes.  Hence:
- *   - a request shares the connection only if it has a partition that flows, and is no probe;
+ * A broker responds in order, so a request that it delays would hold up all lanes.  Hence:
+ *   - a request shares the connection only if it has a flowing partition, and is not a probe;
  *   - other lanes send only while such a request of the first lane is in flight, so they cannot
  *     starve it.
  *
- * While the lanes are *spread* (spread.h), each has a connection of its own, and waits for no other.
+ * While the lanes are *spread* (spread.h), each has a connection of its own, and does not wait for
+ * other lanes.
  */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_LANES_H
 #define KRC_KAFKA_CLUSTER_FETCH_LANES_H
@@ -21,7 +23,8 @@
 
 enum { KRC_LANES_MOST = 6 };
 
-/* Whether the broker has records for the partition, and is expected to return them at once. */
+/* Returns whether the partition is flowing: the broker has records for it, and is expected to
+ * return them at once. */
 bool krc_lanes_flows(const struct krc_partition_fetch *fetch);
 
 static inline bool krc_lanes_are_spread(const struct krc_session *session)
@@ -29,27 +32,28 @@ static inline bool krc_lanes_are_spread(const struct krc_session *session)
     return session->first_lane->sizing.spread.state >= KRC_SPREAD_TRYING;
 }
 
-/* Whether a request in any lane of this session's broker has the partition. */
+/* Returns whether a request in any lane of this session's broker has the partition. */
 static inline bool krc_lanes_have(const struct krc_session *session,
                                   const struct krc_partition_fetch *fetch)
 {
     return fetch->in_flight && fetch->session->first_lane == session->first_lane;
 }
 
-/* Of all lanes of a broker. */
+/* Totals over all lanes of a broker. */
 struct krc_lane_totals {
     int in_flight;      /* requests */
-    unsigned undrained; /* responses */
+    unsigned undrained; /* responses that are not completely read */
 };
 struct krc_lane_totals krc_lanes_total(const struct krc_session *session);
 
-/* The size limits of all requests in flight beside other lanes, to any broker. */
+/* Returns the sum of the size limits of all requests, to any broker, that are in flight together
+ * with other lanes. */
 int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching);
 
-/* The next lane after this one that may send now; NULL: none, or out of memory. */
+/* Returns the next lane after this one that may send now; NULL: none, or out of memory. */
 struct krc_session *krc_lanes_next_idle(struct krc_session *lane);
 
-/* The connection for the lane's next request; NULL: it is not usable yet. */
+/* Returns the connection for the lane's next request; NULL: it is not usable yet. */
 struct krc_conn *krc_lanes_conn(const struct krc_session *lane, struct krc_node *node);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * A partition that is fetched from a cluster: the offset that its reader wants, completed fetches,
- * and errors.  The reader looks at it when it is in the list of ready partitions.
+ * and errors.  The reader examines a partition when it is in the list of ready partitions.
  *
  * At most two completed fetches are kept: the one being read, and the next one, which starts where
  * the first one ends.  A client that fetches ahead keeps as many as its memory allows.
@@ -37,7 +37,7 @@ struct krc_partition_fetch {
     struct krc_topic *topic;
     int32_t index;
     void *owner;
-    krc_stats *stats;                      /* its row; NULL: none */
+    krc_stats *stats;                      /* the partition's metrics; NULL: none */
     struct krc_partition_query query;      /* its open query */
     struct krc_partition_query high_query; /* see krc_fetch_ask_high_watermark */
 
@@ -45,49 +45,51 @@ struct krc_partition_fetch {
     int64_t until;  /* fetch nothing from this offset on */
     enum krc_end_kind end_kind;
     bool paused;
-    uint32_t fetch_generation; /* counts discards: answers to older requests are dropped */
+    uint32_t fetch_generation; /* counts discards: responses to older requests are dropped */
 
     struct krc_completed_fetch *completed; /* the oldest first */
     int completed_count, completed_capacity;
     struct krc_completed_fetch
-        first_completed[KRC_COMPLETED_MOST]; /* `completed`, until it grows */
+        first_completed[KRC_COMPLETED_MOST]; /* the initial storage of `completed` */
 
-    struct krc_session *session; /* that includes it; NULL... */
-    size_t member_at;            /* ...at this index */
+    struct krc_session *session; /* the session that includes the partition, or NULL */
+    size_t member_at;            /* the partition's index in session->members */
     bool in_flight;              /* part of the request that the session waits for */
-    bool in_answer;              /* the answer includes it */
-    bool awaited;                /* its reader waits for that answer */
+    bool in_answer;              /* the response includes it */
+    bool awaited;                /* its reader waits for that response */
     uint32_t sent_generation;
     int64_t sent_offset;
     int32_t sent_epoch, sent_max_bytes;
     struct krc_uuid sent_topic_id;
     uint32_t mark;
-    uint64_t queued_at; /* if not all partitions are requested, the lowest come first */
-    bool is_selected;   /* for the last request, while others had to wait */
-    bool is_stuck;      /* it got no records then; it is always requested until it gets some */
+    uint64_t queued_at; /* queue position: if not all partitions fit, the lowest goes first */
+    bool is_selected;   /* chosen for the last request, while other partitions had to wait */
+    bool is_stuck;      /* was chosen but got no records; always requested until it gets some */
 
     int32_t preferred; /* a replica to fetch from instead of the leader; -1: none */
     int64_t preferred_to_ms;
-    int32_t max_bytes; /* in one answer; raised when a batch needs more */
+    int32_t max_bytes; /* the limit for one response; raised when a batch needs more */
     struct krc_backoff backoff;
-    int16_t last_error;  /* of the last answer, when it is retried */
-    bool is_misdirected; /* the last answer named a replica that is unknown, or itself */
-    bool gets_older;     /* the last answer had only records before the position */
+    int16_t last_error;  /* the error in the last response, if the fetch is being retried */
+    bool is_misdirected; /* the broker named an unknown replica, or itself, as preferred */
+    bool gets_older;     /* the last response had only records before the position */
 
     int64_t log_start_offset, last_stable_offset, high_watermark; /* -1: unknown */
-    int64_t reported_stable, reported_high; /* the newest in its session, also if discarded; -1 */
+    /* The last stable offset and high watermark last reported in the fetch session, even by a
+     * discarded response; -1: unknown. */
+    int64_t reported_stable, reported_high;
     struct krc_probe probe;
     const char *tail_advice; /* what would explain the empty responses; NULL: nothing */
     bool out_of_range;       /* the leader says that `wanted` is out of range */
-    int rc;                  /* why it cannot be fetched (krc_fetch_explain): at... */
+    int rc; /* why the partition cannot be fetched at `failed_at` (krc_fetch_explain) */
     int64_t failed_at;
-    int64_t failed_size;           /* ...because of this size in bytes, or... */
-    int16_t failed_code;           /* ...because of this error code */
+    int64_t failed_size;           /* the size in bytes that caused the failure, or... */
+    int16_t failed_code;           /* ...the Kafka error code that caused it */
     bool new_epoch;                /* set when a new leader epoch starts */
     struct krc_uuid seen_topic_id; /* the topic's id when the reader last checked it */
 
     struct krc_partition_fetch *next_ready, **back_ready; /* NULL: not ready */
-    const struct krc_chunk *chunk;                        /* that its reader reads */
+    const struct krc_chunk *chunk;                        /* the chunk that the reader is reading */
     struct krc_partition_fetch *next, **back;             /* in the list of all partitions */
 };
 
@@ -113,31 +115,32 @@ struct krc_fetching {
         **last_ready; /* partitions that have news for their reader */
     struct krc_session *sessions, **last_session;
     struct krc_index sessions_by_id; /* keys: node ids */
-    struct krc_stall full;           /* of buffered.max.bytes */
-    bool noted_small_buffer;         /* of any broker */
-    char text[300];                  /* krc_fetch_broker's */
+    struct krc_stall full;           /* for fetches that buffered.max.bytes blocks */
+    bool noted_small_buffer;         /* a small send buffer was reported, for any broker */
+    char text[300];                  /* the buffer that krc_fetch_broker returns */
 };
 
-/* The next fetch starts after the completed ones. */
+/* Returns the offset at which the next fetch starts: after the completed fetches. */
 static inline int64_t krc_fetch_next_offset(const struct krc_partition_fetch *r)
 {
     return r->completed_count > 0 ? r->completed[r->completed_count - 1].end : r->wanted;
 }
 
-/* How far the broker lets us read; -1: unknown. */
+/* Returns how far the broker lets us read; -1: unknown. */
 static inline int64_t krc_fetch_visible_end(const struct krc_partition_fetch *r)
 {
     return r->fetching->link->settings.read_committed ? r->last_stable_offset : r->high_watermark;
 }
 
-/* NULL: the partition is not being read. */
+/* Returns the partition's fetch state, or NULL if the partition is not being read. */
 struct krc_partition_fetch *krc_fetch_find(const struct krc_fetching *fetching,
                                            const struct krc_topic *topic, int32_t index);
 
-/* NULL, or the law that does not hold (base/check.h). */
+/* Returns the invariant that is violated, or NULL if all invariants hold (base/check.h). */
 const char *krc_fetch_check(const struct krc_partition_fetch *fetch);
 
-/* Continues at `offset`.  Keeps a completed fetch that has it, and discards everything else. */
+/* Continues at `offset`.  Keeps a completed fetch that contains the offset, and discards everything
+ * else. */
 void krc_fetch_want(struct krc_partition_fetch *fetch, int64_t offset);
 
 /* Discards all that was fetched, after a seek or a new leader epoch. */
@@ -146,39 +149,43 @@ void krc_fetch_discard(struct krc_partition_fetch *fetch);
 /* Makes room for one more completed fetch.  False: out of memory. */
 bool krc_fetch_reserve(struct krc_partition_fetch *fetch);
 
-/* The oldest completed fetch was read to its end. */
+/* Removes the oldest completed fetch, after it was read to its end. */
 void krc_fetch_drained(struct krc_partition_fetch *fetch);
 
 /* Backs off: the last fetch brought nothing useful. */
 void krc_fetch_wait(struct krc_partition_fetch *fetch);
 
-/* The same, but retries immediately the first time: the answer says how to fetch it. */
+/* Like krc_fetch_wait, but the first retry is immediate, because the response has said how to fetch
+ * the partition. */
 void krc_fetch_repeat(struct krc_partition_fetch *fetch);
 
-/* A paused partition is not fetched.  It keeps its completed fetches until others need the memory. */
+/* Pauses or resumes the partition.  A paused partition is not fetched.  It keeps its completed
+ * fetches until other partitions need the memory. */
 void krc_fetch_pause(struct krc_partition_fetch *fetch, bool paused);
 
-/* The first ready partition; NULL: none. */
+/* Returns the first ready partition; NULL: none. */
 static inline struct krc_partition_fetch *krc_fetch_first_ready(const struct krc_fetching *fetching)
 {
     return fetching->ready;
 }
 
-void krc_fetch_ready(struct krc_partition_fetch *fetch);     /* added at the end */
-void krc_fetch_not_ready(struct krc_partition_fetch *fetch); /* removed */
+void krc_fetch_ready(struct krc_partition_fetch *fetch);     /* appends it to the ready list */
+void krc_fetch_not_ready(struct krc_partition_fetch *fetch); /* removes it from the ready list */
 
-/* A reader takes all that one fetch returned before it goes on with another partition.  `chunk` has
- * the batch that it took last; if the one before was in another, this partition becomes the last of
- * the ready ones.  Then true is returned: run the loop, which sends the next fetch. */
+/* Lets ready partitions take turns: a reader takes all that one fetch returned before it moves to
+ * another partition.  `chunk` holds the batch that the reader took last.  If the previous batch was
+ * in another chunk, this function moves the partition to the end of the ready list and returns
+ * true.  The caller should then run the event loop, which sends the next fetch. */
 bool krc_fetch_rotate(struct krc_partition_fetch *fetch, const struct krc_chunk *chunk);
 
-/* Explains why it cannot be fetched; returns that error code. */
+/* Explains why the partition cannot be fetched, and returns the error code. */
 int krc_fetch_explain(const struct krc_partition_fetch *fetch, krc_error *error);
 
-/* The broker that it is fetched from, as "HOST:PORT"; valid until the next call. */
+/* Returns the broker that the partition is fetched from, as "HOST:PORT"; valid until the next
+ * call. */
 const char *krc_fetch_broker(const struct krc_partition_fetch *fetch);
 
-/* The request that included it was answered, or lost. */
+/* Records that the request that included the partition was answered or lost. */
 void krc_fetch_answered(struct krc_partition_fetch *fetch);
 
 #endif

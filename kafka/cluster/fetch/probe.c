@@ -26,7 +26,8 @@ static void enter(struct krc_probe *probe, enum krc_probe_state state, int64_t n
     probe->due_ms = now_ms + steps[state].lasts_ms;
 }
 
-/* A wait also needs its time to pass: some brokers respond at once, whatever the request allows. */
+/* Returns whether this response completes the probe's current state.  In a wait state, the time
+ * must also have passed, because some brokers respond at once whatever wait the request allows. */
 static bool ends_state(const struct krc_probe *probe, const struct krc_empty_response *r)
 {
     bool is_due = r->now_ms >= probe->due_ms;
@@ -50,8 +51,9 @@ static bool ends_state(const struct krc_probe *probe, const struct krc_empty_res
 
 void krc_probe_throttled(struct krc_probe *probe, int64_t now_ms)
 {
+    /* Keep `due_ms`, or the partition might starve unnoticed. */
     if (probe->state == KRC_PROBE_BEHIND)
-        probe->state = KRC_PROBE_THROTTLED; /* its time runs on, or it might starve unnoticed */
+        probe->state = KRC_PROBE_THROTTLED;
     else if (probe->state > KRC_PROBE_BEHIND)
         enter(probe, KRC_PROBE_THROTTLED, now_ms);
 }
@@ -99,8 +101,8 @@ bool krc_probe_may(const struct krc_probe_turns *turns, enum krc_fetch_purpose p
     return turns->row_ends_ms == 0 || now_ms < turns->row_ends_ms;
 }
 
-/* Kafka 3.6 and 3.7 give remote storage no more time than the request's wait, so AGAIN has the usual
- * one.  Those that bring nothing take a tenth of the time at most. */
+/* Kafka 3.6 and 3.7 give remote storage no more time than the request's wait, so AGAIN uses the
+ * usual wait.  AGAIN requests that return nothing take a tenth of the time at most. */
 int32_t krc_probe_send(struct krc_probe_turns *turns, enum krc_fetch_purpose purpose,
                        int32_t usual_wait_ms, int64_t now_ms)
 {

@@ -12,7 +12,8 @@
 
 /* ---- Which partitions -----------------------------------------------------------------------  */
 
-/* A response without a whole batch must be read first, or the same one would be requested again. */
+/* Returns how many completed fetches the partition may keep.  A response without a whole batch must
+ * be read first, or the same data would be requested again. */
 static int completed_max(const struct krc_partition_fetch *r)
 {
     return r->fetching->link->settings.fetches_ahead && !r->gets_older ? KRC_COMPLETED_AHEAD
@@ -27,7 +28,8 @@ static bool is_fetchable(const struct krc_partition_fetch *r)
            krc_fetch_next_offset(r) < r->until;
 }
 
-/* The leader, or a replica in our rack that the leader named, until that expires. */
+/* Returns the broker to fetch from: the preferred read replica until the preference expires, else
+ * the leader. */
 static struct krc_node *node_of(struct krc_partition_fetch *r)
 {
     struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
@@ -49,10 +51,10 @@ static int32_t leader_epoch(const struct krc_partition_fetch *r)
     return krc_partition_info(r->topic, r->index)->leader_epoch;
 }
 
-/* How many partitions a request may include. */
+/* Returns how many partitions a request may include. */
 static size_t most_partitions(const struct krc_session *session)
 {
-    enum { PARTITION_BYTES = 100 }; /* roughly, in a response, for a partition without records */
+    enum { PARTITION_BYTES = 100 }; /* the approximate size of an empty partition in a response */
     if (session->alone > 0)
         return 1;
     int32_t most_bytes = session->sizing.most_bytes;
@@ -67,8 +69,8 @@ static enum krc_fetch_purpose purpose_of(const struct krc_session *session,
     return krc_probe_may(&session->probes, purpose, now_ms) ? purpose : KRC_FETCH_USUAL;
 }
 
-/* The partitions that this lane could request, in the order in which the broker should serve them:
- * those with the most urgent purpose. */
+/* Lists the partitions that this lane could request, in the order in which the broker should serve
+ * them.  Only the partitions with the most urgent purpose are included. */
 static size_t gather(struct krc_session *session, const struct krc_node *node,
                      struct krc_partition_fetch **list)
 {
@@ -98,7 +100,8 @@ static size_t gather(struct krc_session *session, const struct krc_node *node,
     return count;
 }
 
-/* The partitions of the lane's next request; 0: there is none now. */
+/* Lists the partitions of the lane's next request.  Returns their number, or 0 if nothing should be
+ * sent now. */
 static size_t choose(struct krc_session *session, const struct krc_node *node,
                      struct krc_partition_fetch **list)
 {
@@ -119,7 +122,8 @@ static size_t choose(struct krc_session *session, const struct krc_node *node,
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
-/* A change of the window alone does not count: it would list every idle partition again. */
+/* Returns whether the partition's fetch parameters are unchanged since they were sent.  A change of
+ * the window alone is ignored, because the request would then list every idle partition again. */
 static bool is_as_sent(const struct krc_partition_fetch *r)
 {
     return r->sent_offset == krc_fetch_next_offset(r) && r->sent_epoch == leader_epoch(r) &&
@@ -223,7 +227,8 @@ static int set_members(struct krc_session *session, struct krc_partition_fetch *
     return KRC_OK;
 }
 
-/* From version 13 on, topics are named by id, so all of them need one. */
+/* Chooses the Fetch version.  Version 13 and later name topics by id, so they require that every
+ * topic has an id. */
 static int16_t version_for(const struct krc_conn *conn, struct krc_partition_fetch **list,
                            size_t count)
 {
@@ -234,7 +239,8 @@ static int16_t version_for(const struct krc_conn *conn, struct krc_partition_fet
     return version;
 }
 
-/* A partition is in one session only: it may come from another broker's. */
+/* Marks the listed partitions and removes them from other sessions.  A partition can be in only one
+ * session, and may have moved from another broker. */
 static void leave_others(struct krc_session *session, struct krc_partition_fetch **list,
                          size_t count, uint32_t mark)
 {
@@ -261,10 +267,11 @@ static bool are_caught_up(struct krc_partition_fetch **list, size_t count)
 }
 
 /*
- * Max wait to send.  An empty fetch costs the broker two passes over its partitions, so with many
- * idle partitions we wait longer: 2x from many_partitions on, 3x from twice that.  Not with
- * fetch.min.bytes > 1, where the configured wait bounds latency.  While other connections fetch a
- * backlog, the wait is short: this one must take over their partitions as they catch up.
+ * Returns the request's max_wait_ms.  An empty fetch costs the broker two passes over its
+ * partitions, so with many idle partitions we wait longer: 2x from many_partitions on, 3x from
+ * twice that.  This does not apply with fetch.min.bytes > 1, where the configured wait bounds
+ * latency.  While other connections fetch a backlog, the wait is short, because this connection
+ * must take over their partitions as they catch up.
  */
 static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_partition_fetch **list,
                              size_t count)
@@ -272,7 +279,7 @@ static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_parti
     enum { MOST_TIMES = 8, BACKLOG_WAIT_MS = 50 };
     const struct krc_cluster_settings *s = &session->fetching->link->settings;
     int64_t times = krc_sooner(MOST_TIMES, 1 + (int64_t)(count / s->many_partitions));
-    bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* in backoff */
+    bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* a partition is in backoff */
     if (has_spread_backlog(session) && are_caught_up(list, count))
         return (int32_t)krc_sooner(s->fetch_max_wait_ms, BACKLOG_WAIT_MS);
     if (!session->nothing_came || somebody_waits || session->undrained > 0 || session->is_shared ||
@@ -310,8 +317,8 @@ static int send(struct krc_session *session, struct krc_conn *conn,
         return krc_fail_nomem(error, count * sizeof *list);
     request.session_id = session->id;
     request.session_epoch = session == session->first_lane ? session->epoch : -1;
-    int64_t waits_ms =
-        (int64_t)wait_ms * (conn->in_flight + 1); /* also of the requests before it */
+    /* Include the waits of the requests that are ahead of this one. */
+    int64_t waits_ms = (int64_t)wait_ms * (conn->in_flight + 1);
     KRC_TRY(krc_conn_send(conn, &krc_fetch_api, version, &request,
                           (int32_t)krc_sooner(INT32_MAX, waits_ms), krc_session_answered, session,
                           error));
@@ -337,7 +344,8 @@ static bool has_memory(const struct krc_session *session)
     return held == 0 || held + krc_sizing_max_bytes(session) <= link->settings.buffered_max_bytes;
 }
 
-/* Fetching ahead leaves room for a response of each broker, so that no broker starves. */
+/* Returns whether memory allows another fetch ahead.  Fetching ahead leaves room for a response of
+ * each broker, so that no broker starves. */
 static bool may_fetch_ahead(const struct krc_session *session)
 {
     const struct krc_link *link = session->fetching->link;
@@ -399,8 +407,9 @@ bool krc_fetch_expects_more(struct krc_partition_fetch *r)
 }
 
 /* A search for something to fetch visits all partitions, and a reader may tick once for each of
- * them.  So after a burst of searches that found nothing, the next one waits for a time that is in
- * proportion to their cost.  An idle client ticks too rarely for that, and needs no timer. */
+ * them.  So after a burst of searches that found nothing, the next search waits for a time that is
+ * in proportion to their cost.  An idle client ticks too rarely to cause a burst, and needs no
+ * timer. */
 enum { MISSES_MAX = 8, PARTITIONS_PER_REST_MS = 512 };
 
 static void note_miss(struct krc_session *session)
@@ -415,14 +424,14 @@ static bool is_resting(const struct krc_session *session)
     return session->misses >= MISSES_MAX && session->fetching->link->now_ms < session->rest_to_ms;
 }
 
-/* When the answer would be due with the configured wait. */
+/* Returns when the response would be due with the configured wait. */
 static int64_t usual_end(const struct krc_session *session)
 {
     return session->sent_at_ms + session->fetching->link->settings.fetch_max_wait_ms;
 }
 
-/* Closes the connection when another partition must be fetched during an extended wait: a broker
- * answers in order. */
+/* Closes the connection when another partition must be fetched during an extended wait.  A broker
+ * responds in order, so a new request would be delayed too. */
 static void cut_short(struct krc_session *session, struct krc_node *node)
 {
     struct krc_fetching *fetching = session->fetching;
@@ -446,7 +455,7 @@ static void cut_short(struct krc_session *session, struct krc_node *node)
     krc_session_reset(session, id);
 }
 
-/* Returns whether the next lane should try, too. */
+/* Sends the lane's next request, if possible.  Returns whether the next lane should try, too. */
 static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
 {
     struct krc_fetching *fetching = lane->fetching;
@@ -476,7 +485,8 @@ static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
 static void fetch_from(struct krc_session *session, struct krc_node *node)
 {
     struct krc_fetching *fetching = session->fetching;
-    /* The rest of a response may wait for a marker in the next one. */
+    /* The unread rest of a response may be waiting for a transaction marker in the next
+     * response. */
     if (krc_lanes_total(session).undrained == 0 || krc_fetch_first_ready(fetching) == NULL)
         krc_window_read(&session->sizing.window, fetching->link->now_ms);
     if (is_resting(session))
@@ -492,7 +502,7 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
             break;
 }
 
-/* When the first partition in backoff may be fetched. */
+/* Returns when the first partition in backoff may be fetched. */
 static int64_t next_wake(struct krc_fetching *fetching)
 {
     if (fetching->wake_ms > fetching->link->now_ms)
@@ -504,7 +514,7 @@ static int64_t next_wake(struct krc_fetching *fetching)
     return fetching->wake_ms;
 }
 
-/* Whether a connection exists to the broker that it is fetched from. */
+/* Returns whether a connection exists to the broker that the partition is fetched from. */
 static bool is_placed(const struct krc_partition_fetch *r)
 {
     const struct krc_partition_info *p = krc_partition_info(r->topic, r->index);
@@ -515,8 +525,8 @@ static bool is_placed(const struct krc_partition_fetch *r)
     return node != NULL && node->conns[KRC_FOR_FETCHING] != NULL;
 }
 
-/* Creates connections to new brokers, already while a partition's offsets are being looked up.
- * Which ones are needed changes rarely. */
+/* Opens fetch connections to new brokers early, while a partition's offsets are still being looked
+ * up.  The set of brokers that we need rarely changes. */
 static void place_remotes(struct krc_fetching *fetching)
 {
     if (!fetching->unplaced && fetching->placed_at == fetching->metadata->generation)

@@ -6,13 +6,15 @@
 
 #include "kafka/cluster/fetch/partition.h"
 
-/* Whether a request for what follows the only completed fetch is in flight, or about to be sent. */
+/* Returns whether the partition has exactly one completed fetch, and the request for the following
+ * records is in flight or about to be sent. */
 bool krc_fetch_expects_more(struct krc_partition_fetch *fetch);
 
 /* Sends the requests that are due; returns when to call again. */
 int64_t krc_fetching_tick(struct krc_fetching *fetching);
 
-/* Whether the reader has nothing to do, and only buffered.max.bytes prevents this session's fetch. */
+/* Returns whether the reader has nothing to do, and only buffered.max.bytes prevents this session's
+ * fetch. */
 bool krc_session_lacks_memory(const struct krc_session *session);
 
 #endif

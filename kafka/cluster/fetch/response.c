@@ -9,7 +9,7 @@
 #include "kafka/cluster/metadata/metadata.h"
 #include "kafka/records/batch.h"
 
-/* What an answer, or one partition in it, brought. */
+/* The outcome of a response, or of one partition in it. */
 enum use {
     USELESS, /* nothing new; the same may come again and again */
     PUT_OFF, /* the partition is in backoff, or stopped */
@@ -39,7 +39,8 @@ static int code_of(int16_t error_code)
     }
 }
 
-/* A follower may lag, so only the leader decides that an offset is out of range. */
+/* Handles OFFSET_OUT_OF_RANGE.  A follower may lag, so only the leader decides that an offset is
+ * out of range. */
 static void reset(struct krc_partition_fetch *r)
 {
     if (r->preferred >= 0) {
@@ -82,8 +83,8 @@ KRC_COLD static void act_on_error(struct krc_partition_fetch *r,
         krc_fetch_wait(r);
 }
 
-/* The offset after the last whole batch.  `*partial`: the size of the first batch if it is cut
- * off. */
+/* Returns the offset after the last whole batch.  If the first batch is truncated, sets `*partial`
+ * to its full size. */
 static int64_t end_of(struct krc_bytes records, int64_t begin, int32_t *partial)
 {
     int64_t end = begin;
@@ -109,7 +110,8 @@ static int64_t end_of(struct krc_bytes records, int64_t begin, int32_t *partial)
     return end;
 }
 
-/* The first batch is cut off, as brokers before 0.10.1 do: requests its whole size. */
+/* Raises the partition's limit to the size of its first batch, which arrived truncated, as it does
+ * from brokers before 0.10.1. */
 KRC_COLD static void ask_for_more(struct krc_partition_fetch *r, int32_t size)
 {
     const struct krc_cluster_settings *s = &r->fetching->link->settings;
@@ -158,7 +160,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
     return PROGRESS;
 }
 
-/* Whether the broker used at least half of the requested wait. */
+/* Returns whether the broker used at least half of the requested wait. */
 static bool was_patient(const struct krc_session *session)
 {
     int64_t waited_ms = session->fetching->link->now_ms - session->sent_at_ms;
@@ -167,7 +169,7 @@ static bool was_patient(const struct krc_session *session)
 
 enum { PREFERRED_LEAST_MS = 5000 }; /* until the leader is asked again which replica to read */
 
-/* There are no records at the requested offset yet. */
+/* Handles a partition that has no records at the requested offset yet. */
 static void note_empty(struct krc_session *session, struct krc_partition_fetch *r,
                        struct krc_empty_response empty)
 {
@@ -184,7 +186,8 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
         krc_fetch_ready(r);
 }
 
-/* The leader names a closer replica.  If we cannot reach that, the leader keeps naming it. */
+/* Switches to the preferred read replica that the leader names.  The leader keeps naming that
+ * replica even if we cannot reach it. */
 KRC_COLD static void prefer(struct krc_partition_fetch *r, int32_t replica)
 {
     struct krc_node *node = krc_node_find(r->fetching->nodes, replica);
@@ -195,7 +198,7 @@ KRC_COLD static void prefer(struct krc_partition_fetch *r, int32_t replica)
         krc_fetch_wait(r);
         return;
     }
-    if (r->preferred >= 0) /* a follower named another one */
+    if (r->preferred >= 0) /* a follower named another replica */
         krc_fetch_repeat(r);
     r->preferred = replica;
     r->fetching->unplaced = true;
@@ -204,7 +207,8 @@ KRC_COLD static void prefer(struct krc_partition_fetch *r, int32_t replica)
         r->fetching->link->now_ms + (age_ms > PREFERRED_LEAST_MS ? age_ms : PREFERRED_LEAST_MS);
 }
 
-/* The reader may look at the partition much later, or not at all if it gets no records. */
+/* Updates the partition's metrics right away, because the reader may look at the partition much
+ * later, or never if it gets no records. */
 static void update_stats(const struct krc_partition_fetch *r)
 {
     struct krc_log_offsets log = {r->log_start_offset, r->last_stable_offset, r->high_watermark,
@@ -260,7 +264,7 @@ static enum use take_partition(struct krc_session *session, struct krc_partition
     return PUT_OFF;
 }
 
-/* ---- The whole answer -----------------------------------------------------------------------  */
+/* ---- The whole response --------------------------------------------------------------------- */
 
 static struct krc_partition_fetch *find_remote(struct krc_fetching *fetching, bool by_id,
                                                const struct krc_fetch_topic *topic, int32_t index)
@@ -270,7 +274,7 @@ static struct krc_partition_fetch *find_remote(struct krc_fetching *fetching, bo
     return known == NULL ? NULL : krc_fetch_find(fetching, known, index);
 }
 
-/* How many partitions have records; adds their size to `*bytes`. */
+/* Returns how many partitions have records; adds their size to `*bytes`. */
 static size_t count_filled(const struct krc_fetch_response *response, size_t *bytes)
 {
     size_t filled = 0;
@@ -283,7 +287,7 @@ static size_t count_filled(const struct krc_fetch_response *response, size_t *by
     return filled;
 }
 
-/* KIP-951: addresses of the new leaders named in the answer. */
+/* Learns the addresses of the new leaders that the response names (KIP-951). */
 static void learn_endpoints(struct krc_fetching *fetching,
                             const struct krc_fetch_response *response)
 {
@@ -291,12 +295,13 @@ static void learn_endpoints(struct krc_fetching *fetching,
         const struct krc_fetch_endpoint *e = &response->endpoints[i];
         if (krc_node_find(fetching->nodes, e->node_id) == NULL)
             (void)krc_node_learn(fetching->nodes, e->node_id, e->host, e->port,
-                                 e->rack); /* else later */
+                                 e->rack); /* if this fails, metadata adds the broker later */
     }
 }
 
-/* A session's answer leaves out partitions without changes since its last answer.  Other ends, from
- * an earlier leader or a later ListOffsets, would make records look like a compacted tail. */
+/* Handles the partitions that an incremental response omits because they are unchanged.  Their end
+ * offsets are the ones last reported in this session.  End offsets from an earlier leader or a
+ * later ListOffsets would make records look like a compacted tail. */
 static void handle_omitted_partitions(struct krc_session *session,
                                       const struct krc_empty_response *empty)
 {
@@ -317,8 +322,8 @@ static void handle_omitted_partitions(struct krc_session *session,
     }
 }
 
-/* Backs off if the broker answers immediately without anything new.  After a probe that has
- * brought records, the next one need not wait. */
+/* Backs off if the broker responds immediately without anything new.  After a probe that has
+ * brought records, the next probe need not wait. */
 static void pace(struct krc_session *session, enum use use)
 {
     if (use == PROGRESS)
@@ -369,8 +374,9 @@ static void take_response(struct krc_session *session, const struct krc_answer *
         krc_session_reset(session, session->id);
 }
 
-/* No answer came.  If it was too large, fetching each partition alone shows which one has the large
- * batch; all requests on the connection are lost with that error, whichever has caused it. */
+/* Handles a request that got no response.  If the response was too large, fetching each partition
+ * alone shows which partition has the large batch.  All requests on the connection fail with that
+ * error, whichever request caused it. */
 KRC_COLD static void lost(struct krc_session *session, const struct krc_answer *answer)
 {
     struct krc_partition_fetch *first = session->count > 0 ? session->members[0] : NULL;
@@ -391,7 +397,7 @@ KRC_COLD static void lost(struct krc_session *session, const struct krc_answer *
     krc_backoff_fail(session->fetching->link, &session->backoff);
 }
 
-/* An error of the whole answer ends the session. */
+/* Handles a top-level error code, which ends the session. */
 KRC_COLD static void refused(struct krc_session *session, int16_t error_code)
 {
     struct krc_fetching *fetching = session->fetching;

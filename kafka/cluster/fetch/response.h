@@ -1,6 +1,4 @@
-/*
- * Handles the answers to Fetch requests.
- */
+/* Handles the responses to Fetch requests. */
 #ifndef KRC_KAFKA_CLUSTER_FETCH_RESPONSE_H
 #define KRC_KAFKA_CLUSTER_FETCH_RESPONSE_H
 

@@ -62,7 +62,7 @@ void krc_session_reset(struct krc_session *session, int32_t id)
     session->epoch = 0;
 }
 
-/* Responses that are still being read must not point to the session. */
+/* Clears the pointers to the session in responses that are still being read. */
 static void forget_frames(struct krc_session *session)
 {
     for (struct krc_partition_fetch *r = session->fetching->list; r != NULL; r = r->next)
@@ -114,7 +114,8 @@ int krc_session_forget(struct krc_session *session, const struct krc_partition_f
     return KRC_OK;
 }
 
-/* A partition with another topic id is another partition, and stays forgotten. */
+/* Returns whether the request with this mark includes the forgotten partition again.  With a new
+ * topic id it is a different partition, and the old one stays forgotten. */
 static bool is_named(const struct krc_session *session, const struct krc_forgotten *f,
                      uint32_t mark)
 {

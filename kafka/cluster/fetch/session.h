@@ -20,18 +20,18 @@ struct krc_forgotten {
     int32_t index;
 };
 
-/* What sizing.h keeps, in the first lane for all. */
+/* The state of sizing.h.  The first lane keeps it for all lanes of the broker. */
 struct krc_sizing {
-    int32_t most_bytes;     /* the limit of a request after a response was cut off; 0: none */
+    int32_t most_bytes;     /* the limit of a request after a response was truncated; 0: none */
     int32_t grown_bytes;    /* the limit that the number of partitions calls for */
-    size_t partition_bytes; /* the mean of the partitions with records in the last response */
+    size_t partition_bytes; /* mean bytes per non-empty partition in the last response */
     size_t fetchable_count; /* how many partitions the last request could have asked for */
     struct krc_fetch_window window;
-    int64_t dropped_bytes; /* of krc_fetching, at the last response */
-    int64_t lane_bytes;    /* of records that other lanes have received since then */
+    int64_t dropped_bytes; /* krc_fetching.dropped_bytes at the last response */
+    int64_t lane_bytes;    /* record bytes that other lanes have received since that response */
     int lanes;             /* how many requests may be in flight */
     struct krc_spread spread;
-    int64_t batch_bytes; /* about the largest batch that has lately begun a partition's records */
+    int64_t batch_bytes; /* roughly the largest first batch of a partition in recent responses */
     size_t behind;       /* while spread: how many of the broker's partitions have more records */
 };
 
@@ -47,17 +47,18 @@ struct krc_session {
     bool is_shared;         /* the last request may have been in flight with those of other lanes */
     int32_t sent_max_bytes; /* its size limit */
     int64_t sent_at_ms;     /* when the last request was sent... */
-    int32_t wait_ms;        /* ...and how long the broker may delay its answer */
-    enum krc_fetch_purpose purpose; /* of that request */
+    int32_t wait_ms;        /* ...and how long the broker may delay its response */
+    enum krc_fetch_purpose purpose; /* of the last request */
     struct krc_probe_turns probes;
-    bool nothing_came;  /* the last answer had neither records nor errors */
-    bool is_throttled;  /* it was empty because of a quota */
+    bool nothing_came;  /* the last response had neither records nor errors */
+    bool is_throttled;  /* the last response was empty because of a quota */
     bool is_cut;        /* we are closing its connection */
     unsigned undrained; /* responses that are not read completely */
     struct krc_backoff backoff;
-    int16_t error_code; /* of the whole last answer; 0: none */
+    int16_t error_code; /* the top-level error of the last response; 0: none */
     struct krc_stall stall;
-    int alone; /* so many requests ask for one partition each, after a response was too large */
+    /* How many more requests ask for one partition each, after a response was too large. */
+    int alone;
     struct krc_sizing sizing;
     struct krc_partition_fetch **members; /* the partitions in the session; NULL: removed */
     size_t count, capacity;
@@ -66,10 +67,10 @@ struct krc_session {
     size_t forgotten_count;
 
     int misses;         /* searches in quick succession that found no partition to fetch */
-    int64_t rest_to_ms; /* until when the next one counts as such */
+    int64_t rest_to_ms; /* a search before this time counts as being in quick succession */
 };
 
-/* NULL, or the law that does not hold (base/check.h). */
+/* Returns the invariant that is violated, or NULL if all invariants hold (base/check.h). */
 const char *krc_session_check(const struct krc_session *session);
 
 /* Returns the session with a broker, and creates it if needed; NULL: out of memory. */
@@ -85,11 +86,13 @@ void krc_session_leave(struct krc_session *session, struct krc_partition_fetch *
  * close; 0: none. */
 void krc_session_reset(struct krc_session *session, int32_t id);
 
-/* Begins a new session if a partition with this mark returns before the broker has removed it.  The
- * broker would leave it out of its answer, and we no longer know which ends it has reported. */
+/* Starts a new session if a partition with this mark is added again before the broker has removed
+ * it.  Otherwise the broker would omit the partition from its response, and we no longer know which
+ * end offsets it last reported. */
 void krc_session_check_returned(struct krc_session *session, uint32_t mark);
 
-/* Has the broker remove it with the next request.  KRC_E_NOMEM. */
+/* Makes the next request remove the partition from the broker's session.  May return
+ * KRC_E_NOMEM. */
 int krc_session_forget(struct krc_session *session, const struct krc_partition_fetch *fetch);
 
 #endif

@@ -1,6 +1,4 @@
-/*
- * The size limit of a Fetch request, and which of the partitions that are behind it includes.
- */
+/* Decides the size limit of a Fetch request, and which of the lagging partitions it includes. */
 #include "kafka/cluster/fetch/sizing.h"
 
 #include <stdlib.h>
@@ -17,22 +15,24 @@ static const struct krc_cluster_settings *settings_of(const struct krc_session *
 
 /* ---- How many bytes ------------------------------------------------------------------------- */
 
-/* The broker's part of buffered.max.bytes. */
+/* Returns the broker's part of buffered.max.bytes. */
 static int64_t share(const struct krc_session *session)
 {
     return settings_of(session)->buffered_max_bytes /
            (int64_t)session->fetching->sessions_by_id.count;
 }
 
-/* A broker has two unread responses, or one for each lane, and the application may keep batches of
- * one more. */
+/* Returns the largest response size that fits the broker's share of memory.  The share must hold
+ * two unread responses, or one for each lane, plus one whose batches the application may still
+ * hold. */
 static int64_t largest_response(const struct krc_session *session, int lanes)
 {
     return krc_sooner(share(session) / (krc_greatest(KRC_COMPLETED_MOST, lanes) + 1),
                       krc_sooner(MOST_BYTES, settings_of(session)->receive_max_bytes / 2));
 }
 
-/* How far a limit may grow.  If the application keeps more, no response takes all that is left. */
+/* Returns how far a size limit may grow.  Even if the application holds more batches than expected,
+ * no response takes all the remaining memory. */
 static int64_t room(const struct krc_session *session)
 {
     const struct krc_link *link = session->fetching->link;
@@ -40,7 +40,8 @@ static int64_t room(const struct krc_session *session)
     return krc_sooner(largest_response(session, session->first_lane->sizing.lanes), left / 2);
 }
 
-/* What all connections together may request.  Each may also have a response that is being read. */
+/* Returns how many bytes all connections together may request.  Each connection may also have a
+ * response that is being read. */
 static int64_t spread_budget(const struct krc_session *session)
 {
     const struct krc_cluster_settings *s = settings_of(session);
@@ -55,7 +56,8 @@ int64_t krc_sizing_least_bytes(const struct krc_session *session)
                         krc_least(1 << 20, krc_least(s->fetch_max_bytes, s->partition_max_bytes)));
 }
 
-/* A single batch may exceed the limit of its request, and so might one on each connection. */
+/* A single batch may exceed the limit of its request, and this can happen on every connection at
+ * once. */
 int64_t krc_sizing_most_connections(const struct krc_session *session)
 {
     const struct krc_cluster_settings *s = settings_of(session);
@@ -82,8 +84,8 @@ static int64_t window_bytes(const struct krc_session *session)
     return krc_sooner(sizing->window.bytes / sizing->lanes, room(session));
 }
 
-/* A limit that the user has set is also one for what is in flight.  With fetch.min.bytes, a broker
- * may delay any request. */
+/* If the user has set fetch.max.bytes, it also limits the total in flight.  With fetch.min.bytes, a
+ * broker may delay any request.  Both cases get a single lane. */
 void krc_sizing_count_lanes(struct krc_session *session, size_t flowing)
 {
     const struct krc_cluster_settings *s = settings_of(session);
@@ -118,13 +120,14 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
                                      krc_sooner(sizing->grown_bytes, room(session)));
     if (krc_sizing_partition_bytes(session) == s->partition_max_bytes)
         return s->fetch_max_bytes;
-    /* The user has set it, perhaps far too high for partitions that may each take the window. */
+    /* The user has set fetch.max.bytes, perhaps far too high now that each partition may return a
+     * whole window. */
     int64_t usual = (int64_t)sizing->fetchable_count * s->partition_max_bytes;
     return (int32_t)krc_sooner(s->fetch_max_bytes, krc_greatest(window, usual));
 }
 
-/* For many partitions: a multiple of the last response, but no more than would arrive well within
- * the timeout. */
+/* Returns the size limit for many partitions: a multiple of the last response, but no more than
+ * would arrive well within the timeout. */
 static int32_t grown_bytes(const struct krc_session *session, size_t bytes)
 {
     enum { TIMES = 8 };
@@ -144,7 +147,8 @@ void krc_sizing_cut(struct krc_session *session, size_t received)
 
 /* ---- Which partitions ----------------------------------------------------------------------- */
 
-/* Only a partition that is behind can wait: for others, the request is how we learn of records. */
+/* Returns whether the partition can wait for a later request.  Only a lagging partition can; a
+ * partition that has caught up must be requested for us to learn of new records. */
 static bool can_wait(const struct krc_partition_fetch *r)
 {
     return krc_fetch_next_offset(r) < krc_fetch_visible_end(r) && !r->awaited && !r->is_stuck;
@@ -157,7 +161,7 @@ static int by_longest_wait(const void *left, const void *right)
     return (a->queued_at > b->queued_at) - (a->queued_at < b->queued_at);
 }
 
-/* How many partitions fill a response.  With fetch.min.bytes, too few would delay it. */
+/* Returns how many partitions fill a response.  With fetch.min.bytes, too few would delay it. */
 static size_t enough_partitions(const struct krc_session *session)
 {
     const struct krc_cluster_settings *s = settings_of(session);
@@ -167,8 +171,9 @@ static size_t enough_partitions(const struct krc_session *session)
     return (size_t)krc_sizing_max_bytes(session) / partition_bytes + s->spare_partitions;
 }
 
-/* Each lane that is not in flight gets as many of the partitions that are behind.  Connections leave
- * the remainder waiting, so that partitions take turns, and all reach their ends together. */
+/* Returns how many lagging partitions this lane gets.  All idle lanes get equal shares.  With
+ * several connections the remainder waits, so that partitions take turns and reach their ends
+ * together. */
 static size_t even_part(const struct krc_session *session, size_t behind)
 {
     const struct krc_sizing *sizing = &session->first_lane->sizing;
@@ -200,8 +205,8 @@ size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch
     return kept;
 }
 
-/* They do not move to the end of the queue: a large batch is only returned when its partition has
- * become the first one of the broker's session. */
+/* Stuck partitions do not move to the end of the queue: a large batch is only returned when its
+ * partition has become the first one of the broker's session. */
 void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end)
 {
     struct krc_partition_fetch **members = session->members;
@@ -218,7 +223,7 @@ void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t fille
 {
     const struct krc_fetching *fetching = session->fetching;
     struct krc_sizing *sizing = &session->first_lane->sizing;
-    /* The window is of one connection, and is measured once in a round of its lanes. */
+    /* The window applies to one connection, and is measured once per round of its lanes. */
     if (session != session->first_lane) {
         sizing->lane_bytes += krc_lanes_are_spread(session) ? 0 : (int64_t)bytes;
         return;

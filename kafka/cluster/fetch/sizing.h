@@ -1,8 +1,8 @@
 /*
- * How much a Fetch request asks for.  Limits that the user has not set grow for a broker that is far
- * away (window.h), and when many partitions are behind.
+ * Decides how much a Fetch request asks for.  Limits that the user has not set grow for a broker
+ * that is far away (window.h), and when many partitions are behind.
  *
- * A broker looks into the log of every requested partition, also after its response is full.  Small
+ * A broker looks into the log of every requested partition, even after its response is full.  Small
  * responses for thousands of partitions would take it quadratic time.  So responses grow with the
  * number of partitions, and partitions that would not fit wait for a later request.
  */
@@ -11,11 +11,11 @@
 
 #include "kafka/cluster/fetch/session.h"
 
-/* The size limits for the next response, and for one partition in it. */
+/* Returns the size limits for the next response, and for one partition in it. */
 int32_t krc_sizing_max_bytes(const struct krc_session *session);
 int32_t krc_sizing_partition_bytes(const struct krc_session *session);
 
-/* Decides how many lanes share the connection, when so many partitions flow (lanes.h). */
+/* Decides how many lanes share the connection, given the number of flowing partitions (lanes.h). */
 void krc_sizing_count_lanes(struct krc_session *session, size_t flowing);
 
 /* For spread.h: how many connections are allowed now, and the smallest limit of each. */
@@ -26,15 +26,16 @@ int64_t krc_sizing_least_bytes(const struct krc_session *session);
 size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,
                          size_t count);
 
-/* A response had `bytes` of records, in `filled` partitions. */
+/* Updates the limits after a response with `bytes` of records in `filled` partitions. */
 void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled,
                          int64_t round_trip_ms);
 
-/* If no selected partition got records, they stop keeping others waiting.  Call it after a response
- * was distributed, with the `queue_end` from before. */
+/* Marks the selected partitions as stuck if all of them got no records, so that they no longer keep
+ * other partitions waiting.  Call it after distributing a response, with the value that `queue_end`
+ * had before. */
 void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end);
 
-/* The connection broke after `received` bytes of a response. */
+/* Lowers the size limit because the connection broke after `received` bytes of a response. */
 void krc_sizing_cut(struct krc_session *session, size_t received);
 
 #endif

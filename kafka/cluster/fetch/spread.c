@@ -1,23 +1,21 @@
-/*
- * Begins, judges and ends the use of several connections, from the times of responses.
- */
+/* Starts, evaluates and ends the use of several connections, based on response times. */
 #include "kafka/cluster/fetch/spread.h"
 
 #include "base/bytes.h"
 #include "kafka/cluster/fetch/window.h"
 
 enum {
-    BACKLOG_TRIPS = 32,   /* new connections need a third as many to open and to speed up */
+    BACKLOG_TRIPS = 32,   /* opening and ramping up new connections takes a third of this */
     NARROW_TRIPS = 64,    /* no send buffer is so small that the smallest fetch takes so long */
     FETCH_TRIPS = 4,      /* larger fetches would leave connections idle at the end of a backlog */
-    BUSY_BROKER_MS = 500, /* for so long, a broker nearby may seem far and slow */
+    BUSY_BROKER_MS = 500, /* a busy broker nearby may seem distant and slow for this long */
     RECENT_MS = 4000,
     READER_PAUSE_MS = 1000,
     FAILED_TRIAL_PAUSE_MS = 10000,
     QUOTA_PAUSE_MS = 60000,
 };
 
-/* Each needs work for two fetches. */
+/* Returns how many connections the backlog justifies.  Each needs enough data for two fetches. */
 static int64_t useful_connections(const struct krc_spread_response *r)
 {
     return krc_least(r->behind, r->backlog_bytes / (2 * r->least_bytes));
@@ -28,7 +26,8 @@ static int64_t single_would_take_ms(const struct krc_spread *spread, int64_t byt
     return spread->single_ms * bytes / spread->single_bytes;
 }
 
-/* A response is slow if it arrives in three round trips or more. */
+/* Measures the throughput of one connection over consecutive slow responses.  A response is slow if
+ * it takes three round trips or more. */
 static void measure_single(struct krc_spread *spread, const struct krc_spread_response *r)
 {
     if (r->bytes == 0 || r->waited_ms < r->round_trip_ms * 3 / 2) {
@@ -40,7 +39,8 @@ static void measure_single(struct krc_spread *spread, const struct krc_spread_re
     spread->single_ms = spread->single_ms / divisor + r->waited_ms + r->round_trip_ms;
 }
 
-/* On a very narrow link, requests could time out if they shared it. */
+/* Returns whether the broker's send buffer seems to limit throughput.  Links with very low
+ * bandwidth are excluded, because parallel requests could time out on them. */
 static bool seems_bound_by_buffer(const struct krc_spread *spread,
                                   const struct krc_spread_response *r)
 {
@@ -77,7 +77,8 @@ static void end_spreading(struct krc_spread *spread)
                                   .failed_trials = spread->failed_trials};
 }
 
-/* A period is so long that connecting, and responses that are still arriving, matter little. */
+/* Decides at the end of each period whether to keep several connections.  A period is long enough
+ * that connection setup, and responses that are still arriving, matter little. */
 static void judge_period(struct krc_spread *spread, const struct krc_spread_response *r)
 {
     enum { LEAST_MS = 1000, TRIPS = 32, FETCHES = 8, GAIN_PERCENT = 120, DOUBLINGS_MOST = 7 };
@@ -121,7 +122,8 @@ void krc_spread_answered(struct krc_spread *spread, const struct krc_spread_resp
         spread->fetch_bytes = r->bytes * FETCH_TRIPS * r->round_trip_ms / (r->took_ms + 1);
 }
 
-/* Kafka's default of 100 KiB lets 110 to 400 KB pass, depending on the congestion control. */
+/* Kafka's default send buffer of 100 KiB passes 110 to 400 KB per round trip, depending on the
+ * congestion control. */
 int64_t krc_spread_small_buffer(const struct krc_spread *spread,
                                 const struct krc_spread_response *r)
 {

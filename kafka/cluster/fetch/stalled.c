@@ -55,7 +55,8 @@ static const char *const cause_texts[] = {
     [EARLIER_END] = "the broker's log ends before the end that the leader has reported",
 };
 
-/* If no broker can be reached, all are forgotten: that says nothing about leaders. */
+/* Returns whether the partition has no known leader.  If no broker can be reached, all brokers are
+ * removed, so an empty broker list says nothing about leaders. */
 static bool lacks_leader(struct krc_nodes *nodes, const struct krc_partition_info *p)
 {
     return p->leader_id < 0 || (nodes->count > 0 && krc_node_find(nodes, p->leader_id) == NULL);
@@ -92,7 +93,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
     return r->gets_older ? OLDER_RECORDS : NOTHING;
 }
 
-/* "partitions 0, 2, 5 and 3 more" */
+/* A list for a message such as "partitions 0, 2, 5 and 3 more". */
 struct partitions {
     char text[80];
     int count;
@@ -128,7 +129,8 @@ static void report_partitions(struct krc_look *look, struct krc_topic *topic, en
                        krc_kafka_error_name(code), krc_kafka_error_text(code));
 }
 
-/* One sentence for each topic: the partitions with the first cause found. */
+/* Reports one sentence for the topic, which lists the partitions that share the first cause
+ * found. */
 static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *look,
                           struct krc_topic *topic)
 {

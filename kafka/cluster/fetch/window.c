@@ -1,18 +1,17 @@
-/*
- * The window of a fetch session, from the rates of the path and of the reader.
- */
+/* Computes the window of a fetch session from the throughput of the network and of the reader. */
 #include "kafka/cluster/fetch/window.h"
 
 #include "base/bytes.h"
 
 enum {
     IDLE_MIN_MS = 5,   /* a fetch also waits for the broker, unlike the shortest round trip */
-    PATH_TRIPS = 8,    /* the link idles for one of these */
+    PATH_TRIPS = 8,    /* the link is idle for one of these round trips */
     READER_TRIPS = 3,  /* reading hides the round trip, so the reader needs fewer */
-    TIMEOUT_PARTS = 4, /* a response should take only one of these */
+    TIMEOUT_PARTS = 4, /* a response should take at most this fraction of the timeout */
 };
 
-/* The bytes of `span_ms`, at a measured rate.  The clock may have lost up to a millisecond. */
+/* Returns how many bytes are transferred in `span_ms` at a measured rate.  `took_ms` may be up to a
+ * millisecond too low. */
 static int64_t at_rate(int64_t bytes, int64_t took_ms, int64_t span_ms)
 {
     return bytes * span_ms / (took_ms + 1);
