@@ -17,7 +17,7 @@ static int compare(const struct krc_topic *a_topic, int32_t a, const struct krc_
     return order != 0 ? order : (a > b) - (a < b);
 }
 
-/* The index of a partition, or where to insert it. */
+/* Returns the index of a partition, or where to insert it. */
 static size_t place_of(const struct krc_membership *member, const struct krc_topic *topic,
                        int32_t partition)
 {
@@ -128,7 +128,7 @@ bool krc_member_assign(struct krc_membership *member, struct krc_bytes name,
     return true;
 }
 
-/* A new topic may not be in our metadata yet. */
+/* Looks up the assigned topics in the metadata.  A new topic may not be in our metadata yet. */
 static void resolve_all(struct krc_membership *member)
 {
     member->resolved_at = member->metadata->generation;
@@ -152,8 +152,8 @@ void krc_member_mark_assigned(struct krc_membership *member)
     }
 }
 
-/* A partition counts before its reader has begun: JoinGroup has claimed it, so a cooperative leader
- * gives it to nobody until we join again. */
+/* A partition counts as owned even before its reader has begun: JoinGroup has claimed it, so a
+ * cooperative leader gives it to nobody until we join again. */
 enum krc_member_event krc_member_check_assignment(struct krc_membership *member)
 {
     resolve_all(member);

@@ -21,8 +21,8 @@ struct krc_member_settings {
     int assignor_count;
     int64_t session_timeout_ms;
     int64_t heartbeat_interval_ms; /* classic only; else the coordinator decides */
-    int64_t max_poll_interval_ms;  /* also the rebalance time-out */
-    /* Whether to subscribe to a topic that a pattern matches; NULL: always. */
+    int64_t max_poll_interval_ms;  /* also the rebalance timeout */
+    /* Returns whether to subscribe to a topic that a pattern matches; NULL: always. */
     bool (*accepts)(void *arg, const char *topic, bool is_internal);
     void *accepts_arg;
 };
@@ -61,12 +61,14 @@ struct krc_unassigned {
     struct krc_request request;
 };
 
-/* The cluster calls its member through this, so that only programs that join link a member. */
+/* The cluster calls its member through this table, so that the membership code is linked only into
+ * programs that join a group. */
 struct krc_membership;
 struct krc_member_ops {
     int64_t (*tick)(
         struct krc_membership *member); /* does what is due; returns when to call again */
-    void (*look)(struct krc_membership *member, struct krc_look *look); /* what it waits for */
+    /* Reports what the member is waiting for. */
+    void (*look)(struct krc_membership *member, struct krc_look *look);
     void (*close)(struct krc_membership **member);
 };
 
@@ -78,11 +80,11 @@ struct krc_membership {
     struct krc_member_settings settings;
     struct krc_coordinator *coordinator;
     enum krc_member_state state;
-    const char **topics; /* subscriptions, sorted; the names are the metadata's */
+    const char **topics; /* subscriptions, sorted; the metadata owns the names */
     size_t topic_count;
     struct krc_discovery *patterns; /* new topics that match are added to `topics` */
     size_t pattern_count;
-    bool has_new_topics; /* that the coordinator has not been sent */
+    bool has_new_topics; /* the coordinator has not been told of some topics yet */
     char *member_id;
     int32_t epoch; /* member epoch, or generation (classic) */
 
@@ -91,14 +93,14 @@ struct krc_membership {
     uint64_t given;                /* partitions ever assigned */
     uint64_t changes;              /* counts changes that the reader must notice */
     uint64_t losses;               /* counts times when all partitions were lost */
-    uint64_t resignations;         /* the same, lost or revoked */
+    uint64_t resignations;         /* counts times when all partitions were lost or revoked */
     bool has_new_assignment;       /* a rebalance has ended; a reader that reports it clears this */
     struct krc_assigned *assigned; /* the newest assignment */
     size_t assigned_count, unresolved;
-    uint64_t resolved_at; /* of the metadata */
+    uint64_t resolved_at; /* the metadata generation when `assigned` was last resolved */
 
     struct krc_request request;  /* the request in flight */
-    enum krc_member_event event; /* to raise when it is done; _EVENT_COUNT: none */
+    enum krc_member_event event; /* raised when the request is done; _EVENT_COUNT: none */
     struct krc_arena arena;      /* the arrays of the request */
     union {
         struct krc_consumer_group_heartbeat_request consumer;
@@ -110,24 +112,24 @@ struct krc_membership {
     char *leaving_id;               /* ...and the member id in it */
 
     int64_t next_heartbeat_ms; /* when to send the next heartbeat or retry */
-    int64_t interval_ms;       /* of heartbeats */
+    int64_t interval_ms;       /* the time between heartbeats */
     struct krc_backoff backoff;
     struct krc_lease lease;
-    int64_t ticked_ms;  /* a response that has not been taken arrived after this */
+    int64_t ticked_ms;  /* the last tick; any unhandled response arrived later */
     int64_t polled_ms;  /* when the application last polled */
     bool reports_all;   /* KIP-848: the next heartbeat includes all fields */
     bool reports_owned; /* the next heartbeat includes the owned partitions */
     bool noted_waiting; /* reported that the old static member is still in the group */
     bool noted_late;    /* reported that the application polled too late */
 
-    /* classic */
+    /* For the classic protocol only: */
     const struct krc_assignor *assignor; /* chosen by the group; NULL: none yet */
     struct krc_leader_plan *leader_plan; /* NULL: we are not the leader */
     bool skips_assignment;               /* the leader came back: the group keeps its assignment */
     struct krc_buffer bytes;             /* the subscriptions or assignments in the request */
     struct krc_unassigned unassigned;
 
-    int16_t last_error; /* of the last answer */
+    int16_t last_error; /* of the last response */
     struct krc_stall stall;
     int16_t error_code; /* REFUSED: the coordinator's error... */
     char why[300];      /* ...and its message */
@@ -135,11 +137,12 @@ struct krc_membership {
 
 struct krc_owned_partition *krc_member_find(const struct krc_membership *member,
                                             const struct krc_topic *topic, int32_t partition);
-/* Whether its offsets may be committed. */
+/* Returns whether the member may commit offsets for the partition. */
 bool krc_member_owns(const struct krc_membership *member, const struct krc_topic *topic,
                      int32_t partition);
 
-/* Adds an ASSIGNED partition.  Without memory it is retried after the next metadata. */
+/* Adds an ASSIGNED partition.  If memory runs out, this is retried after the next metadata
+ * update. */
 void krc_member_add(struct krc_membership *member, struct krc_assigned *a);
 void krc_member_remove_released(struct krc_membership *member);
 
@@ -149,7 +152,7 @@ void krc_member_send(struct krc_membership *member, const struct krc_api *api, c
 /* Copies the id; false: out of memory. */
 bool krc_member_set_id(struct krc_membership *member, struct krc_bytes member_id);
 
-/* The next join gets a new id. */
+/* Clears the member id, so that the next join gets a new one. */
 void krc_member_forget_id(struct krc_membership *member);
 
 /* Adds a partition to the newest assignment.  False: out of memory. */
@@ -161,7 +164,8 @@ void krc_member_forget_assignment(struct krc_membership *member);
 /* Updates `is_assigned` of the owned partitions. */
 void krc_member_mark_assigned(struct krc_membership *member);
 
-/* The event for the newest assignment: REVOKED if it lacks an owned partition, else ASSIGNED. */
+/* Returns the event for the newest assignment: REVOKED if it lacks an owned partition, else
+ * ASSIGNED. */
 enum krc_member_event krc_member_check_assignment(struct krc_membership *member);
 
 /* Stores why the coordinator refused us. */

@@ -1,6 +1,4 @@
-/*
- * Requests and answers of JoinGroup, SyncGroup and Heartbeat.
- */
+/* Requests and responses of JoinGroup, SyncGroup and Heartbeat. */
 #include "kafka/cluster/membership/classic_protocol.h"
 
 #include <stdlib.h>
@@ -14,7 +12,8 @@ enum { SUBSCRIPTION_VERSION = KRC_SUBSCRIPTION_NEWEST, FRESH_MS = 10000 };
 /* librdkafka's mock cluster refuses members that sync after the leader. */
 enum { MOCK_HEAD_START_MS = 300 };
 
-/* All our assignors must be cooperative, because the group may choose any of them. */
+/* Returns whether we rebalance cooperatively.  All our assignors must be cooperative, because the
+ * group may choose any of them. */
 static bool is_cooperative(const struct krc_membership *member)
 {
     for (int i = 0; i < member->settings.assignor_count; i++)
@@ -28,7 +27,7 @@ enum krc_member_event krc_member_rebalance_event(const struct krc_membership *me
     return is_cooperative(member) ? KRC_MEMBER_ON_REBALANCE : KRC_MEMBER_ON_REBALANCE_EAGER;
 }
 
-/* Handles error codes that all three answers have in common. */
+/* Handles error codes that all three responses have in common. */
 static enum krc_answer_action action_for(struct krc_membership *member, int16_t code)
 {
     switch (code) {
@@ -58,8 +57,9 @@ static bool is_us(const struct krc_membership *member, struct krc_bytes id)
     return krc_bytes_compare(id, krc_bytes_of(member->member_id)) == 0;
 }
 
-/* A static member stays in a group that rebalances without it, and others may have got its
- * partitions.  A group without a leader is one of KIP-848, whose generations may jump. */
+/* Returns whether the group has rebalanced without this static member.  Such a member stays in the
+ * group, but other members may have received its partitions.  A group without a leader uses
+ * KIP-848, where generations may jump. */
 static bool has_missed_rebalance(const struct krc_membership *member,
                                  const struct krc_join_group_response *r)
 {
@@ -114,7 +114,7 @@ static enum krc_answer_action joined(struct krc_request *request, const struct k
     case 0:
         return accept(member, answer);
     case KRC_KAFKA_MEMBER_ID_REQUIRED:
-        if (member->member_id != NULL) /* it had one already */
+        if (member->member_id != NULL) /* the member already had an id */
             krc_backoff_repeat(member->link, &member->backoff);
         else
             *code = 0; /* the first step of joining (KIP-394) */
@@ -218,7 +218,7 @@ static bool put_protocols(struct krc_membership *member, struct krc_join_group_r
     return true;
 }
 
-/* Also schedules a retry, in case of no memory. */
+/* Clears the previous request.  Also schedules a retry, in case memory runs out. */
 static void begin_request(struct krc_membership *member)
 {
     krc_request_drop(&member->request);

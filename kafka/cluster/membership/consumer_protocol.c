@@ -1,6 +1,4 @@
-/*
- * Requests and answers of ConsumerGroupHeartbeat.
- */
+/* Requests and responses of ConsumerGroupHeartbeat. */
 #include "kafka/cluster/membership/consumer_protocol.h"
 
 #include <stdio.h>
@@ -10,7 +8,7 @@
 
 enum { INTERVAL_LEAST_MS = 100 }; /* minimum between heartbeats, whatever the coordinator says */
 
-/* ---- The answer ----------------------------------------------------------------------------- */
+/* ---- The response --------------------------------------------------------------------------- */
 
 static bool keep_assignment(struct krc_membership *member,
                             const struct krc_consumer_group_heartbeat_response *r)
@@ -41,7 +39,8 @@ static enum krc_answer_action accept(struct krc_membership *member,
     return KRC_ANSWER_FINAL;
 }
 
-/* The previous static member did not leave, so we wait until its session times out. */
+/* Waits for the session of the previous static member to time out, because that member did not
+ * leave. */
 static enum krc_answer_action wait_for_predecessor(struct krc_membership *member)
 {
     char text[200];
@@ -85,8 +84,9 @@ static enum krc_answer_action heard(struct krc_request *request, const struct kr
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
-/* They may be resolved and read before the answer comes.  The coordinator gives a partition that is
- * not listed to another member at once. */
+/* Lists the assigned partitions whose topics are not resolved yet as owned.  They may be resolved
+ * and read before the response arrives, and the coordinator gives an unlisted partition to another
+ * member at once. */
 static void put_unresolved(struct krc_membership *member,
                            struct krc_consumer_group_heartbeat_request *r, int32_t *partitions)
 {
@@ -146,8 +146,8 @@ static void invent_id(struct krc_membership *member)
     member->member_id = strdup(id);
 }
 
-/* Brokers admit no member without topics.  After joining, new topics are added with new
- * metadata. */
+/* Returns whether the member has the topics that a heartbeat needs.  Brokers admit no member
+ * without topics.  After joining, new topics are added with new metadata. */
 static bool has_topics(struct krc_membership *member)
 {
     if (member->epoch == KRC_MEMBER_JOINS)

@@ -1,6 +1,6 @@
 /*
  * The group protocol of KIP-848 (group.protocol=consumer): heartbeats report our state, and their
- * answers bring the assignment.
+ * responses bring the assignment.
  */
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_CONSUMER_PROTOCOL_H
 #define KRC_KAFKA_CLUSTER_MEMBERSHIP_CONSUMER_PROTOCOL_H

@@ -1,12 +1,10 @@
-/*
- * Builds OffsetCommit requests, and decides what follows from the answers.
- */
+/* Builds OffsetCommit requests, and decides what follows from the responses. */
 #include "kafka/cluster/membership/group_commit.h"
 
 #include "base/index.h"
 #include "kafka/protocol/rights.h"
 
-/* ---- The answer ----------------------------------------------------------------------------- */
+/* ---- The response --------------------------------------------------------------------------- */
 
 static bool still_owned(const struct krc_group_commit *commit)
 {
@@ -23,8 +21,9 @@ static bool still_owned(const struct krc_group_commit *commit)
     return true;
 }
 
-/* The coordinator may be one generation ahead, and we may keep our partitions in it.  Then we
- * commit again with the new generation. */
+/* Returns whether the error code means that our generation is not the current one.  The coordinator
+ * may be one generation ahead, and we may keep our partitions in it.  Then we commit again with the
+ * new generation. */
 static bool is_of_another_generation(int16_t code)
 {
     return code == KRC_KAFKA_ILLEGAL_GENERATION || code == KRC_KAFKA_STALE_MEMBER_EPOCH ||
@@ -37,7 +36,7 @@ static bool is_fenced(int16_t code)
            code == KRC_KAFKA_FENCED_MEMBER_EPOCH || code == KRC_KAFKA_GROUP_ID_NOT_FOUND;
 }
 
-/* Whether a newer generation of ours is possible. */
+/* Returns whether the member has, or may soon get, a newer generation than the commit used. */
 static bool may_catch_up(const struct krc_group_commit *commit, int16_t code)
 {
     const struct krc_membership *member = commit->member;
@@ -45,7 +44,7 @@ static bool may_catch_up(const struct krc_group_commit *commit, int16_t code)
            member->state == KRC_MEMBER_JOINING || member->state == KRC_MEMBER_SYNCING;
 }
 
-/* The topic may have been recreated. */
+/* Returns whether the error code says that the topic is unknown.  It may have been recreated. */
 static bool is_gone(int16_t code)
 {
     return code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
@@ -72,7 +71,7 @@ static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_
     return krc_request_action(&commit->request, code);
 }
 
-/* Incomplete if memory runs out. */
+/* Indexes the entries by partition.  The index is incomplete if memory runs out. */
 static struct krc_index index_entries(const struct krc_group_commit *commit)
 {
     struct krc_index index = {0};
@@ -99,7 +98,7 @@ static struct krc_commit_entry *entry_of(const struct krc_group_commit *commit,
     return NULL;
 }
 
-/* The result of all entries: a retriable error before a final one. */
+/* Combines the error codes of two entries.  A retriable error takes precedence over a final one. */
 static int16_t worse(int16_t a, int16_t b)
 {
     if (a == 0 || b == 0)
@@ -111,7 +110,7 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
                             const struct krc_offset_commit_response *r, int16_t version)
 {
     struct krc_index index = index_entries(commit);
-    for (size_t i = 0; i < commit->count; i++) /* for entries that the answer lacks */
+    for (size_t i = 0; i < commit->count; i++) /* for entries that the response lacks */
         if (!commit->entries[i].is_dropped)
             commit->entries[i].error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     for (int32_t t = 0; t < r->topic_count; t++) {
@@ -214,15 +213,16 @@ static bool put_entries(struct krc_group_commit *commit)
     return true;
 }
 
-/* If only the coordinator lacks the topic, it may just lag. */
+/* Returns whether the entry's topic was deleted.  The coordinator's error alone is not proof,
+ * because its metadata may lag. */
 static bool is_deleted(const struct krc_commit_entry *entry, const struct krc_uuid *id)
 {
     return krc_uuid_differs(id, &entry->topic->id) ||
            (is_gone(entry->error_code) && krc_topic_is_gone(entry->topic));
 }
 
-/* Before version 10, the next topic of the same name would accept the offsets of a deleted one.
- * True: nothing is left to send. */
+/* Removes deleted topics from the request.  Before version 10, a new topic of the same name would
+ * accept the deleted topic's offsets.  Returns true if nothing is left to send. */
 static bool drop_deleted(struct krc_request *request)
 {
     struct krc_group_commit *commit = request->arg;
@@ -245,7 +245,7 @@ static bool drop_deleted(struct krc_request *request)
     return kept == 0;
 }
 
-/* From version 10 on, topics are named by id. */
+/* Returns whether every topic has an id, which version 10 and later require. */
 static bool all_have_ids(const struct krc_group_commit *commit)
 {
     for (size_t i = 0; i < commit->count; i++)
@@ -254,7 +254,7 @@ static bool all_have_ids(const struct krc_group_commit *commit)
     return true;
 }
 
-/* Copies the member id, which may change before the answer. */
+/* Copies the member id, which may change before the response. */
 static bool put_member(struct krc_group_commit *commit)
 {
     const struct krc_membership *member = commit->member;

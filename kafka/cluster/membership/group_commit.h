@@ -1,6 +1,6 @@
 /*
- * OffsetCommit, by a member of the group, or without a membership, which works only while the group
- * has no members.
+ * Commits offsets with OffsetCommit, either as a member of the group or without a membership.  The
+ * latter works only while the group has no members.
  */
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_GROUP_COMMIT_H
 #define KRC_KAFKA_CLUSTER_MEMBERSHIP_GROUP_COMMIT_H
@@ -13,8 +13,8 @@ struct krc_commit_entry {
     int64_t offset;
     int32_t epoch;             /* leader epoch of the previous record; -1: unknown */
     struct krc_bytes metadata; /* all zero: "" */
-    bool is_unowned;           /* the member commits it although it does not own it */
-    int16_t error_code;        /* in the answer */
+    bool is_unowned;           /* commit the partition although the member does not own it */
+    int16_t error_code;        /* in the response */
     bool is_dropped;           /* its topic was deleted, so it is no longer sent */
     bool may_arrive;           /* krc_client_commit_one: the request was sent */
 };
@@ -30,22 +30,25 @@ struct krc_group_commit {
     struct krc_request request; /* DONE: see krc_group_commit_begin */
     struct krc_offset_commit_request body;
     struct krc_arena arena;
-    uint64_t losses;  /* of the member when the commit started */
-    bool has_dropped; /* some entries */
-    bool is_answered; /* else the error codes of the entries mean nothing */
+    uint64_t losses;  /* member->losses when the commit started */
+    bool has_dropped; /* some entries were dropped */
+    bool is_answered; /* if false, the error codes of the entries mean nothing */
 };
 
-/* Starts a commit.  Set the first fields up to `once`; the others are zero.  The request's `rc`:
- * KRC_E_FENCED: we are not a member any more, or lost one of the partitions, and the commit may
- * have happened; KRC_E_REFUSED: an entry has an error code; KRC_E_IO: `once`, and the answer was
- * lost. */
+/*
+ * Starts a commit.  Set the fields up to `once`, and zero the others.
+ *
+ * The result is in `request.rc`.  KRC_E_FENCED means that we are no longer a member, or have lost
+ * one of the partitions; the commit may still have happened.  KRC_E_REFUSED means that an entry has
+ * an error code.  KRC_E_IO means that `once` is set and the response was lost.
+ */
 int krc_group_commit_begin(struct krc_group_commit *commit, struct krc_requests *requests,
                            krc_error *error) KRC_MUST_USE;
 
-/* Cancels it if needed, and frees it. */
+/* Cancels the commit if needed, and frees it. */
 void krc_group_commit_end(struct krc_group_commit *commit);
 
-/* Explains why it failed; returns the error code. */
+/* Explains why the commit failed; returns the error code. */
 int krc_group_commit_explain(const struct krc_group_commit *commit, krc_error *error);
 
 #endif

@@ -13,7 +13,7 @@ enum {
 
 /* ---- Members -------------------------------------------------------------------------------- */
 
-/* Null stays null. */
+/* Copies the bytes into the plan's arena.  A null value stays null. */
 static int copy(struct krc_leader_plan *leader_plan, struct krc_bytes *bytes, krc_error *error)
 {
     if (bytes->data == NULL)
@@ -61,7 +61,8 @@ static int gather_topics(struct krc_leader_plan *leader_plan, krc_error *error)
     return KRC_OK;
 }
 
-/* Other members may subscribe to topics that we do not. */
+/* Requests metadata for all topics of the group.  Other members may subscribe to topics that we do
+ * not. */
 static int want_topics(const struct krc_leader_plan *leader_plan, struct krc_metadata *metadata,
                        krc_error *error)
 {
@@ -109,7 +110,8 @@ void krc_leader_plan_free(struct krc_leader_plan *leader_plan)
 
 /* ---- The plan ------------------------------------------------------------------------------- */
 
-/* Returns 0 for missing and invalid topics; -1: no metadata yet. */
+/* Returns the topic's partition count: 0 if the topic is missing or invalid, and -1 if it has no
+ * metadata yet. */
 static int32_t partitions_of(const struct krc_metadata *metadata, struct krc_bytes name)
 {
     if (!krc_is_topic_name(name.data, name.len))

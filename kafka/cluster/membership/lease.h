@@ -1,10 +1,11 @@
 /*
  * How long a member may rely on its partitions without hearing from the coordinator.
  *
- * The coordinator begins a session anew when a request arrives, so it lasts at least from the time
- * at which a confirmed request was sent.  After that, the member is in doubt, and delivers nothing.
- * It gives its partitions up only if a request has also gone unanswered for a while: the application
- * may just have been away, and under KIP-848 the broker's session may be longer than ours.
+ * The coordinator restarts the session timeout when a request arrives, so the session lasts at
+ * least one timeout from the time at which a confirmed request was sent.  After that, the member is
+ * in doubt, and delivers nothing.  It gives its partitions up only if a request has also gone
+ * unanswered for a while: the application may simply not have called krc, and under KIP-848 the
+ * broker's session may be longer than ours.
  */
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_LEASE_H
 #define KRC_KAFKA_CLUSTER_MEMBERSHIP_LEASE_H
@@ -15,7 +16,7 @@
 struct krc_lease {
     int64_t session_ms;
     int64_t renewed_ms;
-    int64_t asked_ms; /* of the first request since then; INT64_MAX: none */
+    int64_t asked_ms; /* when the first request after the renewal began; INT64_MAX: none */
 };
 
 static inline void krc_lease_renew(struct krc_lease *lease, int64_t from_ms)
@@ -35,8 +36,9 @@ static inline int64_t krc_lease_end_ms(const struct krc_lease *lease)
     return lease->renewed_ms + lease->session_ms;
 }
 
-/* A request that waits for a connection needs several turns of the loop, and a slow handler would
- * leave it one for each batch.  So it gets the second half of the session. */
+/* Returns whether the member must stop delivering records.  A request that waits for a connection
+ * needs several iterations of the event loop, and a slow handler would allow only one iteration per
+ * batch.  So while a request is unsent, delivery stops after half of the session. */
 static inline bool krc_lease_is_in_doubt(const struct krc_lease *lease, bool is_sent,
                                          int64_t now_ms)
 {
@@ -44,7 +46,7 @@ static inline bool krc_lease_is_in_doubt(const struct krc_lease *lease, bool is_
     return now_ms >= krc_lease_end_ms(lease) - (is_unsent ? lease->session_ms / 2 : 0);
 }
 
-/* When to give up; INT64_MAX: nothing was asked yet. */
+/* Returns when to give up the partitions, or INT64_MAX if no request was made since the renewal. */
 static inline int64_t krc_lease_expiry_ms(const struct krc_lease *lease)
 {
     if (lease->asked_ms == INT64_MAX)

@@ -3,7 +3,7 @@
  */
 #include "kafka/cluster/membership/leave.h"
 
-/* An unknown member has left already. */
+/* Treats an unknown member or group as success, because the member has already left. */
 static enum krc_answer_action action_for(struct krc_request *request, int16_t code)
 {
     if (code == KRC_KAFKA_UNKNOWN_MEMBER_ID || code == KRC_KAFKA_GROUP_ID_NOT_FOUND)

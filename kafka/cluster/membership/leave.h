@@ -1,5 +1,5 @@
 /*
- * The request to leave a group, for ourselves or for a member that died.  After the answer, the
+ * The request to leave a group, for ourselves or for a member that died.  After the response, the
  * coordinator rejects delayed requests of that member.
  */
 #ifndef KRC_KAFKA_CLUSTER_MEMBERSHIP_LEAVE_H

@@ -19,7 +19,8 @@ bool krc_member_has_any(const struct krc_membership *member, enum krc_owned_phas
     return false;
 }
 
-/* Partitions that were not confirmed are removed at once. */
+/* Moves all owned partitions to `phase`.  LOST partitions stay LOST, and unconfirmed partitions are
+ * removed at once. */
 static void release_all(struct krc_membership *member, enum krc_owned_phase phase)
 {
     for (size_t i = member->owned_count; i-- > 0;) {
@@ -70,7 +71,7 @@ static void heartbeat(struct krc_membership *member)
         krc_member_heartbeat_consumer(member);
 }
 
-/* Whether backoff delays the next request.  make_request sends it later. */
+/* Returns whether backoff delays the next request. make_request sends it later. */
 static bool must_wait(struct krc_membership *member)
 {
     if (!krc_backoff_waits(member->link, &member->backoff))
@@ -99,7 +100,8 @@ static void rejoin(struct krc_membership *member)
     join(member);
 }
 
-/* Kafka never answers the SyncGroup of a member that it removes, and reads nothing more from that
+/* Drops the request in flight, and closes its connection if it is a SyncGroup.  Kafka never
+ * responds to the SyncGroup of a member that it removes, and reads nothing more from that
  * connection. */
 static void abandon_request(struct krc_membership *member)
 {
@@ -120,8 +122,8 @@ static void drop_all(struct krc_membership *member)
     member->losses++;
 }
 
-/* A static member of a classic group does not leave: its partitions stay reserved until the session
- * times out. */
+/* Sends the request to leave the group.  A static member of a classic group does not leave: its
+ * partitions stay reserved until the session times out. */
 static void leave_group(struct krc_membership *member)
 {
     const struct krc_member_settings *settings = &member->settings;
@@ -138,8 +140,9 @@ static void leave_group(struct krc_membership *member)
                                  .member_id = member->leaving_id,
                                  .instance_id = is_static ? settings->instance_id : NULL};
     krc_leave_group_put(&member->leaving);
-    member->leaving.request.resend = KRC_RESEND_NEVER; /* else the session times out */
-    if (!settings->is_classic) /* after heartbeats, which would make us join again */
+    member->leaving.request.resend = KRC_RESEND_NEVER; /* if it is lost, the session times out */
+    /* Use the heartbeats' connection: a heartbeat that arrived later would make us join again. */
+    if (!settings->is_classic)
         member->leaving.request.purpose = KRC_FOR_GROUP;
     krc_request_begin(member->requests, &member->leaving.request);
 }
@@ -153,7 +156,7 @@ static void leave(struct krc_membership *member)
 static void perform(struct krc_membership *member, enum krc_member_doing doing)
 {
     switch (doing) {
-    case KRC_MEMBER_DO_nothing: /* answers of an earlier state are ignored */
+    case KRC_MEMBER_DO_nothing: /* ignore responses that belong to an earlier state */
     case KRC_MEMBER_DO_go_on:
         return;
     case KRC_MEMBER_DO_join:
@@ -183,7 +186,8 @@ static void perform(struct krc_membership *member, enum krc_member_doing doing)
     }
 }
 
-/* Rejoining may fail the same way again.  Only a successful heartbeat ends the backoff. */
+/* Returns whether this transition is a rejoin, which needs a backoff because it may fail in the
+ * same way again.  Only a successful heartbeat ends the backoff. */
 static bool joins_again(enum krc_member_event event, enum krc_member_doing doing)
 {
     return event != KRC_MEMBER_ON_JOIN && event != KRC_MEMBER_ON_NAMED &&
@@ -209,7 +213,7 @@ static void step(struct krc_membership *member, enum krc_member_event event)
     member->has_new_assignment |= doing == KRC_MEMBER_DO_reconcile && member->state != before;
 }
 
-/* The event that follows when all partitions are released; _EVENT_COUNT: none. */
+/* Returns the event that follows when all partitions are released; _EVENT_COUNT: none. */
 static enum krc_member_event what_follows(const struct krc_membership *member)
 {
     switch (member->state) {
@@ -248,13 +252,15 @@ static void note_calm(struct krc_membership *member, enum krc_member_state befor
         krc_backoff_clear(&member->backoff);
 }
 
-/* The coordinator keeps a member while it delays its JoinGroup or SyncGroup. */
+/* Returns whether the coordinator may delay the request, as with JoinGroup and SyncGroup.  The
+ * member's session does not expire during the delay. */
 static bool is_delayed(const struct krc_request *request)
 {
     return request->wait_ms > 0;
 }
 
-/* The response may have waited long for the application, so its own time says nothing. */
+/* Renews the lease after a response.  The current time cannot be used, because the response may
+ * have waited long for the application to call krc. */
 static void renew_lease(struct krc_membership *member, enum krc_member_event event)
 {
     const struct krc_request *request = &member->request;
@@ -264,7 +270,7 @@ static void renew_lease(struct krc_membership *member, enum krc_member_event eve
     member->next_heartbeat_ms = member->lease.renewed_ms + member->interval_ms;
 }
 
-/* Raises the event of the answer, or schedules a retry. */
+/* Raises the event of the response, or schedules a retry. */
 static void take_answer(struct krc_membership *member)
 {
     struct krc_request *request = &member->request;
@@ -324,8 +330,8 @@ static bool may_share(const struct krc_membership *member)
     return member->state == KRC_MEMBER_STABLE || member->state == KRC_MEMBER_YIELDING;
 }
 
-/* New metadata may have assigned topics that were missing, more topics that match patterns, and,
- * for the leader of a classic group, reasons for a new assignment. */
+/* Reacts to new metadata.  It may resolve assigned topics that were missing, add topics that match
+ * patterns, or require the leader of a classic group to make a new assignment. */
 static void follow_metadata(struct krc_membership *member)
 {
     uint64_t generation = member->metadata->generation;
@@ -529,6 +535,7 @@ void krc_member_sweep(struct krc_membership *member)
     if (member->owned_count == before)
         return;
     on(member, what_follows(member));
+    /* A released partition may have been assigned to us again. */
     if (may_share(member) && member->assigned_count > member->owned_count)
-        on(member, krc_member_check_assignment(member)); /* it may be assigned to us again */
+        on(member, krc_member_check_assignment(member));
 }

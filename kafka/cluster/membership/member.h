@@ -1,9 +1,9 @@
 /*
  * Our membership in a consumer group: which partitions the group assigns to us, and revokes.
  *
- * Answers of the coordinator and calls of the application become events of a state machine
- * (kafka/groups/membership.h), whose actions are performed here.  One request is in flight at a time: to
- * join, to sync, or a heartbeat.
+ * Responses from the coordinator and calls of the application become events of a state machine
+ * (kafka/groups/membership.h), whose actions are performed here.  One request is in flight at a
+ * time: to join, to sync, or a heartbeat.
  *
  *   member.c             the state machine and the clock
  *   assigned.c           assignments, and the partitions that we own
@@ -27,14 +27,15 @@
 #include "kafka/cluster/membership/trouble.h"
 #include "kafka/cluster/membership/unassigned.h"
 
-/* `settings` and what they point to must stay valid.  Add topics with krc_member_subscribe. */
+/* Creates a member.  `settings` and what they point to must stay valid.  Add topics with
+ * krc_member_subscribe. */
 int krc_member_open(struct krc_membership **member, struct krc_requests *requests,
                     const struct krc_member_settings *settings, krc_error *error) KRC_MUST_USE;
 
-/* Frees it and sets it to NULL, without leaving the group (krc_member_leave). */
+/* Frees the member and sets `*member` to NULL, without leaving the group (krc_member_leave). */
 void krc_member_close(struct krc_membership **member);
 
-/* NULL, or the law that does not hold (base/check.h). */
+/* Returns the invariant that is violated, or NULL if all invariants hold (base/check.h). */
 const char *krc_member_check(const struct krc_membership *member);
 
 /* Joins the group, also after leaving it.  Subscribe to topics first. */
@@ -45,17 +46,17 @@ void krc_member_join(struct krc_membership *member);
 void krc_member_leave(struct krc_membership *member);
 bool krc_member_has_left(const struct krc_membership *member);
 
-/* Another request than a heartbeat was answered that we are not a member (`error_code`), or we
- * act as if.  All owned partitions are LOST, and we join as a new member, except if another
- * member uses our group.instance.id. */
+/* Treats the member as fenced: a request other than a heartbeat has failed with `error_code`, which
+ * says that we are not a member, or the caller wants the same effect.  All owned partitions are
+ * LOST, and we join as a new member, unless another member uses our group.instance.id. */
 void krc_member_fenced(struct krc_membership *member, int16_t error_code);
 
-/* The application polled, which max.poll.interval.ms requires. */
+/* Records that the application has polled, as max.poll.interval.ms requires. */
 void krc_member_polled(struct krc_membership *member);
 
 bool krc_member_has_any(const struct krc_membership *member, enum krc_owned_phase phase);
 
-/* Whether a rebalance begins by revoking all partitions. */
+/* Returns whether a rebalance begins by revoking all partitions. */
 bool krc_member_is_eager(const struct krc_membership *member);
 
 void krc_member_confirm(struct krc_owned_partition *owned);
@@ -67,7 +68,8 @@ void krc_member_sweep(struct krc_membership *member);
 /* Sends the next heartbeat now, because the coordinator has changes for us. */
 void krc_member_heartbeat_now(struct krc_membership *member);
 
-/* Whether others may own its partitions by now.  It should deliver nothing until it knows. */
+/* Returns whether other members may own this member's partitions by now.  No records should be
+ * delivered until that is settled. */
 bool krc_member_is_in_doubt(const struct krc_membership *member);
 
 #endif

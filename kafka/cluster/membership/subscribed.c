@@ -8,7 +8,7 @@
 #include "base/names.h"
 #include "base/vec.h"
 
-/* The index of a topic, or where to insert it. */
+/* Returns the index of a topic, or where to insert it. */
 static size_t place_of(const struct krc_membership *member, const char *topic, bool *found)
 {
     size_t at = 0, end = member->topic_count;
@@ -103,7 +103,7 @@ static int add_found(void *member, struct krc_topic *topic, int32_t partition, b
     return partition == 0 ? add_topic(member, topic->name, error) : KRC_OK;
 }
 
-/* Without memory, a topic is added by a later call. */
+/* If memory runs out, a later call adds the topic. */
 void krc_member_find_topics(struct krc_membership *member)
 {
     for (size_t i = 0; i < member->pattern_count; i++)

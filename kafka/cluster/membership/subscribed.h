@@ -11,15 +11,15 @@
 int krc_member_subscribe(struct krc_membership *member, const char *topic,
                          krc_error *error) KRC_MUST_USE;
 
-/* Replaces all subscriptions, or, after an error, none. */
+/* Replaces all subscriptions.  On error, they stay unchanged. */
 int krc_member_set_topics(struct krc_membership *member, const char *const *topics, size_t count,
                           krc_error *error) KRC_MUST_USE;
 
 void krc_member_unsubscribe(struct krc_membership *member);
 bool krc_member_is_subscribed(const struct krc_membership *member, struct krc_bytes name);
 
-/* Whether metadata has all topics that patterns need.  Then krc_member_find_topics adds matching
- * topics.  Deleted topics stay subscribed. */
+/* Returns whether the metadata has the topic list that patterns need.  Once it does,
+ * krc_member_find_topics adds the matching topics.  Deleted topics stay subscribed. */
 bool krc_member_knows_topics(const struct krc_membership *member);
 void krc_member_find_topics(struct krc_membership *member);
 

@@ -35,7 +35,7 @@ int krc_member_explain(const struct krc_membership *member, krc_error *error)
                         explain_refusal(member, error), error);
 }
 
-/* Otherwise the application would not know why it lost its partitions. */
+/* Reports a late poll once, so that the application knows why it lost its partitions. */
 void krc_member_note_late(struct krc_membership *member)
 {
     char text[200];

@@ -6,7 +6,7 @@
 
 #include "kafka/cluster/membership/assigned.h"
 
-/* REFUSED: explains why. */
+/* Explains why the member is in state REFUSED. */
 int krc_member_explain(const struct krc_membership *member, krc_error *error);
 
 void krc_member_note_late(struct krc_membership *member);

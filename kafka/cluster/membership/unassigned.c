@@ -6,7 +6,8 @@
 #include "kafka/cluster/membership/leader_plan.h"
 #include "kafka/cluster/membership/subscribed.h"
 
-/* A leader knows the topics of all members. */
+/* Counts the partitions of the subscribed topics.  The group leader counts the topics of all
+ * members. */
 static int64_t count_subscribed(const struct krc_membership *member)
 {
     const struct krc_leader_plan *plan = member->leader_plan;
@@ -36,7 +37,8 @@ static int64_t count_assigned(const struct krc_membership *member, struct krc_by
     return count;
 }
 
-/* A group that is not stable has no assignments, and is rebalancing already. */
+/* Handles the DescribeGroups response.  A group that is not stable has no assignments, and is
+ * rebalancing already. */
 static enum krc_answer_action described(struct krc_request *request,
                                         const struct krc_answer *answer, int16_t *code)
 {
