@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- The answer ----------------------------------------------------------------------------- */
+/* ---- The response --------------------------------------------------------------------------- */
 
-/* False: out of memory. */
+/* Copies the commit's metadata if the query asks for it.  Returns false if out of memory. */
 static bool take_metadata(const struct krc_partition_query *q, struct krc_bytes text)
 {
     if (q->metadata == NULL)
@@ -75,7 +75,7 @@ static void describe_pending(const struct krc_queries *queries, char *text, size
                  first->topic->name, (int)first->partition, others);
 }
 
-/* Reports why nothing happens. */
+/* Reports that we are waiting for a transaction with pending offsets. */
 static void note_pending(struct krc_queries *queries)
 {
     char text[440];
@@ -89,7 +89,7 @@ static void note_pending(struct krc_queries *queries)
     krc_note(queries->link, KRC_KIND_STALLED, "", text);
 }
 
-/* An error of the whole answer. */
+/* Handles a lost response or a top-level error code. */
 static void take_error(struct krc_query_batch *batch, const char *why, int16_t error_code)
 {
     if (why != NULL || krc_coordinator_moved(error_code))
@@ -119,7 +119,7 @@ static void take(struct krc_query_batch *batch, const struct krc_answer *answer)
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
-/* One entry for each query, so a topic may be repeated. */
+/* Builds the request with one entry for each query, so a topic may be repeated. */
 static const void *put(const struct krc_query_batch *batch)
 {
     struct krc_link *link = batch->queries->link;
@@ -139,7 +139,8 @@ static const void *put(const struct krc_query_batch *batch)
     return request;
 }
 
-/* Topics need an id from version 10 on; require_stable needs version 7. */
+/* Chooses the OffsetFetch version.  Topics need an id from version 10 on; require_stable needs
+ * version 7. */
 static int16_t version_for(const struct krc_query_batch *batch, const struct krc_conn *conn)
 {
     int16_t version = krc_conn_version(conn, &krc_offset_fetch_api);

@@ -1,6 +1,4 @@
-/*
- * Sends FindCoordinator, and replaces coordinators that do not answer.
- */
+/* Sends FindCoordinator, and replaces coordinators that do not respond. */
 #include "kafka/cluster/metadata/coordinator.h"
 
 #include <search.h>
@@ -50,7 +48,7 @@ bool krc_coordinator_moved(int16_t error_code)
            error_code == KRC_KAFKA_COORDINATOR_NOT_AVAILABLE;
 }
 
-/* Reports why nothing happens. */
+/* Reports that the coordinator does not respond, if that has lasted long enough. */
 static void note_silence(struct krc_coordinator *c, const char *why)
 {
     static const char *const kinds[] = {[KRC_GROUP] = "group", [KRC_TRANSACTION] = "transaction"};
@@ -68,7 +66,8 @@ void krc_coordinator_lost(struct krc_coordinator *c, const char *why)
     note_silence(c, why);
 }
 
-/* Requests without an answer are sent to the new coordinator. */
+/* Closes the overdue connections to the previous coordinator, so that unanswered requests go to its
+ * successor. */
 static void leave_silent(struct krc_coordinator *c, int32_t successor)
 {
     struct krc_node *node = krc_node_find(c->all->nodes, c->silent_id);
@@ -100,7 +99,7 @@ static void found(void *arg, const struct krc_answer *answer)
     krc_backoff_fail(c->all->link, &c->backoff);
 }
 
-/* Transactional ids need version 1, which Kafka 0.11 has. */
+/* Sends FindCoordinator.  Transactional ids need version 1, which Kafka 0.11 has. */
 static void find(struct krc_coordinator *c, struct krc_conn *conn)
 {
     struct krc_find_coordinator_request request = {.key = krc_bytes_of(c->key),
@@ -130,7 +129,7 @@ static void look_for(struct krc_coordinator *c, int64_t *next_ms)
     struct krc_conn *any = c->asking > 0 ? krc_another_conn(all->nodes) : krc_any_conn(all->nodes);
     if (any != NULL)
         find(c, any);
-    if (any != NULL && c->asking == 0) /* it was not sent, so no answer wakes the caller */
+    if (any != NULL && c->asking == 0) /* nothing was sent, so no response will wake the caller */
         *next_ms = krc_sooner(*next_ms, c->backoff.not_before_ms);
 }
 
@@ -154,7 +153,8 @@ struct krc_conn *krc_coordinator_conn(struct krc_coordinator *c, enum krc_purpos
     return conn;
 }
 
-/* A slow coordinator may have moved, but its answer may still come. */
+/* Starts a new lookup if the coordinator is slow, because it may have moved.  The connection stays
+ * open, because its response may still arrive. */
 static void leave_if_silent(struct krc_coordinator *c)
 {
     struct krc_node *node = krc_node_find(c->all->nodes, c->node_id);
@@ -173,7 +173,8 @@ static bool any_overdue(const struct krc_nodes *nodes)
     return false;
 }
 
-/* There may be thousands, so they are only visited while a broker is silent. */
+/* There may be thousands of coordinators, so they are visited only while a broker is
+ * unresponsive. */
 int64_t krc_coordinators_tick(struct krc_coordinators *all)
 {
     int64_t next_ms = INT64_MAX;

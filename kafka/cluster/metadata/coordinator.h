@@ -1,6 +1,6 @@
 /*
- * Finds the coordinator of a group or a transactional id (FindCoordinator), again after it moved or
- * was lost.
+ * Finds the coordinator of a group or a transactional id (FindCoordinator), and finds it again
+ * after it has moved or was lost.
  */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_COORDINATOR_H
 #define KRC_KAFKA_CLUSTER_METADATA_COORDINATOR_H
@@ -15,12 +15,12 @@ struct krc_coordinator {
     enum krc_coordinated of;
     const char *key;
     int32_t node_id;   /* -1: unknown */
-    int32_t silent_id; /* the last coordinator if it did not answer; -1 */
+    int32_t silent_id; /* the previous coordinator if it stopped responding; else -1 */
     int asking;        /* requests in flight... */
     int64_t again_ms;  /* ...and when to ask another broker as well */
     struct krc_backoff backoff;
     int16_t error_code;     /* a final error; 0: none */
-    struct krc_stall stall; /* since the first request without an answer */
+    struct krc_stall stall; /* since the first request without a response */
     struct krc_coordinator *next;
 };
 
@@ -28,34 +28,35 @@ struct krc_coordinators {
     struct krc_link *link;
     struct krc_nodes *nodes;
     struct krc_coordinator *list;
-    void *tree;      /* the same, by kind and key; see tsearch(3) */
-    bool has_silent; /* one has a silent_id */
+    void *tree;      /* the same coordinators, by kind and key; see tsearch(3) */
+    bool has_silent; /* some coordinator has a silent_id */
 };
 
-/* The coordinator of a group or transactional id; valid until krc_coordinators_free.  NULL: out of
- * memory. */
+/* Returns the coordinator of a group or transactional id; valid until krc_coordinators_free.  NULL:
+ * out of memory. */
 struct krc_coordinator *krc_coordinator_of(struct krc_coordinators *all, enum krc_coordinated of,
                                            const char *key);
 
-/* A connection to it that can be used now; NULL: not yet, it is being found or connected.
- * `next_ms`: when to try again if nothing arrives before. */
+/* Returns a usable connection to the coordinator, or NULL while the coordinator is being found or
+ * connected to.  `*next_ms` is lowered to the time to try again if nothing arrives first. */
 struct krc_conn *krc_coordinator_conn(struct krc_coordinator *coordinator, enum krc_purpose purpose,
                                       int64_t *next_ms);
 
-/* It moved or cannot be reached (`why`).  Reported if this lasts. */
+/* Forgets the coordinator because it has moved or cannot be reached.  `why` is reported if the
+ * problem persists. */
 void krc_coordinator_lost(struct krc_coordinator *coordinator, const char *why);
 
-/* It answered. */
+/* Records that the coordinator has responded. */
 static inline void krc_coordinator_heard(struct krc_coordinator *coordinator)
 {
     coordinator->stall.note_ms = 0;
     krc_backoff_clear(&coordinator->backoff);
 }
 
-/* Whether an error code means that another broker is the coordinator. */
+/* Returns whether an error code means that another broker is the coordinator. */
 bool krc_coordinator_moved(int16_t error_code);
 
-/* Finds new coordinators to replace those that do not answer. */
+/* Finds new coordinators to replace those that do not respond. */
 int64_t krc_coordinators_tick(struct krc_coordinators *all);
 
 void krc_coordinators_free(struct krc_coordinators *all);

@@ -48,7 +48,8 @@ static bool matches(const struct krc_discovery *d, const struct krc_topic *topic
            (d->pattern == NULL || krc_pattern_matches(d->pattern, topic->name));
 }
 
-/* A topic that has had only temporary errors may have partitions that nobody has listed yet. */
+/* Returns whether the awaited metadata has arrived.  A topic that has had only temporary errors may
+ * have partitions that nobody has listed yet. */
 static bool is_answered(const struct krc_discovery *d)
 {
     if (d->topic == NULL)
@@ -60,7 +61,8 @@ int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg, k
 {
     const struct krc_metadata *metadata = d->metadata;
     uint64_t generation = metadata->generation;
-    bool is_complete = is_answered(d); /* now: `found` may wait, and get newer metadata */
+    /* Check this first, because `found` may wait and receive newer metadata. */
+    bool is_complete = is_answered(d);
     if (generation < d->unseen)
         return KRC_OK;
     if (d->topic != NULL)

@@ -1,10 +1,11 @@
 /*
- * Finds the partitions of a topic, of the topics that match a pattern, or of all topics: first those
- * that exist, then those that are created later.  The consumer's subscriptions, a replay that
- * follows and the patterns of a group member all use it.
+ * Finds the partitions of a topic, of the topics that match a pattern, or of all topics: first
+ * those that exist, then those that are created later.  The consumer's subscriptions, a replay in
+ * follow mode and the patterns of a group member all use it.
  *
- * Each partition is reported once, and once more if its topic is recreated with it.  A run costs
- * nothing until there is new metadata, and then one step for each topic and each new partition.
+ * Each partition is reported once, and once more if its topic is recreated and has that partition
+ * again.  A run costs nothing until there is new metadata, and then one step for each topic and
+ * each new partition.
  */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_DISCOVERY_H
 #define KRC_KAFKA_CLUSTER_METADATA_DISCOVERY_H
@@ -15,23 +16,24 @@
 
 struct krc_discovery {
     struct krc_metadata *metadata;
-    struct krc_topic *topic; /* NULL: all that match... */
-    krc_pattern *pattern;    /* ...this; NULL: all */
-    bool skips_internal;     /* topics, unless one is named */
+    struct krc_topic *topic; /* the named topic; NULL: all topics that match `pattern` */
+    krc_pattern *pattern;    /* NULL matches all topics */
+    bool skips_internal;     /* skip internal topics, unless `topic` is one */
     struct krc_index found;  /* for each topic, how many of its partitions were reported */
     uint64_t unseen;         /* the first generation of the metadata that no run has seen */
-    uint64_t awaited;        /* the first one that can answer the newest request */
-    bool is_current;         /* all that existed at that request was reported */
-    bool was_current;        /* at some time, so whatever is found now is new */
+    uint64_t awaited;        /* the first generation that can satisfy the latest refresh */
+    bool is_current;         /* all partitions that existed at the latest refresh were reported */
+    bool was_current;        /* is_current has been true, so partitions found now are new */
 };
 
-/* `topics`: a valid name, a regular expression with a leading ^ (base/pattern.h), or NULL for all.
- * KRC_E_INVALID: the expression is not valid.  After an error there is nothing to close. */
+/* Starts a discovery.  `topics` is a valid name, a regular expression with a leading ^
+ * (base/pattern.h), or NULL for all topics.  KRC_E_INVALID: the expression is not valid.  After an
+ * error there is nothing to close. */
 int krc_discovery_open(struct krc_discovery *d, struct krc_metadata *metadata, const char *topics,
                        bool skips_internal, krc_error *error) KRC_MUST_USE;
 void krc_discovery_close(struct krc_discovery *d);
 
-/* Requests metadata, because what there is may be minutes old. */
+/* Requests new metadata, because the cached metadata may be minutes old. */
 void krc_discovery_refresh(struct krc_discovery *d);
 
 /* Lets the next run with new metadata report all partitions again. */
@@ -40,8 +42,9 @@ static inline void krc_discovery_forget(struct krc_discovery *d)
     krc_index_free(&d->found);
 }
 
-/* Reports partitions that were not reported yet; `is_new`: it was created after the first ones.
- * After an error the next run may repeat some. */
+/* krc_discovery_run calls `found` for each partition that was not reported yet.  `is_new` means
+ * that the partition was created after the initial discovery.  After an error, the next run may
+ * report some partitions again. */
 typedef int krc_found_fn(void *arg, struct krc_topic *topic, int32_t partition, bool is_new,
                          krc_error *error);
 int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg,

@@ -20,7 +20,7 @@ static void keep(struct krc_topic *topic, const struct krc_described_partition *
         krc_replicas_set(&topic->replicas, &p->replicas, &lists);
 }
 
-/* A cursor that does not advance would repeat the same page for ever. */
+/* Returns whether the cursor advances.  Otherwise we would request the same page forever. */
 static bool leads_on(const struct krc_eligible_leaders *d, const struct krc_topic_cursor *next)
 {
     int order = krc_bytes_compare(next->topic, krc_bytes_of(d->topic));

@@ -7,7 +7,7 @@
 #include "kafka/cluster/metadata/request.h"
 
 struct krc_eligible_leaders {
-    struct krc_request request; /* for the next page of the answer */
+    struct krc_request request; /* for the next page of the response */
     struct krc_describe_topic_partitions_request body;
     struct krc_arena arena;
     struct krc_metadata *metadata;

@@ -1,6 +1,6 @@
 /*
- * What to do about the error code of a partition in an answer.  The same as Kafka's Java consumer;
- * offsets/reset_policy.c handles RESET.
+ * Maps the error code of a partition in a response to an action.  The actions are the same as in
+ * Kafka's Java consumer; offsets/reset_policy.c handles RESET.
  */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_ERROR_ACTION_H
 #define KRC_KAFKA_CLUSTER_METADATA_ERROR_ACTION_H
@@ -10,8 +10,8 @@
 enum krc_error_action {
     KRC_DO_TAKE,    /* no error */
     KRC_DO_RETRY,   /* retry after backoff */
-    KRC_DO_REFRESH, /* the same, with newer metadata */
-    KRC_DO_REOPEN,  /* the same, in a new fetch session */
+    KRC_DO_REFRESH, /* retry with newer metadata */
+    KRC_DO_REOPEN,  /* like REFRESH, but in a new fetch session */
     KRC_DO_RESET,   /* the offset is out of range */
     KRC_DO_NONE,    /* there is no such offset */
     KRC_DO_STOP,    /* a final error */

@@ -1,12 +1,10 @@
-/*
- * Metadata requests, and their answers, which update the topics and the brokers.
- */
+/* Metadata requests, and their responses, which update the topics and the brokers. */
 #include "kafka/cluster/metadata/metadata.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
-/* ---- Answers -------------------------------------------------------------------------------- */
+/* ---- Responses ------------------------------------------------------------------------------ */
 
 static void set_leader(struct krc_metadata *metadata, struct krc_topic *topic, int32_t index,
                        int32_t leader_id, int32_t leader_epoch)
@@ -79,7 +77,7 @@ static bool grow(struct krc_topic *topic, int32_t count)
     return true;
 }
 
-/* The leader epochs of a recreated topic start again. */
+/* Forgets the leaders of a recreated topic, whose leader epochs start over. */
 static void forget_leaders(struct krc_metadata *metadata, struct krc_topic *topic)
 {
     for (int32_t i = 0; i < topic->partition_count; i++)
@@ -87,7 +85,7 @@ static void forget_leaders(struct krc_metadata *metadata, struct krc_topic *topi
     topic->cleanup = KRC_CLEANUP_UNKNOWN;
 }
 
-/* Brokers may lag: an answer with an older leader epoch is ignored. */
+/* Updates a partition.  Brokers may lag, so a response with an older leader epoch is ignored. */
 static void take_partition(struct krc_metadata *metadata, struct krc_topic *topic,
                            const struct krc_metadata_partition *from, int16_t version)
 {
@@ -100,7 +98,8 @@ static void take_partition(struct krc_metadata *metadata, struct krc_topic *topi
     set_leader(metadata, topic, from->index, from->leader_id, epoch);
 }
 
-/* Partition indexes must be 0..n-1; otherwise the answer is ignored.  -1: out of memory. */
+/* Returns the topic's partition count.  Partition indexes must be 0..n-1; otherwise the response is
+ * ignored.  -1: out of memory. */
 static int32_t count_partitions(const struct krc_metadata_topic *from, struct krc_arena *arena)
 {
     int32_t count = 0;
@@ -129,7 +128,8 @@ static void take_partitions(struct krc_metadata *metadata, struct krc_topic *top
     squeeze_replicas(topic);
 }
 
-/* A topic was recreated with fewer partitions. */
+/* Marks the partitions that a recreated topic no longer has, and reports any that were being
+ * read. */
 static void note_missing_partitions(struct krc_metadata *metadata, struct krc_topic *topic,
                                     int32_t count)
 {
@@ -147,7 +147,7 @@ static void note_missing_partitions(struct krc_metadata *metadata, struct krc_to
     }
 }
 
-/* NULL: nobody needs it. */
+/* Finds or adds the entry for a topic in the response.  Returns NULL if the topic is not needed. */
 static struct krc_topic *topic_to_take(struct krc_metadata *metadata, struct krc_bytes name)
 {
     if (name.data == NULL || !krc_topic_name_is_valid(metadata, name))
@@ -238,7 +238,7 @@ static void take_brokers(struct krc_metadata *metadata, const struct krc_metadat
             krc_conn_close(nodes->servers[i]->conns[KRC_FOR_REQUESTS], "brokers are known");
 }
 
-/* ---- Asking --------------------------------------------------------------------------------- */
+/* ---- Requests ------------------------------------------------------------------------------- */
 
 static bool is_waited_for(const struct krc_topic *topic)
 {
@@ -250,7 +250,7 @@ static bool is_waited_for(const struct krc_topic *topic)
     return false;
 }
 
-/* An answer with all topics leaves out those that do not exist. */
+/* Marks a topic as missing if a response that lists all topics omits it. */
 static void check_unanswered(const struct krc_metadata *metadata, struct krc_topic *topic)
 {
     topic->is_omitted = metadata->has_all && !metadata->is_partial && !topic->is_answered;
@@ -270,7 +270,7 @@ static void take_cluster_id(struct krc_metadata *metadata, struct krc_bytes id)
     const char *only = metadata->link->settings.only_cluster;
     if (id.data == NULL || metadata->is_other_cluster ||
         krc_bytes_compare(id, krc_bytes_of(metadata->cluster_id)) == 0)
-        return; /* the application may be reading it (krc_cluster_name) */
+        return; /* the application may be reading cluster_id (krc_cluster_name) */
     snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s", (int)id.len,
              (const char *)id.data);
     metadata->is_other_cluster =
@@ -301,8 +301,8 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     metadata->refresh |= waiting || metadata->is_partial;
 }
 
-/* A slow broker's answer must not override a newer one: a topic id that changed back would look
- * like another recreation. */
+/* Handles a Metadata response.  A slow broker's response must not override a newer one: a topic id
+ * that changed back would look like another recreation. */
 static void answered(struct krc_metadata *metadata, const struct krc_answer *answer)
 {
     bool is_useless = answer->rc < 0 || answer->sent_at_ms < metadata->asked_at_ms;
@@ -324,7 +324,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
         return;
     }
     if (response->error_code != 0 || response->broker_count <= 0) {
-        metadata->refresh = true; /* a starting broker answers so */
+        metadata->refresh = true; /* a broker that is starting up responds like this */
         metadata->fault = response->error_code != 0 ? krc_kafka_error_text(response->error_code)
                                                     : "a broker returned metadata without brokers";
         krc_backoff_fail(metadata->link, &metadata->backoff);
@@ -338,7 +338,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
     metadata->asked_at_ms = answer->sent_at_ms;
-    int32_t node_id = answer->node->id; /* the answer may remove the node */
+    int32_t node_id = answer->node->id; /* the response may remove the node */
     take_metadata(metadata, response);
     struct krc_node *from = krc_node_find(metadata->nodes, node_id);
     if (from != NULL && !metadata->is_partial)
@@ -385,7 +385,7 @@ static void ask(struct krc_metadata *metadata, struct krc_conn *conn)
         request.topic_count = -1;
     else
         rc = fill_names(metadata, &request);
-    metadata->refresh = false; /* set again by whatever contradicts the answer */
+    metadata->refresh = false; /* set again by whatever contradicts the response */
     metadata->failures = metadata->link->failures;
     metadata->asking++;
     metadata->again_ms = metadata->link->now_ms + KRC_CONN_PATIENCE_MS;
@@ -397,7 +397,7 @@ static void ask(struct krc_metadata *metadata, struct krc_conn *conn)
         answered(metadata, &(struct krc_answer){.rc = rc, .why = error.message});
 }
 
-/* All known brokers are in backoff, so only the bootstrap servers may help. */
+/* Returns whether all known brokers are in backoff, so that only the bootstrap servers can help. */
 static bool all_lost(const struct krc_nodes *nodes)
 {
     for (size_t i = 0; i < nodes->count; i++) {
@@ -417,7 +417,7 @@ static bool must_rebootstrap(const struct krc_metadata *metadata)
                                               metadata->link->settings.rebootstrap_trigger_ms));
 }
 
-/* Asks another broker while one is slow. */
+/* Asks another broker while the first is slow to respond. */
 static int64_t ask_another(struct krc_metadata *metadata)
 {
     if (metadata->link->now_ms < metadata->again_ms)
@@ -477,7 +477,7 @@ int64_t krc_metadata_tick(struct krc_metadata *metadata)
     return INT64_MAX; /* connections have their own deadlines */
 }
 
-/* ---- What is wrong -------------------------------------------------------------------------- */
+/* ---- Error reporting ------------------------------------------------------------------------ */
 
 static void look_for_topics(const struct krc_metadata *metadata, struct krc_look *look)
 {

@@ -40,7 +40,8 @@ static void act_on_error(struct krc_queries *queries, struct krc_partition_query
     }
 }
 
-/* A log always has a start and an end; only a time may have no offset. */
+/* Returns whether the response lacks an offset that must exist.  A log always has a start and an
+ * end; only a timestamp lookup may find no offset. */
 static bool is_no_answer(const struct krc_partition_query *q, int64_t offset,
                          enum krc_error_action action)
 {
@@ -49,8 +50,8 @@ static bool is_no_answer(const struct krc_partition_query *q, int64_t offset,
            (action == KRC_DO_NONE || (action == KRC_DO_TAKE && offset < 0));
 }
 
-/* The leader knows less than the reader.  Either the log has lost records, or the broker does not
- * know yet that it was replaced. */
+/* Returns whether the leader is behind the reader.  If so, either the log has lost records, or the
+ * broker does not know yet that it was replaced. */
 static bool is_behind(const struct krc_partition_query *q, int64_t offset)
 {
     if (q->type == KRC_QUERY_EPOCH_END)
@@ -208,7 +209,8 @@ static enum krc_cleanup cleanup_of(const struct krc_config_result *result)
     return KRC_CLEANUP_REFUSED;
 }
 
-/* The answer is for the whole topic, whichever partition asked. */
+/* Handles the DescribeConfigs response.  The response is for the whole topic, whichever partition
+ * asked. */
 static void take_cleanups(struct krc_query_batch *batch, const struct krc_answer *answer)
 {
     const struct krc_describe_configs_response *r = answer->response;

@@ -1,6 +1,4 @@
-/*
- * The kinds of queries for leaders and for any broker (queries.h).
- */
+/* The ListOffsets, OffsetForLeaderEpoch and DescribeConfigs queries (queries.h). */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_PARTITION_QUERY_H
 #define KRC_KAFKA_CLUSTER_METADATA_PARTITION_QUERY_H
 

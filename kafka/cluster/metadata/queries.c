@@ -124,7 +124,7 @@ struct krc_partition_query *krc_query_batch_find(const struct krc_query_batch *b
     return found == NULL || (*found)->state != KRC_QUERY_SENT ? NULL : *found;
 }
 
-/* Without memory no query is found, and all are resent. */
+/* Builds `sorted` for lookups.  If memory runs out, no query is found, and all are resent. */
 static void index_batch(struct krc_query_batch *batch)
 {
     struct krc_arena *arena = &batch->queries->link->arena;
@@ -158,7 +158,7 @@ static void answered(void *arg, const struct krc_answer *answer)
 
 /* ---- Sending --------------------------------------------------------------------------------  */
 
-/* NULL: no connection can be used now.  Not for COMMITTED. */
+/* Returns the connection for a query other than COMMITTED, or NULL if it is not usable now. */
 static struct krc_conn *conn_for(struct krc_queries *queries, const struct krc_partition_query *q)
 {
     if (q->type == KRC_QUERY_CLEANUP)
@@ -170,7 +170,8 @@ static struct krc_conn *conn_for(struct krc_queries *queries, const struct krc_p
     return node == NULL ? NULL : krc_node_conn(node, KRC_FOR_REQUESTS);
 }
 
-/* The broker does not support the API.  A reader can do without epochs and cleanup.policy. */
+/* Finishes a query that the broker does not support.  A reader can do without leader epochs and
+ * cleanup.policy; other queries fail. */
 static void finish_unknown(struct krc_partition_query *q)
 {
     if (q->type != KRC_QUERY_EPOCH_END && q->type != KRC_QUERY_CLEANUP) {
@@ -192,8 +193,8 @@ static bool goes_with(struct krc_queries *queries, const struct krc_partition_qu
            (q->type == KRC_QUERY_COMMITTED || conn_for(queries, q) == conn);
 }
 
-/* Moves the open queries that fit the first one into the batch.  A second query about the same
- * partition stays open. */
+/* Moves the open queries that can share a request with `first` into the batch.  A second query
+ * about the same partition stays open. */
 static bool gather(struct krc_query_batch *batch, struct krc_partition_query *first,
                    const struct krc_conn *conn)
 {
@@ -230,7 +231,8 @@ static void finish_unsupported(struct krc_query_batch *batch, int16_t version)
     }
 }
 
-/* False: not sent; if the broker is too old, the queries are done. */
+/* Sends the batch, and returns whether it was sent.  Queries for which the broker is too old are
+ * finished instead. */
 static bool send(struct krc_query_batch *batch, struct krc_conn *conn)
 {
     const struct krc_query_kind *kind = batch->kind;
@@ -243,7 +245,7 @@ static bool send(struct krc_query_batch *batch, struct krc_conn *conn)
            krc_conn_send(conn, kind->api, version, request, 0, answered, batch, &error) >= 0;
 }
 
-/* Sends the first query and all that fit it. */
+/* Sends `first` together with all queries that can share its request. */
 static void ask_together(struct krc_queries *queries, struct krc_partition_query *first,
                          struct krc_conn *conn, struct krc_coordinator *coordinator,
                          int64_t *next_ms)
@@ -314,9 +316,10 @@ int64_t krc_queries_tick(struct krc_queries *queries)
     return next_ms;
 }
 
-/* ---- What is wrong -------------------------------------------------------------------------- */
+/* ---- Error reporting ------------------------------------------------------------------------ */
 
-/* Pending commits are noted by committed_query.c. */
+/* Returns the first query without an owner that is being retried after a response.  Skips pending
+ * commits, which committed_query.c reports. */
 static const struct krc_partition_query *first_failed(const struct krc_partition_query *q)
 {
     while (q != NULL && (q->owner != NULL || !q->had_answer ||

@@ -1,5 +1,5 @@
 /*
- * Queries about single partitions, resent until there is an answer or a final error.  Queries of
+ * Queries about single partitions, resent until there is a response or a final error.  Queries of
  * one kind for one broker are sent in one request.
  */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_QUERIES_H
@@ -19,11 +19,12 @@ enum krc_query_type {
 
 struct krc_partition_query;
 struct krc_records_examiner {
-    /* The response is valid during the call.  False: it had nothing of use. */
+    /* Examines the partition's response, which is valid during the call.  Returns false if it
+     * contained nothing useful. */
     bool (*examine)(const struct krc_partition_query *query, const struct krc_fetch_partition *p);
-    bool needs_more;       /* than the few bytes of a first request */
-    bool needs_no_records; /* but only the list of aborted transactions */
-    bool is_batch_large; /* result of a first request: it has no batch, because that did not fit */
+    bool needs_more;       /* needs more than the few bytes that a first request asks for */
+    bool needs_no_records; /* needs only the list of aborted transactions */
+    bool is_batch_large;   /* output: a first request got no batch, because the batch did not fit */
 };
 
 struct krc_partition_query {
@@ -32,7 +33,8 @@ struct krc_partition_query {
     int32_t partition;
     int64_t timestamp;   /* OFFSET: KRC_TIMESTAMP_..., or milliseconds */
     bool read_committed; /* OFFSET, RECORDS */
-    int64_t position;    /* OFFSET: an offset that a leader has shown, or 0; RECORDS */
+    /* OFFSET: an offset that a leader has reported, or 0.  RECORDS: the offset to fetch from. */
+    int64_t position;
     struct krc_records_examiner *examiner; /* RECORDS */
     int32_t epoch;                         /* EPOCH_END */
     bool stable; /* COMMITTED: fail with KRC_E_UNSUPPORTED if the broker cannot report pending
@@ -42,19 +44,19 @@ struct krc_partition_query {
     struct krc_backoff backoff;
     int64_t asked_ms;
     bool is_put_off;
-    bool is_doubted;    /* the last answer may be from a broker that is no longer the leader */
-    int16_t last_error; /* of the last answer */
-    bool had_answer;    /* the last request got a response, so that is why it is repeated */
+    bool is_doubted;    /* the last response may be from a broker that is no longer the leader */
+    int16_t last_error; /* of the last response */
+    bool had_answer;    /* the retry is caused by a response, not by a lost request */
 
     int rc;                  /* DONE: KRC_OK, or an error (krc_query_explain) */
     int64_t offset;          /* -1: none */
     int32_t found_epoch;     /* -1: unknown */
-    int64_t found_timestamp; /* OFFSET: of the record there; -1: unknown */
+    int64_t found_timestamp; /* OFFSET: the timestamp of the record at `offset`; -1: unknown */
     struct krc_uuid
         topic_id;    /* COMMITTED: the id used in the request; all zero: the name was used */
     char **metadata; /* COMMITTED: receives the metadata text, to be freed; NULL: not needed */
 
-    void (*done)(void *owner); /* called when it is done; NULL: nobody */
+    void (*done)(void *owner); /* called when the query is done; may be NULL */
     void *owner;
     const struct krc_query_kind *kind;
     struct krc_partition_query *next, **back;
@@ -72,8 +74,9 @@ struct krc_queries {
     struct krc_stall retry_stall;
     char pending[400]; /* committed offsets in open transactions, as a sentence; "": none */
     struct krc_stall stall;
-    int64_t search_note_ms;               /* searches for times note their progress no sooner */
-    const struct krc_topic *unsearchable; /* the last one of which they noted a missing right */
+    int64_t search_note_ms; /* the earliest time for the next progress note of a timestamp search */
+    /* The last topic for which a timestamp search reported a missing permission. */
+    const struct krc_topic *unsearchable;
 };
 
 /* Starts a query, whose fields up to `stable` are set.  The newest one is sent first. */
@@ -82,13 +85,13 @@ void krc_query_ask(struct krc_queries *queries, struct krc_partition_query *quer
 /* Delays a query that was not sent yet until `at_ms`. */
 void krc_query_put_off(struct krc_partition_query *query, int64_t at_ms);
 
-/* Cancels it in any state. */
+/* Cancels the query, whatever its state. */
 void krc_query_drop(struct krc_partition_query *query);
 
 /* Explains `rc`, and returns it. */
 int krc_query_explain(const struct krc_partition_query *query, krc_error *error);
 
-/* Finds a query that is repeated after an answer, and has no owner to explain that. */
+/* Reports a query that is being retried after a response, if it has no owner to report it. */
 void krc_queries_look(struct krc_queries *queries, struct krc_look *look);
 
 /* Sends what is due; returns when to call again. */
@@ -101,27 +104,29 @@ struct krc_query_batch {
     struct krc_queries *queries;
     const struct krc_query_kind *kind;
     struct krc_coordinator *coordinator; /* COMMITTED: the receiver */
-    struct krc_partition_query *list; /* queries without an answer, sorted by topic and partition */
-    size_t count;                     /* as it was sent; then as its answer has come */
-    struct krc_partition_query **sorted; /* the list as an array, to search in the answer */
+    /* Queries without a response, sorted by topic and partition. */
+    struct krc_partition_query *list;
+    size_t count; /* the length of `list` when sent, and later when the response arrived */
+    struct krc_partition_query **sorted; /* the list as an array, to search in the response */
     struct krc_query_batch *next, **back;
 };
 
 /* How a kind of query is sent and answered. */
 struct krc_query_kind {
     const struct krc_api *api;
-    /* The API version to use; -1: the broker is too old.  NULL: the highest common version. */
+    /* Returns the API version to use; -1: the broker is too old.  NULL: the highest common
+     * version. */
     int16_t (*version)(const struct krc_query_batch *batch, const struct krc_conn *conn);
-    /* The lowest version that has an answer to this query; NULL: all versions have. */
+    /* Returns the lowest API version that supports this query.  NULL: all versions support it. */
     int16_t (*lowest)(const struct krc_partition_query *query);
     /* Builds the request in the link's arena; NULL: out of memory. */
     const void *(*put)(const struct krc_query_batch *batch);
-    /* Handles the answer.  Queries that it does not include are resent. */
+    /* Handles the response.  Queries that it does not include are resent. */
     void (*take)(struct krc_query_batch *batch, const struct krc_answer *answer);
-    bool takes_failures; /* `take` is also called for a lost answer */
+    bool takes_failures; /* `take` is also called for a lost response */
 };
 
-/* The query about a partition in the answer; NULL: none, or already answered. */
+/* Returns the query about a partition in the response; NULL: none, or already answered. */
 struct krc_partition_query *krc_query_batch_find(const struct krc_query_batch *batch,
                                                  const struct krc_topic *topic, int32_t partition);
 

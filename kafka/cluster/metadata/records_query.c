@@ -16,7 +16,7 @@ enum {
     FETCH_OF_KAFKA_2 = 8,
     RECORDS_RESPONSE_MAX = 8 << 20,
     RECORDS_WAIT_MS = 500,     /* for remote storage */
-    RECORDS_SILENCE_MS = 3000, /* of empty responses, after which the query fails */
+    RECORDS_SILENCE_MS = 3000, /* the query fails after getting empty responses for this long */
 };
 
 static int32_t records_response_limit(const struct krc_link *link)
@@ -98,8 +98,9 @@ static void handle_records_error(struct krc_queries *queries, struct krc_partiti
     krc_query_retry(queries, q, error_code);
 }
 
-/* Only the first partition with records is sure to get a batch.  If that of another one does not fit,
- * Kafka sends no part of it, and null for the aborted transactions.  `used`: bytes of those before. */
+/* Passes a partition's records to the examiner.  Only the first partition with records is sure to
+ * get a batch.  If a later partition's batch does not fit, Kafka sends no part of it, and null for
+ * the aborted transactions.  `used` is the size of the records of the preceding partitions. */
 static void examine_records(struct krc_queries *queries, struct krc_partition_query *q,
                             const struct krc_fetch_partition *p, int64_t used,
                             const struct krc_answer *answer)

@@ -1,6 +1,4 @@
-/*
- * The query for a partition's records, beside any reading of that partition.
- */
+/* The query that fetches a partition's records, independently of any reader of that partition. */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_RECORDS_QUERY_H
 #define KRC_KAFKA_CLUSTER_METADATA_RECORDS_QUERY_H
 

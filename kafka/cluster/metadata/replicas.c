@@ -7,13 +7,13 @@
 #include <string.h>
 
 /*
- * The lists of a partition, whose number is their place + 1:
+ * The layout of a partition's lists.  Their index is their position in `words` plus 1.
  *      int16 × 4  counts, -1: not known
  *      [int32]    ids, list by list
  */
 enum { HEADER = KRC_REPLICA_LISTS / 2 };
 
-/* At most 2^17, for lists are not longer. */
+/* Returns how many words the lists take: at most 2^17, because their lengths are limited. */
 static uint32_t words_of(const struct krc_replica_lists *lists)
 {
     uint32_t words = HEADER;
@@ -99,7 +99,7 @@ void krc_replicas_set(struct krc_replicas *replicas, uint32_t *at,
     struct krc_replica_lists all = *lists, old = krc_replicas_get(replicas, *at);
     if (is_too_long(lists) || !grow(replicas, words_of(&all) + (*at != 0 ? words_of(&old) : 0)))
         return;
-    old = krc_replicas_get(replicas, *at); /* they may have moved */
+    old = krc_replicas_get(replicas, *at); /* grow() may have moved the lists */
     fill_in(&all, &old);
     if (*at == 0 && is_nothing(&all))
         return;

@@ -22,7 +22,7 @@ struct krc_replicas {
     uint32_t lost; /* words of replaced lists */
 };
 
-/* The lists at an index; valid until the next krc_replicas_set. */
+/* Returns the lists at an index; valid until the next krc_replicas_set. */
 struct krc_replica_lists krc_replicas_get(const struct krc_replicas *replicas, uint32_t at);
 
 /* Replaces lists and updates their index; 0: no lists.  Changes nothing if out of memory, or if

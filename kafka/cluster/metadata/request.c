@@ -8,7 +8,7 @@
 
 #include "base/list.h"
 
-/* The argument of the connection's callback.  The request may be dropped before the answer
+/* The argument of the connection's callback.  The request may be dropped before the response
  * comes. */
 struct krc_request_sent {
     struct krc_requests *requests;
@@ -59,7 +59,7 @@ void krc_request_drop(struct krc_request *request)
     request->state = KRC_REQUEST_IDLE;
 }
 
-/* ---- Answers --------------------------------------------------------------------------------  */
+/* ---- Responses ------------------------------------------------------------------------------ */
 
 static void done(struct krc_request *request, int rc)
 {
@@ -155,7 +155,7 @@ static void answered(void *arg, const struct krc_answer *answer)
 
 /* ---- Sending -------------------------------------------------------------------------------- */
 
-/* NULL: no connection can be used now. */
+/* Returns the connection for the request, or NULL if it is not usable now. */
 static struct krc_conn *conn_for(struct krc_requests *requests, struct krc_request *request,
                                  int64_t *next_ms)
 {
@@ -172,7 +172,7 @@ static struct krc_conn *conn_for(struct krc_requests *requests, struct krc_reque
     return node == NULL ? NULL : krc_node_conn(node, request->purpose);
 }
 
-/* -1: the broker has no suitable version. */
+/* Returns the API version to use, or -1 if the broker has no suitable version. */
 static int16_t version_for(const struct krc_request *request, const struct krc_conn *conn)
 {
     int16_t version = krc_conn_version(conn, request->api);
@@ -246,7 +246,7 @@ int64_t krc_requests_tick(struct krc_requests *requests)
     return next_ms;
 }
 
-/* ---- What is wrong -------------------------------------------------------------------------- */
+/* ---- Error reporting ------------------------------------------------------------------------ */
 
 static const struct krc_request *first_failed(const struct krc_request *request,
                                               const struct krc_request *explained)

@@ -1,6 +1,4 @@
-/*
- * A request to the broker in charge, resent until there is an answer or a final error.
- */
+/* A request to the broker in charge, resent until there is a response or a final error. */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_REQUEST_H
 #define KRC_KAFKA_CLUSTER_METADATA_REQUEST_H
 
@@ -10,19 +8,21 @@
 
 struct krc_request;
 
-/* What to do after an answer. */
+/* What to do after a response. */
 enum krc_answer_action {
-    KRC_ANSWER_FINAL, /* done, with the `rc` that the taker set */
+    KRC_ANSWER_FINAL, /* done, with the `rc` that `take` has set */
     KRC_ANSWER_RETRY, /* resend later */
     KRC_ANSWER_MOVED, /* find the new broker in charge, and resend */
 };
 
-/* Handles the answer, which is valid during the call.  `code`: the error code for messages. */
+/* Handles the response, which is valid during the call.  Sets `*code` to the error code that
+ * messages should show. */
 typedef enum krc_answer_action krc_answer_taker(struct krc_request *request,
                                                 const struct krc_answer *answer, int16_t *code);
 
 struct krc_request {
-    /* the broker: a coordinator, else a partition's leader, else `node_id`, else (-1) any */
+    /* The destination is the first of these that is set: a coordinator, a partition's leader, or
+     * `node_id`.  If `node_id` is -1, any broker will do. */
     struct krc_coordinator *coordinator;
     struct krc_topic *topic;
     int32_t partition;
@@ -32,20 +32,21 @@ struct krc_request {
     const struct krc_api *api;
     int16_t highest;  /* API version to use at most; 0: no limit */
     const void *body; /* must stay valid until the request is done or dropped */
-    int32_t wait_ms;  /* how long the broker may delay the answer */
-    /* After a lost answer the broker may still handle the request, so IF_ANSWERED resends only
+    int32_t wait_ms;  /* how long the broker may delay the response */
+    /* After a lost response the broker may still handle the request, so IF_ANSWERED resends only
      * after an error code.  A request that is not resent ends with KRC_E_IO. */
     enum { KRC_RESEND_ALWAYS, KRC_RESEND_IF_ANSWERED, KRC_RESEND_NEVER } resend;
     krc_answer_taker *take;
-    /* Called before each send, if not NULL.  True: it ends with KRC_E_REFUSED instead. */
+    /* Called before each send, if not NULL.  If it returns true, the request ends with
+     * KRC_E_REFUSED instead. */
     bool (*is_obsolete)(struct krc_request *request);
     void *arg;
 
     enum { KRC_REQUEST_IDLE, KRC_REQUEST_OPEN, KRC_REQUEST_SENT, KRC_REQUEST_DONE } state;
     int rc;             /* DONE: KRC_OK, or an error (krc_request_explain) */
-    int16_t error_code; /* in the newest answer; 0: none */
+    int16_t error_code; /* in the newest response; 0: none */
     int16_t version;    /* of the last request sent */
-    int64_t sent_ms;    /* when that was sent */
+    int64_t sent_ms;    /* when the last request was sent */
     bool was_sent;      /* at least once */
     char why[200];      /* any other reason why it was not answered */
     struct krc_backoff backoff;
@@ -62,23 +63,25 @@ struct krc_requests {
     struct krc_stall stall;
 };
 
-/* NULL, or the law that does not hold (base/check.h). */
+/* Returns the invariant that is violated, or NULL if all invariants hold (base/check.h). */
 const char *krc_request_check(const struct krc_request *request);
 
 /* Starts a request.  Set all fields up to `arg`; the others are zero or left from an earlier
  * use. */
 void krc_request_begin(struct krc_requests *requests, struct krc_request *request);
 
-/* Cancels it in any state. */
+/* Cancels the request, whatever its state. */
 void krc_request_drop(struct krc_request *request);
 
 /* Explains `rc`, and returns it. */
 int krc_request_explain(const struct krc_request *request, krc_error *error);
 
-/* What to do about an error code of a coordinator.  After a final error `rc` is KRC_E_REFUSED. */
+/* Returns what to do about an error code of a coordinator.  After a final error `rc` is
+ * KRC_E_REFUSED. */
 enum krc_answer_action krc_request_action(struct krc_request *request, int16_t error_code);
 
-/* Finds a request that is repeated after an error, other than `explained`. */
+/* Reports a request that is being retried after an error.  Skips `explained`, which its owner
+ * reports. */
 void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
                        struct krc_look *look);
 

@@ -13,7 +13,7 @@
 
 /* ---- The table ------------------------------------------------------------------------------ */
 
-/* The index of a topic, or where to insert it. */
+/* Returns the index of a topic, or where to insert it. */
 static size_t find_place(const struct krc_metadata *metadata, struct krc_bytes name, bool *found)
 {
     size_t low = 0, high = metadata->sorted;
@@ -107,7 +107,7 @@ static int compare_topics(const void *left, const void *right)
     return strcmp((*a)->name, (*b)->name);
 }
 
-/* Sorts appended topics in.  Drops duplicates that an answer may contain. */
+/* Sorts the list after topics were appended.  Drops duplicates that a response may contain. */
 static void sort_names(struct krc_metadata *metadata)
 {
     size_t kept = 0;
