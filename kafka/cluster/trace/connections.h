@@ -6,7 +6,7 @@
 
 #include "kafka/cluster/broker/connection.h"
 
-/* For the link of a struct krc_cluster. */
+/* Set this as the link's `trace_ops` to trace a cluster. */
 extern const struct krc_conn_trace_ops krc_conn_trace_ops;
 
 #endif

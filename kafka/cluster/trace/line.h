@@ -19,11 +19,11 @@ struct krc_trace_line {
 
 void krc_trace_add(struct krc_trace_line *line, const char *format, ...) KRC_PRINTF(2, 3);
 
-/* Adds a blank and the topic's name.  If the message has only the id, the name is looked up. */
+/* Adds a space and the topic's name.  If the message has only the id, the name is looked up. */
 void krc_trace_add_topic(struct krc_trace_line *line, struct krc_bytes name,
                          const struct krc_uuid *id);
 
-/* Adds a blank, Kafka's name of the error, and its meaning.  For 0, it adds nothing. */
+/* Adds a space, Kafka's name of the error, and its meaning.  For 0, it adds nothing. */
 void krc_trace_add_error(struct krc_trace_line *line, int16_t code);
 
 /* Writes the line after the name of its broker, and empties it. */

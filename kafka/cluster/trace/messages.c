@@ -98,7 +98,8 @@ static void list_place(struct krc_trace_line *line, struct krc_bytes topic,
     krc_trace_add(line, "-%d", (int)partition);
 }
 
-/* Begins the line of a response's partition.  False: it has an error, so its fields mean nothing. */
+/* Begins the line of a response's partition.  Returns false if the partition has an error, in which
+ * case its fields mean nothing. */
 static bool show_place(struct krc_trace_line *line, struct krc_bytes topic,
                        const struct krc_uuid *id, int32_t partition, int16_t error_code)
 {
