@@ -50,7 +50,7 @@ int krc_cluster_add_server(struct krc_cluster *cluster, const char *host, int32_
 
 void krc_cluster_close(struct krc_cluster *cluster)
 {
-    cluster->link.note = NULL; /* that nothing is answered any more is no news */
+    cluster->link.note = NULL; /* do not report the requests that closing aborts */
     krc_cluster_set_stats(cluster, NULL);
     if (cluster->member != NULL)
         cluster->member->ops->close(&cluster->member);
@@ -58,12 +58,13 @@ void krc_cluster_close(struct krc_cluster *cluster)
         krc_fetch_close(cluster->fetching.list);
     krc_nodes_close(&cluster->nodes);
     krc_fetching_close(&cluster->fetching);
-    krc_coordinators_free(&cluster->coordinators); /* for whom connections may have been asked */
+    /* Only now, because requests in flight referred to the coordinators. */
+    krc_coordinators_free(&cluster->coordinators);
     krc_topics_free(&cluster->metadata);
     krc_link_close(&cluster->link);
 }
 
-/* ---- What is wrong -------------------------------------------------------------------------- */
+/* ---- Error reporting ------------------------------------------------------------------------ */
 
 static void look_through(struct krc_cluster *cluster, struct krc_look *look)
 {
@@ -77,7 +78,7 @@ static void look_through(struct krc_cluster *cluster, struct krc_look *look)
         cluster->member->ops->look(cluster->member, look);
 }
 
-/* Notes what has lasted; when to come again, if nothing arrives. */
+/* Reports persistent errors.  Returns when to call again if nothing arrives before then. */
 static int64_t look_for_stalls(struct krc_cluster *cluster)
 {
     enum { LOOK_MS = 1000 };
@@ -137,7 +138,8 @@ static void set_share(struct krc_cluster *cluster, enum krc_stat stat, uint64_t 
     cluster->counted[stat] = (int64_t)value;
 }
 
-/* Returns when to come again, so that a client that waits does not seem to be blocked. */
+/* Updates the metrics.  Returns when to update them again, so that an idle client does not appear
+ * blocked. */
 static int64_t update_stats(struct krc_cluster *cluster)
 {
     const struct krc_membership *member = cluster->member;
@@ -168,7 +170,7 @@ void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats)
 
 /* ---- Time ----------------------------------------------------------------------------------- */
 
-/* It repeats until the owner has noticed it. */
+/* Returns when the alarm fires next.  A due alarm repeats until the owner has noticed it. */
 static int64_t next_alarm(const struct krc_cluster *cluster, int64_t alarm_ms)
 {
     enum { AGAIN_MS = 20 };
@@ -186,8 +188,8 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
     next_ms = krc_sooner(next_ms, krc_fetching_tick(&cluster->fetching));
     next_ms = krc_sooner(next_ms, krc_requests_tick(&cluster->requests));
     next_ms = krc_sooner(next_ms, krc_coordinators_tick(&cluster->coordinators));
-    next_ms =
-        krc_sooner(next_ms, krc_metadata_tick(&cluster->metadata)); /* which the others may want */
+    /* Metadata comes after the other parts, which may have requested a refresh. */
+    next_ms = krc_sooner(next_ms, krc_metadata_tick(&cluster->metadata));
     next_ms = krc_sooner(next_ms, look_for_stalls(cluster));
     next_ms = krc_sooner(next_ms, update_stats(cluster));
     next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->alarm_ms));

@@ -8,8 +8,9 @@
  *   fetch/       the partitions that are read
  *   membership/  our membership in a consumer group, and its commits
  *
- * Each part knows those above it in this list, and none knows the cluster.  The cluster owns all of
- * them; the caller owns requests, queries and commits, and cancels them before it frees them.
+ * Each part may use the parts listed above it, but no part uses struct krc_cluster.  The cluster
+ * owns all the parts; the caller owns requests, queries and commits, and cancels them before it
+ * frees them.
  */
 #ifndef KRC_KAFKA_CLUSTER_CLUSTER_H
 #define KRC_KAFKA_CLUSTER_CLUSTER_H
@@ -22,11 +23,11 @@
 #include "kafka/cluster/metadata/queries.h"
 #include "kafka/cluster/metadata/request.h"
 
-/* When errors that last were looked for, in all parts: once a second while there are any, and when
- * something arrives. */
+/* Schedules the scan of all parts for persistent errors.  The scan runs once a second while there
+ * are errors, and otherwise only after something arrives. */
 struct krc_stalls {
-    int64_t look_ms; /* look again no sooner */
-    bool any;        /* errors were found */
+    int64_t look_ms; /* the earliest time for the next scan */
+    bool any;        /* the last scan found errors */
 };
 
 struct krc_cluster {
@@ -37,42 +38,43 @@ struct krc_cluster {
     struct krc_requests requests;
     struct krc_queries queries;
     struct krc_fetching fetching;
-    struct krc_membership *member; /* of the group that we join; NULL: none */
+    struct krc_membership *member; /* our group membership; NULL: none */
     struct krc_stalls stalls;
-    int64_t alarm_ms; /* the owner has something to do then, so no wait lasts longer; 0: none */
+    int64_t alarm_ms;       /* when the owner needs to run, which limits every wait; 0: no alarm */
     int64_t retry_alarm_ms; /* a second alarm, for when the owner retries what has failed */
     krc_stats *stats;       /* NULL: none */
-    int64_t counted[KRC_STAT_COUNT]; /* its share of these totals */
+    int64_t counted[KRC_STAT_COUNT]; /* how much this cluster has added to `stats` */
 };
 
-/* The settings, and what they point to, must stay valid.  Bootstrap servers are used when no
- * broker is known. */
+/* Initializes the cluster.  The settings, and what they point to, must stay valid.  Bootstrap
+ * servers are used when no broker is known. */
 int krc_cluster_open(struct krc_cluster *cluster, const struct krc_cluster_settings *settings,
                      const struct krc_io_ops *io, void *io_arg, uint64_t seed,
                      krc_error *error) KRC_MUST_USE;
 int krc_cluster_add_server(struct krc_cluster *cluster, const char *host, int32_t port,
                            krc_error *error) KRC_MUST_USE;
 
-/* Closes all connections and frees everything.  Requests in flight are answered as lost during
- * the call, so free their arguments afterwards.  No notes are raised. */
+/* Closes all connections and frees everything.  Requests in flight get their callbacks during the
+ * call, as lost requests, so free the callbacks' arguments afterwards.  No notes are raised. */
 void krc_cluster_close(struct krc_cluster *cluster);
 
 /* Does what is due; returns when to call again (INT64_MAX: only when something arrives).  Set
  * cluster->link.now_ms first. */
 int64_t krc_cluster_tick(struct krc_cluster *cluster);
 
-/* Counts in `stats` from now on, and takes its share out of the gauges of the former ones. */
+/* Records metrics in `stats` from now on, and subtracts this cluster's share from the gauges of the
+ * previous `stats`. */
 void krc_cluster_set_stats(struct krc_cluster *cluster, krc_stats *stats);
 
 /* Explains in one sentence why there is no progress, with the last error of each broker; "" if
  * there are no errors. */
 void krc_cluster_describe(struct krc_cluster *cluster, char *text, size_t size);
 
-/* Whether no broker is known, and every bootstrap server refused the connection, or is not a
- * Kafka broker, several times in a row. */
+/* Returns whether no broker is known, and every bootstrap server refused the connection, or is not
+ * a Kafka broker, several times in a row. */
 bool krc_cluster_never_reached(const struct krc_cluster *cluster);
 
-/* A connection whose authentication failed since the last call; NULL: none. */
+/* Returns a connection whose authentication has failed since the last call, or NULL. */
 const struct krc_conn *krc_cluster_auth_failed(struct krc_cluster *cluster);
 
 #endif
