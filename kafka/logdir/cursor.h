@@ -2,9 +2,9 @@
  * Cursors over a log: krc_reader reads batches, krc_scanner only headers.
  *
  * The log ends with the last complete batch of its last segment.  After that batch there can be a
- * torn write (a copy of a running broker's file, a crash) or zeros (a preallocated file).  This
- * ends the log and is described, but is no error.  All other invalid bytes are KRC_E_CORRUPT: the
- * cursor stays before them until krc_..._resync.
+ * torn write (a copy of a running broker's file, a crash) or zeros (a preallocated file).  Such a
+ * tail ends the log and is described by krc_reader_tail, but is not an error.  All other invalid
+ * bytes are KRC_E_CORRUPT: the cursor stays before them until krc_..._resync.
  *
  * An index entry is used only after the batch at its position was checked.
  */
@@ -36,7 +36,7 @@ void krc_reader_close(struct krc_reader *reader);
 /* Releases the memory of the last batch; the position stays. */
 void krc_reader_drop_chunk(struct krc_reader *reader);
 
-/* How much to read into one chunk, unless a batch is larger; 256 KiB at first. */
+/* Sets how much to read into one chunk, unless a batch is larger.  The default is 256 KiB. */
 void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes);
 
 /* Moves to the batch with `offset`, or to the next one, or to the end.  A compressed magic 0 or 1
@@ -45,8 +45,8 @@ void krc_reader_set_read_size(struct krc_reader *reader, size_t bytes);
  * them, and the next call reports them. */
 int krc_reader_seek(struct krc_reader *reader, int64_t offset, krc_error *error) KRC_MUST_USE;
 
-/* 1: a batch; 0: the end of the log; or KRC_E_CORRUPT, KRC_E_TOO_LARGE, KRC_E_IO.  After an error
- * the cursor has not moved. */
+/* Reads the next batch.  Returns 1 for a batch, 0 at the end of the log, or KRC_E_CORRUPT,
+ * KRC_E_TOO_LARGE, KRC_E_IO.  After an error the cursor has not moved. */
 int krc_reader_next(struct krc_reader *reader, struct krc_log_batch *batch,
                     krc_error *error) KRC_MUST_USE;
 
@@ -86,16 +86,16 @@ int krc_scanner_resync(struct krc_scanner *scanner, struct krc_damage *damage,
  * has returned 0. */
 const char *krc_reader_tail(const struct krc_reader *reader);
 
-/* Whether they are a part of a batch, not only padding. */
+/* Returns whether the bytes after the last complete batch are part of a batch, not just padding. */
 bool krc_reader_tail_is_torn(const struct krc_reader *reader);
 
-/* The log end offset, but at least the log start offset.  krc_log_find_batch_end returns the end of
- * the last batch, which can be lower. */
+/* Finds the log end offset, but at least the log start offset.  krc_log_find_batch_end returns the
+ * end of the last batch, which can be lower. */
 int krc_log_find_end(const struct krc_log *log, int64_t *end, krc_error *error) KRC_MUST_USE;
 int krc_log_find_batch_end(const struct krc_log *log, int64_t *end, krc_error *error) KRC_MUST_USE;
 
-/* The end of the last batch that begins before `base`, the base offset of another batch.  The log
- * start offset if there is none. */
+/* Finds the end of the last batch that begins before `base`, the base offset of another batch.  If
+ * there is no such batch, the result is the log start offset. */
 int krc_log_end_before(const struct krc_log *log, int64_t base, int64_t *end,
                        krc_error *error) KRC_MUST_USE;
 

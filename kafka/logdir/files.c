@@ -120,7 +120,7 @@ struct text {
     const char *p, *end;
 };
 
-/* The next line without its end; false where there is none. */
+/* Takes the next line, without its line ending.  Returns false at the end of the text. */
 static bool next_line(struct text *text, struct text *line)
 {
     if (text->p == text->end)

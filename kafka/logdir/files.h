@@ -1,12 +1,10 @@
-/*
- * Parsers for the small files of a log folder.  No I/O.
- */
+/* Parsers for the small files of a log directory.  No I/O. */
 #ifndef KRC_KAFKA_LOGDIR_FILES_H
 #define KRC_KAFKA_LOGDIR_FILES_H
 
 #include "base/error.h"
 
-/* Entry number `i` of an index file, which must exist. */
+/* The sizes of index entries.  The krc_..._entry functions decode entry `i`, which must exist. */
 enum { KRC_INDEX_ENTRY = 8, KRC_TIMEINDEX_ENTRY = 12, KRC_TXNINDEX_ENTRY = 34 };
 
 struct krc_index_entry {
@@ -29,7 +27,7 @@ struct krc_index_entry krc_index_entry(const uint8_t *file, size_t i, int64_t ba
 struct krc_timeindex_entry krc_timeindex_entry(const uint8_t *file, size_t i, int64_t base_offset);
 struct krc_txnindex_entry krc_txnindex_entry(const uint8_t *file, size_t i);
 
-/* The number of entries, without the zeros at the end of an active segment's index. */
+/* Returns the number of entries, without the zeros at the end of an active segment's index. */
 size_t krc_index_entries(const uint8_t *file, size_t size);
 size_t krc_timeindex_entries(const uint8_t *file, size_t size);
 
@@ -62,7 +60,7 @@ int krc_checkpoint_parse(const char *text, size_t len, krc_checkpoint_fn *line, 
 int krc_epochs_parse(const char *text, size_t len, struct krc_epoch_start **epochs, size_t *count,
                      krc_error *error) KRC_MUST_USE;
 
-/* The topic id in partition.metadata, and the cluster id in meta.properties ("": none). */
+/* Parse the topic id in partition.metadata, and the cluster id in meta.properties ("": none). */
 int krc_partition_metadata_parse(const char *text, size_t len, struct krc_uuid *topic_id,
                                  krc_error *error) KRC_MUST_USE;
 void krc_meta_properties_cluster(const char *text, size_t len, char *cluster_id, size_t size);

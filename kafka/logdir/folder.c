@@ -1,6 +1,4 @@
-/*
- * Finds partitions in data folders, and reads the checkpoints there.
- */
+/* Finds partitions in log directories, and reads the checkpoints there. */
 #include "kafka/logdir/folder.h"
 
 #include <dirent.h>
@@ -100,8 +98,8 @@ static int read_topic_id(struct krc_log_place *place, krc_error *error)
     return rc < 0 ? rc : KRC_OK;
 }
 
-/* Adds a partition folder.  If the user gave a folder with another name than TOPIC-PARTITION, it is
- * partition 0 of a topic with that name. */
+/* Adds a partition directory.  If the user gave a directory that is not named TOPIC-PARTITION, it
+ * is partition 0 of a topic with that name. */
 static int add_place(struct krc_log_places *places, const char *folder, const char *name,
                      const char *file, krc_error *error)
 {
@@ -175,7 +173,7 @@ static bool has_folder(const void *places, const char *topic, int32_t partition)
 
 /* ---- A broker's files about its partitions -------------------------------------------------- */
 
-/* The partitions in one data folder, sorted, and the struct member that a checkpoint sets. */
+/* The partitions in one log directory, sorted, and the struct member that a checkpoint sets. */
 struct family {
     struct krc_log_place *list;
     size_t count;
@@ -227,7 +225,7 @@ static int read_cluster(const char *folder, struct family *family, krc_error *er
     return KRC_OK;
 }
 
-/* For the places from `first` on. */
+/* Reads the log directory's checkpoints and metadata into the places from index `first` on. */
 static int read_broker_files(struct krc_log_places *places, const char *folder, size_t first,
                              krc_error *error)
 {
@@ -267,7 +265,7 @@ int krc_log_place_cleaned_to(const struct krc_log_place *place, int64_t *cleaned
 
 /* ---- Paths --------------------------------------------------------------------------------- */
 
-/* 1: the folder has segments, or files that belong to segments. */
+/* Returns 1 if the directory has segments, or files that belong to segments. */
 static int is_partition(const char *folder, krc_error *error)
 {
     int found = krc_has_file(folder, "partition.metadata", error);
@@ -284,7 +282,7 @@ static int is_partition(const char *folder, krc_error *error)
     return found;
 }
 
-/* Splits an absolute path into the folder and the last name. */
+/* Splits an absolute path into the directory and the last name. */
 static void cut_path(char *path, const char **folder, const char **name)
 {
     char *slash = strrchr(path, '/');
@@ -293,7 +291,7 @@ static void cut_path(char *path, const char **folder, const char **name)
     *slash = '\0';
 }
 
-/* Adds a partition folder that the user gave, or one with a given file. */
+/* Adds a single partition directory: the user gave either the directory or `file` in it. */
 static int add_single(struct krc_log_places *places, const char *folder, const char *file,
                       krc_error *error)
 {
@@ -321,14 +319,14 @@ static int add_file(struct krc_log_places *places, const char *path, bool format
     return add_single(places, folder, name, error);
 }
 
-/* Keeps the first such folder, to report it. */
+/* Remembers the first directory with an invalid topic name, to report it later. */
 static void leave_out(struct krc_log_places *places, const char *name)
 {
     if (places->left_out[0] == '\0')
         krc_printable(places->left_out, sizeof places->left_out, name, strlen(name));
 }
 
-/* Adds an entry of a data folder if it is a partition folder. */
+/* Adds an entry of a log directory if it is a partition directory. */
 static int add_subfolder(struct krc_log_places *places, const char *folder, const char *name,
                          krc_error *error)
 {
@@ -426,7 +424,8 @@ static void find_cluster_id(struct krc_log_places *places)
         memcpy(places->cluster_id, places->list[i].cluster_id, sizeof places->cluster_id);
 }
 
-/* Of a broker's disks, only the first has remote-log-index-cache, and any may have the topic. */
+/* Detects tiered storage for all log directories together.  Only a broker's first log directory has
+ * remote-log-index-cache, and any of them may hold __remote_log_metadata. */
 static void find_remote_storage(struct krc_log_places *places)
 {
     for (size_t i = 0; i < places->count; i++)

@@ -1,12 +1,10 @@
-/*
- * The facts about missing offsets that a log directory has (offsets/gaps.h).
- */
+/* Collects the evidence in a log directory that explains missing offsets (offsets/gaps.h). */
 #include <stdlib.h>
 
 #include "kafka/logdir/log_position.h"
 
-/* Whether a header shows that the log was compacted: 1 or 0.  The header of a damaged batch proves
- * nothing. */
+/* Returns whether a header shows that the log was compacted: 1 or 0.  The header of a damaged batch
+ * proves nothing. */
 static int is_trace(struct krc_scanner *scanner, const struct krc_log_batch *batch,
                     krc_error *error)
 {
@@ -56,7 +54,8 @@ static unsigned fact_of_orphans(const struct krc_log *log, int64_t from, int64_t
     return 0;
 }
 
-/* A broker checkpoints a start only if it is beyond the first segment's, or the topic is tiered. */
+/* Classifies a gap before the first segment.  A broker checkpoints a log start offset only if it is
+ * above the first segment's base offset, or if the topic is tiered. */
 static const struct krc_gap_rule *judge_head(const struct krc_log *log, int64_t to)
 {
     bool is_tiered = log->place->has_remote_storage || log->place->log_start_offset == 0;
@@ -65,8 +64,8 @@ static const struct krc_gap_rule *judge_head(const struct krc_log *log, int64_t 
     return krc_gap_decide(KRC_GAP_HEAD, facts, log->gaps);
 }
 
-/* The first segment's base offset.  After a clean shutdown, an index without its segment shows that
- * the segment existed. */
+/* Returns the first segment's base offset.  After a clean shutdown, an index without its segment
+ * shows that the segment existed. */
 static int64_t first_offset(const struct krc_log *log)
 {
     int64_t first = log->segment_count > 0 ? log->segments[0].base_offset : INT64_MAX;
@@ -98,8 +97,9 @@ static bool begins_segment(const struct krc_log *log, int64_t offset)
                    by_base_offset) != NULL;
 }
 
-/* 1: the gap looks like a missing segment, and the cleaner has not been there.  The checkpoint of a
- * running broker may have moved on.  That of a replay, which has no high watermark, is no limit. */
+/* Returns 1 if the gap looks like a missing segment, and the log cleaner has not reached it.  The
+ * cleaner checkpoint is read again, because a running broker may have advanced it.  It is ignored
+ * in directories that a replay wrote, which have no high watermark. */
 static int is_uncleaned(struct krc_log *log, int64_t to, krc_error *error)
 {
     int64_t cleaned_to = log->place->cleaned_to;
@@ -140,6 +140,6 @@ int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to, krc_erro
     if (log->place->keeper != NULL)
         return log->place->keeper->explains_gap(log->place, from, to);
     KRC_TRY(krc_log_judge_gap(log, from, to, &rule, error));
-    /* a replay leaves aborted transactions out, so such a gap puts no other one in doubt */
+    /* A replay omits aborted transactions, so such a gap casts no doubt on other transactions. */
     return rule->verdict != KRC_GAP_LOST || rule->facts == KRC_FACT_NO_MANIFEST;
 }

@@ -30,9 +30,9 @@ void krc_scanner_close(struct krc_scanner *scanner)
     free(scanner);
 }
 
-/* How much to read for `want` bytes at `position`.  Normally the whole window, because small
- * batches follow each other.  After a jump over a large batch only what is needed, because the next
- * jump is likely. */
+/* Returns how much to read for `want` bytes at `position`.  Normally this is the whole window,
+ * because small batches follow each other.  After skipping a large batch it is only what is needed,
+ * because the next batch is probably large too. */
 static size_t worth_reading(const struct krc_scanner *scanner, int64_t position, size_t want)
 {
     int64_t end = scanner->position + (int64_t)scanner->len;
@@ -90,10 +90,10 @@ static int look_here(struct krc_scanner *scanner, struct krc_batch_header *heade
     return 1;
 }
 
-/* Whether a batch's header must be confirmed by its checksum.  Not if the next header continues
- * with the next offset.  Otherwise the length may be wrong and lead to any later batch, or the last
- * offset may be wrong, or the log may end here with a torn write. (A compressed wrapper does not
- * say where it begins.) */
+/* Returns whether a batch's header must be confirmed by its checksum.  That is unnecessary if the
+ * next header continues with the next offset.  Otherwise the length may be wrong and lead to any
+ * later batch, or the last offset may be wrong, or the log may end here with a torn write. (A
+ * compressed wrapper does not say where it begins.) */
 static bool needs_checksum(const struct krc_log_position *at, const struct krc_batch_header *header,
                            const uint8_t *next, size_t len)
 {
@@ -109,7 +109,8 @@ static bool needs_checksum(const struct krc_log_position *at, const struct krc_b
                                 : following.base_offset != follows);
 }
 
-/* 1: valid.  Finds the same corruption as a reader, as far as offsets are concerned. */
+/* Returns 1 if the batch is valid.  Finds the same corruption as a reader, as far as offsets are
+ * concerned. */
 static int check(struct krc_scanner *scanner, const uint8_t *bytes, size_t len,
                  const struct krc_batch_header *header, krc_error *error)
 {

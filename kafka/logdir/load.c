@@ -33,7 +33,7 @@ int krc_open_file(const char *path, int64_t *size, krc_error *error)
     return rc;
 }
 
-/* The file may have grown since it had `size` bytes. */
+/* Reads the whole file, which may have grown since it had `size` bytes. */
 static int read_all(int fd, int64_t size, struct krc_buffer *out, krc_error *error)
 {
     out->len = 0;

@@ -14,7 +14,8 @@ int krc_open_file(const char *path, int64_t *size, krc_error *error) KRC_MUST_US
 int krc_load_file(const char *folder, const char *name, struct krc_buffer *out,
                   krc_error *error) KRC_MUST_USE;
 
-/* The base offset in a segment's file name, which is 20 digits and the suffix. -1: another name. */
+/* Returns the base offset in a segment's file name, which is 20 digits and the suffix, or -1 if the
+ * name has another form. */
 int64_t krc_segment_name(const char *name, const char *suffix);
 
 /* Lists a log's segments and orphaned indexes: fills `segments` and `orphans`. */

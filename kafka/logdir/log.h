@@ -15,7 +15,8 @@ struct krc_segment {
     bool is_swap; /* its files are named .swap: the broker was killed during compaction */
 };
 
-/* The first member of an archive's own struct for a partition. */
+/* The operations with which an archive provides a log.  This is the first member of the archive's
+ * own struct for a partition. */
 struct krc_log;
 struct krc_log_keeper {
     int (*open)(struct krc_log **log, const struct krc_log_place *place, krc_error *error);
@@ -32,7 +33,7 @@ struct krc_log_files {
 
 struct krc_log {
     const struct krc_log_place *place;
-    struct krc_log_files *files; /* NULL: they are in the place's folder */
+    struct krc_log_files *files; /* NULL: the segments are files in place->folder */
     bool format_07;
     struct krc_segment *segments; /* sorted by base offset; none if the log has no files */
     size_t segment_count;
@@ -43,12 +44,13 @@ struct krc_log {
     size_t epoch_count;
     enum { KRC_UNEXAMINED, KRC_NOT_COMPACTED, KRC_COMPACTED } compaction;
     enum krc_gap_setting gaps;
-    int64_t log_start_offset; /* from the checkpoint or the first segment: the larger one, but with
-                                 remote storage the checkpoint's */
+    /* The larger of the checkpoint and the first segment's base offset; with remote storage, the
+     * checkpoint. */
+    int64_t log_start_offset;
 };
 
-/* `place` must outlive the log.  Uses .swap files as a broker does when it starts.  Ignores
- * .deleted and .cleaned files, and files that are not Kafka's. */
+/* Opens a log.  `place` must outlive the log.  Uses .swap files as a broker does when it starts.
+ * Ignores .deleted and .cleaned files, and files that are not Kafka's. */
 int krc_log_open(struct krc_log **log, const struct krc_log_place *place, bool format_07,
                  krc_error *error) KRC_MUST_USE;
 void krc_log_close(struct krc_log *log);
@@ -56,12 +58,13 @@ void krc_log_close(struct krc_log *log);
 /* Sets log.gaps, and with it the log start offset.  Call it before the log is read. */
 void krc_log_set_gaps(struct krc_log *log, enum krc_gap_setting gaps);
 
-/* Why offsets [from, to) are in no batch.  A log has traces of compaction if the cleaner's checkpoint
- * lists it, or if any batch shows them.  It is searched only once. */
+/* Decides why offsets [from, to) are in no batch.  A log has traces of compaction if the cleaner's
+ * checkpoint lists it, or if any batch shows them.  The log is searched for such traces only
+ * once. */
 int krc_log_judge_gap(struct krc_log *log, int64_t from, int64_t to,
                       const struct krc_gap_rule **rule, krc_error *error) KRC_MUST_USE;
 
-/* The same: 0 if they are lost, else 1. */
+/* Like krc_log_judge_gap, but returns 0 if the offsets are lost, else 1. */
 int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to,
                          krc_error *error) KRC_MUST_USE;
 
@@ -70,11 +73,11 @@ int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to,
 int krc_log_path(const struct krc_log *log, size_t segment, const char *suffix, char *path,
                  size_t size);
 
-/* Where a leader epoch ends, as OffsetForLeaderEpoch answers: the start of the next epoch, or the
- * log end offset.  `*found` is the highest epoch in the log that is at most `epoch`.  An epoch
- * above all others ends at the log end offset (a broker answers "undefined"), because in a copy the
- * checkpoint can be older than the log.  False: unknown, because there is no checkpoint or all its
- * epochs are later. */
+/* Finds where a leader epoch ends, as OffsetForLeaderEpoch answers: the start of the next epoch, or
+ * the log end offset.  `*found` is the highest epoch in the log that is at most `epoch`.  An epoch
+ * above all others ends at the log end offset (a broker responds "undefined"), because in a copy
+ * the checkpoint can be older than the log.  Returns false if the end is unknown, because there is
+ * no checkpoint or all its epochs are later. */
 bool krc_log_epoch_end(const struct krc_log *log, int32_t epoch, int64_t log_end, int32_t *found,
                        int64_t *end);
 

@@ -54,7 +54,7 @@ void krc_log_position_move(struct krc_log_position *at, size_t segment, int64_t 
     if (segment != at->segment)
         krc_log_position_close(at);
     if (position < at->position)
-        at->claimed = 0; /* it is read again */
+        at->claimed = 0; /* the same batches will be counted again */
     at->segment = segment;
     at->position = position;
     at->last_offset = last_offset;
@@ -81,7 +81,7 @@ bool krc_log_position_in_last_segment(const struct krc_log_position *at)
     return at->segment + 1 == at->log->segment_count;
 }
 
-/* The file was truncated to `size` since the log was opened. */
+/* Handles a file that was truncated to `size` since the log was opened. */
 static int shrink(struct krc_log_position *at, int64_t size, krc_error *error)
 {
     if (krc_log_position_in_last_segment(at)) {
@@ -198,8 +198,9 @@ int krc_log_position_parse(const struct krc_log_position *at, int64_t position,
     return krc_batch_parse_07(bytes, len, (int64_t)offset, header, error);
 }
 
-/* All offsets of this segment are lower: those of the next segment begin there, and an index can
- * address only 2^31 offsets (0.7 has no such index). */
+/* Returns the exclusive upper bound of this segment's offsets: the next segment's base offset, or,
+ * for the last segment, the limit of 2^31 offsets that an index can address (0.7 has no such
+ * index). */
 static int64_t offset_limit(const struct krc_log_position *at)
 {
     const struct krc_segment *segment = &at->log->segments[at->segment];
@@ -221,8 +222,8 @@ bool krc_log_position_fits(const struct krc_log_position *at, int64_t position,
     return header->size <= at->end - position;
 }
 
-/* Whether the next batch, whose first bytes are `next`, begins at or before this batch's last
- * offset.  Then one of the two has a wrong offset. */
+/* Returns whether the next batch, whose first bytes are `next`, begins at or before this batch's
+ * last offset.  Then one of the two has a wrong offset. */
 static bool is_contradicted(const struct krc_log_position *at, int64_t position,
                             const struct krc_batch_header *header, const uint8_t *next, size_t len)
 {
@@ -233,8 +234,8 @@ static bool is_contradicted(const struct krc_log_position *at, int64_t position,
            following.base_offset > at->last_offset;
 }
 
-/* Whether the log would end exactly at its high watermark if no offsets were missing before this
- * last batch. */
+/* Returns whether the log would end exactly at its high watermark if no offsets were missing before
+ * this last batch. */
 static bool ends_at_high_watermark(const struct krc_log_position *at,
                                    const struct krc_batch_header *header)
 {
@@ -285,8 +286,8 @@ int krc_log_position_check_crc(struct krc_log_position *at, int64_t position,
     return crc == header->crc;
 }
 
-/* For a batch with the right checksum after unreadable bytes.  No earlier batch confirms its base
- * offset, so the next one must not contradict it. */
+/* Checks a batch that has a correct checksum and follows unreadable bytes.  No earlier batch
+ * confirms its base offset, so the next batch must not contradict it. */
 static int is_good(struct krc_log_position *at, int64_t position,
                    const struct krc_batch_header *header, krc_error *error)
 {
@@ -345,7 +346,8 @@ static int accept(void *arg, int64_t position, int64_t end, krc_error *error)
 
 static const struct krc_finder_ops search_ops = {.may_begin = may_begin, .accept = accept};
 
-/* The end of the hole at `position`, minus one header, because a batch may begin with zeros. */
+/* Returns the end of the hole at `position`, minus one header, because a batch may begin with
+ * zeros. */
 static int64_t after_hole(const struct krc_log_position *at, int64_t position)
 {
     int64_t data = lseek(at->fd, position, SEEK_DATA);

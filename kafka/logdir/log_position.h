@@ -13,17 +13,18 @@ struct krc_log_position {
     int64_t last_offset; /* of the previous batch; at first one less than the lowest possible
                             offset */
     int fd;              /* the segment's file; -1: not open */
-    int64_t end;         /* of the file when the log was opened; less if the last one was truncated
-                            since */
-    int64_t data_end;    /* from here to the end the file has only zeros; -1: unknown */
-    int64_t claimed;     /* total size that corrupt batches of this segment declare */
-    bool is_sequential;  /* whole files are read */
+    /* The file's size when the log was opened; less if it is the last segment and was truncated
+     * since. */
+    int64_t end;
+    int64_t data_end;   /* from here to the end the file has only zeros; -1: unknown */
+    int64_t claimed;    /* total size that corrupt batches of this segment declare */
+    bool is_sequential; /* whole files are read */
     bool ended;
     bool is_torn; /* `tail` is a part of a batch, not padding */
     char tail[512];
 };
 
-/* NULL, or the invariant that is broken. */
+/* Returns the invariant that is violated, or NULL if all invariants hold. */
 const char *krc_log_position_check(const struct krc_log_position *at);
 
 void krc_log_position_init(struct krc_log_position *at, const struct krc_log *log,
@@ -32,7 +33,7 @@ void krc_log_position_close(struct krc_log_position *at);
 void krc_log_position_move(struct krc_log_position *at, size_t segment, int64_t position,
                            int64_t last_offset);
 void krc_log_position_move_to_segment(struct krc_log_position *at, size_t segment);
-/* Moves after a batch. */
+/* Moves past a batch. */
 void krc_log_position_pass(struct krc_log_position *at, const struct krc_batch_header *header);
 
 /* Opens the segment, and moves to the next one at the end of a file.  1: there are bytes at the
@@ -43,37 +44,38 @@ int krc_log_position_advance(struct krc_log_position *at, krc_error *error) KRC_
 int krc_log_position_read(struct krc_log_position *at, int64_t position, void *to, size_t want,
                           size_t *got, krc_error *error) KRC_MUST_USE;
 
-/* The start of the hole at the end of the file, at or after `position`.  The end of the file if
- * there is none.  Holes read as zeros and can have terabytes. */
+/* Returns the start of the sparse hole at the end of the file, at or after `position`, or the end
+ * of the file if there is no hole.  Holes read as zeros and can be terabytes long. */
 int64_t krc_log_position_last_hole(const struct krc_log_position *at, int64_t position);
 
-/* krc_batch_parse or krc_batch_parse_07. */
+/* Parses a header with krc_batch_parse or krc_batch_parse_07, depending on the log's format. */
 int krc_log_position_parse(const struct krc_log_position *at, int64_t position,
                            const uint8_t *bytes, size_t len, struct krc_batch_header *header,
                            krc_error *error) KRC_MUST_USE;
 
-/* Whether a batch's offsets are possible after the previous batch, and whether it ends inside the
- * file. */
+/* Returns whether a batch's offsets are possible after the previous batch, and whether it ends
+ * inside the file. */
 bool krc_log_position_in_order(const struct krc_log_position *at,
                                const struct krc_batch_header *header);
 bool krc_log_position_fits(const struct krc_log_position *at, int64_t position,
                            const struct krc_batch_header *header);
 bool krc_log_position_in_last_segment(const struct krc_log_position *at);
 
-/* The checksum does not cover the base offset.  This checks it if offsets are missing before the
- * batch: it is wrong if the next batch (`next` has its first bytes) begins at or before this
- * batch's last offset, or if there is no next batch and the high watermark shows that no offsets
- * are missing. */
+/* Returns whether the batch's base offset, which the checksum does not cover, is wrong.  It is
+ * checked only if offsets are missing before the batch.  It is wrong if the next batch (`next`
+ * holds its first bytes) begins at or before this batch's last offset, or if there is no next batch
+ * and the high watermark shows that no offsets are missing. */
 bool krc_log_position_base_offset_wrong(const struct krc_log_position *at,
                                         const struct krc_batch_header *header, const uint8_t *next,
                                         size_t len);
-/* The same, but reads the next batch's header itself.  0: the base offset is wrong; 1: it is
- * not. */
+/* Like krc_log_position_base_offset_wrong, but reads the next batch's header itself.  Returns 0 if
+ * the base offset is wrong, else 1. */
 int krc_log_position_check_base_offset(struct krc_log_position *at,
                                        const struct krc_batch_header *header,
                                        krc_error *error) KRC_MUST_USE;
 
-/* 1: a valid batch at `position`, with the right checksum and possible offsets; 0: none. */
+/* Returns 1 if a valid batch, with a correct checksum and possible offsets, is at `position`; else
+ * 0. */
 int krc_log_position_good_batch(struct krc_log_position *at, int64_t position,
                                 struct krc_batch_header *header, krc_error *error) KRC_MUST_USE;
 /* Checks the checksum of a batch of any size, in pieces.  1: right; 0: wrong. */

@@ -1,6 +1,4 @@
-/*
- * Finds partitions that checkpoints list, but that have no folder.
- */
+/* Finds partitions that checkpoints list, but that have no directory. */
 #include "kafka/logdir/lost_folders.h"
 
 #include <dirent.h>
@@ -117,7 +115,7 @@ static int drop_all_removed(struct krc_lost_folders *lost, const char *folder, s
     return rc;
 }
 
-/* ---- From outside ---------------------------------------------------------------------------- */
+/* ---- Public functions ----------------------------------------------------------------------- */
 
 int krc_lost_folders_add(struct krc_lost_folders *lost, const char *folder,
                          krc_has_folder_fn *has_folder, const void *arg, krc_error *error)

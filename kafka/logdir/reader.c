@@ -53,7 +53,7 @@ void krc_reader_close(struct krc_reader *reader)
     free(reader);
 }
 
-/* How many bytes at the position are in the chunk. */
+/* Returns how many bytes at the position are in the chunk. */
 static size_t at_hand(const struct krc_reader *reader)
 {
     const struct krc_log_position *at = &reader->scanner.at;
@@ -99,7 +99,8 @@ static int fill(struct krc_reader *reader, size_t want, krc_error *error)
     return KRC_OK;
 }
 
-/* Checks the batch's base offset by the next batch.  1: consistent; 0: wrong. */
+/* Checks the batch's base offset against the next batch.  Returns 1 if it is consistent, and 0 if
+ * it is wrong. */
 static int look_behind(struct krc_reader *reader, const struct krc_batch_header *header,
                        krc_error *error)
 {
@@ -110,7 +111,7 @@ static int look_behind(struct krc_reader *reader, const struct krc_batch_header 
     return !krc_log_position_base_offset_wrong(at, header, here(reader) + size, len);
 }
 
-/* 1: there is a valid batch at the position, and the chunk has all of it. */
+/* Loads the whole batch at the position into the chunk.  Returns 1 if the batch is valid. */
 static int load(struct krc_reader *reader, struct krc_batch_header *header, krc_error *error)
 {
     struct krc_log_position *at = &reader->scanner.at;

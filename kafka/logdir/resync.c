@@ -1,6 +1,4 @@
-/*
- * Moves a cursor after unreadable bytes, to the next valid batch.
- */
+/* Moves a cursor past unreadable bytes, to the next valid batch. */
 #include "kafka/logdir/log_position.h"
 
 #include <limits.h>
@@ -46,8 +44,9 @@ static int find_next(struct krc_log_position *at, const struct broken *broken, i
     return rc;
 }
 
-/* A search checksums all bytes that corrupt batches declare.  If many batches declare far too much,
- * that takes quadratic time, so there is a limit.  Logs with normal damage stay far below it. */
+/* Limits the total size that a segment's corrupt batches may declare.  A search checksums all bytes
+ * that corrupt batches declare.  If many batches declare far too much, that takes quadratic time,
+ * so there is a limit.  Logs with normal damage stay far below it. */
 static int limit_claims(struct krc_log_position *at, const struct broken *broken, krc_error *error)
 {
     enum { TIMES = 16 };
@@ -66,9 +65,9 @@ static int limit_claims(struct krc_log_position *at, const struct broken *broken
     return KRC_E_CORRUPT;
 }
 
-/* Whether the unreadable bytes may have contained a transaction marker.  A control batch has one
- * offset and is small.  So there was none if a single batch is corrupt that is larger, or that had
- * several offsets. */
+/* Returns whether the unreadable bytes may have contained a transaction marker.  A control batch
+ * has one offset and is small.  So no marker was lost if only one batch is corrupt, and that batch
+ * is large or had several offsets. */
 static bool maybe_marker(const struct broken *broken, bool one, bool bounded,
                          const struct krc_damage *damage)
 {

@@ -1,5 +1,6 @@
 /*
- * Seeks by offset and by time: an index gives the position to start from, headers the exact one.
+ * Seeks by offset and by time: an index gives the position to start from, and the batch headers
+ * give the exact position.
  *
  * An index can be missing, stale, torn, padded with zeros, or wrong.  So an .index entry is used
  * only if there is a valid batch at its position that begins at or before the wanted offset.
@@ -65,7 +66,7 @@ static bool at_or_below_offset(const uint8_t *entry, int64_t base, int64_t offse
     return krc_index_entry(entry, 0, base).offset <= offset;
 }
 
-/* Where a walk to `offset` can begin; -1: unknown.  A 0.7 offset is a file position. */
+/* Returns where a walk to `offset` can begin; -1: unknown.  A 0.7 offset is a file position. */
 static int64_t position_hint(const struct krc_log *log, size_t segment, int64_t offset)
 {
     if (log->format_07)
@@ -82,7 +83,7 @@ static int64_t position_hint(const struct krc_log *log, size_t segment, int64_t 
     return position;
 }
 
-/* The last segment whose base offset is at most `offset`, else the first one. */
+/* Returns the last segment whose base offset is at most `offset`, else the first one. */
 static size_t find_segment(const struct krc_log *log, int64_t offset)
 {
     size_t low = 0, high = log->segment_count;
@@ -112,7 +113,7 @@ static int use_hint(struct krc_log_position *at, int64_t offset, krc_error *erro
 }
 
 /* Walks to the batch with `offset`, or to the next one.  Skips corrupt bytes if they are certainly
- * before `offset`; otherwise stops before them.  Returns whether there were any. */
+ * before `offset`; otherwise stops before them.  Returns whether it met corrupt bytes. */
 static int walk_to(struct krc_scanner *scanner, int64_t offset, krc_error *error)
 {
     struct krc_log_position *at = &scanner->at;
@@ -179,8 +180,8 @@ int krc_log_find_end(const struct krc_log *log, int64_t *end, krc_error *error)
 
 /* ---- By time ------------------------------------------------------------------------------- */
 
-/* Does not use the .timeindex.  An entry says that no earlier batch is as late, and only reading
- * all earlier headers can confirm that. */
+/* Does not use the .timeindex.  An entry says that no earlier batch has such a high timestamp, and
+ * only reading all earlier headers can confirm that. */
 int krc_scanner_seek_time(struct krc_scanner *scanner, int64_t timestamp_ms, krc_error *error)
 {
     struct krc_log_position *at = &scanner->at;
@@ -204,7 +205,7 @@ int krc_scanner_seek_time(struct krc_scanner *scanner, int64_t timestamp_ms, krc
 
 /* ---- The batch before another one ----------------------------------------------------------- */
 
-/* The end of the last batch between `offset` and `base`; -1: none. */
+/* Finds the end of the last batch between `offset` and `base`; -1: none. */
 static int end_before(struct krc_scanner *scanner, int64_t offset, int64_t base, int64_t *end,
                       krc_error *error)
 {

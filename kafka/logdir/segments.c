@@ -1,5 +1,5 @@
 /*
- * Lists the segments of a folder, as a broker that starts would see them.
+ * Lists the segments of a directory, as a broker that starts would see them.
  *
  * Compaction writes new segments as .cleaned, renames them to .swap when all are complete, renames
  * the segments that they replace to .deleted, and then removes the suffix .swap.  A broker that was
@@ -31,7 +31,7 @@ struct found {
     bool is_packed;    /* there is a compressed segment, as a backup has them */
 };
 
-/* The size of a segment file.  1: found; 0: a running broker has just deleted it.  A dangling
+/* Gets the size of a segment file.  1: found; 0: a running broker has just deleted it.  A dangling
  * symbolic link is an error. */
 static int measure(DIR *dir, const char *folder, const char *name, int64_t *size, krc_error *error)
 {
@@ -134,7 +134,7 @@ static int by_base(const void *a, const void *b)
     return (x->base_offset > y->base_offset) - (x->base_offset < y->base_offset);
 }
 
-/* .swap segments first. */
+/* Sorts .swap segments first. */
 static int by_kind(const void *a, const void *b)
 {
     const struct krc_segment *x = a, *y = b;

@@ -14,7 +14,8 @@ struct krc_snapshot {
     struct krc_buffer file; /* to be freed */
 };
 
-/* 1: found; 0: none, or the newest one is damaged. */
+/* Loads the newest snapshot.  Returns 1 on success, and 0 if there is no snapshot or the newest is
+ * damaged. */
 int krc_snapshot_newest(struct krc_snapshot *snapshot, const struct krc_log *log,
                         krc_error *error) KRC_MUST_USE;
 

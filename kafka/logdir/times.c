@@ -14,7 +14,8 @@ int krc_reader_batch_at(struct krc_reader *reader, int64_t offset, struct krc_lo
     return rc < 0 ? rc : KRC_OK;
 }
 
-/* A corrupt batch has no match if such batches are skipped. */
+/* Searches one batch for the timestamp.  With `skip_corrupt`, a corrupt batch simply has no
+ * match. */
 static int match_in_batch(const struct krc_log_lookup *l, const struct krc_log_batch *batch,
                           int64_t timestamp_ms, struct krc_log_match *match, krc_error *error)
 {
@@ -51,8 +52,8 @@ static int match_in_log(const struct krc_log_lookup *l, int64_t timestamp_ms,
     return KRC_OK;
 }
 
-/* If offsets before the record are missing, they may have had that time: begins there, so that they
- * count as lost. */
+/* Moves `*offset` back to the start of any lost offsets right before the record.  They may have
+ * matched the timestamp, so they must count as lost. */
 static int include_hole(const struct krc_log_lookup *l, int64_t *offset, krc_error *error)
 {
     struct krc_log_batch before;
@@ -70,8 +71,8 @@ static int include_hole(const struct krc_log_lookup *l, int64_t *offset, krc_err
     return rc;
 }
 
-/* No record was found: perhaps because they have no timestamps.  The last batch shows that, unless
- * it is corrupt. */
+/* Checks whether the lookup found nothing because the records have no timestamps.  The last batch
+ * decides, unless it is corrupt. */
 static int examine_times(const struct krc_log_lookup *l, struct krc_log_match *match,
                          krc_error *error)
 {

@@ -9,8 +9,8 @@
 
 struct krc_log_lookup {
     struct krc_log *log;
-    struct krc_reader *reader; /* is moved */
-    int64_t batch_end;         /* of the last batch */
+    struct krc_reader *reader; /* the lookup changes its position */
+    int64_t batch_end;         /* the offset after the log's last batch */
     struct krc_codecs *codecs;
     size_t max_decompressed_bytes;
     bool skip_corrupt;
@@ -18,12 +18,12 @@ struct krc_log_lookup {
 
 struct krc_log_match {
     int64_t offset;     /* of the record, or of the lost offsets right before it; -1: none */
-    bool begins_batch;  /* the record does */
-    bool may_be_hidden; /* from readers: it is a control record, or in a transaction */
-    bool lacks_times;   /* there is none, because the records have no timestamps */
+    bool begins_batch;  /* the record is the first of its batch */
+    bool may_be_hidden; /* readers may not see it: it is a control record, or in a transaction */
+    bool lacks_times;   /* nothing matched because the records have no timestamps */
 };
 
-/* The first record with this timestamp or a later one. */
+/* Finds the first record with this timestamp or a later one. */
 int krc_log_look_up_time(const struct krc_log_lookup *lookup, int64_t timestamp_ms,
                          struct krc_log_match *match, krc_error *error) KRC_MUST_USE;
 

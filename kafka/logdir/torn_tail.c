@@ -1,7 +1,8 @@
 /*
  * Decides whether invalid bytes are a torn write at the end of the log, or corruption.
  *
- * In the last segment these end the log:
+ * In the last segment, the log ends at trailing zeros, at an incomplete batch that no valid batch
+ * follows, or at a partly written batch followed by zeros.
  */
 #include "kafka/logdir/log_position.h"
 
@@ -62,7 +63,7 @@ static int end_log(struct krc_log_position *at, bool is_torn, const char *what)
     return 0;
 }
 
-/* 0: a torn write, 1: corruption. */
+/* Returns 0 if the invalid bytes are a torn write, and 1 if they are corruption. */
 static int classify_tail(struct krc_log_position *at, const struct finding *found, krc_error *error)
 {
     int64_t data_end;
