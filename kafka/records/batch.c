@@ -124,7 +124,7 @@ static int check_count(const struct krc_batch_header *header, int32_t last_delta
     return KRC_OK;
 }
 
-/* All but the size and the offsets. */
+/* Reads all header fields except the size and the offsets. */
 static inline void read_fields_v2(const uint8_t *restrict bytes,
                                   struct krc_batch_header *restrict header)
 {
@@ -164,7 +164,8 @@ static int parse_v2(const uint8_t *bytes, size_t len, struct krc_batch_header *h
     return 1;
 }
 
-/* In place: a copy of a struct that was just filled stalls the processor. */
+/* Resets the header in place, because copying a struct that was just filled stalls the
+ * processor. */
 static void clear_header(struct krc_batch_header *header, int64_t offset)
 {
     *header = (struct krc_batch_header){.leader_epoch = -1,
@@ -174,10 +175,11 @@ static void clear_header(struct krc_batch_header *header, int64_t offset)
                                         .base_timestamp = -1,
                                         .max_timestamp = -1};
     header->base_offset = offset;
-    header->last_offset = offset < INT64_MAX ? offset : -1; /* callers add 1, also after an error */
+    header->last_offset = offset < INT64_MAX ? offset : -1; /* callers add 1, even after an error */
 }
 
-/* Not inline, so that the usual batch saves no registers. */
+/* Parses a header of any magic.  It is not inlined, so that the fast path need not save
+ * registers. */
 __attribute__((noinline)) static int parse_any_header(const uint8_t *bytes, size_t len,
                                                       struct krc_batch_header *header,
                                                       krc_error *error)
@@ -296,8 +298,8 @@ int krc_batch_check_crc(const uint8_t *bytes, const struct krc_batch_header *hea
                           header->crc, crc);
 }
 
-/* How a broker begins a marker's record: 16 bytes, no deltas, a key of 4 bytes and version 0.  The low
- * byte of the type follows. */
+/* The first bytes of a marker's record as brokers write it: a length of 16, no deltas, a key of 4
+ * bytes and version 0.  The low byte of the type follows. */
 static const uint64_t USUAL_MARKER = 0x2000000008000000;
 
 int krc_batch_control_type(const uint8_t *bytes, const struct krc_batch_header *header, int *type,

@@ -1,5 +1,6 @@
 /*
- * Batches, which follow each other in log segments and in fetch responses.
+ * Parses the headers of record batches, which follow each other in log segments and in fetch
+ * responses.
  *
  * Magic 2 batches, and magic 0 and 1 messages (plain, or a wrapper around a compressed set), begin
  * with the same fields: an offset, a length, and the magic byte at 16.  So one struct describes all
@@ -49,7 +50,7 @@ struct krc_batch_header {
 /*
  * Parses the header at `bytes`, from `len` bytes (KRC_BATCH_LOOK are always enough), and checks it:
  * length, magic, codec, count, lastOffsetDelta.  Returns
- *   1  a valid header; the batch may still be cut off: the caller compares `size`
+ *   1  a valid header; the batch may still be truncated: the caller compares `size`
  *   0  not enough bytes; `header->size` is the batch's size if it is known, else 0
  *   KRC_E_CORRUPT, KRC_E_UNSUPPORTED (a magic above 2): `header` has the fields parsed so far, so
  *      that the batch can be skipped; `size` is 0 if the length is invalid
@@ -57,28 +58,29 @@ struct krc_batch_header {
 int krc_batch_parse(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
                     krc_error *error) KRC_MUST_USE;
 
-/* The same for a Kafka 0.7 message.  Its offset is its segment's base offset plus its file
- * position. */
+/* Like krc_batch_parse, for a Kafka 0.7 message.  Its offset is its segment's base offset plus its
+ * file position. */
 int krc_batch_parse_07(const uint8_t *bytes, size_t len, int64_t offset,
                        struct krc_batch_header *header, krc_error *error) KRC_MUST_USE;
 
-/* Where the bytes begin that the checksum covers.  They end with the batch. */
+/* Returns the position in the batch at which the checksummed bytes begin.  They extend to the end
+ * of the batch. */
 int krc_batch_crc_from(const struct krc_batch_header *header, const uint8_t *bytes);
 
 /* Compares the stored checksum with that of the bytes; `bytes` holds the whole batch. */
 int krc_batch_check_crc(const uint8_t *bytes, const struct krc_batch_header *header,
                         krc_error *error) KRC_MUST_USE;
 
-/* Whether the header shows that the log was compacted: missing records, an empty batch, or a delete
- * horizon.  This tells offsets removed by compaction from lost ones. */
+/* Returns whether the header shows that the log was compacted: missing records, an empty batch, or
+ * a delete horizon.  This tells offsets removed by compaction from lost ones. */
 static inline bool krc_batch_shows_compaction(const struct krc_batch_header *h)
 {
     return h->has_delete_horizon || (h->magic == 2 && h->count <= h->last_offset - h->base_offset);
 }
 
-/* The type of a control batch, from its first record; KRC_CONTROL_NONE if compaction removed the
- * record.  A key shorter than 4 bytes or with a negative version is corrupt.  Newer versions may
- * have a longer key, which begins with the same fields.  `bytes` holds the whole batch. */
+/* Reads the type of a control batch, from its first record; KRC_CONTROL_NONE if compaction removed
+ * the record.  A key shorter than 4 bytes or with a negative version is corrupt.  Newer versions
+ * may have a longer key, which begins with the same fields.  `bytes` holds the whole batch. */
 int krc_batch_control_type(const uint8_t *bytes, const struct krc_batch_header *header, int *type,
                            krc_error *error) KRC_MUST_USE;
 

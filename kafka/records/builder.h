@@ -6,18 +6,20 @@
 
 #include "kafka/records/batch.h"
 
-/* Begins all zero. */
+/* A batch that is being built.  Initialize it to zero. */
 struct krc_builder {
     struct krc_buffer plain; /* room for the header, then the records */
     int32_t count;
     int64_t base_offset, base_timestamp, max_timestamp;
 };
 
-/* Whether the batch stays within `limit` bytes with this record.  The first one always fits. */
+/* Returns whether the batch stays within `limit` bytes with this record.  The first record always
+ * fits. */
 bool krc_builder_fits(const struct krc_builder *builder, const struct krc_record *record,
                       size_t limit);
 
-/* Records get consecutive offsets, from that of the first one. */
+/* Appends a record.  Records get consecutive offsets, starting at the offset of the first
+ * record. */
 int krc_builder_add(struct krc_builder *builder, const struct krc_record *record,
                     krc_error *error) KRC_MUST_USE;
 
@@ -45,7 +47,8 @@ struct krc_batch_stamp {
     bool is_transactional;
 };
 
-/* Makes a stored batch one that this producer can send.  Only its header changes. */
+/* Rewrites the header of a stored batch so that this producer can send it.  The records are
+ * unchanged. */
 void krc_batch_stamp(uint8_t *batch, size_t size, const struct krc_batch_stamp *stamp);
 
 #endif

@@ -7,7 +7,8 @@
 
 #include "kafka/records/codec_job.h"
 
-/* The first guess at a batch's size.  An application may hold thousands of tiny batches. */
+/* The first guess at a batch's decompressed size.  It is modest because an application may hold
+ * thousands of tiny batches. */
 enum { FIRST_RATIO = 4, FIRST_ROOM_MAX = 64 << 10 };
 
 static const struct codec {

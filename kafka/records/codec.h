@@ -2,8 +2,8 @@
  * Decompression and compression.  Each codec has its own file.
  *
  * Decompresses the whole input at once.  The output is never larger than `limit`: the size that a
- * stream declares is checked before memory is allocated, and a stream without one is stopped at the
- * limit (KRC_E_TOO_LARGE).
+ * stream declares is checked before memory is allocated, and a stream without a declared size is
+ * stopped at the limit (KRC_E_TOO_LARGE).
  */
 #ifndef KRC_KAFKA_RECORDS_CODEC_H
 #define KRC_KAFKA_RECORDS_CODEC_H
@@ -11,7 +11,7 @@
 #include "base/buffer.h"
 #include "kafka/records/codec_ids.h"
 
-/* "none", "gzip", "snappy", "lz4", "zstd"; NULL for an unknown id. */
+/* Returns "none", "gzip", "snappy", "lz4" or "zstd", or NULL for an unknown id. */
 const char *krc_codec_name(int codec);
 
 /* The compression libraries' contexts, created at first use and then reused. */

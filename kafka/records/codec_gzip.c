@@ -140,7 +140,7 @@ void krc_gzip_free(void *context)
 /* Both libraries count in 32 bits, so a larger input becomes several members. */
 enum { LARGEST_MEMBER = 1 << 30 };
 
-/* More than a member of `len` bytes can take, with either library. */
+/* Returns an upper bound for the compressed size of `len` bytes, with either library. */
 static uint32_t member_bound(size_t len)
 {
     return (uint32_t)(len + len / 8 + 1024);

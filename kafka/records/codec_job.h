@@ -32,7 +32,7 @@ int krc_gzip_compress(void **context, struct krc_bytes in, int level, struct krc
                       krc_error *error) KRC_MUST_USE;
 void krc_gzip_compress_free(void *context);
 
-/* How many bytes can be written at the end of `out` without allocating. */
+/* Returns how many bytes can be written at the end of `out` without allocating. */
 static inline size_t krc_codec_space(const struct krc_codec_job *job)
 {
     size_t end = job->out->capacity < job->limit ? job->out->capacity : job->limit;

@@ -26,7 +26,8 @@ static const size_t block_bytes[] = {
     [LZ4F_max1MB] = 1024 << 10, [LZ4F_max4MB] = LARGEST_BLOCK,
 };
 
-/* The shared library exports only the names of its errors. */
+/* Recognizes an allocation failure by name, because the shared library exports only the names of
+ * its errors. */
 static bool is_out_of_memory(size_t rc)
 {
     return LZ4F_isError(rc) && strcmp(LZ4F_getErrorName(rc), "ERROR_allocation_failed") == 0;

@@ -12,8 +12,8 @@
  *    12  int32    lowest compatible version
  *    16           blocks: int32 length and a raw snappy block each
  *
- * Several streams can follow each other.  Their first four bytes show which is a header: a
- * block's length is never negative, those of a header are.
+ * Several streams can follow each other.  The first four bytes tell a header from a block: read as
+ * a length, a header's bytes are negative, and a block's length never is.
  */
 static const uint8_t xerial_magic[8] = {0x82, 'S', 'N', 'A', 'P', 'P', 'Y', 0};
 enum { XERIAL_HEADER = 16 };
@@ -43,7 +43,7 @@ static bool begins_stream(const uint8_t *data, size_t len)
 
 int krc_snappy_decompress(void **context, struct krc_codec_job *job)
 {
-    (void)context; /* snappy needs none */
+    (void)context; /* snappy needs no context */
     struct krc_cursor c = krc_cursor(job->in.data, job->in.len);
     if (!begins_stream(c.p, krc_left(&c)))
         return decode_block(job, c.p, krc_left(&c));

@@ -9,7 +9,7 @@
 /* The usual compression ratio of records: a first guess if the frame does not declare its size. */
 enum { USUAL_RATIO = 4 };
 
-/* Uses the first frame's declared size, or a guess. */
+/* Reserves output space for the first frame's declared size, or for a guess. */
 static int make_room(struct krc_codec_job *job)
 {
     unsigned long long size = ZSTD_getFrameContentSize(job->in.data, job->in.len);

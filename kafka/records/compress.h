@@ -13,25 +13,26 @@ struct krc_compression {
     struct krc_worker worker;
 };
 
-/* Begins with all but `how` zero. */
+/* To initialize a compressor, set `how` and zero the other fields. */
 struct krc_compressor {
     struct krc_compression how;
     bool is_dense; /* the next piece is compressed already, so no time is spent on it; zstd only */
     struct krc_piece *first, *last; /* submitted, and not taken */
     size_t count;
-    struct krc_piece *taken; /* the last one; its memory is reused */
+    struct krc_piece *taken; /* the piece that was taken last; its memory is reused */
 };
 
-/* Submits the bytes in `plain` as one piece, and leaves an empty buffer there. */
+/* Submits the bytes in `plain` as one piece, and leaves `plain` empty. */
 int krc_compressor_put(struct krc_compressor *compressor, struct krc_buffer *plain,
                        krc_error *error) KRC_MUST_USE;
 
-/* 1: the next frame, valid until the next call.  0: there is none; or, unless `drain` is set, only
- * as many pieces are left as keep the helpers busy. */
+/* Takes the next frame, which is valid until the next call, and returns 1.  Returns 0 if no piece
+ * is queued, or if `drain` is false and the queued pieces are all needed to keep the worker threads
+ * busy. */
 int krc_compressor_take(struct krc_compressor *compressor, bool drain, struct krc_bytes *frame,
                         krc_error *error) KRC_MUST_USE;
 
-/* The size of that frame's piece. */
+/* Returns the uncompressed size of the frame that was taken last. */
 size_t krc_compressor_taken_size(const struct krc_compressor *compressor);
 
 /* Drops all pieces and frees the memory; the compressor can be used again. */

@@ -14,7 +14,7 @@ struct krc_finder_candidate {
     uint32_t crc;             /* checksum in the batch's header */
     bool has_ended;           /* its end was passed */
     bool is_discarded;        /* it lies inside or after a valid batch... */
-    uint64_t discarded_after; /* ...and so are all since this number */
+    uint64_t discarded_after; /* ...as do all candidates between this number and it */
 };
 
 enum { CRC_32C, CRC_32 };
@@ -129,7 +129,7 @@ static void add(struct krc_finder *s, struct krc_finder_sum *sum, const struct i
     sum->position = until;
 }
 
-/* Candidates after `number` no longer matter. */
+/* Discards the candidates after `number`. */
 static void discard_after(struct krc_finder *s, uint64_t number)
 {
     for (uint64_t i = s->end - 1, before; i > number; i = before) {
@@ -141,8 +141,8 @@ static void discard_after(struct krc_finder *s, uint64_t number)
     }
 }
 
-/* Called at a candidate's end: now its checksum can be compared.  Even if `accept` rejects the
- * batch, its bytes are content, and no other batch begins there. */
+/* Compares a candidate's checksum once the search has reached its end.  Even if `accept` rejects
+ * the batch, its bytes are batch content, so no other batch begins inside it. */
 static int check_candidate(struct krc_finder *s, struct krc_finder_sum *sum, uint64_t number,
                            krc_error *error)
 {
@@ -195,8 +195,8 @@ static int make_room(struct krc_finder *s, struct krc_finder_sum *sum, krc_error
     return KRC_OK;
 }
 
-/* A batch may begin at `position`.  Closes what ends before first: if that was a valid batch, this
- * position may be part of it. */
+/* Adds a candidate at `position`.  First checks the candidates that end earlier: if one of them is
+ * a valid batch, this position may be part of it. */
 static int add_candidate(struct krc_finder *s, const struct krc_batch_header *header,
                          const struct input *at, int64_t position, krc_error *error)
 {
@@ -223,7 +223,7 @@ static int add_candidate(struct krc_finder *s, const struct krc_batch_header *he
     return KRC_OK;
 }
 
-/* Whether a batch was found, and none that begins earlier is possible. */
+/* Returns whether a batch was found, and none that begins earlier is possible. */
 static bool is_over(const struct krc_finder *s)
 {
     return s->found >= 0 && s->open == 0;

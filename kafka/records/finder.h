@@ -1,5 +1,5 @@
 /*
- * Finds the first valid batch when it is unknown where one begins.
+ * Finds the first valid batch in bytes whose batch boundaries are unknown.
  *
  * Many positions can look like the start of a batch, and to checksum each of them alone takes
  * quadratic time.  So one pass checksums each byte once.  A candidate's checksum follows from the
@@ -12,7 +12,7 @@
 #include "kafka/records/batch.h"
 
 struct krc_finder_ops {
-    /* Whether these bytes can be a batch's header, and the batch ends before the end of the
+    /* Returns whether these bytes can be a batch's header, and the batch ends before the end of the
      * file. */
     bool (*may_begin)(void *arg, int64_t position, const uint8_t *bytes, size_t len,
                       struct krc_batch_header *header);
@@ -48,7 +48,7 @@ struct krc_finder {
     uint64_t checksummed; /* bytes checksummed so far */
 };
 
-/* The search begins at `position`. */
+/* Starts a search at `position`. */
 void krc_finder_begin(struct krc_finder *finder, int64_t position, const struct krc_finder_ops *ops,
                       void *arg);
 void krc_finder_end(struct krc_finder *finder);
@@ -59,7 +59,7 @@ void krc_finder_end(struct krc_finder *finder);
 int krc_finder_bytes(struct krc_finder *finder, const uint8_t *bytes, size_t len, bool is_last,
                      krc_error *error) KRC_MUST_USE;
 
-/* The same for `len` zeros, where no batch begins. */
+/* Like krc_finder_bytes, for a run of `len` zeros in which no batch begins. */
 int krc_finder_zeros(struct krc_finder *finder, int64_t len, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -18,7 +18,7 @@ static const uint8_t *body_of(const uint8_t *message)
     return message + (message[16] == 1 ? BODY_V1 : BODY_V0);
 }
 
-/* An int32 length, -1 for null, and the bytes. */
+/* Reads an int32 length, -1 for null, and the bytes. */
 static struct krc_bytes get_bytes(struct krc_cursor *c)
 {
     int32_t len = krc_get_i32(c);
@@ -29,7 +29,7 @@ static struct krc_bytes get_bytes(struct krc_cursor *c)
     return (struct krc_bytes){krc_take(c, (size_t)len), (size_t)len};
 }
 
-/* The key and value of a message.  False unless they fill it exactly. */
+/* Reads the key and value of a message.  Returns false unless they fill the message exactly. */
 static bool get_key_and_value(const uint8_t *message, int32_t size, struct krc_bytes *key,
                               struct krc_bytes *value)
 {
@@ -91,9 +91,9 @@ static int check_set(struct krc_records *records, krc_error *error)
 }
 
 /*
- * A wrapper has the offset of its last message.  Inside a magic 0 wrapper messages have their
- * absolute offsets, inside a magic 1 wrapper relative ones.  Some producers wrote wrappers at
- * offset 0; then the inner offsets are used as they are.
+ * Computes the absolute offsets of a compressed set.  A wrapper has the offset of its last message.
+ * Inside a magic 0 wrapper messages have their absolute offsets, inside a magic 1 wrapper relative
+ * ones.  Some producers wrote wrappers at offset 0; then the inner offsets are used as they are.
  */
 static int place_set(struct krc_records *records, krc_error *error)
 {

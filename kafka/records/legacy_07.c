@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 
 /*
- * Kafka 0.7 (batch.c has the layout).  Messages have no key and no timestamp.  Those in a
- * compressed message have no own offset; all get that of the wrapper.
+ * Kafka 0.7 (batch.c has the layout).  Messages have no key and no timestamp.  Messages inside a
+ * compressed wrapper have no offset of their own; they all get the wrapper's offset.
  */
 static struct krc_bytes payload_of(const uint8_t *message, int32_t size)
 {

@@ -19,7 +19,8 @@ struct krc_batch_outline {
     bool control;
 };
 
-/* Of a whole batch of magic 2 with records.  It accepts only what krc_batch_parse accepts. */
+/* Returns the outline of a complete, non-empty batch of magic 2.  It accepts only what
+ * krc_batch_parse accepts. */
 static inline struct krc_batch_outline krc_batch_outline(const uint8_t *bytes, size_t len)
 {
     if (len <= KRC_BATCH_HEADER_V2 || bytes[16] != 2)
@@ -34,8 +35,8 @@ static inline struct krc_batch_outline krc_batch_outline(const uint8_t *bytes, s
                                       attributes & 0x20};
 }
 
-/* Each header says where the next one is, so a walk would wait for memory at each step.  `left` begins
- * with a batch of that size. */
+/* Prefetches the following headers.  Each header says where the next one is, so a walk would
+ * otherwise have a cache miss at each step.  `left` begins with a batch of `size` bytes. */
 __attribute__((always_inline)) static inline void krc_batch_prefetch(struct krc_bytes left,
                                                                      size_t size)
 {
@@ -43,7 +44,7 @@ __attribute__((always_inline)) static inline void krc_batch_prefetch(struct krc_
     if (left.len / 4 <= AHEAD / 4 + size)
         return;
     if (size > SMALL_BATCH)
-        __builtin_prefetch(left.data + 4 * size); /* batches are often of one size */
+        __builtin_prefetch(left.data + 4 * size); /* batches often have the same size */
     else
         for (size_t at = 0; at < size; at += CACHE_LINE)
             __builtin_prefetch(left.data + AHEAD + at);

@@ -39,7 +39,7 @@ static inline int64_t value_of(struct number n)
     return (int64_t)(n.raw >> 1) ^ -(int64_t)(n.raw & 1);
 }
 
-/* Whether a number is valid and not negative. */
+/* Returns whether a number is valid and not negative. */
 static inline bool is_count(struct number n)
 {
     return n.next != NULL && (n.raw & 1) == 0;
@@ -90,7 +90,8 @@ static const uint8_t *skip_any_headers(const uint8_t *p, const uint8_t *end, uin
     return p;
 }
 
-/* Fast path: both lengths have one byte, and neither is negative. */
+/* Skips a record's headers.  On the fast path, both lengths have one byte, and neither is
+ * negative. */
 __attribute__((noinline)) static const uint8_t *skip_headers(const uint8_t *p, const uint8_t *end,
                                                              uint64_t count)
 {
@@ -117,7 +118,8 @@ static struct base base_of(const struct krc_batch_header *header)
                          header->leader_epoch, header->timestamp_type == KRC_LOG_APPEND_TIME};
 }
 
-/* Unsigned arithmetic, because a corrupt delta may overflow; also for the offset below. */
+/* Returns a record's timestamp.  The arithmetic is unsigned, as for the offset below, because a
+ * corrupt delta may overflow. */
 static inline int64_t timestamp_of(const struct base *base, struct number delta)
 {
     if (base->is_append_time)
@@ -125,8 +127,9 @@ static inline int64_t timestamp_of(const struct base *base, struct number delta)
     return (int64_t)((uint64_t)base->timestamp + (uint64_t)value_of(delta));
 }
 
-/* Returns where the next record begins; NULL if this one is invalid, and `*wrong` says why.  Forced
- * inline: otherwise results are returned through memory, which is slower. */
+/* Parses one record.  Returns where the next record begins; NULL if this one is invalid, and
+ * `*wrong` says why.  Forced inline: otherwise results are returned through memory, which is
+ * slower. */
 __attribute__((always_inline)) static inline const uint8_t *
 read_record(const struct base *base, const uint8_t *p, const uint8_t *end,
             struct krc_record *record, const char **wrong)
@@ -194,16 +197,17 @@ static int fail_record(const struct krc_batch_header *header, int32_t index, int
 /* ---- Small records --------------------------------------------------------------------------- */
 
 /*
- * Parsing matters where records are small: their numbers have one or two bytes, and none is negative
- * but the length of a null.  So all numbers of a record are checked at once, with one mask.  This
- * only accepts; read_record judges whatever else there is.
+ * Parsing speed matters most for small records.  Their varints have one or two bytes, and only the
+ * length of a null is negative.  So all varints of a record are checked at once, with one mask.
+ * This fast path never rejects a record; it leaves whatever it cannot accept to read_record.
  */
 enum {
     SMALL_MASK = 0x3ffe, /* the bits that such a number may have */
     SMALL_PREFIX = 9,    /* the most bytes before the key */
 };
 
-/* Two bytes must be readable.  A longer number sets a bit outside of SMALL_MASK. */
+/* Reads a varint of one or two bytes.  Two bytes must be readable.  A longer number sets a bit
+ * outside of SMALL_MASK. */
 static inline struct number small_varint(const uint8_t *p)
 {
     if (p[0] < 0x80)
@@ -221,7 +225,8 @@ static inline uint64_t unless_null(struct number len)
     return len.raw == 1 ? 0 : len.raw;
 }
 
-/* Returns where the next record begins; NULL: this one is not small, or not valid. */
+/* Parses a small record.  Returns where the next record begins, or NULL if this record is not small
+ * or not valid. */
 static inline const uint8_t *read_small(const struct base *base, const uint8_t *p,
                                         const uint8_t *end, struct krc_record *record)
 {
@@ -313,7 +318,8 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
     return KRC_OK;
 }
 
-/* Makes room for views in the scratch buffer, after the decompressed data.  These may move. */
+/* Makes room for views in the scratch buffer, after the decompressed data, which may move as a
+ * result. */
 static int make_room(struct krc_records *records, int32_t kept, struct krc_buffer *scratch,
                      struct krc_record **views, krc_error *error)
 {
@@ -355,7 +361,8 @@ void krc_records_rewind(struct krc_records *records)
     records->left = records->count;
 }
 
-/* One by one: GCC clears a struct of this size with an instruction that is slow to start. */
+/* Initializes the fields one by one, because GCC clears a struct of this size with an instruction
+ * that is slow to start. */
 static void begin_records(struct krc_records *records, const struct krc_batch_header *header)
 {
     records->first_offset = records->last_offset = records->offset_shift = 0;

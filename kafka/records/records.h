@@ -10,17 +10,18 @@
 
 #include "kafka/records/walk.h"
 
-/* `bytes` is the whole batch, with its CRC already checked.  `scratch` receives up to `limit`
- * decompressed bytes and up to KRC_VIEWS views.  Both must outlive the walk. */
+/* Starts a walk over the records of a batch.  `bytes` is the whole batch, with its CRC already
+ * checked.  `scratch` receives up to `limit` decompressed bytes and up to KRC_VIEWS views.  Both
+ * must outlive the walk. */
 int krc_records_open(struct krc_records *records, const uint8_t *bytes,
                      const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
                      struct krc_buffer *scratch, krc_error *error) KRC_MUST_USE;
 
-/* The next record; false at the end. */
+/* Reads the next record.  Returns false at the end. */
 bool krc_records_next(struct krc_records *records, struct krc_record *record);
 
-/* The same without a call, if the next record has a view and an offset in [from, to).  Otherwise
- * NULL, and the walk has not moved. */
+/* The inline fast path of krc_records_next.  Returns the next record if it is already parsed (has a
+ * view) and its offset is in [from, to).  Otherwise returns NULL without advancing. */
 static inline const struct krc_record *krc_records_next_view(struct krc_records *records,
                                                              int64_t from, int64_t to)
 {
@@ -34,10 +35,10 @@ static inline const struct krc_record *krc_records_next_view(struct krc_records 
     return view;
 }
 
-/* How many records of the batch have offsets in [from, to).  Does not move the walk. */
+/* Returns how many records of the batch have offsets in [from, to).  Does not move the walk. */
 int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to);
 
-/* krc_records_next begins with the first record again. */
+/* Makes krc_records_next start at the first record again. */
 void krc_records_rewind(struct krc_records *records);
 
 #endif

@@ -15,8 +15,9 @@
 enum { LITERAL, NEAR_COPY, COPY, FAR_COPY };
 enum { SHORT_LITERAL_MAX = 60, COPY_MAX = 64 };
 
-/* To move so many bytes is one instruction, to move an exact length is a call.  So short elements
- * write more than their length if there is room, and later elements overwrite the excess. */
+/* Copying STRIDE bytes takes one instruction, whereas copying an exact length takes a call.  So
+ * short elements write more than their length if there is room, and later elements overwrite the
+ * excess. */
 enum { STRIDE = 16 };
 
 struct decoder {
@@ -50,7 +51,8 @@ static inline bool put_literal(struct decoder *d, uint32_t n)
     return true;
 }
 
-/* A copy that is longer than its distance repeats a pattern; each round doubles the pattern. */
+/* Copies without writing past `len`.  A copy that is longer than its distance repeats a pattern;
+ * each round doubles the pattern. */
 static void copy_exactly(uint8_t *to, size_t len, size_t distance)
 {
     const uint8_t *from = to - distance;

@@ -7,8 +7,8 @@
 
 enum {
     SLOTS = 64,
-    SMALLEST_BATCH = 512,       /* a smaller one is opened faster than it is handed over */
-    BYTES_PER_HELPER = 1 << 20, /* decompressed in advance; more would leave the caches */
+    SMALLEST_BATCH = 512,       /* opening a smaller batch is faster than handing it to a thread */
+    BYTES_PER_HELPER = 1 << 20, /* decompressed in advance; more would not fit CPU caches */
 };
 
 struct slot {
@@ -50,7 +50,7 @@ static void drop_first(struct krc_unpacker *u)
 {
     struct slot *slot = slot_at(u, 0);
     krc_task_cancel(&u->self, &slot->task);
-    krc_buffer_trim(&slot->scratch, 2 * slot->limit); /* it may have been the caller's */
+    krc_buffer_trim(&slot->scratch, 2 * slot->limit); /* the buffer may have been the caller's */
     u->spare[--u->count] = slot->scratch;
     u->first++;
     krc_chunk_drop(u->chunk);
@@ -100,7 +100,7 @@ static bool is_worth_a_task(const struct krc_batch_header *header)
            header->size >= SMALLEST_BATCH;
 }
 
-/* How many slots to use, if the next batches are like the last one. */
+/* Returns how many slots to use, if the next batches are like the last one. */
 static size_t slots_wanted(const struct krc_unpacker *u)
 {
     if (u->last_size == 0 || u->last_size > u->limit / SLOTS)
@@ -128,7 +128,8 @@ static void submit_following(struct krc_unpacker *u, const struct krc_batch_view
     }
 }
 
-/* Drops what the reader has passed, or what is of another log.  True: the first slot has `batch`. */
+/* Drops the slots that the reader has passed or that belong to another log.  Returns true if the
+ * first slot holds `batch`. */
 static bool advance_to(struct krc_unpacker *u, const struct krc_batch_view *batch)
 {
     if (u->count > 0 && (u->chunk != batch->chunk || slot_at(u, 0)->bytes >= batch->end))

@@ -1,9 +1,9 @@
 /*
  * Opens batches like krc_records_open, and lets idle threads open the following ones in advance.
  *
- * That is only a guess: those batches may be aborted or corrupt.  The caller checks each batch as
- * always before it asks for it.  A batch that failed in advance is opened again, so results and
- * errors are those of one thread.
+ * This work is speculative: the following batches may be aborted or corrupt.  The caller checks
+ * each batch as always before it asks for it.  A batch that failed in advance is opened again, so
+ * results and errors are the same as with a single thread.
  */
 #ifndef KRC_KAFKA_RECORDS_UNPACKER_H
 #define KRC_KAFKA_RECORDS_UNPACKER_H
@@ -20,7 +20,8 @@ struct krc_batch_view {
     struct krc_chunk *chunk; /* the source holds it until its next fetch */
 };
 
-/* Sets `header` and `bytes`, and moves on.  False: `rest` does not begin with a whole batch. */
+/* Takes the first batch from `rest`, and sets the `header` and `bytes` of `batch`.  Returns false
+ * if `rest` does not begin with a whole batch. */
 static inline bool krc_split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
 {
     if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
@@ -34,12 +35,13 @@ static inline bool krc_split_off_batch(struct krc_bytes *rest, struct krc_batch_
 
 struct krc_unpacker;
 
-/* `limit`: the most that a batch may decompress to, and also all those opened in advance together.
- * NULL: out of memory. */
+/* Creates an unpacker.  `limit` bounds the decompressed size of one batch, and also the total of
+ * all batches opened in advance.  NULL: out of memory. */
 struct krc_unpacker *krc_unpacker_new(const struct krc_worker *self, size_t limit);
 void krc_unpacker_free(struct krc_unpacker *unpacker);
 
-/* May exchange `scratch` for another buffer, and hold the batch's chunk after it returns. */
+/* Opens a batch.  It may exchange `scratch` for another buffer, and may keep a reference to the
+ * batch's chunk after it returns. */
 typedef int krc_unpack_fn(struct krc_unpacker *unpacker, struct krc_records *records,
                           const struct krc_batch_view *batch, struct krc_buffer *scratch,
                           krc_error *error);

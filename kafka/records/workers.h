@@ -12,8 +12,8 @@
 
 #include "kafka/records/codec.h"
 
-/* The first member of a struct with the task's input and result.  Its owner does not touch these
- * between krc_task_submit and krc_task_wait or krc_task_cancel. */
+/* The first member of a struct with the task's input and result.  Its owner does not touch the
+ * input or the result between krc_task_submit and krc_task_wait or krc_task_cancel. */
 struct krc_task {
     void (*run)(struct krc_task *task, struct krc_codecs *codecs); /* the running thread's codecs */
     /* private */
