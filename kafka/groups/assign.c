@@ -40,7 +40,8 @@ static int cooperative_data(struct krc_buffer *out, struct krc_claims *owned, kr
     return krc_cooperative_data_write(out, owned->generation, error);
 }
 
-/* Before v2, the generation is in the user data. */
+/* Reads the partitions that a member of "cooperative-sticky" owns.  Before v2, the generation is in
+ * the user data. */
 static int cooperative_claims(const struct krc_subscription *s, struct krc_claims *claims,
                               struct krc_arena *arena, krc_error *error)
 {

@@ -16,12 +16,12 @@
 
 enum { KRC_ASSIGNORS_MOST = 4 }; /* how many assignors there are */
 
-/* NULL: an unknown name. */
+/* Returns the assignor with this name, or NULL. */
 const struct krc_assignor *krc_assignor_find(struct krc_bytes name);
 
 /* Makes the user data of a member's subscription.  `owned`: its last assignment, with the
- * generation; KRC_NO_GENERATION: none yet.  Appends to `out`; `user_data` is a view of that, or
- * null if the assignor has no user data.  KRC_E_NOMEM. */
+ * generation; KRC_NO_GENERATION: none yet.  Appends to `out`; `user_data` is a view of the appended
+ * bytes, or null if the assignor has no user data.  KRC_E_NOMEM. */
 int krc_assignor_user_data(const struct krc_assignor *assignor, struct krc_claims *owned,
                            struct krc_buffer *out, struct krc_bytes *user_data,
                            krc_error *error) KRC_MUST_USE;

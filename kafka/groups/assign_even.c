@@ -3,8 +3,9 @@
  */
 #include "kafka/groups/assign_plan.h"
 
-/* If the numbers do not divide, the first subscribers get one more.  Topics with the same number of
- * partitions and the same subscribers are assigned alike, so equal keys go to one member. */
+/* If the partitions do not divide evenly, the first subscribers get one more.  Topics with the same
+ * number of partitions and the same subscribers are assigned alike, so equal keys go to one
+ * member. */
 int krc_assign_range(struct krc_assign_plan *plan, krc_error *error)
 {
     (void)error;
@@ -20,7 +21,8 @@ int krc_assign_range(struct krc_assign_plan *plan, krc_error *error)
     return KRC_OK;
 }
 
-/* The next member is the same across all topics, except that non-subscribers are skipped. */
+/* The rotation continues from one topic to the next, and skips members that do not subscribe to the
+ * topic. */
 int krc_assign_round_robin(struct krc_assign_plan *plan, krc_error *error)
 {
     (void)error;

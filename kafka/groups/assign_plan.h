@@ -61,7 +61,7 @@ int krc_plan_make(struct krc_assign_plan *plan, const struct krc_assign_member *
                   const struct krc_assign_topic *topics, int32_t topic_count,
                   krc_error *error) KRC_MUST_USE;
 
-/* NULL: no such topic. */
+/* Returns the plan's topic with this name, or NULL. */
 struct krc_plan_topic *krc_plan_find_topic(const struct krc_assign_plan *plan,
                                            struct krc_bytes name);
 

@@ -25,7 +25,8 @@ static void give(struct sticky *s, int32_t partition, int32_t member)
 
 /* ---- Previous owners ------------------------------------------------------------------------- */
 
-/* The newest generation wins.  If two members claim a partition for it, neither had it. */
+/* Records a member's claim to a partition.  The newest generation wins.  If two members claim the
+ * partition in the same generation, neither counts as its previous owner. */
 static void claim(struct sticky *s, int32_t *generations, int32_t partition, int32_t member,
                   int32_t generation)
 {
@@ -79,7 +80,7 @@ static bool subscriptions_are_equal(const struct krc_assign_plan *plan)
 }
 
 struct place {
-    int32_t in_topic;  /* the partition's number there */
+    int32_t in_topic;  /* the partition's number within its topic */
     int32_t partition; /* in the plan, where topics are in the order of their names */
 };
 
@@ -131,8 +132,8 @@ static int keep_quota(struct sticky *s, int32_t least, int32_t left_over, krc_er
     return KRC_OK;
 }
 
-/* Members that can get partitions: first, in rotation, those `below` `least`; then one more for
- * each member `at_least`. */
+/* The members that can take more partitions.  Members with fewer than `least` (`below`) are served
+ * first, in rotation.  Then each member with exactly `least` (`at_least`) can get one more. */
 struct queues {
     int32_t *below, below_count, next;
     int32_t *at_least, at_least_count, served;
@@ -228,7 +229,8 @@ static void give_rest(struct sticky *s, const struct krc_plan_topic *topic)
             give(s, p, least_loaded(s, topic));
 }
 
-/* Prefers a partition of the same topic and owner that `member` had before. */
+/* Chooses the partition to move to `member`.  Prefers a partition of the same topic and owner that
+ * `member` had before. */
 static int32_t one_to_move(const struct sticky *s, const struct krc_plan_topic *topic,
                            int32_t partition, int32_t member)
 {
@@ -266,8 +268,9 @@ static void even_out_all(struct sticky *s, struct krc_plan_topic *const *topics,
     } while (moved);
 }
 
-/* Topics with few subscribers come first: they have the least choice.  Partitions without a
- * previous owner are moved first, so that members keep theirs if possible. */
+/* Assigns partitions to members whose subscriptions differ.  Topics with few subscribers come
+ * first: they have the least choice.  Partitions without a previous owner are moved first, so that
+ * members keep theirs if possible. */
 static int assign_different(struct sticky *s, krc_error *error)
 {
     struct krc_assign_plan *plan = s->plan;

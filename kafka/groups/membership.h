@@ -1,6 +1,6 @@
 /*
- * Group membership as a state machine, without I/O, clock or allocation.  kafka/groups/table.h has the
- * states, events and moves.  The caller picks the event; the table decides the rest.
+ * Group membership as a state machine, without I/O, clock or allocation. kafka/groups/table.h has
+ * the states, events and transitions.  The caller picks the event; the table decides the rest.
  * kafka/cluster/membership/member.c drives it.
  */
 #ifndef KRC_KAFKA_GROUPS_MEMBERSHIP_H
@@ -23,9 +23,9 @@ enum krc_member_event {
         KRC_MEMBER_EVENT_COUNT
 };
 
-/* What the caller has to do after a move: the last column of the table. */
+/* What the caller has to do after a transition: the last column of the table. */
 enum krc_member_doing {
-    KRC_MEMBER_DO_nothing, /* not in the table: an illegal move */
+    KRC_MEMBER_DO_nothing, /* not in the table: an illegal transition */
     KRC_MEMBER_DO_go_on,
     KRC_MEMBER_DO_join,      /* join, with the member id that we have */
     KRC_MEMBER_DO_join_anew, /* join as a new member */
@@ -34,14 +34,14 @@ enum krc_member_doing {
     KRC_MEMBER_DO_report,    /* report to the coordinator which partitions we own */
     KRC_MEMBER_DO_revoke_all,
     KRC_MEMBER_DO_drop_all,
-    KRC_MEMBER_DO_leave, /* and drop all */
+    KRC_MEMBER_DO_leave, /* leave the group, and drop all partitions */
 };
 
 /* Changes the state, and returns what to do.  KRC_MEMBER_DO_nothing: the state is unchanged. */
 enum krc_member_doing krc_membership_step(enum krc_member_state *state,
                                           enum krc_member_event event);
 
-/* Whether a member in this state may commit offsets of its partitions. */
+/* Returns whether a member in this state may commit offsets of its partitions. */
 bool krc_membership_owns(enum krc_member_state state);
 
 const char *krc_member_state_name(enum krc_member_state state);

@@ -42,8 +42,8 @@ struct krc_claims {
     int32_t generation; /* or KRC_NO_GENERATION */
 };
 
-/* Names and user data are views into `bytes`; arrays are in the arena.  KRC_E_CORRUPT,
- * KRC_E_NOMEM. */
+/* Decode a subscription or an assignment.  Names and user data are views into `bytes`; arrays are
+ * in the arena.  KRC_E_CORRUPT, KRC_E_NOMEM. */
 int krc_subscription_read(struct krc_bytes bytes, struct krc_subscription *subscription,
                           struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 int krc_assignment_read(struct krc_bytes bytes, struct krc_assignment *assignment,
@@ -57,14 +57,15 @@ int krc_subscription_write(struct krc_buffer *out, int16_t version,
 int krc_assignment_write(struct krc_buffer *out, int16_t version, struct krc_assignment *assignment,
                          krc_error *error) KRC_MUST_USE;
 
-/* The user data of "sticky".  If it is not valid, there are no claims, and no error.
- * KRC_E_NOMEM. */
+/* Read and write the user data of "sticky".  Invalid data yields no claims, and is not an error.
+ * May return KRC_E_NOMEM. */
 int krc_sticky_data_read(struct krc_bytes bytes, struct krc_claims *claims, struct krc_arena *arena,
                          krc_error *error) KRC_MUST_USE;
 int krc_sticky_data_write(struct krc_buffer *out, struct krc_claims *claims,
                           krc_error *error) KRC_MUST_USE;
 
-/* The user data of "cooperative-sticky" is a generation.  KRC_NO_GENERATION: none. */
+/* Read and write the user data of "cooperative-sticky", which is a generation, or
+ * KRC_NO_GENERATION. */
 int32_t krc_cooperative_data_read(struct krc_bytes bytes);
 int krc_cooperative_data_write(struct krc_buffer *out, int32_t generation,
                                krc_error *error) KRC_MUST_USE;

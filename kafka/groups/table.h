@@ -1,6 +1,6 @@
 /*
- * The states, events and moves of group membership.  A row means: in state IN, on event ON, go to
- * state TO and do DOING.  Other combinations are illegal.  The table serves both of Kafka's
+ * The states, events and transitions of group membership.  A row means: in state IN, on event ON,
+ * go to state TO and do DOING.  Other combinations are illegal.  The table serves both of Kafka's
  * protocols: a classic member sends JoinGroup and then SyncGroup (SYNCING), a member of the
  * consumer protocol (KIP-848) only heartbeats.
  *
