@@ -49,8 +49,8 @@ static void print_string(FILE *out, struct krc_bytes text)
     putc('"', out);
 }
 
-/* The shortest digits that mean this number, but at least two; returns its decimal exponent.  The
- * decimal point depends on the locale, and is left out. */
+/* Writes the fewest digits that round-trip to this number, using a precision of at least two.
+ * Returns the decimal exponent.  The decimal point depends on the locale, and is left out. */
 static int shortest_digits(double number, char digits[20])
 {
     char text[40], *end = digits;
@@ -158,8 +158,8 @@ static void read_string(struct reader *r, const struct krc_field *field)
         print_string(r->out, text);
 }
 
-/* What a member of a classic group sent or got.  Clients write it, so it may be anything; then it is
- * printed as other bytes. */
+/* Prints a subscription or assignment of a classic group.  Clients write these bytes, so they may
+ * be invalid.  In that case it returns false, and they are printed like any other bytes. */
 static bool print_consumer_message(FILE *out, const struct krc_field *field, struct krc_bytes bytes)
 {
     enum { NEWEST = 3 };
@@ -186,8 +186,8 @@ static void read_bytes(struct reader *r, const struct krc_field *field)
         krc_base64_print(r->out, bytes);
 }
 
-/* A struct that may be null has a byte before it, 1.  For null, this is 0 in a tagged field, and -1
- * in others. */
+/* Reads a struct.  A nullable struct is preceded by a byte, which is 1 if the struct is present.
+ * For null, the byte is 0 in a tagged field, and -1 in other fields. */
 static void read_nullable_struct(struct reader *r, const struct krc_field *field)
 {
     int8_t present = 1;
@@ -331,7 +331,8 @@ static void print_tags(struct object *object, struct reader tags, const struct k
     krc_wire_known_tags(&tags.wire, NULL, 0, print_tag, object);
 }
 
-/* Tagged fields are printed at their places in the table, but lie after all others. */
+/* Prints a struct in the order of its table, although tagged fields are encoded after all other
+ * fields. */
 static void print_struct(struct reader *r, const struct krc_field *fields)
 {
     struct object object = {.fields = fields, .before = '{'};

@@ -23,7 +23,7 @@ static const struct krc_schema *find_type(const struct krc_schemas *schemas, int
     return known ? &schemas->list[type] : NULL;
 }
 
-/* `bytes` follows the version. */
+/* Returns the message for a record's value.  `bytes` starts after the version. */
 static struct krc_message value_of(const struct krc_schema *schema, int16_t version,
                                    struct krc_cursor bytes)
 {
@@ -159,7 +159,7 @@ void krc_record_print(FILE *out, const struct krc_schemas *schemas, const struct
 
 /* ---- Control records ----------------------------------------------------------------------- */
 
-/* The version is a field, too, the first one. */
+/* In a control record, the version is also the message's first field. */
 bool krc_control_print(FILE *out, int16_t type, struct krc_bytes value)
 {
     const struct krc_schema *schema = find_type(&krc_control_schemas, type);

@@ -62,7 +62,7 @@ struct krc_message {
     bool flexible;
 };
 
-/* Whether the bytes are exactly one such message. */
+/* Returns whether the bytes are exactly one such message. */
 bool krc_message_is_valid(const struct krc_message *message);
 
 /* Prints a valid message as Kafka's JSON converters do: tagged fields only if they are there. */

@@ -1,9 +1,8 @@
-/*
- * Prints foreign bytes as text, as Java decodes them.
- */
+/* Prints arbitrary bytes as text, as Java decodes them. */
 #include "kafka/internal_topics/records.h"
 
-/* The length of the UTF-8 sequence at `p`; of an invalid one, of its valid beginning. */
+/* Returns the length of the UTF-8 sequence at `p`.  For an invalid sequence, returns the length of
+ * its valid prefix. */
 static size_t utf8_length(const uint8_t *p, size_t left, bool *valid)
 {
     uint8_t lead = *p, low = 0x80, high = 0xbf;
