@@ -1,6 +1,7 @@
 /*
- * Looks for AWS credentials in each of their usual places.  The first place that is configured
- * decides.  If it fails, no other is tried: krc would act as somebody else.
+ * Looks for AWS credentials in the usual chain of providers.  The first provider that is configured
+ * is used.  If it fails, no other provider is tried, because krc would then act under a different
+ * identity.
  */
 #include "kafka/security/aws/credentials.h"
 
@@ -82,7 +83,7 @@ static int from_profile_role(struct krc_aws_search *s, const char *name, int dep
                                   error);
 }
 
-/* Keys and token belong together, so they come from one file. */
+/* Takes a profile's static keys.  Keys and token belong together, so they come from one file. */
 static int from_keys(struct krc_aws_search *s, enum krc_aws_file file, const char *name,
                      krc_error *error)
 {
@@ -105,7 +106,8 @@ static int refuse_sign_in(const char *name, krc_error *error)
         error);
 }
 
-/* The keys of a source profile come before its role, so a profile can be its own source. */
+/* Gets credentials from a profile.  The keys of a source profile come before its role, so a profile
+ * can be its own source. */
 static int from_profile(struct krc_aws_search *s, const char *name, int depth, krc_error *error)
 {
     const char *command = IN_PROFILE("credential_process");
@@ -127,9 +129,10 @@ static bool chains_to_role(const struct krc_aws_search *s, const char *name)
            (IN_PROFILE("source_profile") != NULL || IN_PROFILE("credential_source") != NULL);
 }
 
-/* ---- All places ------------------------------------------------------------------------------ */
+/* ---- The provider chain --------------------------------------------------------------------- */
 
-/* A profile's chain of roles comes before a web identity in botocore, and after it in Java. */
+/* Tries the default providers in order.  A profile's chain of roles comes before a web identity in
+ * botocore, and after it in Java. */
 static int from_usual_places(const struct krc_aws_credentials *c, struct krc_aws_search *s,
                              krc_error *error)
 {
@@ -143,7 +146,8 @@ static int from_usual_places(const struct krc_aws_credentials *c, struct krc_aws
     return found == 0 ? krc_aws_from_instance(s, error) : found;
 }
 
-/* The options of sasl.jaas.config are alternatives: the profile, the role, the usual places. */
+/* Gets credentials as sasl.jaas.config says.  Its options are alternatives: the profile, the role,
+ * or the default providers. */
 static int from_anywhere(const struct krc_aws_credentials *c, struct krc_aws_search *s,
                          krc_error *error)
 {
@@ -161,7 +165,8 @@ static int from_anywhere(const struct krc_aws_credentials *c, struct krc_aws_sea
     return found > 0 && c->role.arn != NULL ? krc_aws_from_role(s, &c->role, error) : found;
 }
 
-/* If there were credentials before, their place is only out of order. */
+/* Loads the profiles and searches for credentials.  If an earlier search succeeded, finding nothing
+ * is a retriable error, because the provider is probably just unavailable. */
 static int search(const struct krc_aws_credentials *c, struct krc_aws_search *s, krc_error *error)
 {
     KRC_TRY(krc_check_interrupt(&s->interrupt, "getting AWS credentials", error));
@@ -179,8 +184,10 @@ const char *krc_aws_profile_name(const struct krc_aws_credentials *c)
     return c->is_for_msk ? either(c->profile, krc_aws_variable("AWS_PROFILE")) : NULL;
 }
 
-/* After a failure, too, the next attempt comes when half of the remaining time has passed.  Keys
- * without an expiry are looked up again, because another program may rotate those in a file. */
+/* Looks up the keys again, and schedules the next attempt, even after a failure.  The next attempt
+ * comes RENEW_BEFORE_MS before the expiry, or after half of the remaining time if that is later.
+ * Keys without an expiry are looked up again too, because another program may rotate the keys in a
+ * file. */
 static int renew(struct krc_aws_credentials *c, const struct krc_interrupt *interrupt,
                  krc_error *error)
 {

@@ -10,26 +10,28 @@
 #include "kafka/security/credential.h"
 
 struct krc_aws_credentials {
-    /* All zero: as botocore finds them.  For MSK: as Java's library does, with these options. */
+    /* If these options are all zero, credentials are found as botocore finds them.  For MSK, they
+     * are found as AWS's Java library does with these options. */
     bool is_for_msk;
     const char *profile, *adds_defaults;
     struct krc_aws_texts given;
-    struct krc_aws_role role; /* assumed with `given`, or else with what is found */
+    struct krc_aws_role role; /* assumed with `given`, or else with the keys that are found */
 
     pthread_mutex_t mutex;
     struct krc_aws_keys keys;
-    uint64_t id; /* of the keys; 0: there never were any */
+    uint64_t id; /* identifies `keys`; 0: no keys were ever found */
     int64_t renew_ms;
 };
 
 void krc_aws_credentials_init(struct krc_aws_credentials *credentials);
 void krc_aws_credentials_free(struct krc_aws_credentials *credentials);
 
-/* For krc_aws_profiles_load. */
+/* Returns the profile name to pass to krc_aws_profiles_load. */
 const char *krc_aws_profile_name(const struct krc_aws_credentials *credentials);
 
-/* Any thread may call it, and it blocks.  `refused`: the id of keys that a server has rejected, or 0.
- * `about` gets all but a token.  KRC_NOT_RENEWED; KRC_E_TIMEOUT: another attempt may succeed. */
+/* Gets the current keys, and renews them if needed.  It blocks, and any thread may call it.
+ * `refused` is the id of keys that a server has rejected, or 0.  `about` is filled in, except for
+ * its token.  May return KRC_NOT_RENEWED.  After KRC_E_TIMEOUT, another attempt may succeed. */
 int krc_aws_credentials_get(struct krc_aws_credentials *credentials, uint64_t refused,
                             const struct krc_interrupt *interrupt, struct krc_aws_keys *keys,
                             struct krc_credential *about, krc_error *error) KRC_MUST_USE;

@@ -37,8 +37,9 @@ static void destroy(struct krc_iam *iam)
     free(iam);
 }
 
-/* awsShouldUseFips only makes Java's library heed AWS_USE_FIPS_ENDPOINT, which krc always does.
- * The last three concern the logging and the retries of Java's library. */
+/* Sets an option of sasl.jaas.config. awsShouldUseFips only makes Java's library heed
+ * AWS_USE_FIPS_ENDPOINT, which krc always does.  The last three options concern the logging and the
+ * retries of Java's library. */
 static bool take_option(struct krc_iam *iam, const char *name, const char *value)
 {
     struct krc_aws_credentials *c = &iam->credentials;
@@ -68,7 +69,8 @@ static bool take_option(struct krc_iam *iam, const char *name, const char *value
     return false;
 }
 
-/* b-1.NAME.ID.c2.kafka.REGION.amazonaws.com, or with kafka-serverless, or in China. */
+/* Extracts the region from a host such as b-1.NAME.ID.c2.kafka.REGION.amazonaws.com.  Hosts with
+ * kafka-serverless and hosts in China work too. */
 static bool region_in_host(const char *host, char region[KRC_AWS_REGION_SIZE])
 {
     const char *end = strstr(host, ".amazonaws.com"), *begin = end;
@@ -96,7 +98,7 @@ static int find_region(const struct krc_iam *iam, const char *host,
     return rc;
 }
 
-/* The same parameters in both forms. */
+/* The request's parameters, both as a query string and as JSON. */
 struct msk_request {
     struct krc_strbuf query, json;
 };
@@ -178,7 +180,8 @@ static int get(struct krc_iam *iam, const char *host, uint64_t refused,
     return rc < 0 ? rc : got;
 }
 
-/* libkrc.so always has this file; from libkrc.a, the linker takes it for krc_use_aws. */
+/* Registers the IAM code at load time. libkrc.so always contains this file; with libkrc.a, it is
+ * linked only if the program calls krc_use_aws. */
 __attribute__((constructor)) static void announce(void)
 {
     static const struct krc_iam_ops ops = {create, destroy, take_option, get};

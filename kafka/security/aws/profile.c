@@ -48,7 +48,7 @@ int krc_aws_read_file(const char *path, struct krc_buffer *text, krc_error *erro
 
 struct profile_parser {
     struct krc_strbuf *entries;
-    bool has_kinds; /* its sections */
+    bool has_kinds; /* section names begin with a kind, such as "profile" */
     const char *kind, *section;
     const char *parent; /* the last setting, if it had no value */
     size_t parent_indent;
@@ -89,7 +89,8 @@ static void take_line(struct profile_parser *p, char *line)
     }
 }
 
-/* A service often has a HOME that it may not enter; AWS's tools go on without the files. */
+/* Loads one profile file, unless it cannot be reached.  A service often has a HOME that it may not
+ * enter, and AWS's tools then continue without the files. */
 static int load_file(struct krc_strbuf *entries, const char *named, const char *usual,
                      bool has_kinds, krc_error *error)
 {
@@ -191,7 +192,7 @@ const char *krc_aws_region(const struct krc_aws_profiles *p)
     return region != NULL ? region : krc_aws_setting(p, "AWS_DEFAULT_REGION", "region");
 }
 
-/* It becomes a part of host names. */
+/* The region is checked because it becomes part of host names. */
 int krc_aws_check_region(const char *region, krc_error *error)
 {
     size_t len = strspn(region, ALPHANUMERIC "-_");
@@ -235,7 +236,8 @@ static const char *custom_url(const struct krc_aws_profiles *p, const char *serv
     return url != NULL ? url : krc_aws_profile_get(p, p->chosen, "endpoint_url");
 }
 
-/* With `is_dual`, for services other than S3. */
+/* Returns the region's domain.  `is_dual` selects the dual-stack domain of services other than
+ * S3. */
 static const char *domain_of(const char *region, bool is_dual)
 {
     static const struct {

@@ -1,6 +1,5 @@
 /*
- * Requests AWS credentials from the places that issue them.  No message quotes a response that may
- * have keys.
+ * Requests AWS credentials from their providers.  No message quotes a response that may have keys.
  */
 #include "kafka/security/aws/providers.h"
 
@@ -21,7 +20,7 @@ enum { AGENT_MS = 2000, SLOW_AGENT_MS = 10000, STS_MS = 10000 };
 
 /* ---- Keys ------------------------------------------------------------------------------------ */
 
-/* RFC 3339; -1: it is not. */
+/* Parses an RFC 3339 time into milliseconds.  Returns -1 if the text is invalid. */
 static int64_t parse_time(const char *text)
 {
     struct tm t = {0}, zone = {0};
@@ -36,7 +35,8 @@ static int64_t parse_time(const char *text)
     return ((int64_t)timegm(&t) - ahead) * 1000;
 }
 
-/* Kubernetes secrets often end in a line break.  One in the middle would begin another header. */
+/* Copies a value without its trailing line breaks, which Kubernetes secrets often have.  Rejects a
+ * line break in the middle, which would start another HTTP header. */
 static bool copy_line(char *to, size_t size, const char *text)
 {
     size_t len = strcspn(text, "\r\n");
@@ -95,7 +95,7 @@ int krc_aws_from_process(struct krc_aws_search *s, const char *command, krc_erro
 struct aws_inquiry {
     struct krc_aws_search *search;
     const char *server; /* for messages */
-    bool is_agent;      /* on this machine or its link */
+    bool is_agent;      /* the server is on loopback or link-local */
     int64_t silence_ms;
     struct krc_strbuf url, headers, form;
     struct krc_buffer token; /* from a file */
@@ -114,7 +114,7 @@ void krc_aws_explain(char reason[KRC_AWS_REASON_SIZE], struct krc_bytes xml, con
              message);
 }
 
-/* Returns the status. */
+/* Sends the request, and returns the HTTP status. */
 static int ask(struct aws_inquiry *q, const char *method, krc_error *error)
 {
     void *session = NULL;
@@ -169,7 +169,8 @@ static void add_field(struct krc_strbuf *form, const char *name, const char *val
     krc_build_url(form, value, "");
 }
 
-/* The session's name is constant, because MSK closes a connection whose principal changes. */
+/* Builds the form of the AssumeRole request.  The session's name is constant, because MSK closes a
+ * connection whose principal changes. */
 static int write_form(struct aws_inquiry *q, const struct krc_aws_role *role, krc_error *error)
 {
     if (role->token_file != NULL)
@@ -304,7 +305,7 @@ static int ask_instance_for(struct aws_inquiry *q, const struct krc_aws_endpoint
     return ask(q, method, error);
 }
 
-/* Returns the status.  Later requests have the session token. */
+/* Requests an IMDSv2 session token, which later requests then carry.  Returns the HTTP status. */
 static int open_session(struct aws_inquiry *q, const struct krc_aws_endpoint *e, krc_error *error)
 {
     int64_t attempts = instance_number(q->search, "AWS_METADATA_SERVICE_NUM_ATTEMPTS",
@@ -320,8 +321,9 @@ static int open_session(struct aws_inquiry *q, const struct krc_aws_endpoint *e,
     return status;
 }
 
-/* Most machines have no such service.  One that issues no session token has only version 1.  One that
- * takes the request and is silent is slow, or its token does not reach a container. */
+/* Gets credentials from the EC2 instance metadata service, which most machines do not have.  If the
+ * service issues no session token, it supports only IMDSv1.  If it accepts the request but does not
+ * respond, either it is slow, or its token cannot reach a container. */
 static int ask_instance(struct aws_inquiry *q, const struct krc_aws_endpoint *e, krc_error *error)
 {
     static const char roles[] = "meta-data/iam/security-credentials/";

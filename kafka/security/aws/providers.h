@@ -1,6 +1,6 @@
 /*
- * The places that issue AWS credentials.  Each function fills in `keys` and returns 1, or returns 0
- * if its place is not configured.  KRC_E_TIMEOUT: another attempt may succeed.
+ * The AWS credential providers.  Each function fills in `keys` and returns 1, or returns 0 if its
+ * provider is not configured.  KRC_E_TIMEOUT: another attempt may succeed.
  */
 #ifndef KRC_KAFKA_SECURITY_AWS_PROVIDERS_H
 #define KRC_KAFKA_SECURITY_AWS_PROVIDERS_H
@@ -15,10 +15,10 @@ struct krc_aws_search {
     struct krc_aws_keys keys;
 };
 
-/* All but `arn` may be NULL. */
+/* A role to assume.  All fields but `arn` may be NULL. */
 struct krc_aws_role {
     const char *arn, *session, *external_id, *seconds, *region;
-    const char *token_file; /* of a web identity; without one, the search's keys sign the request */
+    const char *token_file; /* a web identity token; if NULL, the search's keys sign the request */
 };
 
 struct krc_aws_texts {
@@ -34,7 +34,8 @@ int krc_aws_from_role(struct krc_aws_search *search, const struct krc_aws_role *
 int krc_aws_from_container(struct krc_aws_search *search, krc_error *error) KRC_MUST_USE;
 int krc_aws_from_instance(struct krc_aws_search *search, krc_error *error) KRC_MUST_USE;
 
-/* Whether a container's token may go there: with TLS, to this machine, or to ECS's or EKS's agent. */
+/* Returns whether a container's token may be sent to this URL.  The URL must use TLS, or point to
+ * loopback or to the ECS or EKS agent. */
 bool krc_aws_is_container_url(const char *url);
 
 /* Writes ": CODE: MESSAGE" of an error response, or "".  A message that quotes `secret` is left out. */

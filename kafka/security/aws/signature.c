@@ -45,7 +45,8 @@ static int hash(struct krc_bytes data, char text[KRC_AWS_HASH_SIZE], krc_error *
     return KRC_OK;
 }
 
-/* Each part of the scope, and then the message, is signed with the result for the one before. */
+/* Computes the signature as a chain of HMACs over each part of the scope and then the message.
+ * Each result is the key of the next HMAC. */
 static int sign(const struct krc_aws_scope *scope, const struct krc_strbuf *canonical,
                 char signature[KRC_AWS_HASH_SIZE], krc_error *error)
 {

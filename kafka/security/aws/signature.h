@@ -1,5 +1,6 @@
 /*
- * AWS's Signature Version 4.  That of Debian 12's libcurl signs paths with "=" wrongly.
+ * Signs requests with AWS Signature Version 4. libcurl's implementation is not used, because in
+ * Debian 12 it signs paths that contain "=" incorrectly.
  */
 #ifndef KRC_KAFKA_SECURITY_AWS_SIGNATURE_H
 #define KRC_KAFKA_SECURITY_AWS_SIGNATURE_H
@@ -8,7 +9,7 @@
 
 #define KRC_AWS_ALGORITHM "AWS4-HMAC-SHA256"
 
-/* Wipe each copy. */
+/* Secret keys.  Wipe every copy after use. */
 struct krc_aws_keys {
     char id[256], secret[256];
     char token[16 << 10]; /* "": none */
@@ -31,11 +32,11 @@ struct krc_aws_request {
     struct krc_bytes body;    /* with a length but without data: it is not signed */
 };
 
-/* Writes all headers to send, in the same form. */
+/* Signs the request, and writes all headers to send in the format of krc_aws_request.headers. */
 int krc_aws_sign_headers(const struct krc_aws_scope *scope, const struct krc_aws_request *request,
                          struct krc_strbuf *headers, krc_error *error) KRC_MUST_USE;
 
-/* The signature of "GET /?QUERY". */
+/* Computes the signature of "GET /?QUERY". */
 enum { KRC_AWS_HASH_SIZE = 65 };
 int krc_aws_sign_query(const struct krc_aws_scope *scope, const char *host, const char *query,
                        char signature[KRC_AWS_HASH_SIZE], krc_error *error) KRC_MUST_USE;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Moves behind the tag, and returns where it begins. */
+/* Advances `rest` past the tag, and returns where the tag begins. */
 static const uint8_t *pass_tag(struct krc_bytes *rest, const char *slash, const char *name)
 {
     char tag[64];
@@ -28,7 +28,8 @@ bool krc_xml_next(struct krc_bytes *rest, const char *name, struct krc_bytes *co
     return end != NULL;
 }
 
-/* The closing tag ends every comparison and number. */
+/* Decodes one character or entity.  No bounds check is needed, because the closing tag stops every
+ * comparison and number. */
 static char take_character(const char **at)
 {
     static const char entities[][8] = {"&amp;", "<lt;", ">gt;", "\"quot;", "'apos;"};
