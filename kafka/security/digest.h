@@ -9,8 +9,8 @@
 enum krc_digest { KRC_SHA256, KRC_SHA512 };
 enum { KRC_DIGEST_MOST = 64 };
 
-/* KRC_E_UNSUPPORTED: OpenSSL is not installed.  The functions below load it themselves; call this
- * to fail early. */
+/* Loads OpenSSL.  KRC_E_UNSUPPORTED: OpenSSL is not installed.  The functions below load it
+ * themselves; call this to fail early. */
 int krc_digest_load(krc_error *error) KRC_MUST_USE;
 
 size_t krc_digest_size(enum krc_digest digest); /* 32, 64 */

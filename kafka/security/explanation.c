@@ -10,13 +10,13 @@
 #include "base/bytes.h"
 #include "base/printable.h"
 
-/* Longer than the result, so that it shows whether that is truncated. */
+/* A buffer that is longer than the result, so that we can tell whether the result is truncated. */
 struct line {
     char text[2 * KRC_EXPLANATION_SIZE];
     size_t len;
 };
 
-/* The length of the secret that the text begins with; 0: none. */
+/* Returns the length of the secret that the text begins with; 0: none. */
 static size_t secret_length(const uint8_t *text, size_t left, const char *const *secrets)
 {
     for (; *secrets != NULL; secrets++) {
@@ -35,10 +35,11 @@ static void put(struct line *line, const void *text, size_t len)
     line->len += len;
 }
 
-/* Runs of blanks and of a page's tags become one space. */
+/* Appends text with its secrets hidden.  Each run of white space and HTML tags becomes one
+ * space. */
 static void add(struct line *line, struct krc_bytes text, const char *const *secrets)
 {
-    const char *before = ": "; /* the next character */
+    const char *before = ": "; /* what to write before the next character */
     bool is_page = false, is_in_tag = false;
     for (size_t i = 0; i < text.len && line->len < sizeof line->text; i++) {
         uint8_t c = text.data[i];

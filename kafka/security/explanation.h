@@ -1,12 +1,10 @@
-/*
- * What an authorization server says about a failure, as one short line without secrets.
- */
+/* Summarizes an authorization server's error response in one short line without secrets. */
 #ifndef KRC_KAFKA_SECURITY_EXPLANATION_H
 #define KRC_KAFKA_SECURITY_EXPLANATION_H
 
 #include "base/json.h"
 
-/* With the rest of the message, it fits into the error of a connection. */
+/* Small enough to fit into a connection's error text, together with the rest of the message. */
 enum { KRC_EXPLANATION_SIZE = 300 };
 
 /* Writes ": " and the explanation, or "" if there is none.  It is taken from the usual members of

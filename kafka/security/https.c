@@ -1,6 +1,6 @@
 /*
- * Applies ssl.* to libcurl's connections.  If libcurl has another TLS library than krc's OpenSSL, it
- * reads PEM files itself, and the other settings are refused.
+ * Applies ssl.* to libcurl's connections.  If libcurl uses a TLS library other than krc's OpenSSL,
+ * it reads PEM files itself, and the other settings are refused.
  */
 #include "kafka/security/https.h"
 
@@ -14,7 +14,8 @@ struct call {
     struct krc_tls_context context;
 };
 
-/* A file that cannot be read must not look like a server that is worth another attempt. */
+/* Applies the settings to libcurl's SSL_CTX.  Errors other than KRC_E_NOMEM become KRC_E_INVALID,
+ * so that an unreadable file does not look like a retriable server failure. */
 static int prepare(void *arg, void *ssl_ctx, krc_error *error)
 {
     struct call *call = arg;

@@ -53,7 +53,7 @@ static struct {
     KRC_KERBEROS_FUNCTIONS(KRC_KERBEROS_POINTER)
 } mit;
 
-/* It brings libkrb5 with it. */
+/* Loading the GSSAPI library also loads libkrb5. */
 static struct krc_library library = {
 #ifdef __APPLE__
     .file = "libgssapi_krb5.2.2.dylib",
@@ -72,8 +72,8 @@ struct krc_kerberos {
     krb5_principal client; /* NULL: not known yet */
     krb5_creds tgt;        /* all zero: none */
     krb5_ccache memory;    /* `tgt`, and the tickets for brokers */
-    uint64_t id;           /* of what is in `memory` */
-    bool is_used;          /* it has been given out */
+    uint64_t id;           /* identifies the current content of `memory` */
+    bool is_used;          /* these tickets have been handed to a caller */
     int64_t renew_ms;
 };
 
@@ -81,7 +81,7 @@ struct krc_gssapi {
     enum { FIRST, ESTABLISHING, CHOOSING_LAYER, FINISHED } state;
     gss_name_t broker;
     gss_ctx_id_t context;
-    gss_buffer_desc message; /* the next one for the broker */
+    gss_buffer_desc message; /* the next message for the broker */
 };
 
 static int code_of(krb5_error_code code)
@@ -114,7 +114,8 @@ static bool is_valid(const struct krc_kerberos *k)
     return krc_now_ms() < ms_of(k->tgt.times.endtime);
 }
 
-/* Drops the tickets for brokers, which end with the previous ticket-granting ticket. */
+/* Stores a new ticket-granting ticket.  This drops the tickets for brokers, which expire with the
+ * previous ticket-granting ticket. */
 static krb5_error_code store(struct krc_kerberos *k)
 {
     k->id++;
@@ -123,7 +124,7 @@ static krb5_error_code store(struct krc_kerberos *k)
     return code != 0 ? code : mit.krb5_cc_store_cred(k->context, k->memory, &k->tgt);
 }
 
-/* Keeps the one that lasts longer, and frees the other. */
+/* Keeps whichever of `tgt` and the current ticket lasts longer, and frees the other. */
 static krb5_error_code keep(struct krc_kerberos *k, krb5_creds *tgt)
 {
     bool is_longer = ms_of(tgt->times.endtime) > ms_of(k->tgt.times.endtime);
@@ -196,7 +197,8 @@ static int renew(struct krc_kerberos *k, krc_error *error)
                  "run kinit", error);
 }
 
-/* Somebody may have run kinit meanwhile, so the cache comes first. */
+/* Gets a newer ticket-granting ticket.  The ticket cache is tried first, because somebody may have
+ * run kinit meanwhile. */
 static int get_newer(struct krc_kerberos *k, krc_error *error)
 {
     uint64_t before = k->id;
@@ -241,7 +243,8 @@ static int check_gss(OM_uint32 major, OM_uint32 minor, const char *what, krc_err
     return rc;
 }
 
-/* Only the first call needs tickets, and may talk to the KDC. */
+/* Runs one step of establishing the security context.  Only the first call needs tickets, and may
+ * talk to the KDC. */
 static OM_uint32 establish(struct krc_gssapi *g, gss_cred_id_t tickets, gss_buffer_t from_broker,
                            OM_uint32 *minor)
 {
@@ -331,7 +334,7 @@ void krc_gssapi_free(struct krc_gssapi *g)
     free(g);
 }
 
-/* ---- Both ----------------------------------------------------------------------------------- */
+/* ---- Public functions ----------------------------------------------------------------------- */
 
 int krc_kerberos_new(struct krc_kerberos **out, const struct krc_kerberos_settings *settings,
                      krc_error *error)

@@ -10,13 +10,13 @@
 
 struct krc_kerberos_settings {
     const char *service;
-    const char *principal;      /* "": that of the ticket cache */
+    const char *principal;      /* "": the principal of the ticket cache */
     const char *cache, *keytab; /* tried in this order; NULL: not used; "": the default one */
     struct krc_renewal renewal;
 };
 
-/* One thread at a time uses it.  KRC_E_UNSUPPORTED: the build or the machine has no Kerberos.
- * Free it also after an error. */
+/* Creates the Kerberos state, which only one thread may use at a time.  KRC_E_UNSUPPORTED: the
+ * build or the system has no Kerberos.  Free the state even after an error. */
 struct krc_kerberos;
 int krc_kerberos_new(struct krc_kerberos **kerberos, const struct krc_kerberos_settings *settings,
                      krc_error *error) KRC_MUST_USE;
@@ -26,13 +26,13 @@ void krc_kerberos_free(struct krc_kerberos *kerberos); /* NULL is fine */
  * Renews the ticket if that is due, and begins a security context for a broker's host (NULL: none).
  * Blocks while it talks to the KDC.  The tickets with the id `refused` are not used again.  Returns
  * KRC_OK or KRC_NOT_RENEWED.  KRC_E_IO: no KDC responds.  KRC_E_REFUSED: any other failure.  Free
- * the credential's context also after an error.
+ * the credential's context even after an error.
  */
 int krc_kerberos_get(struct krc_kerberos *kerberos, const char *host, uint64_t refused,
                      struct krc_credential *credential, krc_error *error) KRC_MUST_USE;
 
-/* SASL's GSSAPI (RFC 4752) with such a context; it never blocks.  Returns as krc_sasl_step does;
- * the first call ignores `from_broker`. */
+/* Runs one step of SASL GSSAPI (RFC 4752) with a context from krc_kerberos_get.  It never blocks.
+ * Returns as krc_sasl_step does; the first call ignores `from_broker`. */
 int krc_gssapi_step(struct krc_gssapi *context, struct krc_bytes from_broker,
                     struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 void krc_gssapi_free(struct krc_gssapi *context); /* NULL is fine */

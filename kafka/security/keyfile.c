@@ -32,7 +32,7 @@ static int read_file(struct krc_keyfile *file, const char *path, krc_error *erro
     return rc;
 }
 
-/* Reads all files of a folder, one after the other. */
+/* Reads all files of a directory, one after the other. */
 static int read_folder(struct krc_keyfile *file, DIR *folder, const char *path, krc_error *error)
 {
     for (struct dirent *entry; (entry = readdir(folder)) != NULL;) {
@@ -47,7 +47,8 @@ static int read_folder(struct krc_keyfile *file, DIR *folder, const char *path, 
     return KRC_OK;
 }
 
-/* JKS has a magic number; PKCS12 is a DER sequence.  As in Java, either may be called the other. */
+/* Detects the file's format: JKS has a magic number, and PKCS12 is a DER sequence.  As in Java,
+ * either format is accepted when the configured type names the other. */
 static int find_type(struct krc_keyfile *file, const char *path, const char *type, krc_error *error)
 {
     enum { DER_SEQUENCE = 0x30 };
@@ -70,7 +71,7 @@ int krc_keyfile_read(struct krc_keyfile *file, const char *property, const char 
 {
     file->property = property;
     snprintf(file->name, sizeof file->name, "%s: %s", property, path);
-    /* all at once: growing it would leave copies of a key in freed memory */
+    /* Allocate all at once: growing the buffer would leave copies of a key in freed memory. */
     KRC_TRY(krc_buffer_reserve(&file->bytes, KRC_KEYFILE_MOST + 2, error));
     DIR *folder = opendir(path);
     if (folder != NULL) {
@@ -84,7 +85,7 @@ int krc_keyfile_read(struct krc_keyfile *file, const char *property, const char 
 
 /* ---- Texts ---------------------------------------------------------------------------------- */
 
-/* The length of "-----BEGIN A LABEL-----"; 0: `at` is not at a label. */
+/* Returns the length of "-----BEGIN A LABEL-----"; 0: `at` is not at a label. */
 static size_t label_length(const char *at)
 {
     if (strncmp(at, "-----", 5) != 0)
@@ -125,7 +126,7 @@ int krc_keyfile_text(struct krc_keyfile *file, const char *property, const char 
 {
     file->property = property;
     snprintf(file->name, sizeof file->name, "%s", property);
-    /* each line has at least one letter */
+    /* Each line has at least one character, so line ends at most double the size. */
     KRC_TRY(krc_buffer_reserve(&file->bytes, 2 * (strlen(first) + strlen(second) + 1), error));
     KRC_TRY(append_lines(&file->bytes, first, error));
     return append_lines(&file->bytes, second, error);

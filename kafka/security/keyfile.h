@@ -1,6 +1,4 @@
-/*
- * The bytes of certificates and keys: from a file, a folder, or the text of a property.
- */
+/* Loads certificates and keys from a file, a directory, or the text of a property. */
 #ifndef KRC_KAFKA_SECURITY_KEYFILE_H
 #define KRC_KAFKA_SECURITY_KEYFILE_H
 
@@ -20,13 +18,13 @@ struct krc_password {
     bool was_requested;
 };
 
-/* Reads a file, or all files of a folder, which must be PEM.  `type` "": krc looks at the content.
- * KRC_E_NOT_FOUND, KRC_E_IO; KRC_E_TOO_LARGE: over KRC_KEYFILE_MOST; KRC_E_UNSUPPORTED: a JCEKS
- * store. */
+/* Reads a file, or all files of a directory, which must be PEM.  If `type` is "", the format is
+ * detected from the content.  KRC_E_NOT_FOUND, KRC_E_IO; KRC_E_TOO_LARGE: over KRC_KEYFILE_MOST;
+ * KRC_E_UNSUPPORTED: a JCEKS store. */
 int krc_keyfile_read(struct krc_keyfile *file, const char *property, const char *path,
                      const char *type, krc_error *error) KRC_MUST_USE;
 
-/* Two PEM texts; `second` may be "".  Each may be on a single line. */
+/* Loads two PEM texts; `second` may be "".  Each may be on a single line. */
 int krc_keyfile_text(struct krc_keyfile *file, const char *property, const char *first,
                      const char *second, krc_error *error) KRC_MUST_USE;
 

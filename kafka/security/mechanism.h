@@ -1,6 +1,6 @@
 /*
- * What a SASL mechanism implements.  To add one: a file with a struct krc_sasl_ops, its constant in
- * sasl_settings.h, and a row each in sasl.c and consumer/config/security.c.
+ * The interface of a SASL mechanism.  A new mechanism needs a file with a struct krc_sasl_ops, its
+ * constant in sasl_settings.h, and a row each in sasl.c and consumer/config/security.c.
  *
  * These functions must not block.  A mechanism whose credential takes time to get, such as a token
  * from a server, names its `credential`: the driver gets it in another thread first.
@@ -11,12 +11,12 @@
 #include "base/buffer.h"
 #include "kafka/security/sasl_settings.h"
 
-/* Only the settings stay valid after `begin`. */
+/* The arguments of `begin`.  Only `settings` stays valid after that call. */
 struct krc_sasl_login {
     const struct krc_sasl_settings *settings;
     const char *host;            /* the broker's, as it is advertised: Kerberos and AWS sign it */
     const char *token;           /* OAUTHBEARER, AWS_MSK_IAM; else NULL */
-    struct krc_gssapi **context; /* GSSAPI has this instead; `begin` takes it, and leaves NULL */
+    struct krc_gssapi **context; /* GSSAPI only; `begin` takes ownership and sets it to NULL */
 };
 
 /* `begin` and `step` return as krc_sasl_step does. */

@@ -6,8 +6,8 @@
 
 #include "base/error.h"
 
-/* Copies the next name of a list, which is separated by commas, colons or blanks; false: there
- * are no more.  A name that does not fit is cut, so that it is unknown. */
+/* Copies the next name of a list, which is separated by commas, colons or blanks.  Returns false at
+ * the end of the list.  A name that does not fit is truncated, and so matches no known name. */
 bool krc_next_name(const char **list, char *name, size_t size);
 
 /* As in a ClientHello (RFC 8446, 4.1.2). */
@@ -17,8 +17,8 @@ struct krc_tls_versions {
     int lowest, highest;
 };
 
-/* "": all versions.  KRC_E_INVALID: an unknown version; KRC_E_UNSUPPORTED: one that is not
- * secure. */
+/* Parses a list of TLS versions; "" means all.  KRC_E_INVALID: a version is unknown.
+ * KRC_E_UNSUPPORTED: a version is not secure. */
 int krc_tls_versions(struct krc_tls_versions *versions, const char *names,
                      krc_error *error) KRC_MUST_USE;
 

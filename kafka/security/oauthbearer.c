@@ -8,12 +8,12 @@
 #include "kafka/security/token_text.h"
 
 struct bearer {
-    char status[64]; /* why the broker rejects the token; "": it does not */
+    char status[64]; /* why the broker rejected the token; "" if it has not */
 };
 
 #define LETTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-/* The length of NAME=VALUE, up to a comma or the end (KIP-342).  Names have letters, values
+/* Returns the length of NAME=VALUE, up to a comma or the end (KIP-342).  Names have letters, values
  * printable ASCII; the name "auth" is reserved.  0: not valid. */
 static size_t extension_length(const char *text)
 {
@@ -40,7 +40,8 @@ static int check_extensions(const char *all, krc_error *error)
     return KRC_OK;
 }
 
-/* Other characters could end the token, and add something else to the message. */
+/* Checks that the token has only allowed characters.  Any other character could end the token and
+ * inject data into the message. */
 static int check_token(const char *token, krc_error *error)
 {
     size_t len = krc_token_length(token);
@@ -77,7 +78,7 @@ static int begin(void *state, const struct krc_sasl_login *login, struct krc_buf
 }
 
 /*
- * The broker's message if it rejects the token:
+ * Extracts the status from the message with which the broker rejects a token:
  *      {"status":"invalid_token","scope":...}
  */
 static int find_status(struct krc_bytes json, char *status, size_t size, krc_error *error)
@@ -94,8 +95,8 @@ static int find_status(struct krc_bytes json, char *status, size_t size, krc_err
     return KRC_OK;
 }
 
-/* An empty message means success.  An error must be acknowledged before the broker ends the
- * exchange. */
+/* Handles the broker's message.  An empty message means success.  An error must be acknowledged
+ * before the broker ends the exchange. */
 static int step(void *state, struct krc_bytes from_broker, struct krc_buffer *out, krc_error *error)
 {
     struct bearer *bearer = state;

@@ -60,7 +60,8 @@ static int use_certificate(SSL_CTX *ssl, const struct krc_identity *ours, const 
                     name, krc_openssl_reason());
 }
 
-/* The place of the key's type among the server's signature algorithms; -1: it has none for it. */
+/* Returns the position of the key's type among the server's signature algorithms, or -1 if the
+ * server has no algorithm for that type. */
 static int place_of_type(SSL *ssl, EVP_PKEY *key)
 {
     int type = EVP_PKEY_NONE, own = openssl.EVP_PKEY_get_base_id(key);
@@ -70,8 +71,8 @@ static int place_of_type(SSL *ssl, EVP_PKEY *key)
     return -1;
 }
 
-/* Lower is better.  As Java's key manager, this goes by the issuers that the server names, and then
- * by its order of key types. */
+/* Ranks a client identity; lower is better.  Like Java's key manager, it prefers the issuers that
+ * the server names, and then follows the server's order of key types. */
 static int rank(SSL *ssl, const struct krc_identity *ours)
 {
     enum { OTHER_ISSUER = 1 << 16, UNUSABLE = 1 << 17 };
@@ -144,7 +145,8 @@ static enum krc_certificate_fault fault_of(int result)
     return KRC_CERTIFICATE_BAD;
 }
 
-/* "DNS:localhost, IP Address:127.0.0.1", or the subject of a certificate without such names. */
+/* Prints names such as "DNS:localhost, IP Address:127.0.0.1", or the subject of a certificate
+ * without such names. */
 static void print_names(BIO *to, X509 *certificate)
 {
     OPENSSL_STACK *names = openssl.X509_get_ext_d2i(certificate, NID_subject_alt_name, NULL, NULL);
@@ -240,7 +242,7 @@ static int read_input(BIO *bio, char *to, int len)
     return (int)n;
 }
 
-/* Only fails if memory runs out. */
+/* Appends OpenSSL's output to tls->out.  Fails only if memory runs out. */
 static int write_output(BIO *bio, const char *bytes, int len)
 {
     struct krc_tls *tls = openssl.BIO_get_data(bio);
@@ -283,7 +285,7 @@ int krc_openssl_start(struct krc_tls_context *context, krc_error *error)
     return KRC_OK;
 }
 
-/* OpenSSL may have failed to load. */
+/* This must also work if OpenSSL has failed to load. */
 void krc_openssl_end(struct krc_tls_context *context)
 {
     if (context->ssl != NULL)
@@ -300,7 +302,7 @@ const char *krc_openssl_suite(struct krc_tls_context *context, const char *name,
     if (strcmp(own, "(NONE)") == 0)
         own = name;
     *is_newer = false;
-    if (strstr(name, "_SCSV") != NULL) /* OpenSSL would take this signal for a suite */
+    if (strstr(name, "_SCSV") != NULL) /* OpenSSL would mistake this signaling value for a suite */
         return NULL;
     if (strchr("!-+@", name[0]) != NULL) /* changes the list so far, in OpenSSL's syntax */
         return name;

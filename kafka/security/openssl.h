@@ -1,6 +1,6 @@
 /*
- * Between tls_context.c, which reads the properties and keeps sessions, and openssl.c, which
- * calls OpenSSL.
+ * The interface between tls_context.c, which reads the properties and keeps sessions, and
+ * openssl.c, which calls OpenSSL.
  */
 #ifndef KRC_KAFKA_SECURITY_OPENSSL_H
 #define KRC_KAFKA_SECURITY_OPENSSL_H
@@ -20,7 +20,7 @@ struct krc_tls_context {
     struct bio_method_st *memory; /* reads and writes a connection's bytes in memory */
     struct krc_key_store *keys;   /* NULL: no key store */
     bool checks_host, has_certificate;
-    size_t other_users; /* of its owner and its connections, all but one */
+    size_t other_users; /* the reference count (its owner and its connections) minus 1 */
     struct krc_tls_session *sessions;
     /* Keeps a session ticket of the broker; false: out of memory. */
     bool (*keep_session)(struct krc_tls *tls, struct ssl_session_st *ticket);
@@ -52,16 +52,18 @@ struct krc_tls_settings;
 int krc_tls_context_apply(struct krc_tls_context *context, struct ssl_ctx_st *ssl,
                           const struct krc_tls_settings *settings, krc_error *error) KRC_MUST_USE;
 
-/* Loads OpenSSL; false: libcurl does not use it, or it is missing. */
+/* Loads OpenSSL, and returns whether libcurl uses it too.  Returns false if OpenSSL is missing. */
 bool krc_openssl_is_libcurls(void);
 
 int krc_openssl_start(struct krc_tls_context *context, krc_error *error) KRC_MUST_USE;
 void krc_openssl_end(struct krc_tls_context *context);
 
-/* OpenSSL's name of a cipher suite; NULL: unknown.  `is_newer`: it belongs to TLS 1.3. */
+/* Returns OpenSSL's name for a cipher suite, or NULL if it is unknown.  Sets `*is_newer` if the
+ * suite belongs to TLS 1.3. */
 const char *krc_openssl_suite(struct krc_tls_context *context, const char *name, bool *is_newer);
 
-/* Cipher suites are separated by colons; "": the defaults. */
+/* Restricts the TLS versions and cipher suites.  Cipher suites are separated by colons; "": the
+ * defaults. */
 int krc_openssl_limit(struct krc_tls_context *context, struct krc_tls_versions versions,
                       const char *older_suites, const char *newer_suites,
                       krc_error *error) KRC_MUST_USE;
@@ -78,7 +80,7 @@ int krc_openssl_identify(struct krc_tls_context *context, const struct krc_keyfi
 int krc_openssl_use_keys(struct krc_tls_context *context, const char *name,
                          krc_error *error) KRC_MUST_USE;
 
-/* `resumed`: a session to resume, or NULL. */
+/* Sets up OpenSSL's state for a connection.  `resumed` is a session to resume, or NULL. */
 int krc_openssl_connect(struct krc_tls *tls, struct ssl_session_st *resumed,
                         krc_error *error) KRC_MUST_USE;
 void krc_openssl_disconnect(struct krc_tls *tls);

@@ -1,6 +1,4 @@
-/*
- * What the readers of all formats of stores share.
- */
+/* The types and functions shared by the readers of all key store and trust store formats. */
 #ifndef KRC_KAFKA_SECURITY_OPENSSL_ENTRIES_H
 #define KRC_KAFKA_SECURITY_OPENSSL_ENTRIES_H
 
@@ -10,11 +8,11 @@
 enum { KRC_IDENTITIES_MAX = 256 };
 
 struct krc_key_store {
-    OPENSSL_STACK *certificates; /* of X509: those to trust */
+    OPENSSL_STACK *certificates; /* a stack of X509: the certificates to trust */
     struct krc_identity {
         EVP_PKEY *key;
         X509 *certificate;
-        OPENSSL_STACK *chain; /* of X509: its issuers */
+        OPENSSL_STACK *chain; /* a stack of X509: the certificate's issuers */
     } identities[KRC_IDENTITIES_MAX];
     size_t count;
 };
@@ -35,10 +33,12 @@ struct krc_store_reader {
 int krc_store_push(OPENSSL_STACK *to, X509 *certificate, krc_error *error) KRC_MUST_USE;
 int krc_store_add_key(struct krc_store_reader *r, EVP_PKEY *key) KRC_MUST_USE;
 
-/* The key in a PKCS #8 structure, which is freed; NULL: none. */
+/* Extracts the key from a PKCS #8 structure, and frees the structure.  Returns NULL if there is no
+ * key. */
 EVP_PKEY *krc_store_key_of(PKCS8_PRIV_KEY_INFO *info);
 
-/* As in Java, a key has the store's password unless it has its own. */
+/* Returns the password for keys.  As in Java, a key has the store's password unless it has its
+ * own. */
 const struct krc_password *krc_store_key_password(const struct krc_store_reader *r);
 
 int krc_store_refuse_password(const struct krc_store_reader *r,

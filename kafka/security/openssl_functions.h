@@ -1,6 +1,6 @@
 /*
  * The functions of OpenSSL that krc calls, through pointers.  With KRC_LOAD_OPENSSL the library is
- * loaded at its first use: to be linked with it costs every process 2 ms and 2 MB.
+ * loaded at its first use, because linking it costs every process 2 ms and 2 MB.
  */
 #ifndef KRC_KAFKA_SECURITY_OPENSSL_FUNCTIONS_H
 #define KRC_KAFKA_SECURITY_OPENSSL_FUNCTIONS_H

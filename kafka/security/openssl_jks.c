@@ -1,6 +1,6 @@
 /*
- * Java's own format of stores.  Numbers are big-endian; a text has a length of two bytes, a blob one
- * of four.
+ * Reads JKS, Java's own key store format.  Numbers are big-endian; a text begins with a two-byte
+ * length, and a blob with a four-byte length.
  *
  *     magic, version 1 or 2, count, entries, SHA-1 of (password, a fixed phrase, all before it)
  *     entry        1, alias, 8 bytes of time, blob of a key, count, certificates
@@ -45,7 +45,8 @@ static void put_unit(struct krc_buffer *to, uint32_t unit)
     to->data[to->len++] = (uint8_t)unit;
 }
 
-/* SHA-1 of the password as UTF-16, a phrase, and the bytes.  `digest` may be these bytes. */
+/* Computes the SHA-1 of the password as UTF-16, a phrase, and the bytes.  `digest` may overlap
+ * `bytes`. */
 static int hash(const struct krc_store_reader *r, const char *password, const char *phrase,
                 struct krc_bytes bytes, uint8_t digest[SHA1_BYTES])
 {
@@ -72,8 +73,8 @@ static int hash(const struct krc_store_reader *r, const char *password, const ch
     return rc;
 }
 
-/* `sealed`: a salt, the key XOR a chain of digests that begins with the salt, and a digest of the
- * key.  1: the password fits; 0: it does not. */
+/* Decrypts a key.  `sealed` consists of a salt, the key XOR a chain of digests that begins with the
+ * salt, and a digest of the key.  Returns 1 if the password is correct, else 0. */
 static int unseal(const struct krc_store_reader *r, struct krc_bytes sealed,
                   struct krc_buffer *plain)
 {
@@ -91,7 +92,8 @@ static int unseal(const struct krc_store_reader *r, struct krc_bytes sealed,
     return memcmp(digest, sealed.data + SHA1_BYTES + len, SHA1_BYTES) == 0;
 }
 
-/* 1: the key is the last identity now; 0: it has another password. */
+/* Decrypts a key and adds it as the store's last identity.  Returns 1 on success, and 0 if the key
+ * has a different password. */
 static int take_key(struct krc_store_reader *r, struct krc_bytes blob)
 {
     const ASN1_OCTET_STRING *sealed = NULL;
@@ -115,7 +117,7 @@ static int take_key(struct krc_store_reader *r, struct krc_bytes blob)
     return 1;
 }
 
-/* `to` NULL: skips it. */
+/* Reads a certificate and appends it to `to`, or skips it if `to` is NULL. */
 static int take_certificate(struct krc_store_reader *r, struct input *in, OPENSSL_STACK *to)
 {
     if (in->version == 2)
@@ -127,7 +129,8 @@ static int take_certificate(struct krc_store_reader *r, struct input *in, OPENSS
     return certificate != NULL ? krc_store_push(to, certificate, r->error) : refuse(r);
 }
 
-/* In a trust store, Java trusts a key's own certificate, but not its issuers. */
+/* Reads a key and its certificate chain.  In a trust store, Java trusts a key's own certificate,
+ * but not its issuers. */
 static int take_key_entry(struct krc_store_reader *r, struct input *in)
 {
     struct krc_bytes blob = take(in, take_number(in, 4));
@@ -144,7 +147,7 @@ static int take_key_entry(struct krc_store_reader *r, struct input *in)
     return KRC_OK;
 }
 
-/* As in Java, a store is not checked if there is no password. */
+/* Verifies the store's digest.  As in Java, a store is not checked if there is no password. */
 static int check(const struct krc_store_reader *r, struct input *in)
 {
     struct krc_bytes before = {r->file->bytes.data, r->file->bytes.len - in->rest.len};

@@ -1,6 +1,7 @@
 /*
- * PKCS12 (RFC 7292).  OpenSSL's PKCS12_parse reads only one key, needs a MAC and one password for
- * all, and knows old ciphers only if the whole process has enabled them.
+ * Reads PKCS12 stores (RFC 7292).  OpenSSL's PKCS12_parse is not used, because it reads only one
+ * key, needs a MAC and one password for all entries, and knows old ciphers only if the whole
+ * process has enabled them.
  */
 #include "kafka/security/openssl_pkcs12.h"
 
@@ -28,7 +29,8 @@ static int spend(struct krc_store_reader *r, int64_t iterations)
     return KRC_OK;
 }
 
-/* Each scheme has its count of iterations in another place, so all numbers count. */
+/* Charges an encryption scheme's iterations to the store's budget.  Each scheme keeps its iteration
+ * count in a different place, so every integer in the parameters is charged. */
 static int spend_on(struct krc_store_reader *r, const X509_ALGOR *scheme)
 {
     if (scheme->parameter == NULL || scheme->parameter->type != V_ASN1_SEQUENCE)
@@ -50,7 +52,8 @@ static int spend_on(struct krc_store_reader *r, const X509_ALGOR *scheme)
     return KRC_OK;
 }
 
-/* NULL: the password is wrong, or the cipher is missing. */
+/* Decrypts an item, with legacy ciphers if necessary.  Returns NULL if the password is wrong or the
+ * cipher is missing. */
 static void *decrypt(struct reading *p, const X509_ALGOR *scheme, const ASN1_OCTET_STRING *bytes,
                      const ASN1_ITEM *type, const char *password)
 {
@@ -86,7 +89,7 @@ static int take_encrypted_key(struct reading *p, const X509_SIG *sealed)
     return KRC_OK;
 }
 
-/* OpenSSL's decoder limits how deeply bags are nested. */
+/* Reads a bag and, recursively, the bags inside it.  OpenSSL's decoder limits the depth. */
 static int take_bag(struct reading *p, const PKCS12_SAFEBAG *bag)
 {
     struct krc_store_reader *r = p->r;
@@ -145,7 +148,7 @@ static int take_safe(struct reading *p, PKCS7 *safe)
     return rc;
 }
 
-/* As in Java, a store is not checked if there is no password. */
+/* Verifies the store's MAC.  As in Java, a store is not checked if there is no password. */
 static int check_mac(struct reading *p, PKCS12 *store)
 {
     const ASN1_INTEGER *iterations;
@@ -161,7 +164,8 @@ static int check_mac(struct reading *p, PKCS12 *store)
     return KRC_OK;
 }
 
-/* A store keeps certificates apart from keys, in any order. */
+/* Finds a key's certificate and its issuers.  A store keeps certificates apart from keys, in any
+ * order. */
 static int find_chain(const struct krc_store_reader *r, struct krc_identity *identity)
 {
     const OPENSSL_STACK *all = r->store->certificates;

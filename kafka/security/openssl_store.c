@@ -1,6 +1,4 @@
-/*
- * Reads PEM, and passes other formats on.
- */
+/* Reads PEM stores, and passes JKS and PKCS12 stores to their readers. */
 #include "kafka/security/openssl_store.h"
 
 #include <stdlib.h>
@@ -8,7 +6,8 @@
 #include "kafka/security/openssl_jks.h"
 #include "kafka/security/openssl_pkcs12.h"
 
-/* Without this function, OpenSSL would ask for the password on the terminal. */
+/* Supplies the password to OpenSSL.  Without this function, OpenSSL would ask for the password on
+ * the terminal. */
 static int give_password(char *to, int size, int is_for_writing, void *arg)
 {
     struct krc_password *password = arg;

@@ -8,7 +8,7 @@
 
 enum { KRC_STORE_ITERATIONS_MAX = 20000000 }; /* Java allows 5 million for each password */
 
-/* Sets r->store, which the caller frees, also after an error. */
+/* Reads the file into r->store, which the caller frees even after an error. */
 int krc_store_read(struct krc_store_reader *r) KRC_MUST_USE;
 
 #endif

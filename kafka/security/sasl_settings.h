@@ -16,7 +16,7 @@ enum krc_sasl_mechanism {
     KRC_SASL_AWS_MSK_IAM,
 };
 
-/* Their names, in the same order. */
+/* The names of the mechanisms, in the order of the enum. */
 #define KRC_SASL_NAMES(between)                                                           \
     "PLAIN" between "SCRAM-SHA-256" between "SCRAM-SHA-512" between "OAUTHBEARER" between \
     "GSSAPI" between "AWS_MSK_IAM"

@@ -24,9 +24,10 @@ static int append_text(struct krc_buffer *to, const char *text, krc_error *error
 /* ---- Name and password ---------------------------------------------------------------------- */
 
 /*
- * RFC 5802 requires SASLprep (RFC 4013) for both.  Kafka uses the UTF-8 unchanged, in its client
- * and in the stored credentials (ScramFormatter.normalize), so krc does, too.  Of what SASLprep
- * prohibits, only control characters are rejected.
+ * Returns whether a user name or password is acceptable.  RFC 5802 requires SASLprep (RFC 4013) for
+ * both.  Kafka uses the UTF-8 unchanged, in its client and in the stored credentials
+ * (ScramFormatter.normalize), so krc does, too.  Of what SASLprep prohibits, only control
+ * characters are rejected.
  */
 static bool is_text(const char *chars)
 {
@@ -49,7 +50,7 @@ static int check_credentials(const struct krc_sasl_settings *settings, krc_error
                     name ? "password" : "user name");
 }
 
-/* "=" and "," are written as =3D and =2C. */
+/* Appends the user name, with "=" and "," escaped as =3D and =2C. */
 static int append_name(struct krc_buffer *to, const char *name, krc_error *error)
 {
     for (;; name++) {
@@ -102,14 +103,15 @@ static bool take(struct krc_bytes *message, char name, struct krc_bytes *value)
     return true;
 }
 
-/* The attribute m: a mandatory extension.  krc supports none. */
+/* Returns whether the message has the attribute m, a mandatory extension.  krc supports no such
+ * extension. */
 static bool requires_extension(struct krc_bytes message)
 {
     return message.len > 0 && (memmem(message.data, message.len, ",m=", 3) != NULL ||
                                (message.len > 1 && memcmp(message.data, "m=", 2) == 0));
 }
 
-/* Whether all bytes are ASCII, from `first` to the last printable character. */
+/* Returns whether all bytes are ASCII, from `first` to the last printable character. */
 static bool is_printable(struct krc_bytes text, uint8_t first)
 {
     for (size_t i = 0; i < text.len; i++)
@@ -124,7 +126,8 @@ static int no_message(const char *name, krc_error *error)
                     name);
 }
 
-/* A positive number, at most MOST_ITERATIONS + 1; 0: not a number. */
+/* Parses a positive iteration count, capped at MOST_ITERATIONS + 1.  Returns 0 if it is not a valid
+ * number. */
 static int read_iterations(struct krc_bytes digits)
 {
     int n = 0;

@@ -32,7 +32,7 @@ struct krc_scram {
 int krc_scram_begin(struct krc_scram *scram, const struct krc_sasl_settings *settings,
                     const char *nonce, struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 
-/* As krc_sasl_step, from server-first on. */
+/* Like krc_sasl_step, from server-first on. */
 int krc_scram_step(void *scram, struct krc_bytes from_broker, struct krc_buffer *out,
                    krc_error *error) KRC_MUST_USE;
 

@@ -49,7 +49,8 @@ struct suites {
     struct krc_buffer older, newer; /* up to TLS 1.2, and TLS 1.3: strings */
 };
 
-/* Java's lists have suites that OpenSSL has dropped, and a signal that it sends by itself. */
+/* Returns whether to ignore a suite name.  Java's lists contain suites that OpenSSL has dropped,
+ * and a signaling value (SCSV) that OpenSSL sends by itself. */
 static bool is_obsolete(const char *name)
 {
     static const char parts[][8] = {"_SCSV", "_ECDH_", "DES", "_RC4_", "_NULL_", "_anon_"};
@@ -84,7 +85,8 @@ static int add_suites(struct krc_tls_context *context, struct suites *suites, co
     return krc_buffer_append(&suites->newer, "", 1, error);
 }
 
-/* If only suites of one version are configured, the other version is disabled. */
+/* Applies the configured versions and suites.  If only suites of one version are configured, the
+ * other version is disabled. */
 static int limit(struct krc_tls_context *context, const struct suites *suites,
                  struct krc_tls_versions versions, krc_error *error)
 {
@@ -173,7 +175,7 @@ int krc_tls_context_apply(struct krc_tls_context *context, struct ssl_ctx_st *ss
     return rc;
 }
 
-/* A message may also have a path, such as ssl.pem. */
+/* Returns whether a word in a message is a property name, and not a path such as ssl.pem. */
 static bool is_property(const char *word)
 {
     static const char beginnings[][12] = {"ssl.key", "ssl.trust", "ssl.cipher", "ssl.enabled",

@@ -16,12 +16,13 @@ enum krc_certificate_fault {
     KRC_CERTIFICATE_WEAK,
 };
 
-/* The broker's certificate is rejected, or (`is_above`) one of its CAs': KRC_E_REFUSED. */
+/* Fails with KRC_E_REFUSED because the broker's certificate was rejected or, with `is_above`, a CA
+ * certificate in its chain. */
 int krc_fail_certificate(krc_error *error, enum krc_certificate_fault fault, bool is_above,
                          const char *detail);
 
-/* The broker ended the connection with an alert (RFC 8446, 6), called `name`.  `lacks_ours`: it
- * requested a client certificate, and got none. */
+/* Reports that the broker ended the connection with an alert (RFC 8446, 6), called `name`.
+ * `lacks_ours`: it requested a client certificate, and got none. */
 int krc_fail_alert(krc_error *error, int alert, const char *name, bool lacks_ours);
 
 #endif

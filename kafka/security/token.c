@@ -92,13 +92,15 @@ static int write_request(const struct krc_token_source *source, struct request *
     return krc_http_authorization(&r->authorization, user_info, "", error);
 }
 
-/* The statuses that Kafka's client does not retry; and redirections, which krc does not follow. */
+/* Returns whether an HTTP status is final: Kafka's client does not retry it, or it is a redirect,
+ * which krc does not follow. */
 static bool is_final(int status)
 {
     return (status >= 300 && status <= 415 && status != 408) || status == 501 || status == 505;
 }
 
-/* The body of a success is not shown: it may have a token under another name. */
+/* Extracts the token from the server's response.  Errors never quote the body of a successful
+ * response, which may contain a token under another name. */
 static int take_response(const struct krc_token_source *source, int status, struct krc_bytes body,
                          const char *const *secrets, struct krc_token *token, krc_error *error)
 {

@@ -12,7 +12,7 @@
 
 struct krc_token_source {
     const char *file, *command, *url; /* one of them is set; the command runs in a shell */
-    krc_token_fn *callback;           /* or this */
+    krc_token_fn *callback;           /* set instead of `file`, `command` or `url` */
     void *callback_arg;
     struct krc_interrupt interrupt;
 
@@ -30,15 +30,15 @@ struct krc_token_source {
     int64_t backoff_ms, backoff_max_ms;
 };
 
-/* Gets a new token, and blocks until it is there.  KRC_E_NOT_FOUND: no such file.
+/* Gets a new token, and blocks until it has arrived.  KRC_E_NOT_FOUND: no such file.
  * KRC_E_REFUSED: the command fails, the server rejects the client, or its certificate is not
- * trusted.  KRC_E_INVALID: not a valid token, URL or file of CAs.  KRC_E_TOO_LARGE.
- * KRC_E_TIMEOUT: no response.  KRC_E_IO: the file cannot be read, or the server cannot be
- * reached or fails.  KRC_E_UNSUPPORTED: URLs need libcurl. */
+ * trusted.  KRC_E_INVALID: not a valid token, URL or file of CAs.  KRC_E_TOO_LARGE.  KRC_E_TIMEOUT:
+ * no response.  KRC_E_IO: the file cannot be read, or the server cannot be reached or fails.
+ * KRC_E_UNSUPPORTED: URLs need libcurl. */
 int krc_token_get(const struct krc_token_source *source, struct krc_token *token,
                   krc_error *error) KRC_MUST_USE;
 
-/* Whether that error may go away. */
+/* Returns whether an error of krc_token_get may be temporary. */
 static inline bool krc_token_is_retriable(const struct krc_token_source *source, int rc)
 {
     return (source->url != NULL || source->callback != NULL) &&

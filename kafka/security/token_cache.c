@@ -1,5 +1,6 @@
 /*
- * Keeps tokens, and decides when to get a new one.  The lock is not held while that is done.
+ * Keeps tokens, and decides when to get a new one.  The lock is not held while a token is being
+ * fetched.
  */
 #include "kafka/security/token_cache.h"
 
@@ -13,12 +14,12 @@
 
 enum { POLL_MS = 5 };
 
-/* Times are times of day, as those in tokens are. */
+/* A cached token.  Its times are wall-clock times, like the times inside tokens. */
 struct entry {
     struct entry *next;
     struct krc_token token; /* all zero: none */
     uint64_t id;
-    int64_t due_ms; /* when to get another: the time for renewal, or the end of the backoff */
+    int64_t due_ms; /* when to get a new token: at renewal time, or after the backoff */
     bool is_fetching;
     int failures;      /* in a row */
     krc_error failure; /* of the last attempt */
@@ -72,7 +73,8 @@ void krc_token_cache_forget(struct krc_token_cache *cache, uint64_t id)
     pthread_mutex_unlock(&cache->lock);
 }
 
-/* All that decides which token is issued.  NULL: out of memory. */
+/* Builds the cache key from all settings that determine which token is issued.  NULL: out of
+ * memory. */
 static char *key_of(const struct krc_token_source *s)
 {
     const char *scope = s->scope != NULL ? s->scope : "";
@@ -104,7 +106,8 @@ static bool is_valid(const struct entry *entry)
     return krc_now_ms() < entry->token.expires_ms;
 }
 
-/* A token that does not say when it expires is shared for the minimum period. */
+/* Stores a new token and schedules its renewal.  A token that does not say when it expires is
+ * shared for the minimum period. */
 static void keep(struct entry *entry, const struct krc_token_source *source, struct krc_token token)
 {
     int64_t now_ms = krc_now_ms();
@@ -132,7 +135,8 @@ static void back_off(struct entry *entry, const struct krc_token_source *source,
         entry->token.expires_ms = 0;
 }
 
-/* An interrupted attempt says nothing about the source, so others do not hear of it. */
+/* Gets a token, with the lock released.  An interrupted attempt says nothing about the source, so
+ * it is not recorded as a failure for other callers. */
 static int fetch(struct entry *entry, const struct krc_token_source *source, krc_error *error)
 {
     struct krc_token token;

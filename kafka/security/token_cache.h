@@ -1,5 +1,5 @@
 /*
- * One token for all connections, clients and registries that get it in the same way.  A
+ * Shares one token among all connections, clients and registries that get it in the same way.  A
  * configuration and its copies share a cache.  Any thread may call these functions.
  */
 #ifndef KRC_KAFKA_SECURITY_TOKEN_CACHE_H
@@ -12,10 +12,10 @@ struct krc_token_cache *krc_token_cache_share(struct krc_token_cache *cache);
 void krc_token_cache_free(struct krc_token_cache *cache); /* once for each share; NULL is fine */
 
 /*
- * Gets a new token if the one in the source's cache is due for renewal, and blocks until it is
- * there.  A file is always read.  Free the credential's token.  Returns KRC_OK, KRC_NOT_RENEWED, or
- * an error of krc_token_get.  One that is retriable is repeated, without a request, until the
- * backoff has passed.
+ * Provides the token from the source's cache.  If it is due for renewal, blocks to get a new token.
+ * A token file is read every time.  The caller frees the credential's token.  Returns KRC_OK,
+ * KRC_NOT_RENEWED, or an error of krc_token_get.  A retriable error is returned again, without a
+ * new request, until the backoff has passed.
  */
 int krc_token_cache_get(const struct krc_token_source *source, struct krc_credential *credential,
                         krc_error *error) KRC_MUST_USE;

@@ -21,8 +21,8 @@ enum { LIMIT_MS = 30000, POLL_MS = 50, EXIT_POLL_MS = 5 };
 
 /* ---- Start ---------------------------------------------------------------------------------- */
 
-/* A process group of its own, so that the command can be killed with its children; and no blocked
- * signals, which this thread may have. */
+/* Gives the command its own process group, so that it can be killed with its children.  Also
+ * unblocks all signals, which this thread may have blocked. */
 static int set_attributes(posix_spawnattr_t *attributes)
 {
     sigset_t none;
@@ -35,7 +35,7 @@ static int set_attributes(posix_spawnattr_t *attributes)
     return rc;
 }
 
-/* Returns an errno, or 0. */
+/* Starts the command in a shell.  Returns an errno, or 0. */
 static int spawn(const char *command, int output, pid_t *pid)
 {
     char shell[] = "sh", flag[] = "-c";
@@ -72,7 +72,7 @@ static int fail_late(const char *what, krc_error *error)
     return krc_fail(error, KRC_E_TIMEOUT, "%s did not end within %d s", what, LIMIT_MS / 1000);
 }
 
-/* 1: there is output, or its end. */
+/* Waits until there is output or the pipe is closed, and then returns 1. */
 static int wait_for_output(const char *what, int fd, int64_t deadline_ms,
                            const struct krc_interrupt *interrupt, krc_error *error)
 {
@@ -103,7 +103,8 @@ static int read_output(const char *what, int fd, int64_t deadline_ms,
 
 /* ---- End ------------------------------------------------------------------------------------ */
 
-/* A command may close its output, and go on.  Leaves the exit status for check_exit. */
+/* Waits for the command to exit, because it may close its output and keep running.  Leaves the exit
+ * status for check_exit. */
 static int wait_for_exit(const char *what, pid_t pid, int64_t deadline_ms,
                          const struct krc_interrupt *interrupt, krc_error *error)
 {
@@ -116,8 +117,8 @@ static int wait_for_exit(const char *what, pid_t pid, int64_t deadline_ms,
     return KRC_OK;
 }
 
-/* If the application ignores SIGCHLD or waits for all children itself, the exit status is unknown;
- * then any output is accepted. */
+/* Reaps the command and checks its exit status.  If the application ignores SIGCHLD or waits for
+ * all children itself, the exit status is unknown; then any output is accepted. */
 static int check_exit(const char *what, pid_t pid, krc_error *error)
 {
     int status;

@@ -29,7 +29,8 @@ void krc_token_free(char *text)
 
 /* ---- Lifetime ------------------------------------------------------------------------------- */
 
-/* Whole seconds as milliseconds.  They may have a fraction, and some servers put them in quotes. */
+/* Reads a member in seconds, and returns it in milliseconds.  A fraction is ignored.  Some servers
+ * put the number in quotes. */
 static int64_t time_of(const struct krc_json *object, const char *name, int64_t otherwise)
 {
     enum { DIGITS_MAX = 11 };
@@ -41,7 +42,8 @@ static int64_t time_of(const struct krc_json *object, const char *name, int64_t 
     return strtoll(text, NULL, 10) * 1000;
 }
 
-/* A JWT is HEADER.CLAIMS.SIGNATURE, each in base64url without padding.  NULL: another token. */
+/* Parses the claims of a JWT, which is HEADER.CLAIMS.SIGNATURE, each in base64url without padding.
+ * `*claims` is NULL if the token is not a JWT. */
 static int parse_claims(const char *token, struct krc_json **claims, krc_error *error)
 {
     const char *dot = strchr(token, '.');
@@ -60,7 +62,8 @@ static int parse_claims(const char *token, struct krc_json **claims, krc_error *
     return rc;
 }
 
-/* Of the response's `expires_in` and the token's `exp`, the earlier one counts. */
+/* Sets the token's lifetime.  It ends at the response's `expires_in` or the token's `exp`,
+ * whichever is earlier. */
 static int find_lifetime(struct krc_token *token, const struct krc_json *response, krc_error *error)
 {
     struct krc_json *claims;

@@ -12,20 +12,21 @@ struct krc_token {
 };
 
 /*
- * A text in ASCII, UTF-8 or UTF-16, which is overwritten.  Between blanks, it has the token, alone
- * or after "Bearer", or as a JSON string, or a server's response.  KRC_E_INVALID: it does not; the
- * message begins with "invalid token from ORIGIN".
+ * Extracts the token from a text in ASCII, UTF-8 or UTF-16, which is overwritten.  Apart from
+ * surrounding white space, the text must be the bare token, "Bearer" and the token, a JSON string,
+ * or a token server's response.  Otherwise it fails with KRC_E_INVALID, and the message begins with
+ * "invalid token from ORIGIN".
  */
 int krc_token_of_text(struct krc_token *token, struct krc_buffer *text, const char *origin,
                       krc_error *error) KRC_MUST_USE;
 
-/* The same for a response (RFC 6749, section 5.1), which may be NULL. */
+/* Like krc_token_of_text, for a parsed response (RFC 6749, section 5.1), which may be NULL. */
 int krc_token_of_response(struct krc_token *token, const struct krc_json *response,
                           const char *origin, krc_error *error) KRC_MUST_USE;
 
 void krc_token_free(char *text); /* overwrites it; NULL is fine */
 
-/* The length of the token (RFC 6750's b64token) that `text` begins with; 0: none. */
+/* Returns the length of the token (RFC 6750's b64token) that `text` begins with; 0: none. */
 size_t krc_token_length(const char *text);
 
 #endif
