@@ -24,13 +24,14 @@ void krc_api_ranges(struct krc_api_range ranges[KRC_API_COUNT],
                 ranges[api] = response->ranges[i];
 }
 
-/* The describing functions take mutable pointers, but do not change what they write. */
+/* Casts const away.  The functions that describe messages take mutable pointers, but do not change
+ * a message when they write it. */
 static void *only_read(const void *p)
 {
     return (void *)(uintptr_t)p;
 }
 
-/* Headers v1, and v2 with tags.  The client id has an int16 length in both. */
+/* Writes request header v1, or v2 with tags.  The client id has an int16 length in both. */
 static void write_request_header(struct krc_wire *w, const struct krc_api *api,
                                  int32_t correlation_id, const char *client_id)
 {
@@ -80,8 +81,8 @@ bool krc_response_correlation(const uint8_t *frame, size_t len, int32_t *correla
     return !c.failed;
 }
 
-/* A broker that does not support this version of ApiVersions answers in version 0.  The error code
- * comes first in all versions. */
+/* Returns whether the response rejects our version of ApiVersions.  A broker that does not support
+ * this version of ApiVersions answers in version 0.  The error code comes first in all versions. */
 static bool is_unsupported(const struct krc_api *api, struct krc_cursor body)
 {
     return api->id == KRC_API_API_VERSIONS && krc_get_i16(&body) == KRC_KAFKA_UNSUPPORTED_VERSION;
@@ -89,8 +90,8 @@ static bool is_unsupported(const struct krc_api *api, struct krc_cursor body)
 
 /*
  * The memory limit of a response.  A short entry may need a much larger struct, so a hostile
- * response could use many times receive.message.max.bytes.  Real ones need two or three times their
- * size.
+ * response could use many times receive.message.max.bytes.  Real responses need two or three times
+ * their size.
  */
 enum { MEMORY_TIMES = 4, MEMORY_MIN = 1 << 20 };
 

@@ -1,9 +1,9 @@
 /*
  * The requests that krc sends, their versions, and how frames are written and read.
  *
- * The highest version that both sides support is used.  The lowest ones are those of Kafka 0.11,
- * the first with transactions.  The APIs from Produce on serve only a restore, which needs Kafka
- * 2.4; their newest versions belong to another protocol of transactions (KIP-890).
+ * The highest version that both sides support is used.  The lowest versions are those of Kafka
+ * 0.11, the first with transactions.  The APIs from Produce on serve only a restore, which needs
+ * Kafka 2.4; their newest versions belong to a different transaction protocol (KIP-890).
  *
  *   request frame   size int32, api key int16, api version int16, correlation id int32,
  *                   client id nullable string (int16 length in all header versions),
@@ -111,8 +111,8 @@ struct krc_api {
      krc_##api##_response, sizeof(struct krc_##api##_request), sizeof(struct krc_##api##_response)}
 /* clang-format on */
 
-/* krc_fetch_api, and so on.  There is no table of them, so that a program links only the APIs that
- * it sends.  Each file has its own copy: compare them by `id`. */
+/* Defines krc_fetch_api, and so on.  There is no table of them, so that a program links only the
+ * APIs that it sends.  Each file has its own copy: compare them by `id`. */
 enum { KRC_RESPONSE_MAX = 256 };
 #define KRC_API_DEFINE(NAME, api, ...)                                                    \
     static const struct krc_api krc_##api##_api = KRC_API_FIELDS(NAME, api, __VA_ARGS__); \
@@ -120,10 +120,11 @@ enum { KRC_RESPONSE_MAX = 256 };
 KRC_APIS(KRC_API_DEFINE)
 #undef KRC_API_DEFINE
 
-/* The highest version that both sides support; -1: none. */
+/* Returns the highest version that both sides support; -1: none. */
 int16_t krc_api_version(const struct krc_api *api, int16_t broker_lowest, int16_t broker_highest);
 
-/* The versions that a broker supports; lowest -1: it does not support the API. */
+/* Fills `ranges` with the versions that a broker supports; lowest -1: it does not support the
+ * API. */
 void krc_api_ranges(struct krc_api_range ranges[KRC_API_COUNT],
                     const struct krc_api_versions_response *response);
 
@@ -132,7 +133,8 @@ int krc_request_write(struct krc_buffer *out, const struct krc_api *api, int16_t
                       int32_t correlation_id, const char *client_id, const void *request,
                       krc_error *error) KRC_MUST_USE;
 
-/* The correlation id of a response frame without its size; false: the frame is too short. */
+/* Reads the correlation id of a response frame, given without its size prefix.  Returns false if
+ * the frame is too short. */
 bool krc_response_correlation(const uint8_t *frame, size_t len, int32_t *correlation_id);
 
 /* What the responses of all APIs have in common. */
@@ -141,9 +143,9 @@ struct krc_response_status {
     int16_t error_code;  /* the first error anywhere in the response; 0: none */
 };
 
-/* Reads a response frame without its size into the API's response struct.  Strings and bytes are
- * views into `frame`; arrays are in `arena`.  KRC_E_CORRUPT: the frame does not have the format of
- * this version, has bytes left over, or would need many times its size in memory.
+/* Reads a response frame, given without its size prefix, into the API's response struct.  Strings
+ * and bytes are views into `frame`; arrays are in `arena`.  KRC_E_CORRUPT: the frame does not have
+ * the format of this version, has bytes left over, or would need many times its size in memory.
  * `status` may be NULL. */
 int krc_response_read(const uint8_t *frame, size_t len, const struct krc_api *api, int16_t version,
                       void *response, struct krc_arena *arena, struct krc_response_status *status,

@@ -26,9 +26,9 @@ struct krc_consumer_group_heartbeat_request {
     struct krc_bytes rack_id;     /* nullable */
     int32_t rebalance_timeout_ms; /* -1: unchanged */
     struct krc_bytes *subscribed_topic_names;
-    int32_t subscribed_topic_name_count;               /* -1: null */
-    struct krc_bytes subscribed_topic_regex;           /* v1+, nullable; "": no longer any */
-    struct krc_bytes server_assignor;                  /* nullable */
+    int32_t subscribed_topic_name_count;     /* -1: null */
+    struct krc_bytes subscribed_topic_regex; /* v1+, nullable; "" removes the expression */
+    struct krc_bytes server_assignor;        /* nullable */
     struct krc_consumer_group_heartbeat_topic *topics; /* the partitions that the member owns */
     int32_t topic_count;                               /* -1: null */
 };
@@ -40,7 +40,7 @@ struct krc_consumer_group_heartbeat_response {
     struct krc_bytes member_id;     /* nullable */
     int32_t member_epoch;
     int32_t heartbeat_interval_ms;
-    struct krc_consumer_group_heartbeat_topic *assignment; /* may be read by the member now */
+    struct krc_consumer_group_heartbeat_topic *assignment; /* the partitions to read now */
     int32_t assignment_count;                              /* -1: null, unchanged */
 };
 

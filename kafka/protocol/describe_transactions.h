@@ -23,7 +23,7 @@ struct krc_described_transaction {
     int64_t start_time_ms; /* -1: no transaction is open */
     int64_t producer_id;
     int16_t producer_epoch;
-    struct krc_described_transaction_topic *topics; /* partitions without its marker yet */
+    struct krc_described_transaction_topic *topics; /* partitions that still lack a marker */
     int32_t topic_count;
 };
 

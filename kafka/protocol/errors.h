@@ -15,7 +15,7 @@ enum krc_kafka_error {
 #undef KRC_KAFKA_ERROR_ENUM
 };
 
-/* "NOT_LEADER_OR_FOLLOWER"; "UNKNOWN" for an unknown code. */
+/* Returns a name such as "NOT_LEADER_OR_FOLLOWER", or "UNKNOWN" for an unknown code. */
 const char *krc_kafka_error_name(int16_t code);
 const char *krc_kafka_error_text(int16_t code);
 bool krc_kafka_error_retriable(int16_t code);

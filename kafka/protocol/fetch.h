@@ -4,7 +4,7 @@
 
 #include "kafka/protocol/wire.h"
 
-/* Whether this version identifies topics by id instead of name. */
+/* Returns whether this version identifies topics by id instead of name. */
 static inline bool krc_fetch_by_id(int16_t version)
 {
     return version >= 13;

@@ -46,7 +46,7 @@ static void coordinator(struct krc_wire *w, struct krc_find_coordinator_response
     krc_wire_tags(w);
 }
 
-/* The same up to v3. */
+/* The coordinator's fields up to v3. */
 static void only_coordinator(struct krc_wire *w, struct krc_find_coordinator_response *r)
 {
     krc_wire_error(w, &r->error_code);

@@ -10,7 +10,7 @@ struct krc_find_coordinator_request {
     int8_t key_type; /* v1+; 0: group, 1: transaction */
 };
 
-/* From v4 on the response has an array; its first element counts. */
+/* From v4 on the response has an array; only its first element is used. */
 struct krc_find_coordinator_response {
     int32_t throttle_time_ms; /* v1+ */
     struct krc_bytes key;     /* v4+ */

@@ -4,11 +4,11 @@
 
 #include "kafka/protocol/wire.h"
 
-/* Older brokers return all groups. */
+/* Brokers that are too old for these filters return all groups. */
 struct krc_list_groups_request {
-    struct krc_bytes *states; /* v4+; none: all */
+    struct krc_bytes *states; /* v4+; empty: all states */
     int32_t state_count;
-    struct krc_bytes *types; /* v5+; none: all */
+    struct krc_bytes *types; /* v5+; empty: all types */
     int32_t type_count;
 };
 

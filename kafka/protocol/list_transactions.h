@@ -5,9 +5,9 @@
 #include "kafka/protocol/wire.h"
 
 struct krc_list_transactions_request {
-    struct krc_bytes *states; /* "Ongoing"; none: all */
+    struct krc_bytes *states; /* such as "Ongoing"; empty: all states */
     int32_t state_count;
-    int64_t *producer_ids; /* none: all */
+    int64_t *producer_ids; /* empty: all producers */
     int32_t producer_id_count;
     /* min duration: always -1, any (v1+); transactional id pattern: always null (v2+) */
 };
@@ -21,7 +21,7 @@ struct krc_listed_transaction {
 struct krc_list_transactions_response {
     int32_t throttle_time_ms;
     int16_t error_code;
-    struct krc_bytes *unknown_states; /* of the request */
+    struct krc_bytes *unknown_states; /* requested states that the broker does not know */
     int32_t unknown_state_count;
     struct krc_listed_transaction *transactions;
     int32_t transaction_count;

@@ -1,6 +1,4 @@
-/*
- * The faults of the mock cluster, from librdkafka 2.0 to 2.16 (rdkafka_mock_handlers.c).
- */
+/* Repairs the faults of the mock cluster, from librdkafka 2.0 to 2.16 (rdkafka_mock_handlers.c). */
 #include "kafka/protocol/mock_cluster.h"
 
 #include "base/crc.h"
@@ -8,7 +6,7 @@
 #define FAULT(api, at, sent, meant) \
     {KRC_API_##api, at, sizeof(sent) - 1, sizeof(meant) - 1, sent, meant}
 
-/* Each is the end of a frame.  The first that fits is used. */
+/* Each fault is matched against the end of a frame.  The first match is used. */
 static const struct mock_fault {
     uint8_t api;
     uint8_t at; /* where it begins; 0: anywhere */
@@ -19,7 +17,8 @@ static const struct mock_fault {
     FAULT(API_VERSIONS, 4, "\0\x23\1\0\x12\0\0\0\2\0\0\0\0", "\0\x23\0\0\0\1\0\x12\0\0\0\2"),
     /* INVALID_REQUEST for a member that syncs after the leader, and so has to join again */
     FAULT(SYNC_GROUP, 8, "\0\x2a\xff\xff\xff\xff", "\0\x1b\0\0\0\0"),
-    /* after an error, null instead of empty: the assignment; three names; the host */
+    /* After an error, the mock sends null instead of an empty value for SyncGroup's assignment,
+     * three strings of JoinGroup, and FindCoordinator's host. */
     FAULT(SYNC_GROUP, 10, "\xff\xff\xff\xff", "\0\0\0\0"),
     FAULT(JOIN_GROUP, 14, "\xff\xff\xff\xff\xff\xff\0\0\0\0", "\0\0\0\0\0\0\0\0\0\0"),
     FAULT(FIND_COORDINATOR, 0, "\xff\xff\xff\xff\xff\xff", "\0\0\xff\xff\xff\xff"),
@@ -44,7 +43,7 @@ bool krc_mock_mend(enum krc_api_name api, uint8_t *frame, size_t *len)
     return false;
 }
 
-/* The mock returns one batch for a partition. */
+/* Sets the checksum if the records are a marker.  The mock returns one batch for a partition. */
 static void seal_marker(struct krc_bytes records, uint8_t *frame)
 {
     enum { MARKER_BYTES = 78, MAGIC_BYTE = 16, CRC_BYTE = 17, FIRST_CHECKED = 21 };
@@ -69,7 +68,7 @@ static int16_t highest_implemented(const struct krc_api *api)
     switch (api->id) {
     case KRC_API_LIST_OFFSETS: /* older mocks write a leader epoch of eight bytes */
         return 3;
-    case KRC_API_LEAVE_GROUP: /* it knows no list of members */
+    case KRC_API_LEAVE_GROUP: /* the mock does not support a list of members */
         return 2;
     default: /* Metadata ends with two counts of tags; JoinGroup and SyncGroup are not compact */
         return (int16_t)(api->first_flexible - 1);

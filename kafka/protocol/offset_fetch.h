@@ -36,7 +36,7 @@ struct krc_offset_fetch_topic {
     int32_t partition_count;
 };
 
-/* From v8 on the response has an array of groups; its first element counts. */
+/* From v8 on the response has an array of groups; only its first element is used. */
 struct krc_offset_fetch_response {
     int32_t throttle_time_ms; /* v3+ */
     struct krc_bytes group;   /* v8+ */

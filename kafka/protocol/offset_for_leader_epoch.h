@@ -25,7 +25,7 @@ struct krc_offset_for_leader_epoch_request {
 struct krc_epoch_partition {
     int16_t error_code;
     int32_t index;
-    int32_t leader_epoch; /* the largest one up to the requested epoch; -1: unknown */
+    int32_t leader_epoch; /* the largest epoch up to the requested epoch; -1: unknown */
     int64_t end_offset;   /* -1: unknown */
 };
 

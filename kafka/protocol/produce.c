@@ -13,7 +13,7 @@ enum {
 };
 
 /*
- * What a partition gets:
+ * The data for a partition:
  *      int32  index
  *      bytes  records, nullable
  */
@@ -26,7 +26,7 @@ static void partition_data(struct krc_wire *w, void *element)
 }
 
 /*
- * What a topic gets:
+ * The data for a topic:
  *      string            name
  *      [partition data]  partitions
  */

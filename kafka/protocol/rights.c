@@ -1,5 +1,6 @@
 /*
- * Source: the authorization checks of Kafka's KafkaApis.
+ * Maps authorization errors to the ACL operation to grant.  Source: the authorization checks of
+ * Kafka's KafkaApis.
  */
 #include "kafka/protocol/rights.h"
 

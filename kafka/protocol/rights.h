@@ -1,15 +1,13 @@
-/*
- * The right that a refused request lacks, in the terms of Kafka's ACLs.
- */
+/* Names the permission that a refused request lacks, in the terms of Kafka's ACLs. */
 #ifndef KRC_KAFKA_PROTOCOL_RIGHTS_H
 #define KRC_KAFKA_PROTOCOL_RIGHTS_H
 
 #include "kafka/protocol/api.h"
 
-/* As krc_kafka_error_text, but an authorization error says what to grant. */
+/* Like krc_kafka_error_text, but an authorization error says what to grant. */
 const char *krc_refusal_text(enum krc_api_name api, int16_t error_code);
 
-/* The kind of an error that reports this code. */
+/* Returns the kind of an error that reports this code. */
 enum krc_kind krc_refusal_kind(int16_t error_code);
 
 #endif

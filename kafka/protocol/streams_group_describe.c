@@ -15,7 +15,8 @@ enum {
     GROUP_MIN = 20
 };
 
-/* A nullable struct begins with an int8, which is negative for null.  True: it follows. */
+/* Reads or writes the int8 before a nullable struct, which is negative for null.  Returns whether
+ * the struct follows. */
 static bool is_there(struct krc_wire *w, bool has_it)
 {
     int8_t mark = has_it ? 1 : -1;

@@ -12,7 +12,7 @@ struct krc_streams_topic {
     int32_t partition_count;
 };
 
-/* Only the topics that it consumes. */
+/* A subtopology.  Only the topics that it consumes are kept. */
 struct krc_subtopology {
     struct krc_bytes id;
     struct krc_bytes *sources;
@@ -34,7 +34,7 @@ struct krc_streams_tasks {
     int32_t partition_count;
 };
 
-/* Only the active tasks. */
+/* A member's assignment.  Only the active tasks are kept. */
 struct krc_streams_assignment {
     struct krc_streams_tasks *tasks;
     int32_t task_count;
@@ -67,7 +67,8 @@ struct krc_streams_group_describe_response {
 
 void krc_streams_group_describe_response(struct krc_wire *w, void *response);
 
-/* The parts that the records of the group log have, too: arrays of tasks, and of internal topics. */
+/* The parts that the records of __consumer_offsets have, too: arrays of tasks, and of internal
+ * topics. */
 void krc_streams_active_tasks(struct krc_wire *w, struct krc_streams_assignment *assignment);
 void krc_streams_repartition_topics(struct krc_wire *w, struct krc_subtopology *subtopology);
 void krc_streams_skip_topics(struct krc_wire *w);

@@ -300,7 +300,7 @@ void krc_wire_nullable_array(struct krc_wire *w, void *list, int32_t *count, siz
     array(w, list, count, size, min_size, element, true);
 }
 
-/* Reads all elements into the same memory, one after the other. */
+/* Validates all elements by reading them into the same memory, one after the other. */
 static void check_rows(struct krc_wire *w, struct krc_wire_rows rows)
 {
     struct krc_arena scratch = {.limit = w->arena->limit};

@@ -45,33 +45,35 @@ void krc_wire_i32(struct krc_wire *w, int32_t *v);
 void krc_wire_i64(struct krc_wire *w, int64_t *v);
 void krc_wire_uuid(struct krc_wire *w, struct krc_uuid *v);
 
-/* Fields that exist from version `since` on; in older ones reading returns `absent`. */
+/* Read or write fields that exist from version `since` on; in older ones reading returns
+ * `absent`. */
 void krc_wire_i32_since(struct krc_wire *w, int16_t since, int32_t *v, int32_t absent);
 void krc_wire_i64_since(struct krc_wire *w, int16_t since, int64_t *v, int64_t absent);
 
-/* A throttle time.  From version `since` on the client has to wait that long; older brokers delay
- * the response instead (KIP-219). */
+/* Reads or writes a throttle time.  From version `since` on the client has to wait that long; older
+ * brokers delay the response instead (KIP-219). */
 static inline void krc_wire_throttle(struct krc_wire *w, int16_t since, int32_t *ms)
 {
     krc_wire_i32(w, ms);
     w->throttle_ms = w->version >= since ? *ms : 0;
 }
 
-/* One of Kafka's error codes.  The first error of a response is kept for the trace. */
+/* Reads or writes one of Kafka's error codes.  The first error of a response is kept for the
+ * trace. */
 void krc_wire_error(struct krc_wire *w, int16_t *code);
 
-/* Strings of up to 32,767 bytes.  If null is not allowed, reading it fails, and it is written as an
- * empty string. */
+/* Read or write strings of up to 32,767 bytes.  If null is not allowed, reading it fails, and it is
+ * written as an empty string. */
 void krc_wire_string(struct krc_wire *w, struct krc_bytes *v);
 void krc_wire_nullable_string(struct krc_wire *w, struct krc_bytes *v);
-/* Bytes with an int32 (or compact) length, such as records. */
+/* Read or write bytes with an int32 (or compact) length, such as records. */
 void krc_wire_bytes(struct krc_wire *w, struct krc_bytes *v);
 void krc_wire_nullable_bytes(struct krc_wire *w, struct krc_bytes *v);
 
 /*
- * An array of structs of `size` bytes, each at least `min_size` bytes on the wire.  `list` points
- * to the pointer to them; reading allocates them in the arena, zeroed.  `element` describes each.
- * The count of a null array is -1; if null is not allowed, that is an error.
+ * Read or write an array of structs of `size` bytes, each at least `min_size` bytes on the wire.
+ * `list` points to the pointer to them; reading allocates them in the arena, zeroed.  `element`
+ * describes each.  The count of a null array is -1; if null is not allowed, that is an error.
  */
 typedef void krc_wire_fn(struct krc_wire *w, void *element);
 void krc_wire_array(struct krc_wire *w, void *list, int32_t *count, size_t size, size_t min_size,
@@ -84,8 +86,8 @@ void krc_wire_string_array(struct krc_wire *w, struct krc_bytes **list, int32_t 
 void krc_wire_nullable_string_array(struct krc_wire *w, struct krc_bytes **list, int32_t *count);
 
 /*
- * The same for arrays that may be long.  Reading checks all elements, but stores none: `list` stays
- * NULL, and krc_wire_next returns the elements of `rows` one by one.
+ * Like krc_wire_array, for arrays that may be long.  Reading checks all elements, but stores none:
+ * `list` stays NULL, and krc_wire_next returns the elements of `rows` one by one.
  */
 struct krc_wire_rows {
     struct krc_wire wire;
@@ -101,25 +103,26 @@ void krc_wire_rows(struct krc_wire *w, void *list, int32_t *count, size_t size, 
  * copy of the rows. */
 bool krc_wire_next(struct krc_wire_rows *rows, void *element, struct krc_arena *arena);
 
-/* Only the count of an array; the caller describes the elements. */
+/* Read or write only the count of an array; the caller describes the elements. */
 void krc_wire_count(struct krc_wire *w, int32_t *count, size_t min_size);
 void krc_wire_nullable_count(struct krc_wire *w, int32_t *count, size_t min_size);
 
-/* The same for an array of which only one element is written, and only the first one used.  Returns
- * how many to describe.  Reading an empty array is an error. */
+/* Like krc_wire_count, for an array in which krc writes only one element and uses only the first.
+ * Returns how many elements the caller must describe.  Reading an empty array is an error. */
 int32_t krc_wire_count_of_one(struct krc_wire *w, size_t min_size);
 
-/* An array that is not kept: reading skips its elements (`element` gets NULL), writing has none. */
+/* Handles an array that is not kept.  Reading skips its elements (`element` gets NULL), and writing
+ * produces an empty array. */
 void krc_wire_skip_array(struct krc_wire *w, size_t min_size, krc_wire_fn *element);
 void krc_wire_skip_string(struct krc_wire *w, void *unused);
 
-/* The tagged fields at the end of a struct: skipped in reading, none in writing.  Does nothing in
- * versions that are not flexible. */
+/* Handles the tagged fields at the end of a struct.  Reading skips them, and writing produces an
+ * empty list.  Does nothing in versions that are not flexible. */
 void krc_wire_tags(struct krc_wire *w);
 
-/* The same if some tags are known.  In reading, `field` is called for each field, with the wire
- * limited to it; it returns false for an unknown tag.  In writing, it is called for each of `tags`,
- * which must ascend; false leaves the field out. */
+/* Like krc_wire_tags, for a struct with known tags.  In reading, `field` is called for each field,
+ * with the wire limited to it; it returns false for an unknown tag.  In writing, it is called for
+ * each of `tags`, which must ascend; false leaves the field out. */
 typedef bool krc_wire_tag_fn(struct krc_wire *w, uint32_t tag, void *message);
 void krc_wire_known_tags(struct krc_wire *w, const uint32_t *tags, size_t count,
                          krc_wire_tag_fn *field, void *message);

@@ -1,4 +1,4 @@
-/* WriteTxnMarkers: ends transactions in partitions, past their coordinator (KIP-664). */
+/* WriteTxnMarkers: ends transactions in partitions, bypassing their coordinator (KIP-664). */
 #ifndef KRC_KAFKA_PROTOCOL_WRITE_TXN_MARKERS_H
 #define KRC_KAFKA_PROTOCOL_WRITE_TXN_MARKERS_H
 
