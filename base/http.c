@@ -205,7 +205,7 @@ static int code_of(CURLcode code)
 
 static size_t answer_max(const struct krc_http_request *request)
 {
-    return request->answer_max > 0 ? request->answer_max : KRC_ANSWER_MOST;
+    return request->answer_max > 0 ? request->answer_max : KRC_ANSWER_MAX;
 }
 
 static int fail(const struct krc_http_request *request, CURLcode code, const char *why,

@@ -15,14 +15,14 @@ static void put(enum krc_kind kind, char *end)
     end[-1] = (char)kind;
 }
 
-int krc_error_is(enum krc_kind kind, int rc, krc_error *error)
+int krc_error_set_kind(enum krc_kind kind, int rc, krc_error *error)
 {
     if (error != NULL)
         put(kind, error->message + sizeof error->message);
     return rc;
 }
 
-void krc_event_is(enum krc_kind kind, struct krc_event *event)
+void krc_event_set_kind(enum krc_kind kind, struct krc_event *event)
 {
     put(kind, event->message + sizeof event->message);
 }
@@ -54,7 +54,7 @@ static bool is_whole_path(struct krc_path_span path)
 void krc_event_misses_file(struct krc_path_span path, struct krc_event *event)
 {
     uint8_t *bytes = (uint8_t *)event->message;
-    krc_event_is(KRC_KIND_FILE_MISSING, event);
+    krc_event_set_kind(KRC_KIND_FILE_MISSING, event);
     if (!is_whole_path(path)) {
         if (strlen(event->message) > SPAN_NUL)
             return;
@@ -80,7 +80,7 @@ struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const cha
 {
     struct krc_event event = {.type = KRC_EVENT_NOTE, .topic = topic, .partition = -1};
     snprintf(event.message, sizeof event.message, "%s", text);
-    krc_event_is(kind, &event);
+    krc_event_set_kind(kind, &event);
     return event;
 }
 

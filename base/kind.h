@@ -8,11 +8,11 @@
 #include <krc.h>
 
 /*
- * These set the kind; call them after the message is written.  krc_error_is returns `rc`, and its
+ * These set the kind; call them after the message is written.  krc_error_set_kind returns `rc`, and its
  * `error` may be NULL.
  */
-int krc_error_is(enum krc_kind kind, int rc, krc_error *error);
-void krc_event_is(enum krc_kind kind, struct krc_event *event);
+int krc_error_set_kind(enum krc_kind kind, int rc, krc_error *error);
+void krc_event_set_kind(enum krc_kind kind, struct krc_event *event);
 
 /* The position of a file path in a message.  Length 0: there is no path. */
 struct krc_path_span {

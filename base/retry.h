@@ -11,7 +11,7 @@
 int64_t krc_retry_wait_ms(int64_t first, int64_t most, int failures, uint64_t random);
 
 /* Returns whether an HTTP status is retriable. */
-static inline bool krc_status_may_pass(int status)
+static inline bool krc_status_is_retriable(int status)
 {
     return status >= 500 || status == 408 || status == 429;
 }

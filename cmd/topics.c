@@ -17,7 +17,7 @@
 
 /* AT_A_TIME: queries need much more memory than answers, so offsets are queried for so many
  * partitions at a time. */
-enum { IDS_MAX = 512, OFFSETS = 4, AT_A_TIME = 1000, SILENT_MOST = 64 };
+enum { IDS_MAX = 512, OFFSETS = 4, AT_A_TIME = 1000, SILENT_MAX = 64 };
 
 static const enum krc_offset_kind kinds[OFFSETS] = {KRC_LOG_START_OFFSET, KRC_LAST_STABLE_OFFSET,
                                                     KRC_HIGH_WATERMARK, KRC_LOG_END_OFFSET};
@@ -29,7 +29,7 @@ struct listing {
     bool failed;
     size_t count; /* partitions */
     struct cmd_table table;
-    int32_t silent[SILENT_MOST]; /* leaders that did not answer in time; -1: no leader */
+    int32_t silent[SILENT_MAX]; /* leaders that did not answer in time; -1: no leader */
     size_t silent_count;
 };
 
@@ -138,7 +138,7 @@ static bool is_silent(const struct listing *l, int32_t leader)
 /* A broker that does not answer is not asked again. */
 static void note_silent(struct listing *l, int32_t leader)
 {
-    if (l->silent_count < SILENT_MOST && !is_silent(l, leader))
+    if (l->silent_count < SILENT_MAX && !is_silent(l, leader))
         l->silent[l->silent_count++] = leader;
 }
 

@@ -178,7 +178,7 @@ static void free_task(struct krc_keeper_task *task)
 static void allow_fetching_ahead(krc *handle)
 {
     struct krc_cluster_settings *settings = &handle->client->cluster.link.settings;
-    int64_t needed = (KRC_COMPLETED_MOST + 1) * (int64_t)settings->fetch_max_bytes;
+    int64_t needed = (KRC_COMPLETED_MAX + 1) * (int64_t)settings->fetch_max_bytes;
     settings->fetches_ahead = true;
     if (krc_config_given(handle->config, "buffered.max.bytes") == NULL)
         settings->buffered_max_bytes =

@@ -30,7 +30,7 @@ static int put_all(krc *handle, enum krc_commit_scope scope, krc_error *error)
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         if (a->committing.mark.offset < 0)
             continue;
-        struct krc_commit_position point = krc_assigned_point(a);
+        struct krc_commit_position point = krc_assigned_commit_position(a);
         point.metadata = scope == KRC_COMMIT_NAMED ? a->named.metadata : NULL;
         KRC_TRY(krc_history_put(&a->history, handle->store, group, &point,
                                 commit_time_ms(a, now_ms),
@@ -55,7 +55,7 @@ static int commit_to_store(krc *handle, enum krc_commit_scope scope, krc_error *
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         if (a->committing.mark.offset < 0)
             continue;
-        struct krc_commit_position point = krc_assigned_point(a);
+        struct krc_commit_position point = krc_assigned_commit_position(a);
         krc_trace_stored(handle->config, &a->place, point.offset);
         krc_history_committed(&a->history, &a->history, &point);
         KRC_TRY(krc_assigned_committed(a, krc_assigned_stamp(a, scope), point.offset, error));

@@ -161,7 +161,7 @@ static int copy_partitions(krc *handle, enum krc_commit_scope scope, struct krc_
         struct stored_partition *p = &job->partitions[job->count];
         *p = (struct stored_partition){.assigned = a,
                                        .place = a->place,
-                                       .point = krc_assigned_point(a),
+                                       .point = krc_assigned_commit_position(a),
                                        .stamp = krc_assigned_stamp(a, scope),
                                        .settled = krc_assigned_settled(a)};
         KRC_TRY(krc_history_copy(&p->history, &a->history, &p->place, error));

@@ -47,13 +47,14 @@ size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope)
             krc_note_mistake(a);
         a->committing = krc_committable(a, scope);
         count += a->committing.mark.offset >= 0;
-        if (krc_work_is_settled(&a->work) && a->named.mark.offset < 0)
+        if (krc_work_is_fully_committed(&a->work) && a->named.mark.offset < 0)
             KRC_LIST_REMOVE(a, next_changed, back_changed);
     }
     return count;
 }
 
-struct krc_commit_position krc_assigned_point(const struct krc_assigned_partition *assigned)
+struct krc_commit_position
+krc_assigned_commit_position(const struct krc_assigned_partition *assigned)
 {
     const struct krc_work_mark *mark = &assigned->committing.mark;
     struct krc_commit_position point = {.topic_id = assigned->place.topic_id,
@@ -61,7 +62,7 @@ struct krc_commit_position krc_assigned_point(const struct krc_assigned_partitio
                                         .epoch = mark->epoch,
                                         .epochs = assigned->tracker.offsets.epochs,
                                         .account = mark->account};
-    krc_epochs_cut(&point.epochs, point.offset);
+    krc_epochs_truncate(&point.epochs, point.offset);
     return point;
 }
 

@@ -156,7 +156,7 @@ static int explain_slow_record(const krc *handle, krc_error *error)
                  is_late ? "raise max.poll.interval.ms, or hand records to other threads"
                          : "set heartbeat.thread=true, or raise session.timeout.ms");
     krc_error_at(error, record->topic, record->partition, record->offset, -1);
-    return krc_error_is(is_late ? KRC_KIND_POLL_LATE : KRC_KIND_SESSION_EXPIRED, rc, error);
+    return krc_error_set_kind(is_late ? KRC_KIND_POLL_LATE : KRC_KIND_SESSION_EXPIRED, rc, error);
 }
 
 static int keep_pace(krc *handle, const struct krc_membership *member, krc_error *error)

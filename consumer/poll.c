@@ -17,7 +17,7 @@ static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
                       place->topic, (int)place->partition, krc_kafka_error_name(code),
                       krc_refusal_text(KRC_API_FETCH, code));
     krc_error_at(error, place->topic, place->partition, -1, -1);
-    return krc_error_is(krc_refusal_kind(code), rc, error);
+    return krc_error_set_kind(krc_refusal_kind(code), rc, error);
 }
 
 /* Ends all waiting partitions, so that a store error, which concerns them all, is reported once. */

@@ -171,7 +171,8 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
 size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
 
 /* Returns the position that an offset store gets for `committing`. */
-struct krc_commit_position krc_assigned_point(const struct krc_assigned_partition *assigned);
+struct krc_commit_position
+krc_assigned_commit_position(const struct krc_assigned_partition *assigned);
 bool krc_assigned_settled(const struct krc_assigned_partition *assigned);
 
 /*

@@ -48,7 +48,7 @@ void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int6
     epochs->end = to;
 }
 
-void krc_epochs_cut(struct krc_epochs *epochs, int64_t offset)
+void krc_epochs_truncate(struct krc_epochs *epochs, int64_t offset)
 {
     while (epochs->count > 0 && epochs->first[epochs->count - 1] >= offset)
         epochs->count--;

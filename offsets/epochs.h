@@ -38,7 +38,7 @@ struct krc_epochs krc_epochs_of_offset(int32_t epoch, int64_t offset);
 void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int64_t to);
 
 /* Removes everything at or after `offset`. */
-void krc_epochs_cut(struct krc_epochs *epochs, int64_t offset);
+void krc_epochs_truncate(struct krc_epochs *epochs, int64_t offset);
 
 /*
  * Returns the highest epoch read that is at most `epoch`, or -1.  Sets `*end` to where the returned

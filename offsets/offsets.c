@@ -130,7 +130,7 @@ static void reset(struct krc_offsets *o, const struct krc_offset_event *e,
     struct krc_epochs *read = &o->epochs;
     bool complete = read->count > 0 && !read->incomplete;
     u->unsure = e->unsure;
-    krc_epochs_cut(read, e->offset);
+    krc_epochs_truncate(read, e->offset);
     int32_t epoch = read->count > 0 ? read->epoch[read->count - 1] : complete ? -1 : e->epoch;
     if (e->cause == KRC_CAUSE_BEYOND_END && read->end < e->offset)
         epoch = -1; /* the log ends inside lost offsets */
@@ -292,7 +292,7 @@ int32_t krc_offsets_epoch_before(const struct krc_offsets *o, int64_t offset)
     struct krc_epochs read = o->epochs;
     if (offset == o->acknowledged)
         return o->acked_epoch;
-    krc_epochs_cut(&read, offset);
+    krc_epochs_truncate(&read, offset);
     bool is_known = read.count > 0 && read.end >= offset && o->epochs.count < KRC_EPOCHS_MAX;
     return is_known ? read.epoch[read.count - 1] : -1;
 }

@@ -255,7 +255,7 @@ bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_o
 void krc_work_foreign(struct krc_work *work);
 
 /* Returns whether no current delivery is unacknowledged, and nothing is left to commit. */
-bool krc_work_is_settled(const struct krc_work *work);
+bool krc_work_is_fully_committed(const struct krc_work *work);
 
 /* What keeps commits from reaching the position. */
 struct krc_hold {

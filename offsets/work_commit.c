@@ -167,7 +167,7 @@ void krc_work_foreign(struct krc_work *work)
         work->progress = KRC_PROGRESS_FOREIGN;
 }
 
-bool krc_work_is_settled(const struct krc_work *work)
+bool krc_work_is_fully_committed(const struct krc_work *work)
 {
     return work->current == NULL && work->offsets->position >= 0 && is_all_committed(work);
 }

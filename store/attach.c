@@ -144,7 +144,7 @@ static int connect_application(struct krc_store *store, enum krc_store_mode mode
                                krc_error *error)
 {
     sqlite3_int64 version;
-    bool had_log = krc_store_has_log(store->path);
+    bool had_log = krc_store_has_wal(store->path);
     int rc = krc_store_connect_to_read(store, error);
     if (had_log && store->db != NULL)
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);

@@ -64,7 +64,7 @@ static bool companion_has_bytes(const char *path, const char *suffix)
     return len > 0 && (size_t)len < sizeof name && stat(name, &st) == 0 && st.st_size > 0;
 }
 
-bool krc_store_has_log(const char *path)
+bool krc_store_has_wal(const char *path)
 {
     return companion_has_bytes(path, "-wal");
 }
@@ -120,7 +120,7 @@ static int check_size(const char *path, const uint8_t *header, int64_t size, krc
     uint32_t pages = krc_be32(header + 28), version = krc_be32(header + 60);
     bool pages_valid = krc_be32(header + 24) == krc_be32(header + 92);
     bool is_short = pages_valid && size < (int64_t)pages * page_size;
-    if (version >= 1 && (!is_short || krc_store_has_log(path)))
+    if (version >= 1 && (!is_short || krc_store_has_wal(path)))
         return 1;
     if (is_short && companion_has_bytes(path, "-journal"))
         return 0;

@@ -116,7 +116,7 @@ int krc_store_open_main_file(struct krc_store **store, const struct krc_store *o
     enum { FLAGS = SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX };
     const char *file = sqlite3_db_filename(other->db, "main");
     *store = NULL;
-    if (file == NULL || *file == '\0' || !krc_store_has_log(file))
+    if (file == NULL || *file == '\0' || !krc_store_has_wal(file))
         return KRC_E_NOT_FOUND;
     struct krc_store *s = *store = calloc(1, sizeof *s);
     char *uri = krc_store_immutable_uri(file);
@@ -136,6 +136,6 @@ int krc_store_open_main_file(struct krc_store **store, const struct krc_store *o
 
 void krc_store_keep_log(struct krc_store *store)
 {
-    if (krc_store_has_log(store->path))
+    if (krc_store_has_wal(store->path))
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
 }

@@ -167,7 +167,7 @@ int krc_store_check_companions(sqlite3 *db, krc_error *error) KRC_MUST_USE;
 int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char *finding);
 
 /* Whether the store's write-ahead log has data. */
-bool krc_store_has_log(const char *path);
+bool krc_store_has_wal(const char *path);
 
 /* A URI that opens the file without locks and without its log; NULL: no memory.  Free it. */
 char *krc_store_immutable_uri(const char *name);

@@ -210,7 +210,7 @@ static int connect_to_read(struct krc_store *store, const char *name, krc_error 
         return krc_store_execute(store, "PRAGMA query_only = ON", "read", error);
     if ((rc & 0xff) != SQLITE_CANTOPEN && (rc & 0xff) != SQLITE_READONLY)
         return krc_store_fail(store, error, "read");
-    if (krc_store_has_log(store->path))
+    if (krc_store_has_wal(store->path))
         return krc_fail(error, KRC_E_IO,
                         "cannot read the offset store %s: its newest commits are in %s-wal, which "
                         "needs write permission for the folder; copy both files to another folder",
@@ -305,7 +305,7 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upg
         return there;
     if (!there && mode != KRC_STORE_CREATE && mode != KRC_STORE_CREATE_FOR_RECORDS)
         return fail_none(store, error);
-    bool had_log = krc_store_has_log(store->path);
+    bool had_log = krc_store_has_wal(store->path);
     int rc = connect_in(store, mode, error);
     if (rc == KRC_OK)
         rc = require_tables(store, error);

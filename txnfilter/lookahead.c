@@ -20,7 +20,7 @@ void krc_lookahead_free(struct krc_lookahead *ahead)
 }
 
 /* Closes the scanner.  The next krc_lookahead_fate opens it again. */
-static int stand_nowhere(struct krc_lookahead *ahead)
+static int close_scanner(struct krc_lookahead *ahead)
 {
     krc_scanner_close(ahead->scanner);
     ahead->scanner = NULL;
@@ -29,7 +29,7 @@ static int stand_nowhere(struct krc_lookahead *ahead)
 }
 
 /* Moves the scanner to the batch with `offset`. */
-static int stand_at(struct krc_lookahead *ahead, int64_t offset, krc_error *error)
+static int seek_scanner(struct krc_lookahead *ahead, int64_t offset, krc_error *error)
 {
     if (ahead->scanner == NULL)
         KRC_TRY(krc_scanner_open(&ahead->scanner, ahead->log, error));
@@ -163,7 +163,7 @@ int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_heade
                        enum krc_txn_fate *fate, krc_error *error)
 {
     if (ahead->scanner == NULL)
-        KRC_TRY(stand_at(ahead, header->base_offset, error));
+        KRC_TRY(seek_scanner(ahead, header->base_offset, error));
     krc_markers_forget_below(&ahead->markers, header->base_offset);
     return decide(ahead, header->producer_id, header->base_offset, fate, error);
 }
@@ -188,7 +188,7 @@ static int fold_below(struct krc_lookahead *ahead, int64_t offset, struct krc_in
 {
     struct step step;
     int rc;
-    KRC_TRY(stand_at(ahead, 0, error));
+    KRC_TRY(seek_scanner(ahead, 0, error));
     while ((rc = walk(ahead, &step, error)) >= 0) {
         if (step.in_doubt)
             krc_index_free(
@@ -236,7 +236,7 @@ static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t k
     struct krc_lookahead ahead;
     krc_lookahead_init(&ahead, log, skip_corrupt);
     ahead.kept_to = kept_to;
-    rc = stand_at(&ahead, first, error);
+    rc = seek_scanner(&ahead, first, error);
     /* a snapshot from before the first segment is too old */
     int32_t count = snapshot.offset < first ? 0 : snapshot.count;
     for (int32_t i = 0; rc >= 0 && !*open && i < count; i++) {
@@ -257,15 +257,15 @@ KRC_COLD int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bo
 {
     *stable = INT64_MAX;
     if (settled || ahead->log->segment_count == 0)
-        return stand_nowhere(ahead);
+        return close_scanner(ahead);
     bool removed;
     KRC_TRY(removed_transaction(ahead->log, ahead->skip_corrupt, ahead->kept_to, &removed, error));
     if (removed) {
         *stable = ahead->log->log_start_offset;
-        return stand_nowhere(ahead);
+        return close_scanner(ahead);
     }
     if (offset <= ahead->log->segments[0].base_offset)
-        return stand_nowhere(ahead);
+        return close_scanner(ahead);
     struct krc_index open = {0};
     int rc = fold_below(ahead, offset, &open, error);
     if (rc >= 0)

@@ -54,7 +54,7 @@ bool cmd_is_likely_ms(int64_t number);
  * cmd_ask_... adds the queries that are needed, then all are sent together, then cmd_resolve_...
  * reads the results in the same order; `next` advances with each query.
  */
-enum { CMD_QUERIES_MOST = 3 }; /* for a partition's start and end */
+enum { CMD_QUERIES_MAX = 3 }; /* for a partition's start and end */
 
 struct cmd_asked {
     const struct krc_partition *partition;

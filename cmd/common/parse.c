@@ -14,18 +14,18 @@
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
 
-enum { FLAGS_MOST = 72, ABBREVIATIONS_MAX = 40 };
+enum { FLAGS_MAX = 72, ABBREVIATIONS_MAX = 40 };
 
 /* What getopt_long needs, and what its numbers mean. */
 struct parser {
-    struct option options[FLAGS_MOST + ABBREVIATIONS_MAX + 4];
+    struct option options[FLAGS_MAX + ABBREVIATIONS_MAX + 4];
     int option_count;
     char abbreviations[ABBREVIATIONS_MAX][ABBREVIATIONS_MAX + 1];
     int abbreviation_count;
-    char letters[2 * FLAGS_MOST + 3];
-    const struct cmd_flag *flags[FLAGS_MOST];
-    void *targets[FLAGS_MOST];
-    const char *given[FLAGS_MOST]; /* the last value of each; NULL: none yet */
+    char letters[2 * FLAGS_MAX + 3];
+    const struct cmd_flag *flags[FLAGS_MAX];
+    void *targets[FLAGS_MAX];
+    const char *given[FLAGS_MAX]; /* the last value of each; NULL: none yet */
     int count;
 };
 
@@ -39,7 +39,7 @@ static void add_option(struct parser *parser, const char *name, const struct cmd
 
 static void add_flag(struct parser *parser, const struct cmd_flag *flag, void *target)
 {
-    assert(parser->count < FLAGS_MOST);
+    assert(parser->count < FLAGS_MAX);
     if (flag->letter != 0) {
         size_t len = strlen(parser->letters);
         parser->letters[len++] = flag->letter;
@@ -267,7 +267,7 @@ static bool wants_json_log(int argc, char **argv)
 static struct unused_flag {
     char typed[40]; /* "": none */
     bool changes_result;
-} unused[FLAGS_MOST];
+} unused[FLAGS_MAX];
 
 static void keep_unused(struct unused_flag *kept, const struct cmd_flag *flag, const char *typed,
                         const char *value)
@@ -278,7 +278,7 @@ static void keep_unused(struct unused_flag *kept, const struct cmd_flag *flag, c
 
 void cmd_report_unused_flags(const struct cmd_command *self)
 {
-    for (const struct unused_flag *flag = unused; flag < unused + FLAGS_MOST; flag++)
+    for (const struct unused_flag *flag = unused; flag < unused + FLAGS_MAX; flag++)
         if (flag->changes_result)
             cmd_say("warning: %s has no effect on krc %s, so it does not limit the result; krc %s "
                     "--help lists the flags that do",

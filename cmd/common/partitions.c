@@ -96,7 +96,7 @@ static void take_answers(struct listing *listing, struct cmd_asked *asked,
 static int resolve(struct listing *listing, size_t wanted, krc_error *error)
 {
     const char *isolation = krc_config_get(listing->source->config, "isolation.level");
-    struct krc_offset_query *queries = calloc(wanted * CMD_QUERIES_MOST + 1, sizeof *queries),
+    struct krc_offset_query *queries = calloc(wanted * CMD_QUERIES_MAX + 1, sizeof *queries),
                             *next = queries;
     struct krc_partition partition; /* of the present query */
     struct cmd_asked asked = {.partition = &partition,

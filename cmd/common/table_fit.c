@@ -19,8 +19,8 @@ struct layout {
     FILE *out;
     int limit; /* the width of the terminal */
     size_t rows;
-    int widths[CMD_COLUMNS_MOST];
-    const char *first_row[CMD_COLUMNS_MOST];
+    int widths[CMD_COLUMNS_MAX];
+    const char *first_row[CMD_COLUMNS_MAX];
     column_set all, key, varying;
 };
 
@@ -56,7 +56,7 @@ static int title_break(const char *title)
 
 static void measure_cells(struct layout *l)
 {
-    const char *cells = l->table->cells, *row[CMD_COLUMNS_MOST];
+    const char *cells = l->table->cells, *row[CMD_COLUMNS_MAX];
     for (size_t r = 0; r < l->rows; r++) {
         cells = split_row(l, cells, row);
         for (size_t c = 0; c < l->table->width; c++) {
@@ -155,8 +155,8 @@ static void print_aligned(const struct layout *l, column_set set, const char *co
 
 static void print_columns(const struct layout *l, column_set set)
 {
-    char uppers[CMD_COLUMNS_MOST][32];
-    const char *cells = l->table->cells, *upper[CMD_COLUMNS_MOST], *row[CMD_COLUMNS_MOST];
+    char uppers[CMD_COLUMNS_MAX][32];
+    const char *cells = l->table->cells, *upper[CMD_COLUMNS_MAX], *row[CMD_COLUMNS_MAX];
     for (size_t c = 0; c < l->table->width; c++) {
         const char *title = l->table->columns[c].title;
         int len = (int)strlen(title) <= l->widths[c] ? 0 : title_break(title);
@@ -221,7 +221,7 @@ static void print_paragraph(const struct layout *l, column_set set, const char *
 
 static void print_paragraphs(const struct layout *l, column_set set)
 {
-    const char *cells = l->table->cells, *row[CMD_COLUMNS_MOST];
+    const char *cells = l->table->cells, *row[CMD_COLUMNS_MAX];
     for (size_t r = 0; r < l->rows; r++) {
         cells = split_row(l, cells, row);
         print_paragraph(l, set, row);

@@ -136,7 +136,7 @@ static int parse_options(struct krc_jaas *jaas, struct scanner *s, krc_error *er
     enum token token;
     while ((token = next(s)) == WORD) {
         const char *name = s->word;
-        if (jaas->count == KRC_JAAS_MOST)
+        if (jaas->count == KRC_JAAS_MAX)
             return refuse(s, "too many options", error);
         if (next(s) != EQUALS || next(s) != WORD)
             return refuse(s, "an option must be NAME=\"VALUE\"", error);

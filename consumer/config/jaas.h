@@ -14,13 +14,13 @@
 
 #include "base/buffer.h"
 
-enum { KRC_JAAS_MOST = 16 };
+enum { KRC_JAAS_MAX = 16 };
 
 struct krc_jaas {
     const char *module;
     struct {
         const char *name, *value;
-    } options[KRC_JAAS_MOST]; /* if a name is repeated, the last one applies */
+    } options[KRC_JAAS_MAX]; /* if a name is repeated, the last one applies */
     size_t count;
     struct krc_buffer text; /* all strings are in it; free it with krc_buffer_wipe */
 };

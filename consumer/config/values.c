@@ -342,8 +342,8 @@ int krc_value_assignors(krc_config *config, const struct krc_property_row *row, 
                 error, KRC_E_UNSUPPORTED, "%s: unknown assignor \"%.*s\"; use one of: %s",
                 row->name, (int)name.len, (const char *)name.data, krc_row_text(row, KRC_ROW_TYPE));
     }
-    if (count == 0 || count > KRC_ASSIGNORS_MOST)
+    if (count == 0 || count > KRC_ASSIGNORS_MAX)
         return krc_fail(error, KRC_E_INVALID, "%s must name one to %d of: %s", row->name,
-                        KRC_ASSIGNORS_MOST, krc_row_text(row, KRC_ROW_TYPE));
+                        KRC_ASSIGNORS_MAX, krc_row_text(row, KRC_ROW_TYPE));
     return KRC_OK;
 }

@@ -219,7 +219,7 @@ int krc_client_check(struct krc_client *client, krc_error *error)
         return KRC_OK;
     int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,
                       conn->error);
-    return krc_error_is(KRC_KIND_AUTHENTICATION, rc, error);
+    return krc_error_set_kind(KRC_KIND_AUTHENTICATION, rc, error);
 }
 
 /* Reports that no broker can be reached, or that no broker has responded in time. */
@@ -229,8 +229,9 @@ static int give_up(struct krc_client *client, const char *what, krc_error *error
     bool never_reached = krc_cluster_never_reached(&client->cluster);
     krc_cluster_describe(&client->cluster, who, sizeof who);
     if (never_reached)
-        return krc_error_is(KRC_KIND_UNREACHABLE,
-                            krc_fail(error, KRC_E_IO, "cannot reach the cluster: %s", who), error);
+        return krc_error_set_kind(KRC_KIND_UNREACHABLE,
+                                  krc_fail(error, KRC_E_IO, "cannot reach the cluster: %s", who),
+                                  error);
     return krc_fail(error, KRC_E_TIMEOUT, "%s within %lld ms (default.api.timeout.ms): %s", what,
                     (long long)client->config->api_timeout_ms, who);
 }

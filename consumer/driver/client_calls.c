@@ -33,7 +33,7 @@ int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error)
         krc_fail(error, KRC_E_REFUSED, "not authorized to read topic %s: %s, or check its spelling",
                  topic, krc_refusal_text(api, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED));
     krc_error_at(error, topic, -1, -1, -1);
-    return krc_error_is(KRC_KIND_TOPIC_DENIED, rc, error);
+    return krc_error_set_kind(KRC_KIND_TOPIC_DENIED, rc, error);
 }
 
 /* 1: the topic exists; 0: ask again. */

@@ -48,7 +48,7 @@ static int assignors_of(const krc_config *config, const struct krc_assignor **li
     struct krc_bytes name;
     int count = 0;
     for (const char *next;
-         count < KRC_ASSIGNORS_MOST && (next = krc_next_assignor(&text, &name)) != NULL;)
+         count < KRC_ASSIGNORS_MAX && (next = krc_next_assignor(&text, &name)) != NULL;)
         list[count++] = krc_assignor_find(krc_bytes_of(next));
     return count;
 }

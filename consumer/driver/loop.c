@@ -138,7 +138,7 @@ void krc_loop_wake(struct krc_loop *loop)
 int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
                   void *arg, krc_error *error)
 {
-    return krc_work_begin(loop->uv, work, done, arg, error);
+    return krc_thread_job_start(loop->uv, work, done, arg, error);
 }
 
 static void run_login(void *arg)

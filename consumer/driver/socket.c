@@ -64,7 +64,7 @@ void krc_socket_look_up(struct krc_lookup *lookup)
     lookup->count = 0;
     if (rc != 0)
         return;
-    for (const struct addrinfo *a = found; a != NULL && lookup->count < KRC_ADDRESSES_MOST;
+    for (const struct addrinfo *a = found; a != NULL && lookup->count < KRC_ADDRESSES_MAX;
          a = a->ai_next) {
         struct krc_address *address = &lookup->addresses[lookup->count];
         if (a->ai_addrlen > sizeof address->bytes)
@@ -135,7 +135,7 @@ size_t krc_socket_unacknowledged(int fd)
 void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, const char *why)
 {
     bool shakes_hands = tls->tls != NULL && !tls->is_connected;
-    bool hearing = shakes_hands ? tls->has_received : krc_conn_is_hearing(conn);
+    bool hearing = shakes_hands ? tls->has_received : krc_conn_has_partial_response(conn);
     bool refused = !hearing && (shakes_hands || conn->state == KRC_CONN_GREETING);
     if (why != NULL)
         krc_conn_failed(conn, refused, "connection lost: %s", why);

@@ -8,7 +8,7 @@ struct krc_lookup {
     char host[256];
     int32_t port;
     enum krc_address_family family;
-    struct krc_address addresses[KRC_ADDRESSES_MOST]; /* the first that were found */
+    struct krc_address addresses[KRC_ADDRESSES_MAX]; /* the first that were found */
     size_t count;
     const char *why; /* the reason, if no address was found */
 };

@@ -120,7 +120,7 @@ void krc_tcp_resolve(void *io, struct krc_conn *conn)
     snprintf(link->lookup.host, sizeof link->lookup.host, "%s", conn->host);
     link->lookup.port = conn->port;
     link->lookup.family = conn->link->settings.address_family;
-    link->has_lookup = krc_work_begin(loop->uv, look_up, on_lookup, link, &error) >= 0;
+    link->has_lookup = krc_thread_job_start(loop->uv, look_up, on_lookup, link, &error) >= 0;
     if (!link->has_lookup)
         krc_conn_failed(conn, false, "cannot resolve the host name: %s", error.message);
 }

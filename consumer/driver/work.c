@@ -34,8 +34,8 @@ static void on_ended(uv_async_t *ended)
     w->done(w->arg);
 }
 
-int krc_work_begin(struct uv_loop_s *uv, void (*work)(void *arg), void (*done)(void *arg),
-                   void *arg, krc_error *error)
+int krc_thread_job_start(struct uv_loop_s *uv, void (*work)(void *arg), void (*done)(void *arg),
+                         void *arg, krc_error *error)
 {
     struct work *w = malloc(sizeof *w);
     if (w == NULL)

@@ -11,7 +11,7 @@
 struct uv_loop_s;
 
 /* Runs `work` in a new thread, then `done` in the loop's thread.  The loop is alive until then. */
-int krc_work_begin(struct uv_loop_s *uv, void (*work)(void *arg), void (*done)(void *arg),
-                   void *arg, krc_error *error) KRC_MUST_USE;
+int krc_thread_job_start(struct uv_loop_s *uv, void (*work)(void *arg), void (*done)(void *arg),
+                         void *arg, krc_error *error) KRC_MUST_USE;
 
 #endif

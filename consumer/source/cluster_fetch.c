@@ -61,7 +61,7 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
 {
     struct krc_partition_fetch *r = s->fetch;
     if (r->completed[0].end <= position && r->completed[0].end == r->completed[0].begin)
-        krc_fetch_wait(r);
+        krc_fetch_back_off(r);
     krc_fetch_drained(r);
     s->completed = NULL;
     s->bytes = NULL;
@@ -195,7 +195,7 @@ static int find_good(struct rest *rest, size_t *at, struct krc_batch_header *hea
  * the base offset of the next valid batch or, if the corrupt batch's header is plausible, the end
  * of the corrupt batch; -1: unknown.  The length in the header is trusted if a valid batch follows.
  */
-static int behind_broken(const struct krc_completed_fetch *completed,
+static int resync_offset(const struct krc_completed_fetch *completed,
                          const struct krc_batch_header *broken, int64_t position, int64_t *offset,
                          size_t *skip, krc_error *error)
 {
@@ -248,7 +248,7 @@ KRC_COLD static int skip_broken(struct krc_cluster_source *s, struct krc_item *i
                         s->fetch->topic->name, (int)s->fetch->index, (long long)item->from,
                         krc_fetch_broker(s->fetch), s->claimed);
     snprintf(item->why, sizeof item->why, "%.500s", error->message);
-    KRC_TRY(behind_broken(completed, &s->header, item->from, &to, &skip, error));
+    KRC_TRY(resync_offset(completed, &s->header, item->from, &to, &skip, error));
     if (to < 0)
         return rc;
     krc_set_passed(item, krc_least(to, s->end), KRC_SKIPPED);
@@ -380,7 +380,7 @@ KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *i
     }
     krc_fetch_discard(s->fetch);
     if (is_repeated)
-        krc_fetch_wait(s->fetch);
+        krc_fetch_back_off(s->fetch);
     s->unstable_at = item->from;
     return await_batch(s, item, error);
 }
@@ -434,7 +434,7 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
         return rc;
     s->frame = completed->frame;
     krc_frame_hold(s->frame);
-    krc_source_note_trace(s, &view.header);
+    krc_source_note_compaction(s, &view.header);
     note_marker(s, item);
     finish_batch(s, completed);
     if (completed->records.len == 0)

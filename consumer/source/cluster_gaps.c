@@ -48,7 +48,7 @@ static int note_producer(struct krc_cluster_source *s, int64_t producer_id, krc_
     return krc_index_put_number(&s->gaps.producers, producer_id, 0, error);
 }
 
-void krc_source_note_trace(struct krc_cluster_source *s, const struct krc_batch_header *h)
+void krc_source_note_compaction(struct krc_cluster_source *s, const struct krc_batch_header *h)
 {
     if (krc_batch_shows_compaction(h) && s->gaps.traces_to <= h->last_offset)
         s->gaps.traces_to = h->last_offset + 1;
@@ -68,7 +68,7 @@ static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, 
             KRC_TRY(note_producer(s, batch.header.producer_id, error));
     }
     if (trace.bytes != NULL && krc_batch_check_crc(trace.bytes, &trace.header, NULL) >= 0)
-        krc_source_note_trace(s, &trace.header);
+        krc_source_note_compaction(s, &trace.header);
     return KRC_OK;
 }
 

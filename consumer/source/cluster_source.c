@@ -72,7 +72,7 @@ KRC_COLD static int range(struct krc_source *source, int64_t position, int64_t *
     }
     s->range_start = -1;
     s->fetch->out_of_range = false;
-    krc_fetch_wait(s->fetch);
+    krc_fetch_back_off(s->fetch);
     return KRC_ANSWERED;
 }
 
@@ -174,7 +174,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
                  "the batch that ends at offset %lld crosses the broker's high watermark, so its "
                  "offsets may be damaged: check that log with krc verify",
                  (long long)s->crossed_to - 1);
-        krc_event_is(KRC_KIND_BEYOND_END, event);
+        krc_event_set_kind(KRC_KIND_BEYOND_END, event);
         return true;
     }
     event->from = s->fetch->log_start_offset;

@@ -105,8 +105,8 @@ int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, 
 void krc_source_forget_tail(struct krc_cluster_source *source);
 
 /* Records whether a batch shows compaction.  Its checksum must have been verified. */
-void krc_source_note_trace(struct krc_cluster_source *source,
-                           const struct krc_batch_header *header);
+void krc_source_note_compaction(struct krc_cluster_source *source,
+                                const struct krc_batch_header *header);
 
 /* Handles an empty tail: the last response at item->from was empty, although the log ends later. */
 int krc_cluster_source_tail(struct krc_cluster_source *source, struct krc_item *item,

@@ -483,7 +483,7 @@ static bool remark_unproven(const struct krc_folder_source *s, struct krc_event 
     snprintf(event->message, sizeof event->message, "%s",
              "no krc.db lists these segments, so krc cannot tell whether some are missing; "
              "if their replay had a --store, name it in archive.store.file");
-    krc_event_is(KRC_KIND_UNPROVEN, event);
+    krc_event_set_kind(KRC_KIND_UNPROVEN, event);
     return s->log->place->is_unproven && s->log->place->file == NULL;
 }
 

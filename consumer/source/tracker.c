@@ -476,7 +476,7 @@ KRC_COLD int krc_tracker_recall(struct krc_tracker *t, struct krc_epochs read, i
                                      .offset = t->offsets.position,
                                      .epoch = epoch,
                                      .epochs = &read};
-    krc_epochs_cut(&read, event.offset);
+    krc_epochs_truncate(&read, event.offset);
     if (read.count == 0)
         return KRC_OK;
     KRC_TRY(step(t, event, error));

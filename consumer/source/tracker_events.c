@@ -103,7 +103,7 @@ KRC_COLD static void report_lost(struct krc_tracker *t, const struct krc_item *i
     if (item->missing.length > 0)
         krc_event_misses_file(item->missing, &event);
     else
-        krc_event_is(KRC_KIND_OTHER, &event);
+        krc_event_set_kind(KRC_KIND_OTHER, &event);
     t->on_event(t->arg, &event, NULL);
 }
 

@@ -14,7 +14,7 @@
 
 #include "kafka/groups/assign_plan.h"
 
-enum { KRC_ASSIGNORS_MOST = 4 }; /* how many assignors there are */
+enum { KRC_ASSIGNORS_MAX = 4 }; /* how many assignors there are */
 
 /* Returns the assignor with this name, or NULL. */
 const struct krc_assignor *krc_assignor_find(struct krc_bytes name);

@@ -101,8 +101,8 @@ static int fill(struct krc_reader *reader, size_t want, krc_error *error)
 
 /* Checks the batch's base offset against the next batch.  Returns 1 if it is consistent, and 0 if
  * it is wrong. */
-static int look_behind(struct krc_reader *reader, const struct krc_batch_header *header,
-                       krc_error *error)
+static int check_against_next_batch(struct krc_reader *reader,
+                                    const struct krc_batch_header *header, krc_error *error)
 {
     struct krc_log_position *at = &reader->scanner.at;
     size_t size = (size_t)header->size, len = at_hand(reader) - size;
@@ -127,7 +127,7 @@ static int load(struct krc_reader *reader, struct krc_batch_header *header, krc_
     if (at_hand(reader) < (size_t)header->size ||
         krc_batch_check_crc(here(reader), header, NULL) < 0)
         return 0;
-    return look_behind(reader, header, error);
+    return check_against_next_batch(reader, header, error);
 }
 
 static int too_large(const struct krc_reader *reader, const struct krc_batch_header *header,

@@ -7,7 +7,7 @@
 #include "base/error.h"
 
 enum krc_digest { KRC_SHA256, KRC_SHA512 };
-enum { KRC_DIGEST_MOST = 64 };
+enum { KRC_DIGEST_MAX = 64 };
 
 /* Loads OpenSSL.  KRC_E_UNSUPPORTED: OpenSSL is not installed.  The functions below load it
  * themselves; call this to fail early. */

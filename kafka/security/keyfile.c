@@ -22,12 +22,12 @@ static int read_file(struct krc_keyfile *file, const char *path, krc_error *erro
     if (fd < 0)
         return krc_fail_errno(error, "%s: cannot open %s", file->property, path);
     int rc = KRC_OK;
-    if (krc_read_to_end(fd, &file->bytes, KRC_KEYFILE_MOST) != 0)
+    if (krc_read_to_end(fd, &file->bytes, KRC_KEYFILE_MAX) != 0)
         rc = krc_fail_errno(error, "%s: cannot read %s", file->property, path);
-    else if (file->bytes.len > KRC_KEYFILE_MOST)
+    else if (file->bytes.len > KRC_KEYFILE_MAX)
         rc = krc_fail(error, KRC_E_TOO_LARGE,
                       "%s: too large for certificates: over %d bytes, up to %s", file->property,
-                      KRC_KEYFILE_MOST, path);
+                      KRC_KEYFILE_MAX, path);
     close(fd);
     return rc;
 }
@@ -72,7 +72,7 @@ int krc_keyfile_read(struct krc_keyfile *file, const char *property, const char 
     file->property = property;
     snprintf(file->name, sizeof file->name, "%s: %s", property, path);
     /* Allocate all at once: growing the buffer would leave copies of a key in freed memory. */
-    KRC_TRY(krc_buffer_reserve(&file->bytes, KRC_KEYFILE_MOST + 2, error));
+    KRC_TRY(krc_buffer_reserve(&file->bytes, KRC_KEYFILE_MAX + 2, error));
     DIR *folder = opendir(path);
     if (folder != NULL) {
         int rc = read_folder(file, folder, path, error);

@@ -4,7 +4,7 @@
 
 #include "base/buffer.h"
 
-enum { KRC_KEYFILE_MOST = 4 << 20 };
+enum { KRC_KEYFILE_MAX = 4 << 20 };
 
 struct krc_keyfile {
     const char *property; /* the property that names the file, or has the text */
@@ -19,7 +19,7 @@ struct krc_password {
 };
 
 /* Reads a file, or all files of a directory, which must be PEM.  If `type` is "", the format is
- * detected from the content.  KRC_E_NOT_FOUND, KRC_E_IO; KRC_E_TOO_LARGE: over KRC_KEYFILE_MOST;
+ * detected from the content.  KRC_E_NOT_FOUND, KRC_E_IO; KRC_E_TOO_LARGE: over KRC_KEYFILE_MAX;
  * KRC_E_UNSUPPORTED: a JCEKS store. */
 int krc_keyfile_read(struct krc_keyfile *file, const char *property, const char *path,
                      const char *type, krc_error *error) KRC_MUST_USE;

@@ -176,8 +176,8 @@ static int read_challenge(const struct krc_scram *scram, struct krc_bytes messag
 /* ---- client-final --------------------------------------------------------------------------- */
 
 struct keys {
-    uint8_t salted[KRC_DIGEST_MOST], client[KRC_DIGEST_MOST], stored[KRC_DIGEST_MOST];
-    uint8_t server[KRC_DIGEST_MOST], proof[KRC_DIGEST_MOST];
+    uint8_t salted[KRC_DIGEST_MAX], client[KRC_DIGEST_MAX], stored[KRC_DIGEST_MAX];
+    uint8_t server[KRC_DIGEST_MAX], proof[KRC_DIGEST_MAX];
 };
 
 /*
@@ -302,8 +302,8 @@ void krc_scram_end(void *state)
 static int begin(void *state, const struct krc_sasl_login *login, struct krc_buffer *out,
                  krc_error *error)
 {
-    uint8_t random[KRC_SCRAM_NONCE_MOST / 4 * 3];
-    char nonce[KRC_SCRAM_NONCE_MOST + 1];
+    uint8_t random[KRC_SCRAM_NONCE_MAX / 4 * 3];
+    char nonce[KRC_SCRAM_NONCE_MAX + 1];
     KRC_TRY(krc_random_bytes(random, sizeof random, error));
     *krc_base64_encode((uint8_t *)nonce, (struct krc_bytes){random, sizeof random}) = '\0';
     return krc_scram_begin(state, login->settings, nonce, out, error);

@@ -15,19 +15,19 @@
 #include "kafka/security/digest.h"
 #include "kafka/security/mechanism.h"
 
-enum { KRC_SCRAM_NONCE_MOST = 32 };
+enum { KRC_SCRAM_NONCE_MAX = 32 };
 
 struct krc_scram {
     enum krc_digest digest;
     const char *password;
-    char nonce[KRC_SCRAM_NONCE_MOST + 1];
+    char nonce[KRC_SCRAM_NONCE_MAX + 1];
     struct krc_buffer auth; /* what both sides sign: client-first from n= on, server-first, and
                                client-final without its proof, separated by commas */
     bool has_proved;
-    uint8_t signature[KRC_DIGEST_MOST]; /* expected from the broker */
+    uint8_t signature[KRC_DIGEST_MAX]; /* expected from the broker */
 };
 
-/* Appends client-first.  `nonce`: up to KRC_SCRAM_NONCE_MOST printable characters without
+/* Appends client-first.  `nonce`: up to KRC_SCRAM_NONCE_MAX printable characters without
  * commas.  KRC_E_INVALID: SCRAM does not allow the name or the password. */
 int krc_scram_begin(struct krc_scram *scram, const struct krc_sasl_settings *settings,
                     const char *nonce, struct krc_buffer *out, krc_error *error) KRC_MUST_USE;

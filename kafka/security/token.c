@@ -15,7 +15,7 @@
 #include "kafka/security/https.h"
 #include "kafka/security/token_command.h"
 
-enum { TOKEN_MOST = 1 << 20, TOKEN_USUAL_MAX = 64 << 10 };
+enum { TOKEN_MAX = 1 << 20, TOKEN_USUAL_MAX = 64 << 10 };
 
 /* Each source appends the token to a buffer, which is reserved first: growing it would leave copies
  * in freed memory. */
@@ -25,11 +25,11 @@ static int from_file(const char *path, struct krc_buffer *out, krc_error *error)
     int rc = KRC_OK, fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return krc_fail_errno(error, "cannot open the token file %s", path);
-    if (krc_read_to_end(fd, out, TOKEN_MOST) != 0)
+    if (krc_read_to_end(fd, out, TOKEN_MAX) != 0)
         rc = krc_fail_errno(error, "cannot read the token from %s", path);
-    else if (out->len > TOKEN_MOST)
+    else if (out->len > TOKEN_MAX)
         rc = krc_fail(error, KRC_E_TOO_LARGE, "invalid token from %s: over %d bytes", path,
-                      TOKEN_MOST);
+                      TOKEN_MAX);
     close(fd);
     return rc;
 }
@@ -156,8 +156,8 @@ int krc_token_get(const struct krc_token_source *source, struct krc_token *token
              : source->callback != NULL ? from_callback(source, token, &text, error)
              : source->file != NULL
                  ? from_file(source->file, &text, error)
-                 : krc_command_output(origin, source->command, &source->interrupt, TOKEN_MOST,
-                                      &text, error);
+                 : krc_command_output(origin, source->command, &source->interrupt, TOKEN_MAX, &text,
+                                      error);
     if (rc >= 0 && source->url == NULL && source->callback == NULL)
         rc = krc_token_of_text(token, &text, origin, error);
     krc_buffer_wipe(&text);

@@ -118,7 +118,7 @@ static struct sim_link *link_of(const struct krc_conn *conn)
 /* The address is the name of the host that answers. */
 static void resolve(void *io, struct krc_conn *conn)
 {
-    struct krc_address list[KRC_ADDRESSES_MOST] = {{.len = 0}};
+    struct krc_address list[KRC_ADDRESSES_MAX] = {{.len = 0}};
     const char *text = conn->host;
     size_t count = 0;
     (void)io;
@@ -345,7 +345,8 @@ static bool deliver(struct sim_link *link)
     if (link->conn == NULL || !link->ends)
         return any;
     krc_conn_failed(link->conn,
-                    link->conn->state == KRC_CONN_GREETING && !krc_conn_is_hearing(link->conn),
+                    link->conn->state == KRC_CONN_GREETING &&
+                        !krc_conn_has_partial_response(link->conn),
                     "the broker closed the connection");
     return true;
 }

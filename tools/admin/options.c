@@ -345,7 +345,7 @@ bool krc_options_cover(const void *options, const char *topic, int32_t partition
            krc_committed_find(selection, "", topic, KRC_ALL_PARTITIONS) != NULL;
 }
 
-bool krc_options_choose(const krc_options *options)
+bool krc_options_have_selection(const krc_options *options)
 {
     return is_given(options, KRC_OPTION_FILTER) || is_given(options, KRC_OPTION_SELECTION);
 }

@@ -102,7 +102,7 @@ typedef bool krc_restore_selects_fn(const void *selection, const char *topic, in
 krc_restore_selects_fn krc_options_cover;
 
 /* Whether there is a filter or a selection. */
-bool krc_options_choose(const krc_options *options);
+bool krc_options_have_selection(const krc_options *options);
 
 void krc_options_report(const krc_options *options, const struct krc_progress *progress);
 

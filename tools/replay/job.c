@@ -275,7 +275,7 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
     if (rc >= 0 && writer->anchor != NULL)
         krc_source_check_anchors(source);
     if (rc >= 0 && writer->health != NULL)
-        krc_source_make_patient(source);
+        krc_source_pause_on_faults(source);
     if (rc >= 0)
         rc = krc_writer_begin(writer, source, &error);
     if (rc < 0)

@@ -167,7 +167,7 @@ static inline bool krc_durability_waits(const struct krc_durability *d)
  * Makes a cluster's source pause instead of failing when a permission or a schema is missing.  Its
  * owner must be a writer with `health`.
  */
-void krc_source_make_patient(struct krc_source *source);
+void krc_source_pause_on_faults(struct krc_source *source);
 
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 

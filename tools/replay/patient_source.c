@@ -77,7 +77,7 @@ static int await_item(struct krc_source *s, int64_t position, bool settled,
     return rc;
 }
 
-void krc_source_make_patient(struct krc_source *source)
+void krc_source_pause_on_faults(struct krc_source *source)
 {
     struct krc_patient_ops *p = &krc_writer_of(source)->patient;
     *p = (struct krc_patient_ops){source->ops, *source->ops};

@@ -169,11 +169,11 @@ void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...
 static bool wants_sasl(struct krc_conn *conn)
 {
     enum { ENOUGH = 3 };
-    if (krc_conn_is_hearing(conn))
+    if (krc_conn_has_partial_response(conn))
         conn->unanswered = 0;
     return conn->state == KRC_CONN_READY && conn->link->answers == 0 &&
-           !krc_conn_is_hearing(conn) && conn->first != NULL && conn->link->settings.sasl == NULL &&
-           ++conn->unanswered >= ENOUGH;
+           !krc_conn_has_partial_response(conn) && conn->first != NULL &&
+           conn->link->settings.sasl == NULL && ++conn->unanswered >= ENOUGH;
 }
 
 void krc_conn_failed(struct krc_conn *conn, bool refused, const char *format, ...)
@@ -214,7 +214,7 @@ void krc_conn_want(struct krc_conn *conn)
 
 void krc_conn_resolved(struct krc_conn *conn, const struct krc_address *addresses, size_t count)
 {
-    count = count < KRC_ADDRESSES_MOST ? count : KRC_ADDRESSES_MOST;
+    count = count < KRC_ADDRESSES_MAX ? count : KRC_ADDRESSES_MAX;
     forget_addresses(conn);
     conn->addresses = malloc(count * sizeof *addresses);
     if (conn->addresses == NULL) {
@@ -421,10 +421,10 @@ static void refuse_size(struct krc_conn *conn, int32_t size)
  * id. */
 static bool begin_frame(struct krc_conn *conn)
 {
-    enum { GREETING_MOST = 1 << 20 };
+    enum { GREETING_MAX = 1 << 20 };
     int32_t size = (int32_t)krc_be32(conn->prefix);
     int64_t most = conn->state == KRC_CONN_GREETING
-                       ? krc_sooner(GREETING_MOST, conn->link->settings.receive_max_bytes)
+                       ? krc_sooner(GREETING_MAX, conn->link->settings.receive_max_bytes)
                        : conn->link->settings.receive_max_bytes;
     if (size < 4 || size > most) {
         refuse_size(conn, size);

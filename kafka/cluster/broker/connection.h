@@ -42,7 +42,7 @@ struct krc_address {
 };
 
 enum {
-    KRC_ADDRESSES_MOST = 16,
+    KRC_ADDRESSES_MAX = 16,
     KRC_CONN_PATIENCE_MS = 2000 /* how long to wait before also trying another broker */
 };
 
@@ -197,7 +197,7 @@ void krc_conn_received(struct krc_conn *conn, size_t len);
 void krc_conn_uploaded(struct krc_conn *conn, size_t len);
 
 /* Returns whether a response has arrived in part. */
-bool krc_conn_is_hearing(const struct krc_conn *conn);
+bool krc_conn_has_partial_response(const struct krc_conn *conn);
 
 /* Like krc_conn_failed, for failed authentication, ours or the broker's: retrying would not
  * help, and might lock an account. */

@@ -7,7 +7,7 @@ static int64_t now(const struct krc_conn *conn)
     return conn->link->now_ms;
 }
 
-bool krc_conn_is_hearing(const struct krc_conn *conn)
+bool krc_conn_has_partial_response(const struct krc_conn *conn)
 {
     return conn->prefix_len > 0 || conn->frame != NULL;
 }
@@ -34,7 +34,7 @@ static int64_t overdue_ms(const struct krc_conn *conn)
         return conn->overdue_ms;
     if (conn->first == NULL)
         return INT64_MAX;
-    if (krc_conn_is_hearing(conn))
+    if (krc_conn_has_partial_response(conn))
         return conn->heard_ms + KRC_CONN_PATIENCE_MS;
     int64_t excused_ms = krc_greatest(conn->uploaded_ms, conn->throttled_to_ms);
     return krc_greatest(conn->first->overdue_ms, excused_ms + KRC_CONN_PATIENCE_MS);

@@ -8,7 +8,7 @@
 
 enum {
     LEAST = 1024,
-    IDLE_MOST = 2,        /* how many frames are kept for reuse */
+    IDLE_MAX = 2,         /* how many frames are kept for reuse */
     IDLE_BYTES = 8 << 20, /* larger frames are only kept while such responses are expected */
     LARGE = 2 << 20,      /* larger frames are kept only... */
     LARGE_PATIENCE = 8,   /* ...until this many responses have not needed them */
@@ -35,7 +35,7 @@ static void frame_gone(struct krc_chunk *chunk)
     frames->used--;
     krc_arena_reset(&frame->arena);
     bool is_huge = chunk->capacity > IDLE_BYTES && chunk->capacity / 2 > frames->expected;
-    if (frames->closed || frames->idle_count == IDLE_MOST || is_huge) {
+    if (frames->closed || frames->idle_count == IDLE_MAX || is_huge) {
         free_frame(frame);
         end_pool(frames);
         return;
@@ -117,7 +117,7 @@ static struct krc_frame *make(struct krc_frames *frames, size_t len)
 {
     size_t capacity = capacity_for(len);
     struct krc_frame *frame = find_smaller(frames, len);
-    if (frame == NULL && frames->idle_count == IDLE_MOST)
+    if (frame == NULL && frames->idle_count == IDLE_MAX)
         frame = unlink_idle(frames, &frames->idle);
     if (frame == NULL)
         frame = calloc(1, sizeof *frame);

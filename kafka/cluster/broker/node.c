@@ -260,7 +260,7 @@ bool krc_node_is_overdue(const struct krc_node *node)
     return false;
 }
 
-void krc_node_give_up(struct krc_node *node, const char *why)
+void krc_node_close_overdue(struct krc_node *node, const char *why)
 {
     for (int i = 0; i < KRC_PURPOSES; i++)
         if (is_overdue(node, i))
@@ -276,7 +276,7 @@ int64_t krc_node_round_trip_ms(const struct krc_node *node)
     return shortest_ms;
 }
 
-void krc_node_approach(struct krc_node *node)
+void krc_node_open_fetch_conn(struct krc_node *node)
 {
     if (node->conns[KRC_FOR_FETCHING] == NULL)
         (void)want_conn(node, KRC_FOR_FETCHING); /* a failure is retried later */
@@ -337,7 +337,8 @@ struct krc_conn *krc_any_conn(struct krc_nodes *nodes)
 struct krc_conn *krc_another_conn(struct krc_nodes *nodes)
 {
     struct krc_conn *conn = krc_any_conn(nodes);
-    bool is_free = conn != NULL && !krc_conn_is_overdue(conn) && !krc_conn_is_hearing(conn);
+    bool is_free =
+        conn != NULL && !krc_conn_is_overdue(conn) && !krc_conn_has_partial_response(conn);
     return is_free ? conn : NULL;
 }
 
@@ -345,7 +346,7 @@ struct krc_conn *krc_another_conn(struct krc_nodes *nodes)
 
 struct krc_conn *krc_node_extra_conn(struct krc_node *node, int index)
 {
-    KRC_ASSERT(index >= 0 && index < KRC_EXTRA_CONNS_MOST);
+    KRC_ASSERT(index >= 0 && index < KRC_EXTRA_CONNS_MAX);
     if (krc_node_refuses_extras(node))
         return NULL;
     struct krc_conn *conn = want_conn(node, KRC_PURPOSES + index);
@@ -365,14 +366,14 @@ static bool has_open_extras(const struct krc_node *node)
  * connection waiting. */
 static void notice_refusal(struct krc_conn *conn)
 {
-    enum { PAUSE_MS = 60000, DOUBLINGS_MOST = 5 };
+    enum { PAUSE_MS = 60000, DOUBLINGS_MAX = 5 };
     struct krc_node *node = conn->node;
     bool is_refused = conn->failed_in_use || (!conn->is_extra && conn->state != KRC_CONN_READY &&
                                               krc_conn_is_overdue(conn));
     conn->failed_in_use = false;
     if (is_refused && !krc_node_refuses_extras(node) && (conn->is_extra || has_open_extras(node)))
         node->refuses_to_ms =
-            conn->link->now_ms + (PAUSE_MS << krc_least(node->refusals++, DOUBLINGS_MOST));
+            conn->link->now_ms + (PAUSE_MS << krc_least(node->refusals++, DOUBLINGS_MAX));
 }
 
 static void close_refused_extras(struct krc_nodes *nodes)

@@ -15,7 +15,7 @@ enum krc_purpose {
     KRC_PURPOSES
 };
 
-enum { KRC_EXTRA_CONNS_MOST = 31, KRC_NODE_CONNS = KRC_PURPOSES + KRC_EXTRA_CONNS_MOST };
+enum { KRC_EXTRA_CONNS_MAX = 31, KRC_NODE_CONNS = KRC_PURPOSES + KRC_EXTRA_CONNS_MAX };
 
 struct krc_nodes;
 
@@ -104,15 +104,15 @@ static inline bool krc_node_refuses_extras(const struct krc_node *node)
 }
 
 /* Returns whether a connection is overdue, ignoring connections that transfer records.
- * krc_node_give_up closes the overdue connections. */
+ * krc_node_close_overdue closes the overdue connections. */
 bool krc_node_is_overdue(const struct krc_node *node);
-void krc_node_give_up(struct krc_node *node, const char *why);
+void krc_node_close_overdue(struct krc_node *node, const char *why);
 
 /* Returns the shortest round trip on the node's connections; INT64_MAX: unknown. */
 int64_t krc_node_round_trip_ms(const struct krc_node *node);
 
 /* Starts to open the fetch connection, if the node has never had one. */
-void krc_node_approach(struct krc_node *node);
+void krc_node_open_fetch_conn(struct krc_node *node);
 
 /* Returns whether the connection for fetching failed and is in backoff. */
 bool krc_node_is_out_of_reach(const struct krc_node *node);

@@ -51,7 +51,7 @@ int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetchi
         .owner = owner,
         .query = {.topic = topic, .partition = index, .done = query_done, .owner = fetch},
         .completed = fetch->first_completed,
-        .completed_capacity = KRC_COMPLETED_MOST,
+        .completed_capacity = KRC_COMPLETED_MAX,
         .wanted = -1,
         .until = INT64_MAX,
         .queued_at = ++fetching->queue_end,

@@ -34,7 +34,7 @@ int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching)
 
 static bool is_idle(const struct krc_session *lane)
 {
-    return !lane->in_flight && lane->undrained < KRC_COMPLETED_MOST &&
+    return !lane->in_flight && lane->undrained < KRC_COMPLETED_MAX &&
            !krc_backoff_waits(lane->fetching->link, &lane->backoff);
 }
 

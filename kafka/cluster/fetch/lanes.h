@@ -21,7 +21,7 @@
 
 #include "kafka/cluster/fetch/session.h"
 
-enum { KRC_LANES_MOST = 6 };
+enum { KRC_LANES_MAX = 6 };
 
 /* Returns whether the partition is flowing: the broker has records for it, and is expected to
  * return them at once. */

@@ -127,7 +127,7 @@ static void wake_later(struct krc_partition_fetch *fetch)
         fetching->wake_ms = krc_sooner(fetching->wake_ms, fetch->backoff.not_before_ms);
 }
 
-void krc_fetch_wait(struct krc_partition_fetch *fetch)
+void krc_fetch_back_off(struct krc_partition_fetch *fetch)
 {
     krc_backoff_fail(fetch->fetching->link, &fetch->backoff);
     wake_later(fetch);
@@ -169,7 +169,7 @@ KRC_COLD int krc_fetch_explain(const struct krc_partition_fetch *r, krc_error *e
                       krc_kafka_error_name(r->failed_code),
                       krc_refusal_text(KRC_API_FETCH, r->failed_code));
     krc_error_at(error, r->topic->name, r->index, r->failed_at, -1);
-    return krc_error_is(krc_refusal_kind(r->failed_code), rc, error);
+    return krc_error_set_kind(krc_refusal_kind(r->failed_code), rc, error);
 }
 
 const char *krc_fetch_broker(const struct krc_partition_fetch *fetch)

@@ -27,7 +27,7 @@ struct krc_completed_fetch {
     int64_t last_stable_offset, high_watermark; /* -1: unknown */
 };
 
-enum { KRC_COMPLETED_MOST = 2, KRC_COMPLETED_AHEAD = 256 };
+enum { KRC_COMPLETED_MAX = 2, KRC_COMPLETED_AHEAD = 256 };
 
 /* Where the reader stops: nowhere, at an offset that it was given, or at one from the leader. */
 enum krc_end_kind { KRC_END_NONE, KRC_END_GIVEN, KRC_END_REPORTED };
@@ -50,7 +50,7 @@ struct krc_partition_fetch {
     struct krc_completed_fetch *completed; /* the oldest first */
     int completed_count, completed_capacity;
     struct krc_completed_fetch
-        first_completed[KRC_COMPLETED_MOST]; /* the initial storage of `completed` */
+        first_completed[KRC_COMPLETED_MAX]; /* the initial storage of `completed` */
 
     struct krc_session *session; /* the session that includes the partition, or NULL */
     size_t member_at;            /* the partition's index in session->members */
@@ -153,9 +153,9 @@ bool krc_fetch_reserve(struct krc_partition_fetch *fetch);
 void krc_fetch_drained(struct krc_partition_fetch *fetch);
 
 /* Backs off: the last fetch brought nothing useful. */
-void krc_fetch_wait(struct krc_partition_fetch *fetch);
+void krc_fetch_back_off(struct krc_partition_fetch *fetch);
 
-/* Like krc_fetch_wait, but the first retry is immediate, because the response has said how to fetch
+/* Like krc_fetch_back_off, but the first retry is immediate, because the response has said how to fetch
  * the partition. */
 void krc_fetch_repeat(struct krc_partition_fetch *fetch);
 

@@ -17,7 +17,7 @@
 static int completed_max(const struct krc_partition_fetch *r)
 {
     return r->fetching->link->settings.fetches_ahead && !r->gets_older ? KRC_COMPLETED_AHEAD
-                                                                       : KRC_COMPLETED_MOST;
+                                                                       : KRC_COMPLETED_MAX;
 }
 
 static bool is_fetchable(const struct krc_partition_fetch *r)
@@ -359,7 +359,7 @@ static bool may_fetch_ahead(const struct krc_session *session)
 
 static bool has_room(const struct krc_session *session)
 {
-    return session->undrained < KRC_COMPLETED_MOST ? has_memory(session) : may_fetch_ahead(session);
+    return session->undrained < KRC_COMPLETED_MAX ? has_memory(session) : may_fetch_ahead(session);
 }
 
 bool krc_session_lacks_memory(const struct krc_session *session)
@@ -527,7 +527,7 @@ static bool is_placed(const struct krc_partition_fetch *r)
 
 /* Opens fetch connections to new brokers early, while a partition's offsets are still being looked
  * up.  The set of brokers that we need rarely changes. */
-static void place_remotes(struct krc_fetching *fetching)
+static void open_fetch_connections(struct krc_fetching *fetching)
 {
     if (!fetching->unplaced && fetching->placed_at == fetching->metadata->generation)
         return;
@@ -537,7 +537,7 @@ static void place_remotes(struct krc_fetching *fetching)
         bool is_starting = r->query.state == KRC_QUERY_OPEN || r->query.state == KRC_QUERY_SENT;
         struct krc_node *node = is_starting || is_fetchable(r) ? node_of(r) : NULL;
         if (node != NULL)
-            krc_node_approach(node);
+            krc_node_open_fetch_conn(node);
         fetching->unplaced |= !is_placed(r);
     }
 }
@@ -558,7 +558,7 @@ int64_t krc_fetching_tick(struct krc_fetching *fetching)
 {
     int64_t next_ms = next_wake(fetching);
     krc_sessions_sweep(fetching);
-    place_remotes(fetching);
+    open_fetch_connections(fetching);
     for (struct krc_conn *conn = fetching->nodes->conns; conn != NULL; conn = conn->next) {
         if (conn->purpose != KRC_FOR_FETCHING)
             continue;

@@ -49,7 +49,7 @@ static void reset(struct krc_partition_fetch *r)
         return;
     }
     if (r->completed_count > 0) {
-        krc_fetch_wait(r); /* retried when the reader reaches that offset */
+        krc_fetch_back_off(r); /* retried when the reader reaches that offset */
         return;
     }
     r->out_of_range = true;
@@ -80,7 +80,7 @@ KRC_COLD static void act_on_error(struct krc_partition_fetch *r,
                             p->leader_epoch))
         krc_fetch_repeat(r);
     else
-        krc_fetch_wait(r);
+        krc_fetch_back_off(r);
 }
 
 /* Returns the offset after the last whole batch.  If the first batch is truncated, sets `*partial`
@@ -132,7 +132,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
         return PUT_OFF;
     }
     if (!krc_fetch_reserve(r)) {
-        krc_fetch_wait(r);
+        krc_fetch_back_off(r);
         return PUT_OFF;
     }
     r->max_bytes = r->fetching->link->settings.partition_max_bytes;
@@ -161,7 +161,7 @@ static enum use keep_completed(struct krc_session *session, struct krc_partition
 }
 
 /* Returns whether the broker used at least half of the requested wait. */
-static bool was_patient(const struct krc_session *session)
+static bool long_poll_elapsed(const struct krc_session *session)
 {
     int64_t waited_ms = session->fetching->link->now_ms - session->sent_at_ms;
     return session->wait_ms > 0 && waited_ms >= session->wait_ms / 2;
@@ -173,7 +173,7 @@ enum { PREFERRED_LEAST_MS = 5000 }; /* until the leader is asked again which rep
 static void note_empty(struct krc_session *session, struct krc_partition_fetch *r,
                        struct krc_empty_response empty)
 {
-    if (was_patient(session))
+    if (long_poll_elapsed(session))
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
     r->is_misdirected = false;
@@ -195,7 +195,7 @@ KRC_COLD static void prefer(struct krc_partition_fetch *r, int32_t replica)
         krc_metadata_refresh(r->fetching->metadata);
     r->is_misdirected = node == NULL || replica == r->preferred;
     if (r->is_misdirected || krc_node_is_out_of_reach(node)) {
-        krc_fetch_wait(r);
+        krc_fetch_back_off(r);
         return;
     }
     if (r->preferred >= 0) /* a follower named another replica */
@@ -328,7 +328,7 @@ static void pace(struct krc_session *session, enum use use)
 {
     if (use == PROGRESS)
         krc_probe_progress(&session->probes);
-    if (use == PROGRESS || was_patient(session))
+    if (use == PROGRESS || long_poll_elapsed(session))
         krc_backoff_clear(&session->backoff);
     else if (use == USELESS)
         krc_backoff_repeat(session->fetching->link, &session->backoff);
@@ -412,7 +412,7 @@ KRC_COLD static void refused(struct krc_session *session, int16_t error_code)
         krc_backoff_fail(fetching->link, &session->backoff);
 }
 
-static void go_on(struct krc_session *session, int32_t id)
+static void advance_session_epoch(struct krc_session *session, int32_t id)
 {
     if (session->alone > 0)
         session->alone--;
@@ -438,7 +438,7 @@ void krc_session_answered(void *arg, const struct krc_answer *answer)
     }
     session->error_code = 0;
     if (session == session->first_lane)
-        go_on(session, response->session_id);
+        advance_session_epoch(session, response->session_id);
     for (size_t i = 0; i < session->count; i++) {
         if (session->members[i] == NULL)
             continue;

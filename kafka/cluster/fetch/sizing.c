@@ -27,7 +27,7 @@ static int64_t share(const struct krc_session *session)
  * hold. */
 static int64_t largest_response(const struct krc_session *session, int lanes)
 {
-    return krc_sooner(share(session) / (krc_greatest(KRC_COMPLETED_MOST, lanes) + 1),
+    return krc_sooner(share(session) / (krc_greatest(KRC_COMPLETED_MAX, lanes) + 1),
                       krc_sooner(MOST_BYTES, settings_of(session)->receive_max_bytes / 2));
 }
 
@@ -89,11 +89,11 @@ static int64_t window_bytes(const struct krc_session *session)
 void krc_sizing_count_lanes(struct krc_session *session, size_t flowing)
 {
     const struct krc_cluster_settings *s = settings_of(session);
-    int64_t each = krc_greatest(largest_response(session, KRC_LANES_MOST), s->fetch_max_bytes);
+    int64_t each = krc_greatest(largest_response(session, KRC_LANES_MAX), s->fetch_max_bytes);
     int64_t lanes = krc_sooner(session->sizing.window.bytes, share(session) - each) / each;
     bool may_share = s->fetch_grown_bytes > 0 && s->fetch_min_bytes <= 1 && session->alone == 0 &&
                      session->sizing.most_bytes == 0 && session->purpose == KRC_FETCH_USUAL;
-    lanes = krc_sooner(lanes, krc_sooner(KRC_LANES_MOST, (int64_t)flowing));
+    lanes = krc_sooner(lanes, krc_sooner(KRC_LANES_MAX, (int64_t)flowing));
     session->sizing.lanes = may_share && lanes > 1 ? (int)lanes : 1;
 }
 

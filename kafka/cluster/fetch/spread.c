@@ -81,7 +81,7 @@ static void end_spreading(struct krc_spread *spread)
  * that connection setup, and responses that are still arriving, matter little. */
 static void judge_period(struct krc_spread *spread, const struct krc_spread_response *r)
 {
-    enum { LEAST_MS = 1000, TRIPS = 32, FETCHES = 8, GAIN_PERCENT = 120, DOUBLINGS_MOST = 7 };
+    enum { LEAST_MS = 1000, TRIPS = 32, FETCHES = 8, GAIN_PERCENT = 120, DOUBLINGS_MAX = 7 };
     int64_t period_ms = r->now_ms - spread->period_began_ms;
     spread->period_bytes += r->bytes;
     if (period_ms < LEAST_MS + TRIPS * r->round_trip_ms +
@@ -95,7 +95,7 @@ static void judge_period(struct krc_spread *spread, const struct krc_spread_resp
     if (spread->state == KRC_SPREAD_TRYING && useful_connections(r) > 1)
         spread->no_trial_before_ms =
             r->now_ms +
-            (FAILED_TRIAL_PAUSE_MS << krc_least(spread->failed_trials++, DOUBLINGS_MOST));
+            (FAILED_TRIAL_PAUSE_MS << krc_least(spread->failed_trials++, DOUBLINGS_MAX));
     end_spreading(spread);
 }
 

@@ -17,7 +17,7 @@ struct krc_member_settings {
     const char *group, *instance_id, *rack, *server_assignor;
     bool is_classic;
     bool exclude_internal_topics; /* classic only; else the brokers exclude them */
-    const struct krc_assignor *assignors[KRC_ASSIGNORS_MOST]; /* classic only; preferred first */
+    const struct krc_assignor *assignors[KRC_ASSIGNORS_MAX]; /* classic only; preferred first */
     int assignor_count;
     int64_t session_timeout_ms;
     int64_t heartbeat_interval_ms; /* classic only; else the coordinator decides */

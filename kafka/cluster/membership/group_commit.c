@@ -172,7 +172,7 @@ int krc_group_commit_explain(const struct krc_group_commit *commit, krc_error *e
                        commit->coordinator->key, krc_kafka_error_name(e->error_code),
                        krc_refusal_text(KRC_API_OFFSET_COMMIT, e->error_code));
         krc_error_at(error, e->topic->name, e->partition, e->offset, -1);
-        return krc_error_is(krc_refusal_kind(e->error_code), request->rc, error);
+        return krc_error_set_kind(krc_refusal_kind(e->error_code), request->rc, error);
     }
     return krc_request_explain(request, error);
 }

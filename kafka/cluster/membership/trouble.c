@@ -31,8 +31,8 @@ static int explain_refusal(const struct krc_membership *member, krc_error *error
 int krc_member_explain(const struct krc_membership *member, krc_error *error)
 {
     bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
-    return krc_error_is(is_denied ? KRC_KIND_GROUP_DENIED : KRC_KIND_MEMBER_REJECTED,
-                        explain_refusal(member, error), error);
+    return krc_error_set_kind(is_denied ? KRC_KIND_GROUP_DENIED : KRC_KIND_MEMBER_REJECTED,
+                              explain_refusal(member, error), error);
 }
 
 /* Reports a late poll once, so that the application knows why it lost its partitions. */

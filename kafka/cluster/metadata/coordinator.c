@@ -72,7 +72,7 @@ static void leave_silent(struct krc_coordinator *c, int32_t successor)
 {
     struct krc_node *node = krc_node_find(c->all->nodes, c->silent_id);
     if (node != NULL && node->id != successor)
-        krc_node_give_up(node, "the coordinator moved");
+        krc_node_close_overdue(node, "the coordinator moved");
     c->silent_id = -1;
 }
 

@@ -207,18 +207,18 @@ static void take_topics(struct krc_metadata *metadata, struct krc_wire_rows rows
 }
 
 /* Far more than any cluster has; further brokers are ignored. */
-enum { BROKERS_MOST = 200000 };
+enum { BROKERS_MAX = 200000 };
 
 static void note_many_brokers(struct krc_metadata *metadata, int32_t count)
 {
     char text[160];
-    if (count <= BROKERS_MOST || metadata->noted_many_brokers)
+    if (count <= BROKERS_MAX || metadata->noted_many_brokers)
         return;
     metadata->noted_many_brokers = true;
     snprintf(text, sizeof text,
              "the cluster lists %d brokers; ignoring all after the first %d, so their partitions "
              "cannot be read",
-             (int)count, BROKERS_MOST);
+             (int)count, BROKERS_MAX);
     krc_note(metadata->link, KRC_KIND_OTHER, "", text);
 }
 
@@ -230,7 +230,7 @@ static void take_brokers(struct krc_metadata *metadata, const struct krc_metadat
     for (size_t i = 0; i < nodes->count; i++)
         nodes->list[i]->known = false;
     note_many_brokers(metadata, from->broker_count);
-    for (int i = 0; i < BROKERS_MOST && krc_wire_next(&rows, &b, NULL); i++)
+    for (int i = 0; i < BROKERS_MAX && krc_wire_next(&rows, &b, NULL); i++)
         metadata->is_partial |= krc_node_learn(nodes, b.node_id, b.host, b.port, b.rack) == NULL;
     krc_nodes_sweep(metadata->nodes);
     for (size_t i = 0; i < nodes->server_count; i++)

@@ -90,7 +90,7 @@ int krc_query_explain(const struct krc_partition_query *q, krc_error *error)
         (void)krc_fail(error, q->rc, "%s-%d: %s timed out; the last answer was %s", q->topic->name,
                        (int)q->partition, api, name);
     krc_error_at(error, q->topic->name, q->partition, -1, -1);
-    return krc_error_is(krc_refusal_kind(q->last_error), q->rc, error);
+    return krc_error_set_kind(krc_refusal_kind(q->last_error), q->rc, error);
 }
 
 /* ---- Batches --------------------------------------------------------------------------------  */

@@ -91,7 +91,7 @@ int krc_request_explain(const struct krc_request *request, krc_error *error)
     int rc = krc_fail(error, request->rc, "%s failed: %s (%s)", api,
                       krc_kafka_error_name(request->error_code),
                       krc_refusal_text(request->api->id, request->error_code));
-    return krc_error_is(krc_refusal_kind(request->error_code), rc, error);
+    return krc_error_set_kind(krc_refusal_kind(request->error_code), rc, error);
 }
 
 static void look_elsewhere(struct krc_requests *requests, struct krc_request *request,

@@ -143,7 +143,7 @@ static int require_success(const struct aws_inquiry *q, int status, krc_error *e
         return status;
     krc_aws_explain(reason, krc_built_bytes(&q->response.body),
                     q->token.data != NULL ? (const char *)q->token.data : q->search->keys.token);
-    bool may_pass = krc_status_may_pass(status) || strstr(reason, "Throttling") != NULL ||
+    bool may_pass = krc_status_is_retriable(status) || strstr(reason, "Throttling") != NULL ||
                     strstr(reason, "IDPCommunicationError") != NULL;
     return krc_fail(error, may_pass ? KRC_E_TIMEOUT : KRC_E_REFUSED,
                     "cannot get AWS credentials from %s: status %d%s", q->server, status, reason);

@@ -223,7 +223,7 @@ static void do_retry(void)
 {
     int64_t offset = krc_work_retry(&work, *named_batch());
     struct krc_epochs epochs = offsets.epochs;
-    krc_epochs_cut(&epochs, offset);
+    krc_epochs_truncate(&epochs, offset);
     if (offset != -1) {
         SAY("%d", (int)offset);
         STEP(ASSIGN_OFFSET, .offset = offset, .epochs = &epochs,
@@ -307,7 +307,7 @@ static void do_committed(void)
 
 static void do_settled(void)
 {
-    SAY("%s", krc_work_is_settled(&work) ? "yes" : "no");
+    SAY("%s", krc_work_is_fully_committed(&work) ? "yes" : "no");
 }
 
 static void do_hold(void)

@@ -27,10 +27,10 @@ START_TEST(too_many_epochs_are_merged_safely)
     }
     ck_assert_int_eq(krc_epochs_floor(&epochs, 96, &end), 96);
     ck_assert_int_eq(end, 990);
-    krc_epochs_cut(&epochs, 975);
+    krc_epochs_truncate(&epochs, 975);
     ck_assert_int_eq(krc_epochs_floor(&epochs, 1000, &end), 96);
     ck_assert_int_eq(end, 975);
-    krc_epochs_cut(&epochs, 960);
+    krc_epochs_truncate(&epochs, 960);
     ck_assert_int_eq(krc_epochs_floor(&epochs, 96, &end), 93);
     ck_assert_int_eq(end, 960);
     krc_epochs_add(&epochs, 93, 960, 961); /* continues */
@@ -61,9 +61,9 @@ START_TEST(one_entry_for_each_epoch)
     ck_assert_int_eq(epochs.count, 2);
     check_floor(&epochs, 1, -1, 10);
     check_floor(&epochs, 3, 2, 30);
-    krc_epochs_cut(&epochs, 60);
+    krc_epochs_truncate(&epochs, 60);
     check_floor(&epochs, 4, 4, 50);
-    krc_epochs_cut(&epochs, 10);
+    krc_epochs_truncate(&epochs, 10);
     check_floor(&epochs, 4, -1, INT64_MAX);
 }
 END_TEST

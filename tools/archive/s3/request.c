@@ -171,7 +171,7 @@ static bool may_pass(const struct krc_s3_request *r, int status)
     if (status == 200)
         return !has_code(r, " NoSuchUpload InvalidPart PreconditionFailed AccessDenied "
                             "ConditionalRequestConflict ");
-    return (krc_status_may_pass(status) && status != 501) ||
+    return (krc_status_is_retriable(status) && status != 501) ||
            (status == 409 && !r->ends_at_conflict) ||
            has_code(r, " RequestTimeout SlowDown IncompleteBody BadDigest KMS.ThrottlingException "
                        "XAmzContentChecksumMismatch XAmzContentSHA256Mismatch ");

@@ -422,7 +422,7 @@ static bool remark_stray(const struct archive_source *s, struct krc_event *event
         return false;
     event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message, KRC_STRAY_FORMAT, h->manifest->path, h->stray);
-    krc_event_is(KRC_KIND_MANIFEST_OUTDATED, event);
+    krc_event_set_kind(KRC_KIND_MANIFEST_OUTDATED, event);
     return true;
 }
 
@@ -458,7 +458,7 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     snprintf(event->message, sizeof event->message,
              "this is the log before it was %s: set archive.history=%d to read the current one",
              word_for_beginning(first + 1), (int)h->number);
-    krc_event_is(KRC_KIND_LEFT_OUT, event);
+    krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
     return true;
 }
 
@@ -500,7 +500,7 @@ static bool remark_left_out(const struct archive_source *s, int i, struct krc_ev
                 enum krc_kind kind = krc_kind_of_left_out(why);
                 if (kind == KRC_KIND_UNPROVEN && s->base.config->is_strict)
                     event->type = KRC_EVENT_LOST;
-                krc_event_is(kind, event);
+                krc_event_set_kind(kind, event);
                 return true;
             }
         if (h->cause == KRC_HISTORY_FIRST ||

@@ -85,7 +85,8 @@ static bool has_expired_beyond(const struct krc_manifest_history *h, int64_t unt
 static void pass_log_flaw(struct trial *t, enum krc_flaw_kind kind, const struct krc_point_log *log,
                           int64_t from)
 {
-    pass_flaw(t, (struct krc_flaw){kind, .topic = log->topic, log, {from, krc_point_needs(log)}});
+    pass_flaw(t,
+              (struct krc_flaw){kind, .topic = log->topic, log, {from, krc_log_needed_until(log)}});
 }
 
 static void judge_log(struct trial *t, const struct krc_point_log *log)
@@ -94,7 +95,7 @@ static void judge_log(struct trial *t, const struct krc_point_log *log)
     const struct krc_offset_range needs = krc_log_needs(log);
     if (log->may_lack_tombstones)
         pass_log_flaw(t, KRC_FLAW_TOMBSTONES, log, needs.from);
-    if (found.end == KRC_NO_LOG && krc_point_needs(log) > 0)
+    if (found.end == KRC_NO_LOG && krc_log_needed_until(log) > 0)
         pass_log_flaw(t, KRC_FLAW_NO_LOG, log, needs.from);
     if (found.end >= 0 && found.end < needs.to)
         pass_log_flaw(t, KRC_FLAW_SHORT_LOG, log, found.end);
@@ -175,7 +176,7 @@ bool krc_point_is_ahead(const struct krc_saved_point *point, const struct krc_po
     for (size_t i = 0; i < point->log_count; i++) {
         const struct krc_point_log *log = &point->logs[i];
         const struct krc_found_log found = find_judged_log(e, log);
-        int64_t until = krc_point_needs(log);
+        int64_t until = krc_log_needed_until(log);
         if (log->history > 0 && is_judged(&t, log->topic, log->partition) &&
             (found.end < until ||
              (found.history != NULL && needs_staged_file(found.history, until))))

@@ -15,7 +15,7 @@ static bool has_met_gaps(const struct krc_point_log *log, const struct krc_log_s
 static bool lacks_from(const struct krc_point_log *log, const struct krc_log_since *since,
                        int64_t offset)
 {
-    return offset < krc_least(since->saved.kept_from, krc_point_needs(log));
+    return offset < krc_least(since->saved.kept_from, krc_log_needed_until(log));
 }
 
 bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_since *since)

@@ -19,7 +19,7 @@ const struct krc_manifest_history *krc_history_of_log(const struct krc_manifest 
 
 struct krc_offset_range krc_log_needs(const struct krc_point_log *log)
 {
-    return (struct krc_offset_range){krc_greatest(log->start, 0), krc_point_needs(log)};
+    return (struct krc_offset_range){krc_greatest(log->start, 0), krc_log_needed_until(log)};
 }
 
 bool krc_point_needs_of(const struct krc_saved_point *point, const struct krc_manifest_history *h,

@@ -57,7 +57,7 @@ struct krc_point_log {
 };
 
 /* Returns the offset up to which the point needs the archive. */
-static inline int64_t krc_point_needs(const struct krc_point_log *log)
+static inline int64_t krc_log_needed_until(const struct krc_point_log *log)
 {
     return log->tail.len > 0 ? log->tail_from : log->until;
 }
@@ -66,7 +66,7 @@ static inline bool krc_log_is_behind(const struct krc_point_log *log,
                                      const struct krc_point_log *other)
 {
     return log->history != other->history ? log->history < other->history
-                                          : log->until < krc_point_needs(other);
+                                          : log->until < krc_log_needed_until(other);
 }
 
 #define KRC_EVERY_TOPIC ""

@@ -18,7 +18,7 @@ static bool is_behind_transaction(struct krc_recorder *r, const struct krc_waiti
 {
     const struct krc_waiting_point *last = &r->waiting[r->count - 1];
     const struct krc_point_log *now = krc_point_find_log(&last->point, log->topic, log->partition);
-    if (log->stable >= krc_point_needs(log) || krc_recorder_report_of(r, log).to < log->stable)
+    if (log->stable >= krc_log_needed_until(log) || krc_recorder_report_of(r, log).to < log->stable)
         return false;
     return !r->options.follows || (now != NULL && now->stable == log->stable &&
                                    last->taken_ms - w->taken_ms >= KRC_UNPROVEN_AFTER_MS);
@@ -99,7 +99,7 @@ static int shorten_log(struct krc_recorder *r, struct krc_point_log *log,
     if (then != NULL && krc_same_or_unknown(&then->topic_id, &log->topic_id) &&
         krc_log_is_behind(log, then)) {
         log->history = then->history;
-        log->until = krc_point_needs(then);
+        log->until = krc_log_needed_until(then);
         log->absent = then->absent;
     }
     return KRC_OK;
@@ -389,8 +389,8 @@ int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_
                           (long long)log->until, log->topic, (int)log->partition);
 }
 
-int krc_recorder_admit_lack(struct krc_recorder *r, int64_t since_ms, const krc_error *why,
-                            krc_error *error)
+int krc_recorder_mark_outdated(struct krc_recorder *r, int64_t since_ms, const krc_error *why,
+                               krc_error *error)
 {
     if (krc_recorder_open_storage(r, error) < 0 ||
         krc_catalog_outdate(&r->catalog, r->storage, since_ms, why->message, error) < 0)

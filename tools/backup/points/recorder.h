@@ -102,7 +102,7 @@ int krc_recorder_check_waiting(struct krc_recorder *recorder, int64_t patience_m
  * Records for later restores why the archive has no point from `since_ms` on.  Does nothing if it
  * has such a point.
  */
-int krc_recorder_admit_lack(struct krc_recorder *recorder, int64_t since_ms, const krc_error *why,
-                            krc_error *error) KRC_MUST_USE;
+int krc_recorder_mark_outdated(struct krc_recorder *recorder, int64_t since_ms,
+                               const krc_error *why, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -32,8 +32,8 @@ static void note_attempt(struct krc_point_schedule *s, struct krc_failing_step *
         return;
     step->told_ms = now_ms;
     s->is_proven = false;
-    (void)!krc_recorder_admit_lack(s->recorder, krc_now_ms() - (now_ms - step->since_ms), failure,
-                                   &ignored);
+    (void)!krc_recorder_mark_outdated(s->recorder, krc_now_ms() - (now_ms - step->since_ms),
+                                      failure, &ignored);
 }
 
 /* Returns enum krc_point_outcome. */
@@ -68,7 +68,7 @@ static int check_held_up(struct krc_point_schedule *s, krc_error *error)
     krc_error why;
     int rc = krc_recorder_check_waiting(s->recorder, krc_recorder_patience_ms(s->recorder), &why);
     if (rc < 0 && rc != s->trouble.code)
-        KRC_TRY(krc_recorder_admit_lack(s->recorder, INT64_MAX, &why, error));
+        KRC_TRY(krc_recorder_mark_outdated(s->recorder, INT64_MAX, &why, error));
     return krc_return(rc, &why, error);
 }
 
@@ -169,7 +169,7 @@ static int end_without_point(struct krc_point_schedule *s, int replayed, krc_err
     if (s->options.may_retake && s->options.group != NULL && replayed >= 0 &&
         krc_recorder_has_waiting(s->recorder))
         return KRC_POINT_AWAITED;
-    KRC_TRY(krc_recorder_admit_lack(s->recorder, s->begun_ms, &s->trouble, error));
+    KRC_TRY(krc_recorder_mark_outdated(s->recorder, s->begun_ms, &s->trouble, error));
     return KRC_POINT_NONE;
 }
 
@@ -189,5 +189,5 @@ int krc_schedule_end(struct krc_point_schedule *s, int replayed, krc_error *erro
 void krc_schedule_give_up(struct krc_point_schedule *s, const krc_error *why)
 {
     krc_error ignored;
-    (void)!krc_recorder_admit_lack(s->recorder, s->begun_ms, why, &ignored);
+    (void)!krc_recorder_mark_outdated(s->recorder, s->begun_ms, why, &ignored);
 }

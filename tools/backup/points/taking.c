@@ -252,7 +252,7 @@ static int check_stable(struct krc_recorder *r, const struct krc_saved_point *po
     KRC_TRY(krc_recorder_open_cluster(r, &handle, error));
     int rc = krc_point_ask_logs(handle, point, KRC_LAST_STABLE_OFFSET, &stable, error);
     for (size_t i = 0; rc >= 0 && i < point->log_count; i++)
-        if (!point->logs[i].is_unseen && stable[i].offset < krc_point_needs(&point->logs[i]))
+        if (!point->logs[i].is_unseen && stable[i].offset < krc_log_needed_until(&point->logs[i]))
             rc = krc_fail(
                 error, KRC_E_BUSY,
                 "no new restore point: it needs records of %s-%d that are behind the open "

@@ -227,7 +227,7 @@ bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log)
     const struct krc_durable report = krc_recorder_report_of(r, log);
     if (log->is_unseen)
         return false;
-    return report.to < krc_point_needs(log) ||
+    return report.to < krc_log_needed_until(log) ||
            krc_is_other_topic(&report.topic_id, &log->topic_id) ||
            (log->history > 0 && log->history != report.history) || may_have_diverged(log, &report);
 }

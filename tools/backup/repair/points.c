@@ -71,7 +71,8 @@ static int take_epoch_bound(struct krc_repairing *r, struct krc_mended_history *
         return KRC_OK;
     if ((h->points.epochs = krc_arena_take(&r->texts, sizeof *later)) == NULL)
         return krc_fail_nomem(r->error, sizeof *later);
-    *h->points.epochs = (struct krc_epoch_bound){krc_point_needs(log), log->leader_epoch, later};
+    *h->points.epochs =
+        (struct krc_epoch_bound){krc_log_needed_until(log), log->leader_epoch, later};
     return KRC_OK;
 }
 
@@ -94,8 +95,8 @@ static int take_point_log(struct krc_repairing *r, const struct krc_saved_point 
         h->points.newest_start = krc_greatest(log->start, 0);
         h->needs_successor = log->may_lack_tombstones;
     }
-    if (krc_point_needs(log) > h->points.needs) {
-        h->points.needs = krc_point_needs(log);
+    if (krc_log_needed_until(log) > h->points.needs) {
+        h->points.needs = krc_log_needed_until(log);
         h->points.absent = log->absent;
     }
     if (log->start >= 0 && (h->points.lowest_start < 0 || log->start < h->points.lowest_start))

@@ -192,7 +192,7 @@ static int plan(krc_restore *r)
 static bool is_restored(const void *restore, const char *topic, int32_t partition)
 {
     const krc_restore *r = restore;
-    bool is_chosen = krc_options_choose(r->options)
+    bool is_chosen = krc_options_have_selection(r->options)
                          ? krc_options_cover(r->options, topic, partition)
                          : strncmp(topic, "__", 2) != 0;
     return is_chosen && !krc_topic_filter_matches(&r->excluded, topic, false);

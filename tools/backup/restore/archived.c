@@ -188,7 +188,7 @@ static int add_empty_logs(struct krc_backup *b, krc_error *error)
     struct krc_backup_part *part;
     for (size_t i = 0; i < b->point.log_count; i++) {
         const struct krc_point_log *log = &b->point.logs[i];
-        if (krc_point_needs(log) > 0 || log->history == 0 ||
+        if (krc_log_needed_until(log) > 0 || log->history == 0 ||
             !b->selects(b->selection, log->topic, log->partition) ||
             krc_partition_map_find(&b->by_name, log->topic, log->partition) != NULL)
             continue;
@@ -203,8 +203,8 @@ static int add_empty_logs(struct krc_backup *b, krc_error *error)
 static bool lacks_empty_log(const struct krc_backup *b, const struct krc_manifest_history *h)
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, h->topic, h->partition);
-    return log != NULL && krc_point_needs(log) == 0 && log->history > 0 && h->manifest->is_whole &&
-           krc_history_of_log(h->manifest, log) == NULL;
+    return log != NULL && krc_log_needed_until(log) == 0 && log->history > 0 &&
+           h->manifest->is_whole && krc_history_of_log(h->manifest, log) == NULL;
 }
 
 int krc_backup_add_archived(struct krc_backup *b, krc_error *error)

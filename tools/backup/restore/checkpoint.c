@@ -444,7 +444,7 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
     if (part.from < part.checkpoint.records_end)
         part.checkpoint.late_end = part.checkpoint.records_end;
     KRC_TRY(put_mappings(r, p, &part));
-    if (!p->is_complete || part.is_incomplete || part.read_until < krc_point_needs(now))
+    if (!p->is_complete || part.is_incomplete || part.read_until < krc_log_needed_until(now))
         return KRC_OK;
     for (const struct krc_group_stop *stop = p->stops; stop < p->stops + p->done.stops; stop++)
         KRC_TRY(put_checkpoint_row(r, checkpoint_key(t->to_name, &part, "stop", stop->source),

@@ -108,7 +108,7 @@ static bool is_after_point(const struct krc_backup_cursor *c, const struct krc_e
     const struct krc_backup *b = c->backup;
     enum krc_found kind = krc_found_of_event(event);
     if (!b->keeps_to_point || c->part->in_point == NULL ||
-        event->from < krc_point_needs(c->part->in_point))
+        event->from < krc_log_needed_until(c->part->in_point))
         return false;
     if (kind != KRC_FOUND_MANIFEST_OUTDATED)
         return kind == KRC_FOUND_FILE_MISSING;

@@ -60,7 +60,7 @@ static int check_first_unread(krc_restore *r, const struct krc_restore_topic *t,
     const struct krc_point_log *log = r->backup.keeps_to_point ? part->in_point : NULL;
     int64_t start = log != NULL ? log->start : -1;
     int64_t lacks_until = /* what came after the point is no part of it */
-        log != NULL ? krc_least(part->saved_from, krc_point_needs(log)) : part->saved_from;
+        log != NULL ? krc_least(part->saved_from, krc_log_needed_until(log)) : part->saved_from;
     bool is_purged = krc_saved_is_purged(&t->saved, t->name);
     if (row->offset >= lacks_until || start >= lacks_until || (start < 0 && !is_purged))
         return KRC_OK;

@@ -146,7 +146,7 @@ static bool plan_document(struct destination to, struct krc_route *route)
 static bool plan_plain(struct destination to, const struct krc_type *from, struct krc_route *route)
 {
     enum krc_type_kind kind = krc_common_kind(to.type, from);
-    if (from->vacancy == KRC_ANY_VALUE && from->kind != to.type->kind &&
+    if (from->json_fallback_reason == KRC_ANY_VALUE && from->kind != to.type->kind &&
         krc_is_native_to_json(to.type))
         return plan_document(to, route);
     if (kind == KRC_TYPE_NOTHING || !krc_has_same_unit(to.type, from)) {
@@ -159,7 +159,7 @@ static bool plan_plain(struct destination to, const struct krc_type *from, struc
         route->is_duration = from->kind == KRC_TYPE_TIME && from->is_of_connect;
         return true;
     }
-    if (from->vacancy == KRC_ANY_FIELDS)
+    if (from->json_fallback_reason == KRC_ANY_FIELDS)
         return plan_document(to, route);
     *route = route_to(to.column, KRC_ROUTE_NESTED);
     if (from->first == NULL)

@@ -25,7 +25,7 @@ static void describe_record(const struct nesting *at, struct krc_types *types,
 {
     size_t count = (size_t)at->avro->count;
     if (count == 0)
-        type->vacancy = KRC_NO_FIELDS;
+        type->json_fallback_reason = KRC_NO_FIELDS;
     for (const struct nesting *outer = at->outer; outer != NULL; outer = outer->outer)
         if (outer->avro == at->avro)
             count = 0; /* it is recursive */
@@ -48,7 +48,7 @@ static void describe_union(const struct nesting *at, struct krc_types *types, st
             count++;
         }
     if (count == 0)
-        type->vacancy = KRC_ONLY_NULL;
+        type->json_fallback_reason = KRC_ONLY_NULL;
     if (count == 1 && at->avro->count <= 2) {
         describe((struct nesting){last, at->outer, at->depth}, types, type);
         return;
@@ -119,7 +119,7 @@ static void describe(struct nesting at, struct krc_types *types, struct krc_type
     if (avro->logical == KRC_AVRO_DURATION)
         describe_duration(at.depth, types, type);
     else if (avro->kind == KRC_AVRO_NULL)
-        type->vacancy = KRC_ONLY_NULL;
+        type->json_fallback_reason = KRC_ONLY_NULL;
     else if (avro->kind == KRC_AVRO_UNION)
         describe_union(&at, types, type);
     else if (type->kind == KRC_TYPE_RECORD)

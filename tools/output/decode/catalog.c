@@ -22,7 +22,7 @@ enum {
     SCHEMAS_BYTES = 64 << 20,
     UNKNOWN_MAX = 10000,
     RECENT_SLOTS = 1024,
-    REFERENCES_MOST = 1000,
+    REFERENCES_MAX = 1000,
     REFERENCE_DEPTH = 32,
     NAME_MAX_BYTES = 1000,
     SPREAD_MS = 3000, /* a new schema may take this long to reach all servers of a registry */
@@ -186,7 +186,7 @@ static int append_reference(struct assembly *a, const char *parent,
     const char *subject = krc_json_text_of(reference, "subject");
     int version = (int)krc_json_natural(krc_json_member(reference, "version"), INT32_MAX);
     char end[40];
-    if (++a->references > REFERENCES_MOST || a->depth > REFERENCE_DEPTH)
+    if (++a->references > REFERENCES_MAX || a->depth > REFERENCE_DEPTH)
         return krc_fail(error, KRC_E_CORRUPT, "too many references");
     name = name != NULL ? name : "";
     KRC_TRY(krc_buffer_append(out, name, strlen(name) + 1, error));
@@ -504,7 +504,7 @@ static int find(struct krc_catalog *c, const struct krc_schema_query *query, con
     if (c->failure.code == KRC_OK &&
         krc_partition_map_find(&c->paths, path, query->is_key) == NULL &&
         learn(c, query, path, error) < 0) {
-        if (query->is_ahead && krc_lookup_may_pass(error->code))
+        if (query->is_ahead && krc_lookup_is_retriable(error->code))
             return error->code;
         c->failure = *error;
     }

@@ -192,7 +192,7 @@ static int prepare_field(struct krc_decoder *d, const struct krc_decode_rule *ru
                                 .is_ahead = true};
     (void)rule->row->find(&t);
     end_task(&t);
-    return krc_lookup_may_pass(t.d.rc) ? t.d.rc : KRC_OK;
+    return krc_lookup_is_retriable(t.d.rc) ? t.d.rc : KRC_OK;
 }
 
 int krc_decoder_prepare(struct krc_decoder *d, const char *topic, const struct krc_record *record,

@@ -32,7 +32,7 @@ static struct krc_type *describe_json_member(const struct krc_json_shape *member
     type->name = (const char *)member->name.data;
     krc_describe_json(member, types, type);
     if (member->kind == KRC_TYPE_JSON && !member->is_open_object)
-        type->vacancy = KRC_ANY_VALUE;
+        type->json_fallback_reason = KRC_ANY_VALUE;
     return type->next;
 }
 
@@ -42,9 +42,9 @@ void krc_describe_json(const void *self, struct krc_types *types, struct krc_typ
     const struct krc_json_shape *shape = self;
     type->kind = shape->has_own_scale ? KRC_TYPE_STRING : shape->kind;
     type->record = shape->kind == KRC_TYPE_RECORD || shape->is_open_object ? "object" : NULL;
-    type->vacancy = shape->is_open_object ? KRC_ANY_FIELDS : KRC_NOT_VACANT;
+    type->json_fallback_reason = shape->is_open_object ? KRC_ANY_FIELDS : KRC_NO_JSON_FALLBACK;
     if (shape->takes_numbers)
-        type->vacancy = KRC_ANY_VALUE;
+        type->json_fallback_reason = KRC_ANY_VALUE;
     type->unit = shape->unit;
     type->is_of_connect = shape->is_of_connect;
     if (type->kind == KRC_TYPE_DECIMAL)

@@ -29,7 +29,7 @@ int krc_lookups_get(struct krc_lookups *lookups, const struct krc_lookup_request
                     struct krc_buffer *answer, krc_error *error) KRC_MUST_USE;
 void krc_lookups_free(struct krc_lookups *lookups);
 
-static inline bool krc_lookup_may_pass(int rc)
+static inline bool krc_lookup_is_retriable(int rc)
 {
     return rc == KRC_E_BUSY || rc == KRC_E_TIMEOUT;
 }

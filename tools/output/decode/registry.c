@@ -106,7 +106,7 @@ static int refuse(const struct krc_registry *r, const char *url, int status,
                   const struct krc_json *body, krc_error *error)
 {
     const char *why = find_reason(r, body);
-    bool may_pass = krc_status_may_pass(status);
+    bool may_pass = krc_status_is_retriable(status);
     const char *advice = status == 401 || status == 403
                              ? "; check basic.auth.user.info or bearer.auth.token"
                              : "; check schema.registry.url";

@@ -34,7 +34,13 @@ struct krc_type_alias {
 };
 
 /* Why a type is JSON, if another version may give it columns.  That is not stored. */
-enum krc_vacancy { KRC_NOT_VACANT, KRC_ONLY_NULL, KRC_ANY_VALUE, KRC_NO_FIELDS, KRC_ANY_FIELDS };
+enum krc_json_fallback_reason {
+    KRC_NO_JSON_FALLBACK,
+    KRC_ONLY_NULL,
+    KRC_ANY_VALUE,
+    KRC_NO_FIELDS,
+    KRC_ANY_FIELDS
+};
 
 /* A LIST has one member, and so has a MAP, whose keys are strings.  A RECORD has at least one.  A
  * union is a RECORD whose members are branches. */
@@ -51,7 +57,7 @@ struct krc_type {
     int32_t number;           /* of a field of Protobuf; 0: none */
     const char *renamed_from; /* the field's name in schemas; NULL: `name` */
     struct krc_type_alias *aliases, *record_aliases; /* other names of the field, and of the type */
-    enum krc_vacancy vacancy;
+    enum krc_json_fallback_reason json_fallback_reason;
     bool has_mixed_units; /* in its versions: so a number without a schema could mean either */
     bool is_of_connect;   /* Kafka Connect has described it */
     uint32_t variant_of; /* the position, from 1, of the field that this is a variant of; 0: none */

@@ -60,13 +60,13 @@ static enum krc_holding holding_of_union(const struct krc_type *column, const st
 enum krc_holding krc_holding(const struct krc_type *column, const struct krc_type *from,
                              bool is_portable)
 {
-    if (column->kind == KRC_TYPE_JSON || from->vacancy == KRC_ONLY_NULL)
+    if (column->kind == KRC_TYPE_JSON || from->json_fallback_reason == KRC_ONLY_NULL)
         return KRC_HOLDS_ALL;
     if (krc_is_union(from))
         return holding_of_union(column, from, is_portable);
     if (!from->is_branch && krc_has_branches(column))
         return KRC_HOLDS_ALL;
-    if (from->vacancy == KRC_ANY_VALUE && from->kind != column->kind)
+    if (from->json_fallback_reason == KRC_ANY_VALUE && from->kind != column->kind)
         return krc_is_native_to_json(column) ? KRC_HOLDS_SOME : KRC_HOLDS_NONE;
     switch (krc_common_kind(column, from)) {
     case KRC_TYPE_RECORD:

@@ -29,7 +29,7 @@ bool krc_is_same_record(const struct krc_type *a, const struct krc_type *b)
 
 static bool is_any_record(const struct krc_type *type)
 {
-    return type->kind == KRC_TYPE_RECORD || type->vacancy >= KRC_NO_FIELDS;
+    return type->kind == KRC_TYPE_RECORD || type->json_fallback_reason >= KRC_NO_FIELDS;
 }
 
 bool krc_is_other_record(const struct krc_type *a, const struct krc_type *b)
@@ -90,7 +90,7 @@ struct krc_type krc_as_branch(const struct krc_type *type)
                              .precision = type->precision,
                              .aliases = type->record_aliases,
                              .record_aliases = type->record_aliases,
-                             .vacancy = type->vacancy,
+                             .json_fallback_reason = type->json_fallback_reason,
                              .has_mixed_units = type->has_mixed_units,
                              .is_of_connect = type->is_of_connect,
                              .unit = type->unit};

@@ -33,7 +33,7 @@ static void copy_type(struct krc_types *types, struct krc_type *to, const struct
     to->kind = from->kind;
     to->scale = from->scale;
     to->precision = from->precision;
-    to->vacancy = from->vacancy;
+    to->json_fallback_reason = from->json_fallback_reason;
     to->has_mixed_units |= from->has_mixed_units;
     to->unit = krc_types_text(types, from->unit);
     to->record = krc_types_text(types, from->record);
@@ -220,8 +220,8 @@ static void merge_scalar(const struct type_merge *m, struct krc_type *type,
     type->precision = merged.precision;
     if (type->unit != merged.unit)
         type->unit = krc_types_text(m->types, merged.unit);
-    if (other->vacancy == KRC_NOT_VACANT)
-        type->vacancy = KRC_NOT_VACANT;
+    if (other->json_fallback_reason == KRC_NO_JSON_FALLBACK)
+        type->json_fallback_reason = KRC_NO_JSON_FALLBACK;
 }
 
 /* A record without fields gets those of any version.  An object that may have any fields does not get
@@ -232,12 +232,14 @@ static void merge_plain(struct type_merge *m, struct krc_type *type, const struc
     if ((krc_is_temporal(type) && krc_is_temporal(other)) ||
         (type->kind == KRC_TYPE_DECIMAL && other->kind == KRC_TYPE_DECIMAL))
         type->has_mixed_units |= type->kind != other->kind || type->scale != other->scale;
-    if (kind == KRC_TYPE_NOTHING || (reshapes(m) && other->vacancy == KRC_ANY_FIELDS)) {
+    if (kind == KRC_TYPE_NOTHING ||
+        (reshapes(m) && other->json_fallback_reason == KRC_ANY_FIELDS)) {
         m->has_conflict = true;
-        if (takes_over(m) || (m->mode == KRC_MERGE_UNITE && other->vacancy == KRC_ANY_VALUE))
+        if (takes_over(m) ||
+            (m->mode == KRC_MERGE_UNITE && other->json_fallback_reason == KRC_ANY_VALUE))
             copy_type(m->types, type, other);
     } else if (kind == KRC_TYPE_RECORD && type->kind != kind) {
-        if (m->mode != KRC_MERGE_LOSSLESS || type->vacancy != KRC_ANY_FIELDS)
+        if (m->mode != KRC_MERGE_LOSSLESS || type->json_fallback_reason != KRC_ANY_FIELDS)
             copy_type(m->types, type, other);
     } else if (kind == KRC_TYPE_RECORD) {
         add_aliases(m->types, &type->record_aliases, type->record,
@@ -260,7 +262,7 @@ static void make_union(struct krc_types *types, struct krc_type *type)
     *branch = krc_as_branch(type);
     type->kind = KRC_TYPE_RECORD;
     type->scale = type->precision = 0;
-    type->vacancy = KRC_NOT_VACANT;
+    type->json_fallback_reason = KRC_NO_JSON_FALLBACK;
     type->record = type->unit = NULL;
     type->record_aliases = NULL;
     type->first = branch;
@@ -268,9 +270,9 @@ static void make_union(struct krc_types *types, struct krc_type *type)
 
 static void merge_type(struct type_merge *m, struct krc_type *type, const struct krc_type *other)
 {
-    if (other->vacancy == KRC_ONLY_NULL)
+    if (other->json_fallback_reason == KRC_ONLY_NULL)
         return;
-    if (type->vacancy == KRC_ONLY_NULL) {
+    if (type->json_fallback_reason == KRC_ONLY_NULL) {
         copy_type(m->types, type, other);
     } else if (krc_is_union(other)) {
         if ((reshapes(m) || m->mode == KRC_MERGE_LOSSLESS) && !krc_has_branches(type))

@@ -93,7 +93,7 @@ static void house_plain(const struct housing *h, struct krc_type *type, const st
 
 static void house_type(const struct housing *h, struct krc_type *type, const struct krc_type *from)
 {
-    if (type->first == NULL || from->vacancy == KRC_ONLY_NULL)
+    if (type->first == NULL || from->json_fallback_reason == KRC_ONLY_NULL)
         return;
     if (krc_is_union(from)) {
         house_members(h, type, from->first);

@@ -83,7 +83,7 @@ static int hand_positions_over(struct founding *f, krc_error *error)
     return rc;
 }
 
-int krc_found_group(struct krc_replay_run *run, krc_error *error)
+int krc_convert_output_to_group(struct krc_replay_run *run, krc_error *error)
 {
     struct founding f = {run, .error = error};
     int rc = hand_positions_over(&f, error);

@@ -8,6 +8,6 @@
  * Converts the output.  Call it before the member joins, once the sink has its id.  KRC_E_MISMATCH:
  * others have read in that group.
  */
-int krc_found_group(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
+int krc_convert_output_to_group(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
 
 #endif

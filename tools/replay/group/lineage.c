@@ -29,7 +29,7 @@ void krc_lineage_read(struct krc_lineage *lineage, const char *text)
         return;
     lineage->is_cut = strncmp(text, magic_cut, sizeof magic_cut - 1) == 0;
     text += lineage->is_cut ? sizeof magic_cut - 1 : sizeof magic - 1;
-    while (lineage->count < KRC_LINEAGE_MOST &&
+    while (lineage->count < KRC_LINEAGE_MAX &&
            read_ownership(&text, &lineage->ownerships[lineage->count]))
         lineage->count++;
     if (*text != '\0') /* not written by krc */
@@ -80,7 +80,7 @@ void krc_lineage_add(struct krc_lineage *lineage, const char *sink, int64_t from
 {
     if (is_of(krc_lineage_last(lineage), sink, from))
         return;
-    if (lineage->count == KRC_LINEAGE_MOST)
+    if (lineage->count == KRC_LINEAGE_MAX)
         drop_oldest(lineage, 1);
     struct krc_ownership *last = &lineage->ownerships[lineage->count++];
     last->from = from;

@@ -14,13 +14,13 @@
 
 #include <krc.h>
 
-enum { KRC_SINK_ID = 16, KRC_LINEAGE_MOST = 64 }; /* the newest entries are kept */
+enum { KRC_SINK_ID = 16, KRC_LINEAGE_MAX = 64 }; /* the newest entries are kept */
 
 struct krc_lineage {
     struct krc_ownership {
         char sink[KRC_SINK_ID + 1];
         int64_t from;
-    } ownerships[KRC_LINEAGE_MOST];
+    } ownerships[KRC_LINEAGE_MAX];
     int count;
     bool is_cut; /* older entries were dropped, or somebody committed without a lineage */
 };

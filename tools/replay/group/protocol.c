@@ -12,7 +12,7 @@ static int recover(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(krc_committer_store_cluster(&run->committer, error));
     KRC_TRY(krc_pending_prepare(run, error));
     if (run->output.single_group[0] != '\0')
-        KRC_TRY(krc_found_group(run, error));
+        KRC_TRY(krc_convert_output_to_group(run, error));
     KRC_TRY(krc_predecessor_remove(run, error));
     return krc_unanswered_resolve_all(run, error);
 }

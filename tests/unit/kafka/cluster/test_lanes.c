@@ -68,9 +68,9 @@ static int64_t run_to(int64_t records)
 
 static void fill_lanes(void)
 {
-    for (int i = 0; i < 100 * TRIP_MS && most_in_flight < KRC_LANES_MOST; i++)
+    for (int i = 0; i < 100 * TRIP_MS && most_in_flight < KRC_LANES_MAX; i++)
         step();
-    ck_assert_int_eq(in_flight(), KRC_LANES_MOST);
+    ck_assert_int_eq(in_flight(), KRC_LANES_MAX);
 }
 
 /* One response has 14 batches at most, so one lane would need 26 round trips after the start. */
@@ -78,7 +78,7 @@ START_TEST(they_save_round_trips)
 {
     start(PARTS);
     ck_assert_int_le(run_to(PARTS * END), 19);
-    ck_assert_int_eq(most_in_flight, KRC_LANES_MOST);
+    ck_assert_int_eq(most_in_flight, KRC_LANES_MAX);
     ck_assert_int_eq(world.next_session_id - world.nodes[1].session.id, 1);
     ck_assert_int_eq(sim.connect_count, 2);
 }

@@ -147,7 +147,7 @@ START_TEST(searches_that_find_nothing_are_spaced_out)
     sim_run(1000);
     for (int i = 10000; i-- > 0;)
         ck_assert_int_eq(krc_fetch_open(&fetch, &sim.cluster.fetching, topic, i, NULL, NULL), 0);
-    krc_node_approach(krc_node_find(&sim.cluster.nodes, 2));
+    krc_node_open_fetch_conn(krc_node_find(&sim.cluster.nodes, 2));
     sim_run(1000);
     ck_assert_int_eq(krc_fetching_tick(&sim.cluster.fetching), INT64_MAX); /* idle: no timer */
     for (int i = 0; i < 100; i++)

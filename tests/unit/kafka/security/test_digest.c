@@ -15,7 +15,7 @@ static struct krc_bytes text(const char *s)
 
 static const char *hex(const uint8_t *bytes, size_t len)
 {
-    static char out[2 * KRC_DIGEST_MOST + 1];
+    static char out[2 * KRC_DIGEST_MAX + 1];
     for (size_t i = 0; i < len; i++)
         sprintf(out + 2 * i, "%02x", bytes[i]);
     return out;
@@ -23,7 +23,7 @@ static const char *hex(const uint8_t *bytes, size_t len)
 
 START_TEST(digests)
 {
-    uint8_t out[KRC_DIGEST_MOST];
+    uint8_t out[KRC_DIGEST_MAX];
     ck_assert_int_eq(krc_digest(KRC_SHA256, text("abc"), out, NULL), KRC_OK);
     ck_assert_str_eq(hex(out, krc_digest_size(KRC_SHA256)),
                      "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
@@ -36,7 +36,7 @@ END_TEST
 
 START_TEST(hmacs)
 {
-    uint8_t out[KRC_DIGEST_MOST], key[20];
+    uint8_t out[KRC_DIGEST_MAX], key[20];
     memset(key, 0x0b, sizeof key);
     ck_assert_int_eq(
         krc_hmac(KRC_SHA256, (struct krc_bytes){key, sizeof key}, text("Hi There"), out, NULL),
@@ -54,7 +54,7 @@ END_TEST
 
 START_TEST(derived_keys)
 {
-    uint8_t out[KRC_DIGEST_MOST];
+    uint8_t out[KRC_DIGEST_MAX];
     ck_assert_int_eq(krc_pbkdf2(KRC_SHA256, text("passwd"), text("salt"), 1, out, NULL), KRC_OK);
     ck_assert_str_eq(hex(out, 32),
                      "55ac046e56e3089fec1691c22544b605f94185216dde0465e68b9d57c20dacbc");

@@ -63,12 +63,12 @@ END_TEST
 
 START_TEST(the_oldest_ownerships_are_dropped)
 {
-    char text[KRC_LINEAGE_MOST * 40];
+    char text[KRC_LINEAGE_MAX * 40];
     read_text("");
-    for (int i = 0; i < KRC_LINEAGE_MOST + 3; i++)
+    for (int i = 0; i < KRC_LINEAGE_MAX + 3; i++)
         krc_lineage_add(&lineage, i % 2 == 0 ? A : B, 10 * i);
     ck_assert(lineage.is_cut);
-    ck_assert_int_eq(lineage.count, KRC_LINEAGE_MOST);
+    ck_assert_int_eq(lineage.count, KRC_LINEAGE_MAX);
     ck_assert_int_eq(lineage.ownerships[0].from, 30);
     char *written = krc_lineage_write(&lineage);
     snprintf(text, sizeof text, "%s", written);
@@ -76,7 +76,7 @@ START_TEST(the_oldest_ownerships_are_dropped)
     ck_assert_uint_lt(strlen(text), 4096); /* offset.metadata.max.bytes */
     read_text(text);
     ck_assert(lineage.is_cut);
-    ck_assert_int_eq(lineage.count, KRC_LINEAGE_MOST);
+    ck_assert_int_eq(lineage.count, KRC_LINEAGE_MAX);
 }
 END_TEST
 

@@ -131,7 +131,7 @@ int krc_cells_next(struct krc_cells *c, krc_error *error)
     for (size_t i = 0;; c->p++) {
         KRC_TRY(read_cell(c, &cell, error));
         bool is_empty = c->text.len == cell.at + 1;
-        if (i < KRC_CELLS_MOST) {
+        if (i < KRC_CELLS_MAX) {
             c->list[i] = cell;
             c->count = is_empty ? c->count : i + 1;
             i += !is_empty || cell.is_quoted || c->separator != ' ';

@@ -6,7 +6,7 @@
 
 #include "base/buffer.h"
 
-enum { KRC_CELLS_MOST = 64 };
+enum { KRC_CELLS_MAX = 64 };
 
 struct krc_cell {
     size_t at; /* in `text` */
@@ -23,7 +23,7 @@ struct krc_cells {
 
     /* The current row: */
     struct krc_buffer text; /* each cell ends with a NUL */
-    struct krc_cell list[KRC_CELLS_MOST];
+    struct krc_cell list[KRC_CELLS_MAX];
     size_t count;      /* without empty cells at the end */
     const char *fault; /* why the row cannot be split; NULL: it can */
     struct krc_cell fault_at;

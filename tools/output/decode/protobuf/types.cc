@@ -67,7 +67,7 @@ struct Nesting {
         if (type->kind != KRC_TYPE_RECORD)
             return;
         if (count == 0)
-            type->vacancy = KRC_NO_FIELDS;
+            type->json_fallback_reason = KRC_NO_FIELDS;
         for (const Nesting *at = outer; at != nullptr; at = at->outer)
             if (&at->message == &message)
                 count = 0; /* it is recursive */
