@@ -238,19 +238,23 @@ int krc_value_fraction(krc_config *config, const struct krc_property_row *row, c
     return KRC_OK;
 }
 
-/* Reads a number and its unit, such as "12.5S".  strtod alone would also accept "0x1" and "1e5". */
+/* Reads a number and its unit, such as "12.5S", in any locale. */
 static bool take_unit(const char **text, double *number, char *unit)
 {
-    char *end;
-    size_t digits = strspn(*text, "0123456789.");
-    if (**text == '.')
+    const char *at = *text;
+    double scale = 1;
+    for (*number = 0; *at >= '0' && *at <= '9'; at++)
+        *number = *number * 10 + (*at - '0');
+    if (at == *text)
         return false;
-    *number = strtod(*text, &end);
-    if (digits == 0 || end != *text + digits || *end == '\0')
-        return false;
-    *unit = *end;
-    *text = end + 1;
-    return true;
+    if (*at == '.')
+        while (*++at >= '0' && *at <= '9') {
+            scale *= 10;
+            *number += (*at - '0') / scale;
+        }
+    *unit = *at;
+    *text = at + 1;
+    return *unit != '\0';
 }
 
 bool krc_parse_duration(const char *text, int64_t *ms)
