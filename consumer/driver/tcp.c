@@ -364,6 +364,7 @@ static void send_raw(void *arg, const uint8_t *bytes, size_t len)
     memcpy(rest->bytes, bytes + sent, rest->len);
     uv_buf_t buffer = uv_buf_init(rest->bytes, (unsigned)rest->len);
     if (uv_write(&rest->request, (uv_stream_t *)&link->tcp, &buffer, 1, on_written) != 0) {
+        krc_wipe(rest->bytes, rest->len);
         free(rest);
         give_up(link);
     }
