@@ -47,7 +47,7 @@ int krc_openssl_trust(struct krc_tls_context *context, const struct krc_keyfile 
     return rc;
 }
 
-static int use_certificate(SSL_CTX *ssl, const struct krc_identity *ours, const char *name,
+static int use_certificate(SSL_CTX *ssl, const struct krc_key_entry *ours, const char *name,
                            krc_error *error)
 {
     if (openssl.SSL_CTX_use_cert_and_key(ssl, ours->certificate, ours->key,
@@ -73,7 +73,7 @@ static int place_of_type(SSL *ssl, EVP_PKEY *key)
 
 /* Ranks a client identity; lower is better.  Like Java's key manager, it prefers the issuers that
  * the server names, and then follows the server's order of key types. */
-static int rank(SSL *ssl, const struct krc_identity *ours)
+static int rank(SSL *ssl, const struct krc_key_entry *ours)
 {
     enum { OTHER_ISSUER = 1 << 16, UNUSABLE = 1 << 17 };
     int place = place_of_type(ssl, ours->key);
@@ -86,8 +86,8 @@ static int rank(SSL *ssl, const struct krc_identity *ours)
 static int choose_identity(SSL *ssl, void *arg)
 {
     const struct krc_key_store *store = arg;
-    const struct krc_identity *best = NULL;
-    for (const struct krc_identity *it = store->identities; it < store->identities + store->count;
+    const struct krc_key_entry *best = NULL;
+    for (const struct krc_key_entry *it = store->identities; it < store->identities + store->count;
          it++)
         if (it->certificate != NULL && (best == NULL || rank(ssl, it) < rank(ssl, best)))
             best = it;

@@ -20,8 +20,8 @@ int krc_store_add_key(struct krc_store_reader *r, EVP_PKEY *key)
         return krc_fail(r->error, KRC_E_TOO_LARGE, "%s has over %d keys", r->file->name,
                         KRC_IDENTITIES_MAX);
     }
-    struct krc_identity *identity = &r->store->identities[r->store->count++];
-    *identity = (struct krc_identity){.key = key, .chain = openssl.OPENSSL_sk_new_null()};
+    struct krc_key_entry *identity = &r->store->identities[r->store->count++];
+    *identity = (struct krc_key_entry){.key = key, .chain = openssl.OPENSSL_sk_new_null()};
     return identity->chain != NULL ? KRC_OK : krc_openssl_nomem(r->error);
 }
 

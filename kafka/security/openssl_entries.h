@@ -9,7 +9,7 @@ enum { KRC_IDENTITIES_MAX = 256 };
 
 struct krc_key_store {
     OPENSSL_STACK *certificates; /* a stack of X509: the certificates to trust */
-    struct krc_identity {
+    struct krc_key_entry {
         EVP_PKEY *key;
         X509 *certificate;
         OPENSSL_STACK *chain; /* a stack of X509: the certificate's issuers */

@@ -136,7 +136,7 @@ static int take_key_entry(struct krc_store_reader *r, struct input *in)
     struct krc_bytes blob = take(in, take_number(in, 4));
     int rc = r->key_password != NULL ? take_key(r, blob) : 0;
     KRC_TRY(rc);
-    struct krc_identity *identity = rc == 1 ? &r->store->identities[r->store->count - 1] : NULL;
+    struct krc_key_entry *identity = rc == 1 ? &r->store->identities[r->store->count - 1] : NULL;
     for (uint32_t i = 0, count = take_number(in, 4); i < count; i++)
         KRC_TRY(take_certificate(r, in,
                                  identity != NULL ? identity->chain

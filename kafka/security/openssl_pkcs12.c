@@ -166,7 +166,7 @@ static int check_mac(struct reading *p, PKCS12 *store)
 
 /* Finds a key's certificate and its issuers.  A store keeps certificates apart from keys, in any
  * order. */
-static int find_chain(const struct krc_store_reader *r, struct krc_identity *identity)
+static int find_chain(const struct krc_store_reader *r, struct krc_key_entry *identity)
 {
     const OPENSSL_STACK *all = r->store->certificates;
     X509 *last = NULL;

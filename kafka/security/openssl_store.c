@@ -35,7 +35,7 @@ static int take_certificates(struct krc_store_reader *r, BIO *pem, OPENSSL_STACK
 
 static int take_identity(struct krc_store_reader *r, BIO *pem)
 {
-    struct krc_identity *identity = r->store->identities;
+    struct krc_key_entry *identity = r->store->identities;
     EVP_PKEY *key = openssl.PEM_read_bio_PrivateKey(pem, NULL, give_password, r->key_password);
     if (key == NULL)
         return r->key_password->was_requested ? krc_store_refuse_password(r, r->key_password)
