@@ -24,9 +24,9 @@ struct read_options {
     bool counts; /* --count, which replaces any other output of records */
     enum krc_json_encoding encoding;
     bool has_short_json; /* -J, as kcat spells it */
-    bool has_start;      /* a flag gives it */
+    bool has_start;      /* a flag sets the start offset */
     bool unbuffered;
-    bool shows_offsets; /* at the end */
+    bool shows_offsets; /* print the offsets when reading ends */
     bool commits, joins;
     bool latest_per_key;
 };
@@ -35,8 +35,10 @@ struct read_options {
 struct read_tally {
     int64_t records;
     uint32_t digest;
-    int64_t newest_ms; /* while the reading watches for late records */
-    int64_t filtered;  /* since its present account began */
+    /* The highest timestamp so far; updated only while `watches_for_late` is set. */
+    int64_t newest_ms;
+    /* Records dropped by the filter since the partition's current account began. */
+    int64_t filtered;
     struct read_latest latest;
 };
 
@@ -46,7 +48,7 @@ struct reading {
     struct krc_selection *selection; /* NULL: all records */
     krc_text *out;                   /* not yet written to stdout */
     struct krc_replay_partition *parts;
-    struct krc_partition_map indexes; /* of `parts` */
+    struct krc_partition_map indexes; /* partition -> its index in `parts` */
     struct cmd_account *ended;        /* of histories that have ended, and revoked partitions */
     size_t ended_count;
     struct read_tally *tallies; /* one for each of `parts` */

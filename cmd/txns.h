@@ -11,8 +11,8 @@
 
 struct txns_rows {
     bool json, all;
-    bool is_cluster;   /* the partitions are a cluster's */
-    bool asks_cluster; /* or a cluster names the coordinators */
+    bool is_cluster;   /* the partitions are read from a cluster */
+    bool asks_cluster; /* a cluster is available, so the coordinators are shown */
     int64_t now_ms;
     struct cmd_table partitions, transactions;
 };

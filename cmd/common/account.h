@@ -9,7 +9,7 @@
 /* Which messages the user wants. */
 struct cmd_messages {
     bool quiet;          /* print neither notes nor the table of accounts */
-    bool verbose;        /* where each partition ends, too */
+    bool verbose;        /* also print where each partition ends */
     bool account_json;   /* the account as the last line of stderr */
     bool shows_filtered; /* a filter is set, so accounts show the filtered records */
 };
@@ -19,7 +19,7 @@ struct cmd_account {
     int32_t partition;
     struct krc_account account;
     int64_t undecided;
-    int64_t filtered; /* of the delivered records */
+    int64_t filtered; /* how many of the delivered records the filter has dropped */
 };
 
 /*

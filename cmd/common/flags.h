@@ -21,7 +21,7 @@ typedef int cmd_flag_fn(void *target, const struct cmd_flag *flag, const char *t
 enum cmd_repeat {
     CMD_REPEAT_SETS,    /* the setter gets each value: it adds them up, or the last one wins */
     CMD_REPEAT_WARNS,   /* the last one wins, with a warning */
-    CMD_REPEAT_REFUSED, /* it names a group, a cluster, a store or an output */
+    CMD_REPEAT_REFUSED, /* an error; for flags that name a group, a cluster, a store or an output */
     CMD_REPEAT_BY_NAME, /* the value is NAME=VALUE, and counts as the flag with that `property` */
 };
 
@@ -52,14 +52,14 @@ struct cmd_flag {
      * They accept it for compatibility, and say that it has no effect.
      */
     const char *only_in, *not_in;
-    bool narrows;       /* it selects a part, so ignoring it changes the result... */
-    const char *widest; /* ...except with these values, "a|b" */
+    bool narrows;       /* the flag selects a subset, so ignoring it changes the result */
+    const char *widest; /* the values, as "a|b", with which the flag does not narrow anything */
 };
 
 /* Flags of one target, under a heading of --help. */
 struct cmd_section {
     const char *title;            /* NULL: the flags continue the previous section */
-    const struct cmd_flag *flags; /* end with an empty one */
+    const struct cmd_flag *flags; /* the list ends with an empty entry */
     size_t at;                    /* offsetof their target in the arguments of the command */
 };
 

@@ -5,7 +5,7 @@
 struct cmd_left_out {
     char names[300]; /* "a, b" */
     char last[256];
-    int more; /* topics that do not fit */
+    int more; /* how many more topics did not fit into `names` */
 };
 
 /* Adds a topic; its partitions come one after another. */

@@ -11,7 +11,7 @@
 struct cmd_matches {
     krc_wants_fn *wants;
     struct cmd_source *source;
-    bool *found; /* for each -t; free it */
+    bool *found; /* for each -t, whether it has matched; the caller frees the array */
 };
 
 /*

@@ -7,7 +7,7 @@
 
 /* Where the topics were looked for. */
 struct cmd_known {
-    const char *has_no;             /* "the cluster has no" */
+    const char *has_no;             /* how the message begins, such as "the cluster has no" */
     const krc *handle;              /* has the known partitions; if NULL, `list` has them */
     const krc_committed_list *list; /* the partitions that have committed offsets */
 };

@@ -14,10 +14,11 @@ struct cmd_topic;
 
 struct cmd_selection {
     struct cmd_topic *topics;
-    size_t count;                    /* 0: every topic */
-    struct krc_partition_map chains; /* the first topic of each name, and the first regex */
-    const char *partitions;          /* NULL: every partition */
-    char why[400];                   /* what is wrong with a regular expression */
+    size_t count; /* 0: every topic */
+    /* The index in `topics` of the first entry with each name, and of the first regex. */
+    struct krc_partition_map chains;
+    const char *partitions; /* NULL: every partition */
+    char why[400];          /* what is wrong with a regular expression */
 };
 
 /* Both return NULL, or what is wrong.  The texts must outlive the selection. */

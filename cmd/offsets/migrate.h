@@ -10,13 +10,14 @@
 struct migrate_place {
     const char *store;
     struct cmd_source source; /* the logs */
-    const char *servers;      /* the cluster that has them; NULL: directories, or none */
+    /* The cluster that has the logs; NULL: they are in directories, or there are no logs. */
+    const char *servers;
     krc_admin *admin;
 };
 
 struct migrate {
     struct migrate_place from, to;
-    const char **groups; /* of -g, each once */
+    const char **groups; /* the values of -g, without duplicates */
     size_t group_count;
     bool all_groups;
     const char *to_group, *undo;
@@ -28,7 +29,8 @@ struct migrate {
     bool json, execute, force, dry_run;
 };
 
-/* Flags of a struct migrate, for krc compare, too: the target's names, and what is not compared. */
+/* The flags for the names in the target, and for the fields that are not compared.  They fill a
+ * struct migrate; krc compare uses them too. */
 extern const struct cmd_flag migrate_name_flags[], migrate_ignore_flags[];
 extern const struct cmd_flag migrate_search_flags[];
 extern const struct cmd_flag migrate_copy_flags[]; /* of a target's cmd_source that is only read */

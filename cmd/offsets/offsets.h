@@ -45,7 +45,7 @@ struct offsets_options {
     size_t group_count;
     bool all_groups;
     const char *file;         /* of import or lag; "-": standard input */
-    const char *where;        /* of at; NULL: all offsets */
+    const char *where;        /* the operand of `krc offsets at`; NULL: all offsets */
     struct cmd_source source; /* the logs; has_servers: -b, or a properties file */
     bool json, execute, dry_run, exact;
     enum offsets_target target;
@@ -76,7 +76,7 @@ int offsets_open(const struct offsets_options *options, krc_admin **admin,
 struct offsets_rows {
     krc_committed_list *list;
     krc_group_list *groups;  /* for a store: only those left out, with the reason */
-    krc_committed_list *all; /* also those that are not selected */
+    krc_committed_list *all; /* like `list`, but including the offsets that are not selected */
 };
 
 /*

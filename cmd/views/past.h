@@ -11,7 +11,7 @@ enum { PAST_ENTRIES = 100, PAST_LANES = 24, PAST_BINS = 160, PAST_SAMPLES = 512 
 enum { FATE_DELIVERED, FATE_ABORTED, FATE_CONTROL, FATE_ABSENT, FATE_LOST, FATE_SKIPPED, FATES };
 
 struct past_entry {
-    double rank;            /* the highest ones are kept */
+    double rank;            /* the entries with the highest rank are kept */
     struct view_text owner; /* a group, or a transactional id */
     struct view_text partition;
     union {
@@ -46,7 +46,8 @@ struct past {
     bool has_times;
     int64_t first_ms, last_ms; /* of the time line */
     int shift;
-    struct past_lane lanes[PAST_LANES + 1]; /* the last one has all others */
+    /* The last lane sums up all that have no lane of their own. */
+    struct past_lane lanes[PAST_LANES + 1];
     size_t lane_count;
 
     struct past_list open, accounts, resets;

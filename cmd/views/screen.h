@@ -8,12 +8,12 @@
 
 struct screen {
     int width, height; /* height 0: print all rows, and no keys */
-    bool may_widen;    /* rather than truncate names */
+    bool may_widen;    /* exceed `width` rather than truncate names */
     bool has_colour, has_utf8;
     const char *title;
     const struct snapshot *snapshot; /* NULL: none yet */
-    int64_t stale_s;                 /* its age; 0: it is fresh */
-    const char *problem;             /* why there is no newer one; NULL: not known */
+    int64_t stale_s;                 /* the snapshot's age; 0: it is fresh */
+    const char *problem;             /* why there is no newer snapshot; NULL: unknown */
 
     enum view_kind kind;
     enum view_order order;

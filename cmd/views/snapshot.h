@@ -1,7 +1,7 @@
 /*
  * What krc watch and krc report show: partitions with the positions of their groups, at one moment.
- * Nothing here does I/O.  A number below 0 is not known.  Numbers that are summed are doubles,
- * because sums of foreign offsets could overflow.
+ * Nothing here does I/O.  A negative number means "unknown".  Numbers that are summed are doubles,
+ * because offsets come from outside krc, and may be so large that their sum overflows an int64_t.
  */
 #ifndef KRC_CMD_VIEWS_SNAPSHOT_H
 #define KRC_CMD_VIEWS_SNAPSHOT_H
@@ -11,13 +11,13 @@
 /* The parts of a bar, from the log start to the log end. */
 enum view_part { PART_COMMITTED, PART_LAG, PART_NO_GROUP, PART_UNDECIDED, PARTS };
 
-/* From good to bad: a sum has the worst one of its rows. */
+/* Ordered from good to bad.  A sum of rows has the worst of their states. */
 enum view_state {
     STATE_NONE,
     STATE_CAUGHT_UP,
     STATE_KEEPS_UP,
     STATE_CATCHING_UP,
-    STATE_BEHIND, /* it is too early to say more */
+    STATE_BEHIND, /* there is lag, and it is too early to tell its trend */
     STATE_NEVER,
     STATE_STALLED,
     STATE_NO_LOG,
@@ -34,12 +34,13 @@ struct view_mark {
 struct view_row {
     const char *group, *topic; /* NULL: none, or several */
     int32_t partition;
-    int64_t start, committed, stable, end; /* of a sum: only whether `end` is known */
-    struct view_mark older, newer;         /* rates are measured from the older one */
-    int64_t lag_since_ms;                  /* when the row last had no lag, or was first seen */
-    size_t count;                          /* of rows in it */
+    /* offsets; in a sum of rows, they only tell whether `end` is known. */
+    int64_t start, committed, stable, end;
+    struct view_mark older, newer; /* rates are measured from the older one */
+    int64_t lag_since_ms;          /* when the row last had no lag, or was first seen */
+    size_t count;                  /* how many rows this row sums up */
     double parts[PARTS], lag;
-    bool is_upper_bound; /* the lag */
+    bool is_upper_bound; /* the true lag may be less than `lag` */
     double in, out;      /* offsets per second */
     double catch_up_s;
     enum view_state state;
@@ -59,11 +60,11 @@ struct snapshot {
     struct view_rows rows[VIEW_KINDS]; /* sorted by name */
     struct view_rows logs;             /* each partition once: slowest group, worst state */
     double lag, undecided;             /* totals */
-    bool is_upper_bound;               /* the total of lag */
+    bool is_upper_bound;               /* the true total may be less than `lag` */
     bool has_log;                      /* a cluster or directories were named */
     bool is_incomplete;                /* a note says why */
-    char notes[SNAPSHOT_NOTES][400];   /* the first ones */
-    size_t note_count;                 /* all */
+    char notes[SNAPSHOT_NOTES][400];   /* only the first notes are kept */
+    size_t note_count;                 /* also counts the notes that were not kept */
     krc_committed_list *names;         /* owns the texts of the rows */
 };
 
