@@ -19,7 +19,7 @@ struct krc_committed_list {
     void *tree;            /* the unsorted rows (tsearch) */
     char *left_out;        /* first topic with an invalid name; NULL: none */
     bool is_of_all_groups; /* it covers all groups that a cluster has listed */
-    char *text;            /* of krc_committed_to_text */
+    char *text;            /* the result of krc_committed_to_text */
 };
 
 /* The order of lists: by group, topic and partition. */

@@ -22,7 +22,7 @@ struct krc_admin {
     uint64_t id;        /* random; plans know their handle by it, because addresses are reused */
     krc_config *config; /* for the consumers: it has no store, and its notes come here */
     char *store;        /* NULL: none */
-    enum krc_isolation isolation; /* that the application has configured */
+    enum krc_isolation isolation; /* the level that the application has configured */
     /* The consumer for `isolation` is opened at once, the other on demand. */
     krc *logs[KRC_ISOLATIONS];
 

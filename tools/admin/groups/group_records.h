@@ -62,7 +62,7 @@ struct krc_classic_member {
 };
 struct krc_classic_group {
     struct krc_bytes protocol_type; /* "consumer", "connect", ... */
-    struct krc_bytes protocol;      /* of consumers the assignor; data NULL: none */
+    struct krc_bytes protocol;      /* in a group of consumers, the assignor; data NULL: none */
     struct krc_classic_member *members;
     int32_t member_count;
 };

@@ -13,13 +13,15 @@ struct krc_planned {
     struct krc_change change; /* first, because the plan is searched for changes */
     const char *metadata;
     int32_t leader_epoch;
-    struct krc_uuid offset_id; /* of the topic that offset and epoch belong to, */
-    struct krc_uuid topic_id;  /* and of the log that it was planned for; all zero: not known */
+    /* The id of the topic that the offset and the epoch belong to; all zero: unknown. */
+    struct krc_uuid offset_id;
+    /* The topic id of the log that the change was planned for; all zero: unknown. */
+    struct krc_uuid topic_id;
 };
 
 /* Each function may be NULL. */
 struct krc_plan_kind {
-    const char *reason; /* of the resets that a store records */
+    const char *reason; /* what a store records as the reason for the resets */
     /* Before the commit: may change statuses, and fills `before` and `replaces`. */
     int (*prepare)(krc_admin *admin, krc_plan *plan, struct krc_committed_place *how,
                    krc_error *error);
@@ -32,14 +34,15 @@ struct krc_plan_kind {
 struct krc_plan {
     const struct krc_plan_kind *kind;
     uint64_t admin_id;
-    void *state; /* of its kind */
+    void *state; /* private to `kind` */
     krc_committed_list *old_offsets;
     krc_group_list *groups;
-    struct krc_replaced_lists *replaced; /* earlier ones, which the caller may still use */
-    struct krc_arena arena;              /* has the texts */
-    size_t sorted;                       /* this many leading changes are sorted */
-    void *tree;                          /* the unsorted changes (tsearch) */
-    bool lacks_groups;                   /* the brokers may have hidden some */
+    /* Earlier values of `old_offsets` and `groups`, which the caller may still use. */
+    struct krc_replaced_lists *replaced;
+    struct krc_arena arena; /* has the texts */
+    size_t sorted;          /* this many leading changes are sorted */
+    void *tree;             /* the unsorted changes (tsearch) */
+    bool lacks_groups;      /* the brokers may have hidden some groups */
     size_t count;
     struct krc_planned list[];
 };

@@ -11,7 +11,7 @@ struct krc_committed_place {
     const krc *source; /* the log of these offsets, with its topics loaded; NULL: none */
     bool replaces;     /* move the whole groups to the source's cluster */
     const krc_committed_list *before; /* the rows that the list was made from; NULL: no check */
-    const char *reason;               /* of resets */
+    const char *reason;               /* what the store records as the reason for the resets */
     int64_t now_ms;
     const krc_config *config; /* for its interrupt and note functions; NULL: none */
 };

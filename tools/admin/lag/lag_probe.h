@@ -6,7 +6,8 @@
 
 #include <krc-admin.h>
 
-/* What measurements have seen at the ends of logs, so that the next ones need not read it again. */
+/* A cache of what was read at the ends of logs, so that later measurements need not read it
+ * again. */
 typedef struct krc_log_tails krc_log_tails;
 
 krc_log_tails *krc_log_tails_new(void); /* NULL: out of memory */

@@ -8,7 +8,7 @@
 
 struct krc_transaction_list {
     krc_committed_list *partitions;            /* owns the names of topics */
-    struct krc_transaction_summary *summaries; /* one for each of them */
+    struct krc_transaction_summary *summaries; /* one for each entry of `partitions` */
     krc_transactional_ids *ids;
     struct krc_transaction *rows;
     size_t count;

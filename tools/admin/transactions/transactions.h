@@ -50,8 +50,8 @@ struct krc_open_transactions {
     struct krc_transaction *list; /* in the order of their start; see krc_open_transactions_free */
     size_t count;
     struct krc_transaction_summary summary;
-    krc_error error; /* code KRC_OK, or why they are not known */
-    bool is_denied;  /* that is because we have no right to read the topic */
+    krc_error error; /* why the transactions are unknown; code KRC_OK: they are known */
+    bool is_denied;  /* `error` is due to a missing permission to read the topic */
 };
 
 /*

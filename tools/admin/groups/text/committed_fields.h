@@ -59,13 +59,14 @@ typedef int krc_mention_fn(void *arg, const struct krc_mention *mention, krc_err
 struct krc_offsets_file {
     struct krc_bytes text;
     krc_committed_list *list;
-    const char *group; /* the one that the caller has named; NULL: none */
+    const char *group; /* the group that the caller has named; NULL: none */
     char *named;       /* group in the text that is renamed to `group`; NULL: none yet */
     bool has_group;    /* the text has `group`, so its other groups are skipped, not renamed */
     enum {
         KRC_GROUPS_NEEDED,
-        KRC_GROUPS_UNUSED, /* so a doubt about them is no error */
-        KRC_GROUPS_UNKNOWN /* unused, and there was a doubt: a partition may have several rows */
+        KRC_GROUPS_UNUSED, /* the caller ignores groups, so an ambiguous group is not an error */
+        /* As UNUSED, and a group was ambiguous: a partition may have several rows. */
+        KRC_GROUPS_UNKNOWN
     } groups;
     size_t mentions;           /* so far */
     krc_mention_fn *mentioned; /* NULL: none */
