@@ -11,10 +11,10 @@ struct krc_archives {
     const krc_config *config;
     struct krc_manifest_scope scope;
     struct krc_manifest **manifests;
-    const char **others; /* the local paths that have something else */
+    const char **others; /* the local paths that are not read through a manifest */
     size_t count, other_count;
 
-    struct krc_storage **annexes;       /* the places of moved files */
+    struct krc_storage **annexes;       /* the places to which archived files were moved */
     struct krc_manifest_file **by_name; /* sorted by the last part of their names */
     size_t annex_count, file_count;
 };

@@ -35,7 +35,8 @@ struct krc_commit_object {
     struct krc_journal_origin origin;
     struct krc_summary summary;
     const struct krc_strbuf *settings; /* the writer's, of which each commit gets a copy; or NULL */
-    struct krc_strbuf files, state;    /* the items of a JSON array; the members of an object */
+    /* JSON text: the items of the array of files, and the members of the state object. */
+    struct krc_strbuf files, state;
     struct krc_buffer content; /* of the file that it carries (archive/carried.h); empty: none */
 };
 

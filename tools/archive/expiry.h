@@ -11,8 +11,10 @@
 #define KRC_EXPIRY "_krc/expired/"
 
 struct krc_expired_range {
-    int64_t from, to; /* the files that begin here have expired */
-    int64_t reach;    /* where their offsets end; beyond `to` if files by time overlap */
+    int64_t from, to; /* files whose first offset is in this range have expired */
+    /* Where the offsets of the expired files end; beyond `to` if files in directories by time
+     * overlap. */
+    int64_t reach;
 };
 
 /* Disjoint ranges in ascending order.  All zero: empty. */

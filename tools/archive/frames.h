@@ -13,7 +13,7 @@ enum { KRC_LABEL_START_BYTES = 8, KRC_LABEL_BYTES = 20 };
 
 struct krc_frame_label {
     int64_t plain_at; /* where the frame's content is in the decompressed segment */
-    int64_t bytes;    /* of the frame, which follows */
+    int64_t bytes;    /* the size of the frame that follows the label */
 };
 
 static inline void krc_put_label(uint8_t to[KRC_LABEL_BYTES], struct krc_frame_label label)

@@ -73,10 +73,11 @@ enum krc_identity krc_identity_after_anchor(const struct krc_anchor *anchor,
 
 /* What a comparison of saved records with the log has found, offset by offset. */
 struct krc_record_evidence {
-    bool is_shorter;          /* the log ends before the saved offsets do */
-    bool differs;             /* the log has a record that was not saved at that offset */
-    int64_t equal_records;    /* that both have */
-    int64_t removed_records;  /* saved records before the last equal one that the log lacks */
+    bool is_shorter;       /* the log ends before the saved offsets do */
+    bool differs;          /* the log has a record that was not saved at that offset */
+    int64_t equal_records; /* how many records are equal in the archive and the log */
+    /* How many saved records the log lacks although it has a later record, as after compaction. */
+    int64_t removed_records;
     bool lacks_last;          /* the log lacks the last saved record */
     bool is_compacted;        /* the topic is known to be compacted */
     bool has_other_producers; /* equal records have other producer ids, as after a restore */
@@ -92,12 +93,16 @@ struct krc_file_evidence {
     enum {
         KRC_BYTES_UNCHECKED, /* no checksum is saved, or the log has only a part of the offsets */
         KRC_BYTES_EQUAL,
-        KRC_BYTES_DIFFER,   /* perhaps only because of zstd's version, the cleaner, or a marker */
-        KRC_BATCHES_DIFFER, /* only a move to another cluster does that to the same records */
+        KRC_BYTES_DIFFER, /* perhaps only because of zstd's version, the cleaner, or a marker */
+        /* With the same records, this happens only after a move to another cluster. */
+        KRC_BATCHES_DIFFER,
     } bytes;
-    bool has_other_records;   /* by their number, offsets, timestamps or leader epochs */
-    enum krc_identity anchor; /* by the last saved batch, if that is not before the file */
-    bool contains_anchor;     /* that batch was in the file */
+    /* The records differ in their number, offsets, timestamps or leader epochs. */
+    bool has_other_records;
+    /* The result of comparing the last saved batch with the log, unless that batch precedes the
+     * file. */
+    enum krc_identity anchor;
+    bool contains_anchor; /* the last saved batch was in the lost file */
 };
 
 enum krc_identity krc_identity_by_file(const struct krc_file_evidence *evidence);
@@ -109,8 +114,8 @@ enum krc_beginning {
     KRC_BEGAN_FIRST,
     KRC_BEGAN_BY_TRUNCATION,
     KRC_BEGAN_BY_RECREATION,
-    KRC_BEGAN_AS_FULL_COPY, /* of the same log, so offsets keep their meaning */
-    KRC_BEGAN_AS_REPAIR,    /* a copy of the same topic after a loss; its records may be others */
+    KRC_BEGAN_AS_FULL_COPY, /* the same log is saved again, so offsets keep their meaning */
+    KRC_BEGAN_AS_REPAIR,    /* the same topic is saved again after a loss; its records may differ */
     KRC_BEGAN_UNKNOWN,      /* a topic id is missing */
 };
 

@@ -15,12 +15,14 @@
 struct krc_lock_note {
     enum {
         KRC_LOCK_NOTE_NO_LOCK,
-        KRC_LOCK_NOTE_SILENT,  /* the lock is of an earlier release, or damaged */
-        KRC_LOCK_NOTE_RUNNING, /* or killed: files may have more than is committed */
-        KRC_LOCK_NOTE_ENDED,   /* all that was written is committed */
+        /* The lock file has no note: it is from an earlier release, or damaged. */
+        KRC_LOCK_NOTE_SILENT,
+        /* The replay is running or was killed, so files may have uncommitted bytes. */
+        KRC_LOCK_NOTE_RUNNING,
+        KRC_LOCK_NOTE_ENDED, /* all that was written is committed */
     } state;
     struct krc_file_id newest; /* the file that a commit has last extended; topic "": none */
-    int64_t length;            /* of that file */
+    int64_t length;            /* the committed length of `newest` */
     /* The paths of the store and of the directory, if the store is kept elsewhere; else "". */
     char store[PATH_MAX], directory[PATH_MAX];
 };

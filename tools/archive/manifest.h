@@ -59,14 +59,14 @@ enum krc_file_state {
     KRC_ARCHIVED_SHORT,   /* it has fewer bytes than were committed */
 
     /* A *stand-in* is a row for all files of a span.  It has the name of their last commit. */
-    KRC_ARCHIVED_SKIPPED,  /* they are outside the scope */
-    KRC_ARCHIVED_UNLISTED, /* their commits are gone */
+    KRC_ARCHIVED_SKIPPED,  /* a stand-in for files outside the scope */
+    KRC_ARCHIVED_UNLISTED, /* a stand-in for files whose commits are gone */
 };
 
 struct krc_manifest_file {
     struct krc_stored_file row;
     struct krc_manifest *manifest;
-    struct krc_file_span span; /* its commit is 0 in a store */
+    struct krc_file_span span; /* its commit number is 0 if the manifest comes from a store */
     enum krc_file_state state;
     const char *path; /* for people: a location and a name */
 
@@ -75,9 +75,10 @@ struct krc_manifest_file {
     const char *name;
     int64_t size;
 
-    bool is_doomed;              /* a prune has chosen it */
-    bool is_selected;            /* by the paths that were given (archive/archives.h) */
-    atomic_int proven_stretches; /* from its start (archive/reading/checked.h) */
+    bool is_doomed;   /* a prune has chosen to delete the file */
+    bool is_selected; /* by the paths that were given (archive/archives.h) */
+    /* How many leading stretches have matched their checksums (archive/reading/checked.h). */
+    atomic_int proven_stretches;
 };
 
 /* Why an existing file is not read. */
@@ -89,11 +90,13 @@ struct krc_manifest_history {
     int32_t partition, number;
     enum krc_history_cause cause;
     bool is_newest;
-    enum krc_stored_policy policy; /* by what a broker has told the replay */
-    bool is_named; /* by a path: that of one of its files, or of its directory of segments */
+    /* The topic's cleanup.policy, as a broker has reported it to the replay. */
+    enum krc_stored_policy policy;
+    bool is_named; /* a given path names one of the history's files, or its directory of segments */
     struct krc_uuid topic_id;
-    struct krc_account account; /* of a group's member: its last stretch */
-    int32_t leader_epoch;       /* at the end of the account; -1: unknown */
+    /* For a group member, it covers only the last range that the member has read. */
+    struct krc_account account;
+    int32_t leader_epoch; /* at the end of the account; -1: unknown */
     bool has_anchor;
     struct krc_anchor anchor; /* the last batch that a backup has seen of the log */
 
@@ -108,10 +111,13 @@ struct krc_manifest_history {
     size_t file_count;
     struct krc_expired expired;
     struct krc_journal_origin journal;
-    int64_t published_commit; /* the newest of that journal */
-    const char *unreadable;   /* the deferred damage; NULL: the history is readable */
-    const char *stray;   /* a file that only a later state of the replay explains; NULL: none */
-    bool is_read_as_log; /* it has only strays, and their directory is among the other paths */
+    int64_t published_commit; /* the journal's newest commit whose files are all published */
+    /* Describes the damage that `defers_damage` has put off; NULL: the history is readable. */
+    const char *unreadable;
+    const char *stray; /* a file whose commit the manifest lacks; NULL: none */
+    /* The manifest lists none of the history's files, so their directory is read as a log
+     * directory. */
+    bool is_read_as_log;
     struct {
         const char *first;
         size_t count;
@@ -124,7 +130,7 @@ struct krc_archive_settings {
     bool has_segments, has_lines;
     bool is_base64, is_decoded, is_filtered, is_by_time;
     bool is_committed; /* it was read in read_committed */
-    bool is_shared;    /* by the members of a group */
+    bool is_shared;    /* the members of a group write to the archive together */
     bool is_compressed;
     bool is_backup; /* krc_run_backup has begun it */
 };
@@ -136,13 +142,13 @@ struct krc_manifest {
         KRC_FROM_NAMES, /* a store without a list of files (archive/unlisted.h) */
         KRC_FROM_JOURNAL,
     } origin;
-    const char *path; /* of that store or journal */
+    const char *path; /* the store or the journal that the manifest was loaded from */
     struct krc_archive_settings settings;
     struct krc_manifest_history *histories; /* by topic, partition and number */
     struct krc_manifest_file *files;        /* by history and first offset */
     size_t history_count, file_count;
     bool is_own_store; /* it is from the directory's krc.db, and no file contradicts it */
-    bool is_whole;     /* a path names all of it */
+    bool is_whole;     /* a given path names the whole archive */
     struct krc_manifest_scope scope; /* its selection is valid only while it is loaded */
     int64_t expiry;                  /* the number of the expiry record */
     /*

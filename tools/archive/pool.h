@@ -38,7 +38,7 @@ bool krc_pool_is_done(struct krc_pool *pool, struct krc_errand *errand);
 int krc_pool_run(struct krc_pool *pool, int (*run)(void *arg, krc_error *error), void *arg,
                  krc_error *error) KRC_MUST_USE;
 
-/* Waits until all errands together weigh no more than this. */
+/* Waits until the total `weight` of the unfinished errands is within this limit. */
 void krc_pool_throttle(struct krc_pool *pool, int64_t weight);
 void krc_pool_sleep(int ms);
 

@@ -28,7 +28,7 @@ enum { KRC_SPOOL_BLOCK = 16 << 10 };
 struct krc_spool {
     struct krc_scratch *scratch;
     uint32_t first, last, blocks;
-    struct krc_buffer tail; /* what follows those full blocks */
+    struct krc_buffer tail; /* the bytes after the last full block */
 };
 
 static inline int64_t krc_spool_length(const struct krc_spool *spool)

@@ -56,8 +56,8 @@ struct krc_storage {
     /* Set by the owner: `stage` may hold back a file of up to this many bytes; see `take_held`. */
     int64_t held_max;
     struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
-    int connections;            /* how many requests they make at once */
-    atomic_bool keeps_versions; /* a removal has only hidden its file */
+    int connections;            /* how many requests the pool makes at once */
+    atomic_bool keeps_versions; /* the bucket is versioned: a removal has only hidden its file */
 };
 
 struct krc_entry {
@@ -98,7 +98,7 @@ struct krc_file {
     struct krc_storage *storage;
     char name[KRC_FILE_NAME_MAX];
     int64_t length;       /* the back end keeps it up to date */
-    int64_t plain_length; /* its owner's: krc_stored_file.plain_bytes */
+    int64_t plain_length; /* set by the file's owner; see krc_stored_file.plain_bytes */
     enum krc_file_mode mode;
     /*
      * Only for KRC_FILE_SHARED.  For `publish`, the file's own receipt.  For `begin`, NULL or the
@@ -113,7 +113,7 @@ enum krc_publication {
     KRC_PUBLISHED,      /* now, or by an earlier call */
     KRC_STAGED_GONE,    /* it has expired, or was published and taken away */
     KRC_STAGED_DAMAGED, /* it never was published, and lacks a part */
-    KRC_NAME_TAKEN,     /* SHARED: by a file that may or may not be this one */
+    KRC_NAME_TAKEN, /* for KRC_FILE_SHARED: a file has the name, and may or may not be this file */
 };
 
 struct krc_storage_ops {

@@ -13,12 +13,13 @@
 
 /* The files that some commits have published in one history. */
 struct krc_file_span {
-    int64_t commits; /* their count; 0: all commits up to `last_commit`, which have no summaries */
-    int64_t last_commit; /* its number */
+    /* How many commits; 0: all commits up to `last_commit`, which have no summaries. */
+    int64_t commits;
+    int64_t last_commit; /* the number of the span's last commit */
     int64_t history, from, to;
     /* 0 and INT64_MAX if the times of a file are unknown; INT64_MAX and 0 without records. */
     int64_t min_time_ms, max_time_ms;
-    int64_t lost; /* the records of files that were given up */
+    int64_t lost; /* how many records were in files that were given up as lost */
 };
 
 /* Ascending.  All zero: empty. */

@@ -14,10 +14,10 @@
 struct krc_surplus {
     const char *name; /* in the listing */
     struct krc_file_id id;
-    int64_t committed; /* bytes before it */
+    int64_t committed; /* how many committed bytes precede the surplus in the file */
     bool has_records;  /* it begins as records of its format do */
     enum {
-        KRC_SURPLUS_OF_CRASH,  /* or of the replay that is running */
+        KRC_SURPLUS_OF_CRASH,  /* left by a crash, or written by the replay that is running */
         KRC_SURPLUS_IN_DOUBT,  /* there is no lock note */
         KRC_SURPLUS_COMMITTED, /* a crash does not explain it */
     } origin;
@@ -28,7 +28,8 @@ struct krc_surplus_search {
     struct krc_storage *storage;
     const struct krc_listing *listing;
     struct krc_lock_note lock_note;
-    struct krc_buffer checkpoint; /* the cleaner's, which a replay to segments writes at its end */
+    /* The log cleaner's checkpoint file, which a replay to segments writes at its end. */
+    struct krc_buffer checkpoint;
 
     struct krc_naming naming;
     bool is_store_behind; /* the store lacks the lock note's commit */

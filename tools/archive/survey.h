@@ -12,7 +12,7 @@
 struct krc_newest_commits {
     struct krc_commit_object *list;
     size_t count;
-    krc_error *damage; /* that a scope has deferred, with its partitions */
+    krc_error *damage; /* the errors that `defers_damage` has put off; each names its partition */
     size_t damage_count;
 };
 void krc_newest_commits_free(struct krc_newest_commits *newest);

@@ -23,7 +23,7 @@ struct krc_pooled_fd {
 struct krc_fd_pool {
     pthread_mutex_t mutex;
     struct krc_pooled_fd *clean, *written; /* open and not held; the last one used comes first */
-    size_t count, limit;                   /* of both lists */
+    size_t count, limit; /* how many files both lists have together, and may have */
 };
 
 /* Takes about half of the descriptors that the process may have. */

@@ -20,10 +20,10 @@ struct krc_frame_reader {
 
     struct krc_codecs *codecs;
     struct krc_buffer packed;
-    size_t file; /* to which the rest belongs */
+    size_t file; /* the file that the fields below describe */
     struct krc_frame_place {
         int64_t at, plain_at;
-    } *places; /* of the labels that were read, and of the next one */
+    } *places; /* where each label read so far is, and the next label */
     size_t count;
     /* The most recently decompressed frame is first.  Cursors look ahead, and then come back. */
     struct krc_plain_frame frames[2];

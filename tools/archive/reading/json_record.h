@@ -13,7 +13,7 @@ struct krc_json_record {
     struct krc_record record; /* offset, timestamp and epoch are -1 if the line has none */
     enum krc_timestamp_type timestamp_type;
     enum { KRC_JSON_OF_KRC, KRC_JSON_OF_KCAT, KRC_JSON_OF_RPK } dialect;
-    bool has_replaced_bytes;   /* rpk has written U+FFFD for some */
+    bool has_replaced_bytes;   /* rpk has replaced some bytes with U+FFFD */
     struct krc_buffer ignored; /* the names of unknown and repeated members, each with a NUL */
     struct krc_json *tree;
     struct krc_buffer decoded, headers;

@@ -24,7 +24,7 @@ struct krc_archived_partition {
     struct krc_extents extents;
     struct krc_offset_range *read; /* as in a history; the other offsets are lost */
     size_t read_count;
-    struct krc_expired expired; /* offsets, up to the reach of those files */
+    struct krc_expired expired; /* the offsets that the expired files had */
     int64_t unplaced;
     int64_t delivered; /* by the account, how many offsets have records; -1: unknown */
 
@@ -32,7 +32,8 @@ struct krc_archived_partition {
     const struct krc_manifest_file *unpublished;
     const struct krc_manifest_history *outdated; /* it has a `stray` */
 
-    struct krc_archive_window *whole; /* once it has been needed */
+    /* The same log with all its files looked up; NULL until it is needed. */
+    struct krc_archive_window *whole;
 };
 
 /* The same log, with the files of a scope in place of their stand-ins. */
@@ -111,9 +112,9 @@ bool krc_archived_was_read(const struct krc_archived_partition *partition, int64
                            int64_t *change);
 
 struct krc_archive_gap {
-    int64_t to; /* up to where the rule holds */
+    int64_t to; /* `rule` applies up to this offset */
     const struct krc_gap_rule *rule;
-    const struct krc_manifest_file *file; /* that should have the offsets; NULL: none */
+    const struct krc_manifest_file *file; /* the file that should have the offsets; NULL: none */
 };
 
 /* Expired offsets after the start are a loss only for a reader that has named an offset. */

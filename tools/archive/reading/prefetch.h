@@ -30,7 +30,7 @@ enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together; a few get a
 /* What readers in any threads share.  Starts zeroed, except for the mutex. */
 struct krc_prefetch {
     pthread_mutex_t mutex;
-    size_t readers, depth; /* how many pieces each may ask for ahead */
+    size_t readers, depth; /* the number of readers, and how many pieces each may prefetch */
     const struct krc_manifest_file **expected;
     size_t expected_count, next_expected;
     struct krc_fetched_piece *spare; /* the first pieces of expected files */

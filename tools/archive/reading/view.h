@@ -14,7 +14,9 @@ struct krc_history_choice {
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
     bool mixes_topics; /* only the numbers count, not the topic ids */
-    bool follows_log;  /* a history gives way to its full copy, or to the next if it has expired */
+    /* Replace the chosen history with its newest full copy, or with the next history if all its
+     * files have expired. */
+    bool follows_log;
     /*
      * Chooses a partition's history, given its first history.  Only a path overrides the choice.
      * The function may be NULL, or return NULL to make no choice.

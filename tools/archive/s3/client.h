@@ -18,24 +18,25 @@ enum { KRC_S3_KEY_SIZE = 1025 };
 
 struct krc_s3 {
     struct krc_storage storage;
-    const krc_config *config;                  /* also has the functions for notes and interrupts */
-    struct krc_scratch *scratch;               /* of parts that are not sent yet */
-    char bucket[256], prefix[KRC_S3_KEY_SIZE]; /* empty, or with a slash at its end */
+    const krc_config *config;    /* also has the functions for notes and interrupts */
+    struct krc_scratch *scratch; /* holds the parts of uploads that are not sent yet */
+    char bucket[256], prefix[KRC_S3_KEY_SIZE]; /* `prefix` is empty, or ends with a slash */
     struct krc_aws_profiles profiles;
     struct krc_aws_credentials credentials;
     struct krc_strbuf encryption; /* headers for each new object */
     atomic_bool is_minio;
-    atomic_bool has_broken_names; /* a name has kept failing, and no retry has helped since */
+    /* Requests for some object have kept failing, and no retry has succeeded since. */
+    atomic_bool has_broken_names;
 
-    pthread_mutex_t mutex; /* for what follows */
+    pthread_mutex_t mutex; /* guards the fields below */
     char region[KRC_AWS_REGION_SIZE];
-    int64_t skew_ms;       /* by which the server's clock is ahead */
-    int64_t give_up_ms;    /* when all requests end... */
-    krc_error why;         /* ...with this error */
+    int64_t skew_ms;       /* how far the server's clock is ahead of ours */
+    int64_t give_up_ms;    /* when all requests fail */
+    krc_error why;         /* the error that requests return after `give_up_ms` */
     int64_t last_grace_ms; /* until when a success postpones `give_up_ms`; 0: never */
     int64_t quiet_until_ms;
     char note[480];                      /* for the owner; "": none */
-    void *sessions[KRC_CONNECTIONS_MAX]; /* that are idle */
+    void *sessions[KRC_CONNECTIONS_MAX]; /* idle HTTP sessions */
     size_t session_count;
 };
 

@@ -7,13 +7,14 @@
 
 struct krc_s3_request {
     const char *method;
-    const char *name;                 /* NULL: the bucket itself */
-    const char *doing;                /* "cannot DOING s3://..." */
-    const char *right;                /* the IAM permission that it needs */
-    const char *result;               /* the closing tag of a whole response; NULL: it is not XML */
-    bool is_optional;                 /* one attempt is enough */
-    bool ends_at_conflict;            /* a 409 is final */
-    bool is_for_all_names;            /* so its failure is the server's */
+    const char *name;      /* NULL: the bucket itself */
+    const char *doing;     /* "cannot DOING s3://..." */
+    const char *right;     /* the IAM permission that it needs */
+    const char *result;    /* the closing tag of a whole response; NULL: it is not XML */
+    bool is_optional;      /* one attempt is enough */
+    bool ends_at_conflict; /* a 409 is final */
+    /* The request is not about one object, so a failure is blamed on the server. */
+    bool is_for_all_names;
     struct krc_strbuf query, headers; /* as in struct krc_aws_request */
     struct krc_http_body body;
     size_t expected_bytes; /* as in struct krc_http_call */
