@@ -11,9 +11,12 @@ struct krc_backup_round {
     bool may_retake;              /* another round may follow */
     void (*has_begun)(void *arg); /* the archive exists; it may be called often */
     void (*has_published)(void *arg, int64_t point, int64_t time_ms, bool is_proven);
-    void (*is_refused)(void *arg, const krc_error *why); /* krc_schedule_refusal; often */
-    void (*was_purged)(void *arg, const char *topic);    /* as Kafka Streams does */
-    struct krc_confirmation confirmed;                   /* these two are for its recorder */
+    /* Gets the error of krc_schedule_refusal; it may be called often. */
+    void (*is_refused)(void *arg, const krc_error *why);
+    /* A topic's records were deleted on purpose, as Kafka Streams does. */
+    void (*was_purged)(void *arg, const char *topic);
+    /* This and `full_copies` are passed on to the round's recorder. */
+    struct krc_confirmation confirmed;
     struct krc_full_copies *full_copies;
     enum krc_point_outcome point; /* the result */
 };

@@ -8,16 +8,18 @@
 #include "base/partition_map.h"
 
 struct krc_topic_memo {
-    uint64_t checksum;        /* of its file, */
-    int64_t trusted_until_ms; /* which is taken to be there until then */
-    bool is_purged;           /* krc_saved_is_purged */
+    uint64_t checksum;        /* of the topic's saved file */
+    int64_t trusted_until_ms; /* until when the file is assumed to exist, without a check */
+    bool is_purged;           /* the result of krc_saved_is_purged */
 };
 
 /* What one call leaves for the next.  Set `own_group` and `is_provisional`, and zero the rest. */
 struct krc_save_memory {
-    const char *own_group;         /* which is not saved; NULL: none */
-    bool is_provisional;           /* a later call decides what the backup lacks */
-    struct krc_partition_map told; /* groups and topics that a warning has named, by its kind */
+    const char *own_group; /* the backup's own group, which is not saved; NULL: none */
+    /* Omissions are only warnings, because a later call decides what the backup lacks. */
+    bool is_provisional;
+    /* The warnings already given, keyed by group or topic name and by kind. */
+    struct krc_partition_map told;
     struct krc_partition_map by_name;
     struct krc_topic_memo *topics;
     size_t count;
@@ -30,7 +32,7 @@ int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_opt
 /* Returns what is remembered of a topic, or NULL if it was not saved. */
 struct krc_topic_memo *krc_save_memo(const struct krc_save_memory *memory, const char *topic);
 
-/* Lets the next call look at all files. */
+/* Makes the next call check all files, instead of assuming that they still exist. */
 void krc_save_memory_distrust(struct krc_save_memory *memory);
 void krc_save_memory_free(struct krc_save_memory *memory);
 

@@ -40,7 +40,7 @@ int krc_points_span(struct krc_storage *storage, int64_t *newest, int64_t *oldes
 /* The contents of KRC_NEWEST_POINT; all zero if that file does not exist. */
 struct krc_point_mark {
     int64_t id;
-    char why_outdated[512]; /* its second line; "": none */
+    char why_outdated[512]; /* the file's second line; "": none */
 };
 int krc_points_read_mark(struct krc_storage *storage, struct krc_point_mark *mark,
                          krc_error *error) KRC_MUST_USE;
@@ -80,7 +80,7 @@ struct krc_point_catalog {
     int64_t trusted_until_ms;
     int64_t newest_id, marked_id;
     struct krc_saved_point newest;     /* empty if it is damaged */
-    struct krc_saved_point last_added; /* by this writer */
+    struct krc_saved_point last_added; /* the last point that this writer has added */
     size_t added;
     struct krc_added_point {
         int64_t id;

@@ -16,15 +16,15 @@ struct krc_txn_piece {
     size_t log;
     int64_t producer;
     int16_t epoch, marker_epoch;
-    int64_t from, to; /* of its batches */
-    int64_t marker;   /* INT64_MAX: none yet */
+    int64_t from, to; /* the offset range of the transaction's batches */
+    int64_t marker;   /* the offset of the commit or abort marker; INT64_MAX: none yet */
     enum krc_txn_fate fate;
-    bool is_in; /* the result */
+    bool is_in; /* result: the restore point includes this piece */
 };
 
 /* An offset of a group that a transaction commits. */
 struct krc_txn_offset {
-    size_t piece; /* in the group log */
+    size_t piece; /* the index of the transaction's piece in __consumer_offsets */
     size_t key;   /* one number, below `offset_count`, for each pair of group and log */
     size_t log;
     int64_t offset;
@@ -33,7 +33,7 @@ struct krc_txn_offset {
 struct krc_evidence {
     size_t log_count;
     int looks;                /* at least 2 */
-    int64_t *ends;            /* look after look, the high watermark of each log */
+    int64_t *ends;            /* the high watermarks: a row of `log_count` for each look */
     struct krc_index ongoing; /* producer -> bit k: it was ongoing between looks k and k + 1 */
 
     /* From a last stable offset before the first look, up to the last look; in each log's order. */

@@ -5,10 +5,10 @@
 #include "archive/manifest.h"
 
 enum krc_damage_cause {
-    KRC_DAMAGED_FILE, /* or a missing file; a repair may fix it */
-    KRC_LOST_FILE,    /* a repair is about to record them as lost */
-    KRC_LOST_OFFSETS, /* the manifest has recorded them as lost */
-    KRC_UNPUBLISHED,  /* a backup is just writing their file, or was killed then */
+    KRC_DAMAGED_FILE, /* a file is damaged or missing; a repair may fix it */
+    KRC_LOST_FILE,    /* a repair is about to record the offsets as lost */
+    KRC_LOST_OFFSETS, /* the manifest has recorded the offsets as lost */
+    KRC_UNPUBLISHED,  /* a backup is writing the file, or was killed while writing it */
 };
 
 struct krc_damaged_range {
@@ -35,6 +35,6 @@ int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range,
 int krc_damage_add_listed(struct krc_damage_list *list, const struct krc_manifest *manifest,
                           krc_error *error) KRC_MUST_USE;
 
-void krc_damage_free(struct krc_damage_list *list); /* it is empty again */
+void krc_damage_free(struct krc_damage_list *list); /* leaves the list empty */
 
 #endif

@@ -13,12 +13,14 @@
 struct krc_full_copies {
     int64_t every_ms;
     int64_t before_ms; /* later copies are never due, so that a run can end */
-    /* The values are the histories that end: in the next round, and in this one. */
+    /* The partitions to save again in the next round (`due`) and in this round (`begun`).  Each
+     * maps to the number of the history that ends. */
     struct krc_partition_map due, begun;
     atomic_bool is_any_due;
 };
 
-/* Sets `copied_ms`, by the archive's `last` point.  `is_anew`: the log's history has begun since. */
+/* Sets the log's `copied_ms`, using the archive's previous point, `last`.  `is_anew`: the log's
+ * history began after that point. */
 void krc_point_date_copy(const struct krc_saved_point *point, struct krc_point_log *log,
                          const struct krc_saved_point *last, bool is_anew);
 

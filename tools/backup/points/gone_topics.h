@@ -20,7 +20,7 @@ struct krc_gone_topic {
     const char *name; /* in the manifest's memory */
     enum { KRC_TOPIC_WAS_DELETED, KRC_TOPIC_WAS_RECREATED, KRC_TOPIC_WAS_TRUNCATED } fate;
     bool had_records;
-    int64_t last_point; /* that has it */
+    int64_t last_point; /* the id of the last point that has the topic */
     int64_t gone_ms;    /* the time of the next point */
 };
 

@@ -13,7 +13,7 @@
 struct krc_watched_journals {
     const char *group;
     const krc_config *config;
-    const struct krc_saved_point *newest; /* of the archive, as far as it is known */
+    const struct krc_saved_point *newest; /* the archive's newest point, as far as it is known */
     struct krc_watched_journal *list;
     size_t count;
     struct krc_partition_map by_name;

@@ -32,20 +32,20 @@ struct krc_point_evidence {
 /* One reason why a point is not good. */
 struct krc_flaw {
     enum krc_flaw_kind {
-        KRC_FLAW_DOUBT,      /* it is not proven to be consistent */
+        KRC_FLAW_DOUBT,      /* the point is not proven to be consistent */
         KRC_FLAW_TOMBSTONES, /* deleted keys may come back */
         KRC_FLAW_NO_LOG,
         KRC_FLAW_SHORT_LOG,
-        KRC_FLAW_EXPIRED, /* even its last records */
+        KRC_FLAW_EXPIRED, /* even the last records of a log have expired */
         KRC_FLAW_FILE,
         KRC_FLAW_LOSS,
     } kind;
     const struct krc_saved_point *point;
     const char *topic;                      /* NULL: all */
-    const struct krc_point_log *log;        /* NULL in a doubt */
-    struct krc_offset_range offsets;        /* that cannot be restored */
-    const struct krc_damaged_range *damage; /* of the last two kinds */
-    const char *reason;                     /* of a doubt */
+    const struct krc_point_log *log;        /* NULL for KRC_FLAW_DOUBT */
+    struct krc_offset_range offsets;        /* the offsets that cannot be restored */
+    const struct krc_damaged_range *damage; /* only for KRC_FLAW_FILE and KRC_FLAW_LOSS */
+    const char *reason;                     /* only for KRC_FLAW_DOUBT */
 };
 
 /* Passes each flaw of the point to `each`.  Stops at the first nonzero result, and returns it. */

@@ -13,7 +13,9 @@
 struct krc_log_since {
     int64_t absent_before;    /* absent offsets, as reported when the point was taken */
     struct krc_durable saved; /* the replay's current report */
-    int64_t start, end;       /* of the cluster's log now, if it is suspect; -1: it is gone */
+    /* The log's current offsets in the cluster, fetched only if a loss is suspected; -1: the log
+     * is gone. */
+    int64_t start, end;
 };
 
 /*
@@ -37,7 +39,8 @@ struct krc_confirmation {
     bool is_flawless; /* the last run has succeeded, so its point had no doubt about tombstones */
 };
 
-/* Sets `may_lack_tombstones`, by the archive's `last` point.  Returns true if the doubt is new. */
+/* Sets the log's `may_lack_tombstones`, by comparing it with the archive's previous point,
+ * `last`.  Returns true if the doubt is new. */
 bool krc_point_check_tombstones(const struct krc_saved_point *point, struct krc_point_log *log,
                                 const struct krc_saved_point *last,
                                 struct krc_confirmation confirmed, int64_t now_ms);

@@ -27,8 +27,8 @@ struct krc_observer {
     struct krc_evidence evidence; /* its logs are those of the point, then those of the groups */
     struct krc_offset_query *queries;
     struct krc_observed_log {
-        int64_t position;      /* of the reading */
-        int64_t plain_until;   /* from here on it had only transactions */
+        int64_t position;      /* the next offset to read */
+        int64_t plain_until;   /* all batches read from this offset on are transactional */
         struct krc_index open; /* producer -> its piece without a marker */
         int64_t start;         /* the last stable offset */
     } *logs;
@@ -51,8 +51,8 @@ int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions) KRC
 void krc_observer_free(struct krc_observer *o);
 
 /*
- * The first function discards all looks, and takes a new first look.  The second takes more looks
- * until there are `looks` in total.
+ * A *look* reads the end offsets of all logs once (cut.h).  The first function discards all looks,
+ * and takes a new first look.  The second takes more looks until there are `looks` in total.
  */
 int krc_observer_look_anew(struct krc_observer *o) KRC_MUST_USE;
 int krc_observer_look_until(struct krc_observer *o, int looks) KRC_MUST_USE;

@@ -23,7 +23,8 @@ struct krc_point_log {
     int32_t partition;
     struct krc_uuid topic_id;
     int32_t history, leader_epoch; /* no record has a later leader epoch; -1: unknown */
-    int64_t until;                 /* it has the committed records before this offset, except: */
+    /* The point has the committed records before this offset, except those in `later`. */
+    int64_t until;
     struct krc_later_txns {
         int64_t producer, from;
     } *later; /* the transactional batches of a producer from an offset on */
@@ -45,13 +46,14 @@ struct krc_point_log {
     int64_t tail_from;
 
     int64_t start;      /* the log start offset; -1: unknown */
-    size_t settings;    /* of its topic: their number in the point, from 1; 0: unknown */
-    int32_t partitions; /* how many its topic had; 0: unknown */
+    size_t settings;    /* 1 + the index of the topic's settings in the point; 0: unknown */
+    int32_t partitions; /* the topic's partition count; 0: unknown */
     int64_t copied_ms;  /* of a compacted log: when it was last saved in full; 0: unknown */
 
     /* These fields are not saved with the point: */
-    int64_t stable;      /* the last stable offset when the point was begun */
-    int64_t read_before; /* how far a backup had read it by then; 0: unknown */
+    int64_t stable; /* the last stable offset when the point was begun */
+    /* How far a backup had read the log when the point was begun; 0: unknown. */
+    int64_t read_before;
     bool are_settings_refused;
     bool is_unseen; /* its topic is in trouble, so the proof leaves it out */
 };
@@ -108,8 +110,8 @@ struct krc_saved_point {
     krc_committed_list *offsets;       /* NULL: none */
     struct krc_deleted_topic *deleted; /* sorted */
     size_t deleted_count;
-    bool omits_topics;                   /* that both the archive and the cluster had */
-    struct krc_topic_settings *settings; /* topics with the same ones share them */
+    bool omits_topics; /* the point lacks topics that both the archive and the cluster had */
+    struct krc_topic_settings *settings; /* topics with equal settings share an entry */
     size_t settings_count;
     struct krc_arena texts;
 };
@@ -119,7 +121,7 @@ int krc_point_add_log(struct krc_saved_point *point, struct krc_point_log log,
                       krc_error *error) KRC_MUST_USE;
 const struct krc_point_log *krc_point_find_log(const struct krc_saved_point *point,
                                                const char *topic, int32_t partition);
-void krc_saved_point_free(struct krc_saved_point *point); /* it is empty again */
+void krc_saved_point_free(struct krc_saved_point *point); /* leaves the point empty */
 
 /*
  * Whether the point has a doubt for each topic that it should have had, but lacks.  Points written

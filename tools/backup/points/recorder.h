@@ -20,20 +20,21 @@ enum { KRC_UNPROVEN_AFTER_MS = 60 * 1000 };
 
 struct krc_recorder_options {
     const char *to;
-    bool follows; /* so the replay also takes partitions that appear */
+    bool follows; /* the replay follows the cluster, so it also saves new partitions */
     bool (*covers)(void *arg, const struct krc_partition *partition);
     /* Whether the replay would cover this partition if it began now.  NULL means no. */
     bool (*wants)(void *arg, const struct krc_partition *partition);
     void (*warn)(void *arg, const krc_error *what);
     void *arg;
-    const char *group; /* whose members share the replay; NULL: none */
+    const char *group; /* the group whose members share the replay; NULL: none */
     krc_stats *stats;
 
     /* For krc_run_backup, where trouble in one topic casts doubt on that topic alone: */
     bool may_retake; /* a point that another round may cure is not saved */
     void (*has_published)(void *arg, int64_t id, int64_t time_ms, bool is_proven); /* NULL: none */
-    struct krc_confirmation confirmed;   /* before this recorder */
-    struct krc_full_copies *full_copies; /* NULL: no later round makes any */
+    /* The last proven point from before this recorder was created. */
+    struct krc_confirmation confirmed;
+    struct krc_full_copies *full_copies; /* NULL: no later round makes full copies */
 };
 
 /*

@@ -31,7 +31,7 @@ void krc_loss_tally_free(struct krc_loss_tally *tally);
 struct krc_archive_size {
     int64_t files, bytes;
     int64_t measured_ms;   /* 0: never */
-    int64_t lasting_bytes; /* without the records of runs; 0: unknown */
+    int64_t lasting_bytes; /* like `bytes`, but without the run records; 0: unknown */
 };
 
 /* Why a run has failed, which determines the cure. */
@@ -44,10 +44,10 @@ enum krc_failure_cause {
 /* All zero: no record.  Times are milliseconds since 1970. */
 struct krc_run_record {
     int64_t written_ms;
-    int64_t begun_ms, ended_ms; /* 0: it has not ended */
+    int64_t begun_ms, ended_ms; /* `ended_ms` is 0 until the run has ended */
     char machine[160];          /* where `process` identifies the run */
     int64_t process;
-    char failure[1024]; /* of this run, or else of the one before; "": none */
+    char failure[1024]; /* why this run has failed, or else the previous run; "": no failure */
     enum krc_failure_cause cause;
     int64_t mended_ms; /* when a repair cleared this run's failure; 0: never */
     int64_t point;     /* the last proven point */
@@ -60,10 +60,10 @@ struct krc_run_record {
     char loss[1024];                /* the last loss that a run or a repair has found; "": none */
     int64_t loss_ms;
     struct krc_damage_list damage; /* as backup/run/file_check.h finds it */
-    int64_t checked_ms;            /* since when runs have looked for all files; 0: unknown */
+    int64_t checked_ms; /* when the last complete check for missing files began; 0: unknown */
     struct {
         int64_t begun_ms, position; /* where its next slice begins; 0: no pass is under way */
-    } pass;                         /* over the files of a large archive */
+    } pass; /* the check for missing files, which covers a large archive in slices */
 };
 
 /*

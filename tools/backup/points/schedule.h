@@ -9,7 +9,7 @@ enum { KRC_POINT_EVERY_MS = 3000 };
 /* A step that has failed each time since `since_ms`.  Both times are by the monotonic clock. */
 struct krc_failing_step {
     int64_t since_ms; /* 0: its last attempt has succeeded */
-    int64_t told_ms;  /* when the archive was last told so; before that, since_ms */
+    int64_t told_ms;  /* when the failure was last noted in the archive; at first `since_ms` */
 };
 
 /* Set the options; the rest starts zeroed. */
@@ -17,9 +17,9 @@ struct krc_point_schedule {
     struct krc_recorder_options options;
     struct krc_recorder *recorder; /* the owner makes and frees it */
     int64_t begun_ms;              /* by the wall clock */
-    int64_t take_ms, publish_ms;   /* when they are due */
+    int64_t take_ms, publish_ms;   /* when to take the next point, and when to publish next */
     int64_t taking_ms;             /* how long the last point took */
-    bool is_proven;                /* the last point that it has published */
+    bool is_proven;                /* the last published point is proven to be consistent */
     krc_error trouble;             /* the last error */
     struct krc_failing_step taking, publishing;
 };

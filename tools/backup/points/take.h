@@ -7,9 +7,9 @@
 #include "backup/points/observer.h"
 
 struct krc_point_means {
-    bool may_read_groups;            /* becomes false once __consumer_offsets is refused */
-    size_t tail_bytes;               /* for all logs together */
-    const char *own_group;           /* of the backup's members; NULL: none */
+    bool may_read_groups;  /* becomes false once __consumer_offsets is refused */
+    size_t tail_bytes;     /* the size limit for the `tail` buffers of all logs together */
+    const char *own_group; /* the group of the backup's own members; NULL: none */
     krc_committed_list *own_offsets; /* gets the offsets of `own_group`, which the point omits */
     bool narrows; /* a transaction that nothing explains casts doubt only on its topics */
     struct krc_observed_memory memory;

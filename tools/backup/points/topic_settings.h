@@ -11,7 +11,7 @@
 
 struct krc_topic_setting {
     const char *name, *value; /* a NULL value stands for the cluster's default */
-    bool is_override;         /* of the topic itself */
+    bool is_override;         /* set on the topic itself, and not inherited from the broker */
 };
 
 /* Free the list; the texts belong to an arena. */

@@ -18,14 +18,16 @@
 enum { KRC_WAITING_MAX = 256 }; /* more than are taken between two commits to a bucket */
 
 struct krc_topic_pause {
-    int64_t lasts_from_ms; /* points wait until then, by the monotonic clock; 0: it is over */
+    /* Until when points wait for the paused topic, by the monotonic clock; 0: the pause is over. */
+    int64_t lasts_from_ms;
     char why[300];
 };
 
 struct krc_waiting_point {
     struct krc_saved_point point;
     int64_t taken_ms;
-    bool lacks_logs;             /* that were created after the replay had listed its partitions */
+    /* The point lacks partitions that were created after the replay had listed its own. */
+    bool lacks_logs;
     struct krc_log_since *since; /* a row for each log */
 };
 
@@ -45,7 +47,7 @@ struct krc_recorder {
     struct krc_known_topics known_topics;
     struct krc_watched_journals journals;
 
-    pthread_mutex_t mutex; /* for the rest */
+    pthread_mutex_t mutex; /* guards the fields below */
     struct krc_partition_map by_name;
     struct krc_partition_reports {
         /* `of_deleted`: of a deleted topic with the same name. */
@@ -53,12 +55,12 @@ struct krc_recorder {
     } *reports;
     size_t report_count;
     _Atomic int64_t read_ms;
-    struct krc_partition_map paused; /* topics that are, or were */
+    struct krc_partition_map paused; /* topics that are or were paused -> index in `pauses` */
     struct krc_topic_pause *pauses;
     size_t pause_count;
     struct krc_partition_map given_up;
     atomic_bool was_fenced; /* another run has taken over a partition in `given_up` */
-    krc_error failure;      /* to add a partition */
+    krc_error failure;      /* set if a partition or a topic could not be added to these tables */
 };
 
 void krc_waiting_free(struct krc_waiting_point *w);

@@ -15,7 +15,8 @@ struct krc_pruning {
     struct krc_arena texts;
 };
 
-/* Marks the expiring files as doomed, and adds them to the expired ranges of their histories. */
+/* Sets `is_doomed` on the files that expire, and adds them to the expired ranges of their
+ * histories. */
 int krc_prune_plan(const struct krc_prune_request *request, struct krc_manifest *manifest,
                    krc_pruning *pruning, krc_error *error) KRC_MUST_USE;
 

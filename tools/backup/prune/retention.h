@@ -11,7 +11,8 @@
 
 /* All zero: it has no points, and keeps everything. */
 struct krc_retention {
-    struct krc_saved_point oldest, newest; /* of the period */
+    /* The points at the start and at the end of the retention period. */
+    struct krc_saved_point oldest, newest;
     /* The kept point with the earliest time, if it is not `oldest`. */
     struct krc_saved_point overtaken;
     struct krc_saved_point *spared; /* earlier points that are kept */

@@ -14,7 +14,7 @@ int krc_bounds_of_file(const struct krc_manifest_history *history, size_t index,
                        struct krc_offset_range *offsets, krc_error *error) KRC_MUST_USE;
 
 struct krc_unlisted_bounds {
-    size_t next; /* the index of the row after them */
+    size_t next; /* the index of the manifest row that follows these files */
     struct krc_offset_range offsets;
     int64_t records_end; /* the offset after their last record; INT64_MAX: unknown */
     int64_t records;     /* -1: unknown */

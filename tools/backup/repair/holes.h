@@ -10,7 +10,7 @@ struct krc_hole {
     struct krc_mended_partition *partition;
     struct krc_mended_history *history;
     struct krc_offset_range offsets;
-    const struct krc_manifest_file *file; /* that was there; NULL: unknown */
+    const struct krc_manifest_file *file; /* the file that had these offsets; NULL: unknown */
     /* Sets the remains of the file aside, right before it is replaced.  NULL: no remains. */
     int (*clear)(void *arg, const struct krc_hole *hole);
     void *arg;

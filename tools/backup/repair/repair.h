@@ -24,17 +24,21 @@ struct krc_mended_history {
     struct krc_mended_loss {
         int64_t from, to;
         bool is_new;
-    } *losses; /* ascending, and apart */
+    } *losses; /* ascending and disjoint */
     size_t row_count, loss_count;
 
-    const struct krc_manifest_history *listed; /* NULL: only its files and the points know it */
-    struct {                                   /* what the points say; -1: nothing */
-        int64_t lowest_start, needs, absent;   /* `absent` is that of the last one */
-        int64_t newest_start;                  /* only of the newest point of all */
+    /* The history in the manifest; NULL: it is known only from its files and the points. */
+    const struct krc_manifest_history *listed;
+    struct { /* what the points say; -1: nothing */
+        /* The lowest log start in any point, the offset up to which points need records, and the
+         * last point's count of compacted offsets. */
+        int64_t lowest_start, needs, absent;
+        int64_t newest_start; /* the log start in the archive's newest point */
         struct krc_epoch_bound *epochs;
     } points;
-    enum { KRC_NOT_COMPARED, KRC_SAME_LOG, KRC_OTHER_LOG } in_cluster; /* only without a topic id */
-    bool has_grown; /* its last row is of an unfinished file, which is longer than a store says */
+    /* Whether the cluster still has this log; compared only if the history has no topic id. */
+    enum { KRC_NOT_COMPARED, KRC_SAME_LOG, KRC_OTHER_LOG } in_cluster;
+    bool has_grown;       /* the last file is unfinished, and longer than the store says */
     bool needs_successor; /* it lacks records, and compaction has changed the log since */
 };
 
@@ -43,10 +47,12 @@ struct krc_mended_partition {
     int32_t partition;
     struct krc_mended_history *histories; /* ascending */
     size_t count;
-    int64_t last_commit;   /* the highest number among the names, also of a damaged one */
-    bool is_changed;       /* its journal no longer describes it */
-    bool is_left;          /* left unchanged: it is not selected, or its repair has failed */
-    bool lacks_saved_file; /* of its topic; only a first partition does */
+    /* The highest commit number in the journal's file names, even if that commit is damaged. */
+    int64_t last_commit;
+    bool is_changed; /* its journal no longer describes it */
+    bool is_left;    /* left unchanged: it is not selected, or its repair has failed */
+    /* The file with the topic's settings and groups is lost; set only for partition 0. */
+    bool lacks_saved_file;
 };
 
 struct krc_repairing {
@@ -56,13 +62,13 @@ struct krc_repairing {
     struct krc_findings findings;
     krc_error *error;
     int steps;
-    int recorded_files;            /* by krc_repair_record_file */
+    int recorded_files;            /* counts the files given to krc_repair_record_file */
     struct krc_damage_list damage; /* losses, and holes that wait for a repair with the cluster */
 
     struct krc_storage *storage;
-    struct krc_listing listing; /* before any change */
+    struct krc_listing listing; /* the storage's files before any change */
     struct krc_listing damaged; /* the unusable metadata objects in `listing` */
-    int64_t number;             /* of its directory below KRC_DAMAGED */
+    int64_t number;             /* names this repair's directory below KRC_DAMAGED */
 
     struct krc_manifest *manifest; /* what the rest of the metadata says; NULL: nothing */
     struct krc_store *store;       /* in memory, with the archive's settings */

@@ -10,7 +10,7 @@
 struct krc_salvaged_piece {
     struct krc_buffer bytes; /* the callee may take them */
     int64_t first_offset;
-    bool has_records; /* and not only markers */
+    bool has_records; /* false: the piece has only transaction markers */
     bool continues;   /* no damage lies between it and the piece before */
 };
 typedef int krc_salvaged_fn(void *arg, struct krc_salvaged_piece *piece);

@@ -20,7 +20,7 @@ struct krc_scanned_segment {
     struct krc_stored_file row; /* without key and name, but for its first offset */
     struct krc_proof proof;
     int64_t to;                           /* the offset after its last batch */
-    int64_t markers;                      /* of transactions */
+    int64_t markers;                      /* the number of transaction markers */
     int32_t epoch;                        /* of its last batch */
     struct krc_batch_header last_records; /* the last batch that is no marker; size 0: none */
     bool continues; /* for the caller: nothing is missing between it and the file before */

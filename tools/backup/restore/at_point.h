@@ -23,7 +23,8 @@ int krc_backup_find_gone_topics(struct krc_backup *backup, krc_error *error) KRC
  */
 int krc_backup_replace_point(struct krc_backup *backup, int64_t id, krc_error *error) KRC_MUST_USE;
 
-/* Whether a range or a history was requested.  If so, the restore keeps to no point by default. */
+/* Whether a range or a history was requested.  If so, the restore uses no restore point by
+ * default. */
 bool krc_backup_has_range_or_history(const struct krc_backup *backup);
 
 /* Before the survey: gives each part its log in the point. */
@@ -38,7 +39,8 @@ int krc_backup_adjust_settings(struct krc_backup *backup, const struct krc_backu
 int krc_backup_adjust_groups(struct krc_backup *backup, const char *topic,
                              struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
 
-/* Reports what the backup lacks of the point, if the restore keeps to a point.  Call it last. */
+/* Reports what the backup lacks of the restore point, if the restore uses a point.  Call it
+ * last. */
 int krc_backup_check_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
 
 static inline bool krc_is_short_of_point(const struct krc_backup_part *part)

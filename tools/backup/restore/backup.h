@@ -15,9 +15,10 @@
 /* What earlier restores have left in the target (checkpoint.c).  All zero: nothing. */
 struct krc_checkpoint {
     struct krc_uuid target_id;
-    struct krc_point_log log;            /* which records; only `until` and `later` are set */
-    int64_t records_end, records_target; /* the offset after the last of them, on each side */
-    int64_t target;                      /* the end of the target's log then */
+    struct krc_point_log log; /* which records were restored; only `until` and `later` are set */
+    /* The offset after the last restored record, in the backup and in the target. */
+    int64_t records_end, records_target;
+    int64_t target;   /* the end of the target's log at the checkpoint */
     int64_t late_end; /* records before this offset may have been restored after later ones */
     int64_t begun_ms; /* distinguishes it from an earlier checkpoint that the target has lost */
     int64_t mappings, records, bytes, changes_offsets;
@@ -26,13 +27,15 @@ struct krc_checkpoint {
 struct krc_backup_part {
     const char *topic;
     int32_t partition;
-    bool is_selected;    /* others only show how many partitions the topic had */
+    bool is_selected;    /* unselected parts only show how many partitions the topic had */
     int64_t from, until; /* offsets; before the survey, anything that krc_assign takes */
-    const struct krc_log_place *place; /* in an archive or a log directory; or else */
-    struct krc_spooled *spooled;       /* its lines; or else it has no records */
+    const struct krc_log_place *place; /* set if the records are in an archive or a log directory */
+    /* Set if the records are spooled JSON lines; with neither this nor `place`, there are no
+     * records. */
+    struct krc_spooled *spooled;
 
     /* which log of this name it is: */
-    int32_t history; /* 0: no replay's store says it */
+    int32_t history; /* the history's number; 0: no replay's store has recorded it */
     struct krc_uuid topic_id;
     bool was_truncated; /* its first records are from an earlier history */
     bool is_saved_anew; /* the history before is another copy of the same log */
@@ -41,7 +44,8 @@ struct krc_backup_part {
     int64_t expired_until;                /* the last expired offset is before it */
     int64_t current_until;                /* a later history has other records from here on */
     const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
-    struct krc_checkpoint checkpoint;     /* `from` is after it, but the survey's sums include it */
+    /* `from` is after the checkpoint, but the survey's totals include the checkpoint's records. */
+    struct krc_checkpoint checkpoint;
 
     /* what the survey has found there: */
     int64_t records, bytes;
@@ -54,12 +58,13 @@ struct krc_backup_part {
     int64_t transactions_end;
     bool has_later_transactions; /* it has transactions after the point */
     enum { KRC_KEYS_UNSEEN, KRC_KEYS_PRESENT, KRC_KEYS_LACKING } keys;
-    struct krc_index open_transactions; /* by producer: no marker is in the range */
-    struct krc_commit_marker *markers;  /* around its end: torn.h */
+    /* By producer id: transactions that have no marker in the range. */
+    struct krc_index open_transactions;
+    struct krc_commit_marker *markers; /* the commit markers near the end of the range (torn.h) */
     size_t marker_count;
     int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
     int64_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
-    bool is_measured;                      /* again, with gzip (packing.h) */
+    bool is_measured; /* the batch sizes were measured again with gzip (packing.h) */
     struct krc_backup_epoch {
         int32_t epoch;
         int64_t from;
@@ -99,7 +104,8 @@ struct krc_backup {
     krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
     const void *selection;
     const krc_options *options;
-    int64_t given_point; /* in place of the option (own_point.h, earlier_point.h); 0: none */
+    /* A point id that replaces the option "point" (own_point.h, earlier_point.h); 0: none. */
+    int64_t given_point;
 
     struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
@@ -114,7 +120,9 @@ struct krc_backup {
     struct krc_gone_topics gone; /* only if the point is the newest by default */
     struct {
         bool were_saved;
-        size_t offsets, same, ahead; /* compared with the point */
+        /* How many saved offsets were compared with the point's, are equal to them, and are
+         * ahead of them. */
+        size_t offsets, same, ahead;
     } groups;
 
     struct krc_archives *archives;
@@ -126,10 +134,12 @@ struct krc_backup {
         } *list;
         size_t count;
         struct krc_partition_map by_name;
-    } downloaded; /* saved_files.h */
+    } downloaded; /* the files of saved settings and groups (saved_files.h) */
     krc_config *archive_config;
-    struct krc_log_places places; /* of the other paths, if they are log directories */
-    struct krc_line_spool *spool; /* if they are JSON lines */
+    /* The input paths that are not archives, if they are log directories. */
+    struct krc_log_places places;
+    /* The records of the paths that are not archives, if they are JSON lines. */
+    struct krc_line_spool *spool;
     struct krc_parked_source {
         const struct krc_backup_part *part; /* NULL: none */
         struct krc_source *source;

@@ -15,11 +15,12 @@ struct krc_backup_cursor {
     struct krc_buffer scratch;
     struct krc_topic_partition place;
     struct krc_tracker tracker;
-    const struct krc_buffer *tail; /* of the restore point, which follows the tracker's end */
+    /* Batches stored in the restore point, which are read after the tracker has ended. */
+    const struct krc_buffer *tail;
     size_t tail_at;
-    int64_t purged_until; /* for the part */
+    int64_t purged_until; /* becomes the part's `purged_until` */
     bool has_met_loss;
-    krc_error failure; /* that an event has caused */
+    krc_error failure; /* an error that was raised while handling an event */
 };
 
 /* Gets the source of a part.  `*source` is NULL if the partition has no records. */

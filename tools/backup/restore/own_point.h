@@ -17,8 +17,9 @@ int krc_restore_resume_point(krc_restore *r) KRC_MUST_USE;
 int krc_restore_check_resumed_point(krc_restore *r) KRC_MUST_USE;
 
 /*
- * The first function sets this run's marks, once the existing marks are read and the topics exist.
- * The second removes them when one topic, or all topics (NULL), are fully restored.
+ * A *mark* is an entry in the group krc-restore that names a run's point (point_marks.h).  The
+ * first function sets this run's marks, once the existing marks are read and the topics exist.  The
+ * second removes them when one topic, or all topics (NULL), are fully restored.
  */
 int krc_restore_mark_point(krc_restore *r) KRC_MUST_USE;
 int krc_restore_unmark_point(krc_restore *r, const struct krc_restore_topic *only) KRC_MUST_USE;

@@ -10,8 +10,8 @@
 
 enum { KRC_BUILT_BYTES_MAX = 128 << 10 }; /* of a batch that is built for a near target */
 
-/* If the topic's settings are too tight for its plain lines, this reads them once more, and gives its
- * parts the sizes that they have with gzip. */
+/* If the topic's size limit is too low for uncompressed batches of its JSON lines, reads the
+ * lines again, and gives the topic's parts the batch sizes that they have with gzip. */
 int krc_restore_pack_to_fit(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
 
 #endif

@@ -17,15 +17,15 @@ struct krc_point_mark_row {
     const char *topic, *original; /* its names in the target and in the backup */
     int32_t partition;
     int64_t point;   /* 0 in a commit: removes the mark */
-    bool was_chosen; /* by its id or time; else it was the newest */
+    bool was_chosen; /* the point was chosen by its id or time, and not as the newest */
 };
 
 /* All zero: not read yet. */
 struct krc_point_marks {
     struct krc_point_mark_row *list;
     size_t count;
-    bool is_read;     /* by the present client */
-    bool is_unusable; /* the target refuses it, or the group is somebody else's */
+    bool is_read;     /* the current client has read the marks */
+    bool is_unusable; /* the target refuses access to the group, or somebody else uses the group */
     struct krc_arena texts;
 };
 

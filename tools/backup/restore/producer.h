@@ -22,7 +22,9 @@ struct krc_queue {
     int32_t sequence;   /* of the next batch */
     struct krc_queued_batch *first, *last, *unsent;
     int in_flight;
-    int rank; /* among the queues of its leader, also of other topics; it chooses the connection */
+    /* The queue's number among all queues with the same leader, in any topic; it selects the
+     * connection. */
+    int rank;
     const struct krc_conn *conn; /* has the batches in flight; only for comparing */
     enum {
         KRC_QUEUE_PROBING, /* one at a time: a leader without our state would accept any sequence */
@@ -49,14 +51,15 @@ struct krc_producer {
     bool is_far;     /* far from the brokers: it queues more, and sends large batches at once */
     int connections; /* to each leader, at most */
     struct krc_send_rate *rate;
-    struct krc_producer *previous; /* of another topic: it sends, too, while this one waits */
+    /* The producer of another topic, which keeps sending while this producer waits. */
+    struct krc_producer *previous;
     struct krc_queue queues[KRC_QUEUES_MAX];
     int queue_count;
     struct krc_produce_sent *sent;
     size_t queued_bytes, queued_count;
     int16_t retried_code; /* the last error since an acknowledgement; 0: none */
     enum krc_producer_stop stop;
-    int16_t rejected_code; /* Kafka's, for the last batch that was rejected; 0: none */
+    int16_t rejected_code; /* Kafka's error code for the last rejected batch; 0: none */
     size_t rejected_bytes; /* of the last batch that was too large; 0: none */
     int32_t rejected_count;
     krc_error error; /* why the producer has stopped, or else why the batch was rejected */

@@ -36,15 +36,16 @@ struct krc_restore_mapping {
     int64_t from, to, target, records;
 };
 
-/* The backup's records before this place are the target's committed records before `target`. */
+/* A position in both the backup and the target.  The backup's records before it are the target's
+ * committed records before offset `target`. */
 struct krc_restore_place {
-    int64_t source; /* where an item of the backup begins, */
-    int32_t skip;   /* and how many of its records are before the place */
+    int64_t source; /* the offset in the backup at which the current batch begins */
+    int32_t skip;   /* how many records of the current batch are before this position */
     int64_t target;
-    int64_t records;                    /* before it */
-    size_t stops;                       /* that are translated */
-    size_t mappings;                    /* that have ended, */
-    struct krc_restore_mapping mapping; /* and the one after those */
+    int64_t records;                    /* how many records are before this position in total */
+    size_t stops;                       /* how many of the partition's `stops` are translated */
+    size_t mappings;                    /* how many of the partition's `mappings` are complete */
+    struct krc_restore_mapping mapping; /* the mapping that is still growing */
 };
 
 /* A committed offset of some groups, and the offset of their next record in the target. */
@@ -58,20 +59,21 @@ struct krc_restore_partition {
     struct krc_restore_place done;
     struct krc_restore_place last_item; /* where the last item before `done` begins */
     bool was_stored;                    /* the store shows that an earlier run has written to it */
-    bool has_earlier_copy;              /* that run has restored another full copy */
-    bool is_complete;                   /* a round has found all records committed */
-    int markers;                        /* that our commit has put after `done` */
-    int64_t
-        end_offset; /* of the target's log; or, if others have continued it, of the restored records */
+    bool has_earlier_copy; /* an earlier run has restored a different full copy of the partition */
+    bool is_complete;      /* a round has found all records committed */
+    int markers;           /* how many transaction markers our commit has written after `done` */
+    /* The end of the target's log or, if others have appended to it, of the restored records. */
+    int64_t end_offset;
     int64_t log_start;            /* of the target, when it was last seen */
-    struct krc_group_stop *stops; /* ascending */
+    struct krc_group_stop *stops; /* the committed offsets to translate, ascending */
     size_t stop_count, stored_stops;
-    bool leaves_checkpoint; /* only then are there mappings: */
+    /* The run will store a checkpoint; only then are `mappings` collected. */
+    bool leaves_checkpoint;
     struct krc_restore_mapping *mappings;
     size_t stored_mappings;
-    int64_t earlier_mappings;      /* that the store has of other runs */
+    int64_t earlier_mappings;      /* how many mappings earlier runs have left in the store */
     int64_t withheld_from;         /* where the point begins to leave transactions out */
-    struct krc_log_offsets listed; /* of the target, for the next catching up */
+    struct krc_log_offsets listed; /* the target's log offsets, fetched in advance for catch_up.c */
     bool is_listed;
     int64_t overdue_until; /* the saved retention may delete the records before this offset */
 };
@@ -81,24 +83,27 @@ struct krc_restore_topic {
     const char *transactional_id;             /* NULL: it is written without transactions */
     struct krc_restore_partition *partitions; /* the selected ones */
     size_t count;
-    int32_t partition_count; /* that it had */
+    int32_t partition_count; /* how many partitions the original topic had */
     struct krc_saved_topic saved;
     struct krc_topic_facts facts;       /* this and the next two fields describe the target */
-    struct krc_topic_settings settings; /* none: not known */
+    struct krc_topic_settings settings; /* empty: unknown */
     size_t batch_max;
     bool converges;  /* a restore has set its settings, so this restore may change them */
     bool lacks_keys; /* it was compacted, but a record has no key */
     bool packs;      /* its plain batches get gzip (packing.h) */
     /* The unselected partitions. */
     enum { KRC_OTHERS_EMPTY, KRC_OTHERS_FILLED, KRC_OTHERS_BUSY } others;
-    uint64_t others_ends;                               /* the sum of their end offsets */
-    int64_t found_ms, found_bytes;                      /* its retention before this run's holds */
-    struct krc_topic_settings wanted, initial, changes; /* settings.h */
-    bool has_stale_logs;              /* a leader used outdated settings, without lasting effect */
-    int16_t replicas;                 /* to create it with; -1: the target's default */
-    struct krc_topic_preview preview; /* of a topic to create */
+    uint64_t others_ends; /* the sum of their end offsets */
+    /* retention.ms and retention.bytes in the target, before this run loosened them. */
+    int64_t found_ms, found_bytes;
+    /* The settings to end up with, to create the topic with, and to alter next (settings.h). */
+    struct krc_topic_settings wanted, initial, changes;
+    bool has_stale_logs; /* a leader used outdated settings, without lasting effect */
+    int16_t replicas; /* the replication factor for creating the topic; -1: the target's default */
+    struct krc_topic_preview preview; /* what the topic would get if it were created */
     struct krc_topic_call *call;
-    struct krc_overdue_records { /* overdue.h */
+    /* Records that the saved retention may delete at once (overdue.h). */
+    struct krc_overdue_records {
         int64_t records;
         bool are_given_up;
         const char *objection; /* why they are not given up; NULL: no objection, or not requested */
@@ -108,15 +113,21 @@ struct krc_restore_topic {
 struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
-    const char *store_path, *force_label, *exclude_label, *retention_label; /* no store: NULL */
+    /* `store_path` is NULL if there is no store. */
+    const char *store_path, *force_label, *exclude_label, *retention_label;
     bool forces, wants_saved_retention, has_alter_api;
-    bool needs_point;      /* so it must not be executed: earlier_point.h */
-    bool has_chosen_point; /* by its id or time */
-    bool is_behind;        /* standby.h */
+    /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
+    bool needs_point;
+    bool has_chosen_point; /* the point was chosen by its id or time */
+    /* The plan only finishes a standby's earlier point, so another restore should follow
+     * (standby.h). */
+    bool is_behind;
     struct krc_point_marks marks;
-    int64_t marks_due_ms; /* when to renew this run's marks; 0: it has no marks */
-    int64_t settled_ms;   /* when the logs should have the settings that their topics show */
-    int tag;              /* of its point, in place of marks; 0: none */
+    /* When to renew the entries in the group krc-restore that name this run's point
+     * (point_marks.h); 0: the run has no such entries. */
+    int64_t marks_due_ms;
+    int64_t settled_ms; /* when the logs should have the settings that their topics show */
+    int tag; /* a hash of the point, used if `marks` are unusable (point_tags.h); 0: none */
     const struct krc_point_mark_row
         *resumed; /* NULL: none; this and `excluded` are valid only while the plan is made */
     struct krc_topic_filter excluded;
@@ -190,7 +201,7 @@ struct krc_restore_walk {
     struct krc_restore_partition *partition;
     struct krc_backup_cursor cursor; /* end it, even after an error */
     struct krc_restore_place at, last_item;
-    int32_t left; /* records of the present item */
+    int32_t left; /* how many records of the current batch are after `at` */
 };
 
 /* Starts a walk at the partition's `done`. */
@@ -231,7 +242,8 @@ int krc_restore_put_numbers(krc_restore *r, const char *key, const int64_t *numb
 
 /* Before the survey: gives the parts those checkpoints that this run continues. */
 int krc_restore_load_checkpoints(krc_restore *r) KRC_MUST_USE;
-/* Once the partitions have their stops: moves `done` over the checkpoints. */
+/* Advances each partition's `done` past its checkpoint.  Call it once the partitions' `stops`
+ * are filled. */
 int krc_restore_begin_at_checkpoints(krc_restore *r) KRC_MUST_USE;
 
 /*
@@ -320,7 +332,7 @@ struct krc_restore_group {
     bool reads_original; /* in the target, it has an offset under the topic's old name */
 };
 
-/* Lists the groups, and gives the partitions their stops. */
+/* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */
 int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
 
 /* Once the progress is known: reports groups that would stay past inputs whose results are lost. */

@@ -18,12 +18,13 @@ struct krc_saved_topic {
     const char *topic; /* NULL: the file is not checked */
     int32_t partitions, replicas;
     struct krc_uuid id;
-    int32_t *epochs; /* of the leaders, by partition, after the offsets were fetched; -1: none */
+    /* Each partition's leader epoch, read after the offsets were fetched; -1: none. */
+    int32_t *epochs;
     size_t epoch_count;
-    struct krc_topic_settings settings; /* also those that it had from the brokers */
+    struct krc_topic_settings settings; /* includes the settings inherited from the brokers */
     krc_committed_list *offsets;
-    bool may_lack_groups; /* for want of rights */
-    bool is_checked;      /* it has a checksum, which files of a43ab9e3 lack */
+    bool may_lack_groups; /* missing permissions may have hidden some groups */
+    bool is_checked;      /* the file has a checksum; the oldest format has none */
 };
 
 /* Whether it is a repartition topic of Kafka Streams, whose application deletes what it has read: it

@@ -18,7 +18,7 @@ enum {
 struct krc_topic_facts {
     int32_t partitions; /* 0: it does not exist, or we may not describe it */
     struct krc_uuid id;
-    int32_t rights; /* all, if the broker does not tell */
+    int32_t rights; /* KRC_MAY_ bits; all are set if the broker does not report them */
     int32_t brokers, controller;
 };
 
@@ -47,7 +47,7 @@ struct krc_topic_call {
     int32_t partitions;
     int16_t replicas;
     struct krc_topic_preview *preview; /* NULL: not wanted */
-    int16_t error_code;                /* Kafka's, for a refusal */
+    int16_t error_code;                /* Kafka's error code, if the request was refused */
     /* KRC_E_INVALID: the broker or its policy rejects a setting or the replicas.  KRC_E_REFUSED: it
      * has another reason.  KRC_E_UNSUPPORTED: it lacks the API. */
     krc_error refusal;

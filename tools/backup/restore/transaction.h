@@ -12,7 +12,7 @@ struct krc_restore_txn {
     struct krc_client *client;
     const char *id;     /* the transactional id; NULL: the producer is only idempotent */
     int32_t timeout_ms; /* this and `tag` apply to the next fence */
-    int tag;            /* point_tags.h; 0: none */
+    int tag;            /* a hash of the restore point (point_tags.h); 0: none */
     int64_t producer_id;
     int16_t epoch;
     struct krc_request call;

@@ -32,8 +32,9 @@ struct krc_covered_partitions {
     size_t count, topic_count;
     struct krc_partition_map by_name;
     struct krc_arena names;
-    char cluster_id[64];        /* "": unknown */
-    const char *idle_exclusion; /* the first that matches no topic of the cluster; NULL: none */
+    char cluster_id[64]; /* "": unknown */
+    /* The first exclusion that matches no topic of the cluster; NULL: none. */
+    const char *idle_exclusion;
 };
 
 /* Lists the cluster's covered partitions.  Free the list after an error, too. */

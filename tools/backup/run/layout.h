@@ -7,10 +7,10 @@
 #include "archive/storage.h"
 
 struct krc_archive_layout {
-    bool exists; /* else the rest is zero */
+    bool exists; /* if false, the other fields are zero */
     bool is_compressed;
     int64_t rotate_bytes, rotate_ms;
-    char group[256];     /* under which it keeps its offsets */
+    char group[256];     /* the group under which the archive keeps its offsets */
     char cluster_id[64]; /* "": unknown */
 };
 

@@ -13,7 +13,7 @@
 /* Set the fields up to `is_member`, and zero the rest. */
 struct krc_maintenance {
     const char *archive;
-    const krc_config *given; /* outlives it */
+    const krc_config *given; /* must outlive this struct */
     struct krc_backup_outcome *outcome;
     int64_t keep_ms; /* 0: for ever */
     bool follows;

@@ -10,17 +10,17 @@
 
 /* Any thread may add to `findings`, and call the functions below. */
 struct krc_backup_outcome {
-    krc_findings *findings; /* for the rounds */
-    bool has_rounds;        /* else it follows the cluster */
+    krc_findings *findings; /* the list to which the rounds add their findings */
+    bool has_rounds;        /* false: the backup follows the cluster instead */
 
-    pthread_mutex_t mutex; /* for the rest */
+    pthread_mutex_t mutex; /* guards the fields below */
     struct krc_findings passed;
     struct krc_held_failure *held;
     size_t held_count;
     krc_error worst;  /* the first of the most severe findings; KRC_OK: all is well */
     int64_t worst_ms; /* the latest of them, by the monotonic clock */
     int64_t harm_ms;  /* like `worst_ms`, but ignoring unproven points; 0: none */
-    krc_error loss;   /* the latest */
+    krc_error loss;   /* the latest finding about lost records */
     int64_t loss_ms;  /* since 1970; 0: none */
     krc_error refusal;
     struct krc_loss_tally counted;

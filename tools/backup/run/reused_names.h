@@ -13,7 +13,8 @@
 /* Starts zeroed. */
 struct krc_reused_names {
     struct krc_partition_map topics;
-    struct krc_partition_map read_files; /* of deleted topics */
+    /* The settings files of deleted topics that were already read. */
+    struct krc_partition_map read_files;
 };
 
 /* Returns 1 if the name was reused, else 0.  `id` belongs to the topic that has the name now. */

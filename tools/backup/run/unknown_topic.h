@@ -15,10 +15,10 @@
 
 struct krc_unknown_topics {
     const char *archive;
-    const krc_config *config;          /* of the backup; it outlives this */
-    pthread_mutex_t mutex;             /* for: */
+    const krc_config *config;          /* the backup's; it must outlive this struct */
+    pthread_mutex_t mutex;             /* guards the fields below */
     struct krc_saved_logs saved;       /* closed until it is needed */
-    struct krc_partition_map compared; /* topics, with what all their partitions have shown */
+    struct krc_partition_map compared; /* topic -> the result of comparing all its partitions */
     struct krc_reused_names reused;
 };
 

@@ -14,10 +14,12 @@
 struct krc_archive_summary {
     const struct krc_manifest_history *history;
     int64_t start, end;
-    int64_t files, bytes;     /* of the files that exist */
-    int64_t unchecked;        /* of those files: an earlier release stored no checksum */
-    int64_t records;          /* that were read; or else, that the manifest counts in those files */
-    int64_t batches, markers; /* that were read */
+    int64_t files, bytes; /* of the files that exist */
+    /* How many of `files` have no checksum, because an earlier release stored none. */
+    int64_t unchecked;
+    /* How many records were read or, if the files are not parsed, the manifest's count. */
+    int64_t records;
+    int64_t batches, markers; /* how many batches and transaction markers were read */
     struct krc_account account;
     int64_t undecided;
 };
@@ -29,7 +31,7 @@ struct krc_archive_checks {
     int (*checked)(void *arg, const struct krc_archive_summary *summary,
                    krc_error *error); /* or NULL */
     void *arg;
-    bool saves_result; /* in the backup, for krc status */
+    bool saves_result; /* store the result in the backup, for krc status */
 };
 
 /* Lets krc_open look up no more of an archive than these checks need. */

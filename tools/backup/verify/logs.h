@@ -11,7 +11,8 @@
 enum krc_dump {
     KRC_DUMP_NOTHING,
     KRC_DUMP_BATCHES,
-    KRC_DUMP_RECORDS, /* and records, as with --print-data-log, or the decoder for an internal topic */
+    /* Batches and their records, as with --print-data-log or an internal topic's decoder. */
+    KRC_DUMP_RECORDS,
 };
 
 struct krc_verify_options {
@@ -22,7 +23,7 @@ struct krc_verify_options {
 
 struct krc_verify_summary {
     int64_t segments, bytes, batches, records;
-    int64_t markers; /* of transactions */
+    int64_t markers; /* the number of transaction markers */
     int64_t log_start_offset, log_end_offset;
     int64_t faults, notes;
 };

@@ -48,18 +48,19 @@ struct krc_verify {
     struct krc_buffer scratch;
     size_t segments_begun; /* the last of them is the current one */
     struct krc_index_file index[KRC_INDEX_KINDS];
-    int64_t indexed_offset;       /* .index: last offset of the batch that an entry points to; -1:
+    int64_t indexed_offset; /* .index: last offset of the batch that an entry points to; -1:
                                   none */
-    size_t index_entry;           /* the entry with that offset */
-    int64_t max_timestamp;        /* of the segment's batches so far */
-    int64_t next_offset;          /* after the last batch */
-    int64_t last_gap;             /* no offset is missing after it */
-    bool end_known;               /* false if the end of the log is unreadable */
-    struct krc_index open;        /* producer id -> its open transaction's first offset */
-    struct krc_index open_epochs; /* and the producer epoch of its last batch */
-    size_t
-        wrong_stable_offsets; /* number of .txnindex entries with a wrong last stable offset... */
-    struct krc_stable_entry { /* ...and the entry with the highest one */
+    size_t index_entry;     /* the entry with that offset */
+    int64_t max_timestamp;  /* of the segment's batches so far */
+    int64_t next_offset;    /* after the last batch */
+    int64_t last_gap;       /* no offset is missing after it */
+    bool end_known;         /* false if the end of the log is unreadable */
+    struct krc_index open;  /* producer id -> its open transaction's first offset */
+    /* Producer id -> the epoch of its open transaction's last batch. */
+    struct krc_index open_epochs;
+    /* The number of .txnindex entries with a wrong last stable offset. */
+    size_t wrong_stable_offsets;
+    struct krc_stable_entry { /* the .txnindex entry with the highest wrong last stable offset */
         int64_t offset, marker;
         size_t segment, entry;
     } highest_wrong;
