@@ -14,8 +14,8 @@
 
 /*
  * Makes a read-only plan, without looking at any group.  `offsets` must not be empty, and each row
- * must have an offset.  `is_history`: nobody will read on from these offsets, so only their places
- * are searched.  Free the plan whatever this returns.
+ * must have an offset.  `is_history`: no consumer will resume at these offsets, so they are only
+ * located in the copy.  Free the plan whatever this returns.
  */
 int krc_find_in_copy(krc_admin *source, krc_admin *target, const krc_committed_list *offsets,
                      const krc_options *options, bool is_history, krc_plan **plan,

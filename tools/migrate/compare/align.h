@@ -22,8 +22,9 @@ struct krc_digest_queue {
 };
 
 struct krc_anchor_search {
-    struct krc_tally seen;    /* for each side, the first index of an identity, plus 1 */
-    int64_t index[KRC_SIDES]; /* of the next record; in the end, of the anchor */
+    /* Record identity -> for each side, 1 + the index of its first occurrence. */
+    struct krc_tally seen;
+    int64_t index[KRC_SIDES]; /* each side's next record; once the search ends, the anchor */
 };
 
 /* Starts zeroed, except for `window` and `counts`. */

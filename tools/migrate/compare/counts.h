@@ -15,17 +15,17 @@
 /* The lone records between two pairs. */
 struct krc_lone_run {
     int64_t count[KRC_SIDES];
-    int64_t first; /* the offset of the source's first one */
+    int64_t first; /* the offset of the run's first record in the source */
 };
 
 struct krc_counts {
     struct krc_comparison *row;
     int64_t next_offset; /* in the source, after the last pair; at first its log start */
     struct krc_lone_run leading, current;
-    struct krc_tally lone; /* the copy's first lone records */
+    struct krc_tally lone; /* the identities of the copy's unpaired records, up to a limit */
     struct krc_lone_range {
         int64_t first, last;
-    } *ranges; /* the source's first runs */
+    } *ranges; /* the offsets of the source's unpaired records, up to a limit */
     size_t range_count;
 };
 

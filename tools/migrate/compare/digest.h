@@ -22,7 +22,7 @@ struct krc_record_digest {
 };
 
 struct krc_digester {
-    struct krc_migrate_options options; /* only what they ignore */
+    struct krc_migrate_options options; /* used only for the fields and headers to ignore */
     uint64_t seed;                      /* random, so that no collision occurs in every run */
 };
 

@@ -1,4 +1,5 @@
-/* Builds a verdict, and the sentence that supports it. */
+/* Builds the verdict on one offset, and its *evidence*: the sentence that explains it to the
+ * user. */
 #ifndef KRC_MIGRATE_MATCH_EVIDENCE_H
 #define KRC_MIGRATE_MATCH_EVIDENCE_H
 
@@ -26,8 +27,8 @@ int krc_conclude(struct migrating *g, enum krc_verdict verdict, int64_t offset, 
 void krc_remark(struct migrating *g, const char *format, ...) KRC_PRINTF(2, 3);
 
 /*
- * Says which field differs in the records from an offset on, if one does.  This needs whole
- * records, so it is done once for all groups.
+ * Adds to the evidence which field the copier has changed, if any, judging by the records from
+ * `offset` on.  This needs whole records, so it is done once for all groups.
  */
 int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset) KRC_MUST_USE;
 

@@ -1,28 +1,30 @@
 /*
- * Finds the *foreign* records before a place in the copy: those that FROM has never had, such as
- * the records of a producer that has moved before the group.  Nobody has read them.
+ * Finds the *foreign* records before the offset at which a group continues in the copy.  These are
+ * records that the original log (FROM) has never had, such as those of a producer that switched to
+ * the copy before the group did.  Nobody has read them.
  *
- * A record of the copy is an *anchor* if FROM delivers it, and is ignored if FROM has aborted it.
- * The others form runs between anchors, and may be copies of records that FROM has lost to
- * retention or compaction.  They are foreign
+ * A record of the copy is an *anchor* if FROM delivers it too, and is ignored if FROM has aborted
+ * it.  The other records form runs between anchors, and may be copies of records that FROM has lost
+ * to retention or compaction.  They are foreign
  *
- *   - if FROM has lost no offset between the same anchors, or fewer than the run has records;
- *   - if their timestamps are too late for a record before the next anchor;
- *   - if their producer id is not a copier's.
+ * - if FROM has lost fewer offsets between the same anchors than the run has records;
+ * - if their timestamps are too late for a record before the next anchor; or
+ * - if their producer id is not a copier's.
  *
- * A record that stands in the place of one of FROM's, with its timestamp, is a copy that the copier
- * has changed, for example by masking a field.
+ * A record with the position and the timestamp of a record of FROM is not foreign: the copier has
+ * changed it, for example by masking a field.
  *
- * The rest are *trusted*.  writers.h judges the ids, and says when that trust is in doubt: above
- * all when a producer seems to have moved.  The signs of that are a foreign record before an
- * anchor, or only a few anchors after a trusted record; and a trusted record that breaks FROM's
- * order of time.
+ * The remaining records are *trusted*: they are assumed to be copies of lost records. writers.h
+ * judges the producer ids, and says when that assumption is in doubt, above all when a producer
+ * seems to have switched to the copy.  The signs of a switch are a foreign record before an anchor,
+ * a foreign record only a few anchors after a trusted record, and a trusted record whose timestamp
+ * is out of order although FROM's are in order.
  *
- * Records that are older than all of a whole log are only a doubt: FROM may itself be a copy that
- * began after them.
+ * If FROM has lost nothing at its start, records that are older than all of FROM only raise a
+ * doubt: FROM may itself be a copy that began after them.
  *
- * Foreign records shift the copy's offsets.  So a long stretch is not read if both of its ends have
- * the same shift.
+ * Foreign records shift the copy's offsets against FROM's.  So a long range is not read if the
+ * shift is the same at both of its ends.
  */
 #ifndef KRC_MIGRATE_MATCH_FOREIGN_H
 #define KRC_MIGRATE_MATCH_FOREIGN_H
@@ -30,11 +32,11 @@
 #include "migrate/match/search.h"
 
 struct krc_passed {
-    int64_t count;                /* at least */
+    int64_t count;                /* lower bound of the foreign records that the group would skip */
     int64_t first;                /* no foreign record is before this offset; only if `count` > 0 */
-    enum krc_foreign_doubt doubt; /* why there may be more */
-    bool trusts;                  /* others are taken for copies of lost records */
-    int64_t suspect;              /* 1 + the first offset of those that may be foreign; 0: none */
+    enum krc_foreign_doubt doubt; /* why there may be more foreign records than `count` */
+    bool trusts; /* some skipped records are assumed to be copies of records that FROM has lost */
+    int64_t suspect; /* 1 + the offset of the first trusted record that may be foreign; 0: none */
 };
 
 /*

@@ -5,9 +5,9 @@
 #include "migrate/match/log.h"
 
 /*
- * Loads what the logs want.  They must have the same handle, and want nothing afterwards.  A log
- * that fails is read directly from then on: its search either does not need the part that failed,
- * or reports the error.  Only KRC_E_NOMEM is returned.
+ * Loads what each log asks for in `want`, and clears `want`.  All logs must have the same handle.
+ * A log that fails to load is read directly from then on: its search either does not need the part
+ * that failed, or reports the error.  The only error returned is KRC_E_NOMEM.
  */
 int krc_migrate_load(struct krc_migrate_log *const *logs, size_t count,
                      krc_error *error) KRC_MUST_USE;

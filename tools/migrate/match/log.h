@@ -1,13 +1,14 @@
 /*
- * A partition on one side of a migration.
+ * A partition on one side of a migration, with a cache of what was read from it.
  *
  * The search is written as if it read one partition at a time, which would cost a dozen round trips
- * for each.  So a log keeps the marks of its last records, and what the broker has said about its
- * offsets.  A call that needs more notes that in `want`, and fails with KRC_MIGRATE_WAITS.  Then
- * load.h gets what many logs want in the same requests, and their searches are run again.
+ * for each.  So a log caches the marks (content.h) of its last records, and the broker's responses
+ * about its offsets.  A call that misses the cache notes what it needs in `want`, and returns
+ * KRC_MIGRATE_WAITS. load.h then fills the caches of many logs with shared requests, and their
+ * searches are run again.
  *
- * What is too large to keep is read directly.  From then on neither log of that search waits, so
- * that it is not read a second time.
+ * A range that is too large to cache is read directly.  From then on, neither log of that search
+ * returns KRC_MIGRATE_WAITS, because a rerun would read the range a second time.
  *
  * The groups of a partition are searched one after the other, from the lowest offset on, in the
  * same two logs.  So the first group's search loads what all of them need.
@@ -19,7 +20,7 @@
 
 enum {
     KRC_MIGRATE_WAITS = -1000,    /* not an error, and no message is set */
-    KRC_KEPT_OFFSETS = 1 << 18,   /* of one log, at most */
+    KRC_KEPT_OFFSETS = 1 << 18,   /* the most offsets that one log caches */
     KRC_SHARED_OFFSETS = 1 << 21, /* the limit if more groups will use the offsets */
     KRC_KEPT_TIMES = 8,
 };
@@ -37,7 +38,7 @@ struct krc_unseen_range {
     int64_t from, first, until;
 };
 
-/* All that a log has from an offset to its last stable offset. */
+/* The cache: everything in a log from offset `from` to the last stable offset. */
 struct krc_log_tail {
     int64_t from;
     struct krc_mark *marks;
@@ -52,14 +53,14 @@ struct krc_time_offset {
 /* The offsets that reading has found lost or skipped lie in [from, to).  All zero: none. */
 struct krc_log_losses {
     int64_t from, to;
-    char last[384]; /* what the consumer said about those that end at `to` */
+    char last[384]; /* the consumer's message about the loss that ends at `to` */
 };
 
 enum krc_foreign_doubt { KRC_FOREIGN_SURE, KRC_FOREIGN_OLDER, KRC_FOREIGN_TOO_FAR };
 
 /* What is known of a copy's foreign records (foreign.h).  All zero: nothing. */
 struct krc_foreign_records {
-    /* It serves searches up to these offsets, in FROM and in the copy. */
+    /* The result is valid for searches up to these offsets, in FROM and in the copy. */
     int64_t committed_to, place_to;
     struct krc_foreign_range {
         int64_t offset, count;
@@ -67,7 +68,8 @@ struct krc_foreign_records {
     size_t count;
     int64_t
         trusted_after; /* 1 + the first offset that is taken for a lost record's copy; 0: none */
-    int64_t first_suspect; /* of those (writers.h); INT64_MAX: none */
+    /* The offset of the first trusted record that may be foreign (writers.h); INT64_MAX: none. */
+    int64_t first_suspect;
     enum krc_foreign_doubt doubt;
     struct {
         int64_t by;
@@ -80,23 +82,24 @@ struct krc_migrate_log {
     const char *topic;
     int32_t partition;
     const struct krc_migrate_options *options;
-    bool *is_direct;        /* shared by the logs of one search */
-    bool is_shared;         /* by searches of several offsets */
-    int64_t last_committed; /* the highest of those offsets */
+    bool *is_direct; /* a cache miss is read at once; both logs of a search share this flag */
+    bool is_shared;  /* the log serves searches for several committed offsets */
+    int64_t last_committed; /* the highest committed offset that is searched for */
 
     struct krc_partition found;
     bool has_offsets;
-    bool has_schema_ids; /* some record that was read may have one */
+    bool has_schema_ids; /* a record that was read may begin with a schema id */
     struct krc_log_offsets log;
     struct krc_log_tail tail;
     struct krc_log_losses losses;
     struct krc_time_offset times[KRC_KEPT_TIMES];
     size_t time_count;
     bool has_floor;
-    struct krc_time_offset floor; /* of an earlier search; later times are found in the tail */
-    size_t twins;                 /* how many of the last marks are twins (twins.h) */
-    const char *evidence;         /* of the last search; NULL: none */
-    const char *hint;             /* of an earlier search (hint.h); NULL: none has needed one */
+    /* A time that an earlier search has looked up; later times are found in `tail`. */
+    struct krc_time_offset floor;
+    size_t twins;         /* how many of the last marks are twins (twins.h) */
+    const char *evidence; /* of the last search; NULL: none */
+    const char *hint;     /* of an earlier search (hint.h); NULL: none has needed one */
     struct krc_foreign_records foreign;
 
     enum { KRC_WANTS_NOTHING, KRC_WANTS_OFFSETS, KRC_WANTS_TIME, KRC_WANTS_RECORDS } want;

@@ -1,31 +1,34 @@
 /*
  * Finds, record by record, where a group continues in a copy of the log that it has read.  In this
  * module, FROM is the original log, and the *place* is the offset in the copy at which the group
- * continues.
+ * continues.  Records below the committed offset are *processed*, and the others are *unread*.
  *
- * The rule: no record of the copy that FROM would still deliver is before the place that is found;
- * in doubt, an earlier place is used. This rests on one fact: whatever copies a log reads it in
- * order, so of two copied records the first copy of the earlier one precedes the first copy of the
- * later one. Records may be missing from the copy (retention, compaction, not copied yet) or be
- * copied again (a copier that went back), and there may be others in between.
+ * The rule: no copy of an unread record is before the place.  In doubt, an earlier place is used.
  *
- *   - A record of FROM is unique if no other one has its content. Its first copy is the first
- *     record of the copy with that content. So all that is still to be read is after the first
- *     copy of a processed unique record; and if the next record to be read is unique, its first
- *     copy is the place, exactly.
- *   - If it is not unique, the sequence between two unique records decides, one processed and one
- *     not: if the copy has the same contents there, one by one, none is missing or repeated. The
- *     start and the end of FROM count as unique records.
- *   - Otherwise the place is after the last processed unique record. Without one, it is the first
- *     record whose content an unprocessed record of the window has. That content must not occur
- *     after the window: the match could be a copy of that record, and skip what is in between.
- *   - If an unprocessed record is before all that, the order differs, and the place is there.
+ * This rests on one fact: a copier reads a log in order.  So if record A precedes record B in FROM,
+ * the first copy of A precedes the first copy of B.  The copy may still lack records (retention,
+ * compaction, not copied yet), repeat them (a copier that went back), or have others in between.
  *
- * A copy that has second copies whose first ones are gone has another order, too. Then the rule
- * holds for the copies that count: of each record, one is at the place or after it.
+ * - A record of FROM is *unique* if no other record has its content.  Its first copy is the first
+ *   record of the copy with that content.  So all unread records come after the first copy of a
+ *   processed unique record.  If the first unread record is unique, its first copy is the exact
+ *   place.
+ * - If the first unread record is not unique, the records between a processed unique record and an
+ *   unread unique record decide.  If the copy has the same sequence of contents between those two,
+ *   no record is missing or repeated, so the place is exact.  The start and the end of FROM count
+ *   as unique records.
+ * - Otherwise the place is after the last processed unique record.  If there is no such record, the
+ *   place is the first record of the copy that equals an unread record of the window (window.h).
+ *   FROM must not have that content again after the window: the match could be a copy of that later
+ *   record, and the group would skip the records in between.
+ * - If the copy has an unread record before the place that these steps find, its order differs from
+ *   FROM's, and the place moves back to that record.
  *
- * What cannot be detected: within a sequence of records that are equal in everything, also their
- * timestamps, one is missing from the copy and another is there twice.
+ * The order also differs if the copy has lost the first copies of records that it repeats.  The
+ * rule then holds in a weaker form: each unread record has at least one copy at or after the place.
+ *
+ * One case cannot be detected: in a sequence of records that are identical, even in their
+ * timestamps, the copy lacks one record and has another twice.
  */
 #ifndef KRC_MIGRATE_MATCH_MATCH_H
 #define KRC_MIGRATE_MATCH_MATCH_H
@@ -36,24 +39,32 @@ enum { KRC_NEIGHBOURS = 8 };
 
 struct krc_match {
     struct krc_window *window;
-    int64_t seen;     /* records of the copy */
-    bool has_matched; /* at least one has a content of the window */
+    int64_t seen;     /* how many records of the copy were compared */
+    bool has_matched; /* some record of the copy equals a record of the window */
 
-    size_t expected;   /* the next mark if the copy continues like FROM; or none */
-    bool follows_none; /* the last record had no content of the window, or is the first */
-    int64_t candidate; /* the place, if the present sequence agrees to its end; -1 */
+    /* The index in the window of the record that the copy should have next; SIZE_MAX: none. */
+    size_t expected;
+    /* The previous record of the copy is not in the window, or there was no previous record. */
+    bool follows_none;
+    int64_t candidate; /* the place, if the current sequence matches to its end; -1: none */
     int candidate_before;
 
-    int64_t after_processed; /* after the last processed unique record; -1 */
+    /* The offset after the copy of the last processed unique record; -1: none. */
+    int64_t after_processed;
     size_t processed_index;
-    int64_t first;        /* since then, the first with the content of an unprocessed one; -1 */
-    bool is_first_closed; /* that content does not occur after the window */
-    int64_t stray;        /* the first record with a content of unprocessed ones only; -1 */
-    int64_t met;          /* an unprocessed unique record after the first one; -1 */
+    /* The first offset from `after_processed` on whose record equals an unread record; -1: none. */
+    int64_t first;
+    bool is_first_closed; /* FROM does not have the content at `first` again after the window */
+    /* The first offset whose record equals unread records, and no processed record; -1: none. */
+    int64_t stray;
+    /* The offset of the copy of a unique record that follows the first unread record; -1: none. */
+    int64_t met;
 
-    int64_t found;     /* the place, exactly; -1 */
-    bool is_unique;    /* the record at the committed offset is unique */
-    int before, after; /* neighbours that agree, up to KRC_NEIGHBOURS */
+    int64_t found; /* the exact place; -1: not found */
+    /* The place was found by a unique record: the first unread record or, at FROM's end, the
+     * last processed record. */
+    bool is_unique;
+    int before, after; /* matching records on each side of the place, up to KRC_NEIGHBOURS */
 
     struct krc_content last[KRC_NEIGHBOURS + 1]; /* a ring of the last records */
 };

@@ -8,16 +8,17 @@
 #include "migrate/match/settings.h"
 
 /*
- * Finds the offsets in copies of logs where a group continues as it would in the source: no record
- * that is still to be delivered is before it; if that is uncertain, an earlier offset is used (see
- * migrate/match/match.h).  If cluster and topic are the same, so is the offset; otherwise records
- * are compared by content: key, value, headers, timestamp.  Then it counts what the group will miss
- * or read again (migrate/match/audit.h).  Partitions are searched concurrently; list the partitions
- * of a topic together, and the offsets of a partition in ascending order.
- *
- * Both handles have read_committed and no assignments; for clusters, load the topics first.  Either
- * may be NULL with `same_offsets`.  A failure of a partition is KRC_VERDICT_NOT_FOUND with the
- * reason; a returned error concerns all: KRC_E_NOMEM, KRC_E_INTERRUPTED, or that of `done`.
+ * Translates committed offsets to copies of their logs, so that each group continues as it would in
+ * the source.  No unread record is before the translated offset; if that is uncertain, an earlier
+ * offset is used (migrate/match/match.h).  If cluster and topic are the same, the offset stays the
+ * same.  Otherwise records are compared by key, value, headers and timestamp.  The function then
+ * counts what the group will miss or read again (migrate/match/audit.h).
+ * Partitions are searched concurrently.  List the partitions of a topic together, and the offsets
+ * of a partition in ascending order.
+ * Both handles must use read_committed and have no assignments; for clusters, load the topics
+ * first.  Either handle may be NULL with `same_offsets`.
+ * A partition that fails gets KRC_VERDICT_NOT_FOUND and the reason.  A returned error concerns all
+ * partitions: KRC_E_NOMEM, KRC_E_INTERRUPTED, or the error of the callback `done`.
  */
 int krc_migrate(krc *from, krc *to, const struct krc_migrate_options *options,
                 struct krc_migration *const *migrations, size_t count,

@@ -10,19 +10,21 @@
 #include "migrate/match/settings.h"
 
 struct krc_report_line {
-    struct krc_bytes beginning; /* up to "toOffset" */
+    struct krc_bytes beginning; /* the text before "toOffset", by which the line is looked up */
     struct krc_bytes whole;
-    struct krc_report_line *before; /* in the file */
+    struct krc_report_line *before; /* the previous line of the file */
 };
 
 struct krc_report {
-    const char *from, *to; /* as in the lines */
+    const char *from, *to; /* the names of the source and the target, as the lines show them */
     const char *path;      /* NULL: lines are only formatted */
-    bool keeps_lines;      /* in the entries */
-    bool takes_safe;       /* an offset that has passed records is not recalled */
+    bool keeps_lines;      /* each entry keeps the text of its line */
+    /* Safe offsets are requested, so an earlier run's offset is not reused if it skips foreign
+     * records (foreign.h). */
+    bool takes_safe;
     FILE *out;
     void *earlier;                /* a search tree of the lines that the file had before this run */
-    struct krc_report_line *last; /* the same lines */
+    struct krc_report_line *last; /* the last line that the file had before this run */
     const struct krc_line_context *newest_context;
     struct krc_arena texts;
 };
@@ -49,7 +51,7 @@ struct krc_line_context {
 struct krc_report_entry {
     struct krc_migration found;
     const struct krc_line_context *context;
-    const struct krc_line_context *at_commit; /* takes its place if the commit succeeds */
+    const struct krc_line_context *at_commit; /* replaces `context` if the commit succeeds */
 };
 
 /* Sets `*kept` to an equal context, which is valid until the report is closed. */

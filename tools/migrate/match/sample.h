@@ -1,12 +1,13 @@
 /*
- * Checks whether two partitions have the same records at all, by samples of each that are searched
- * in the other. A copy that routes keys differently has as many partitions, with some of the same
- * records in each; a place found by those would skip all that is in other partitions.
+ * Checks whether two partitions have the same records at all, by searching each for samples of the
+ * other.  A copy that routes keys differently may have the same number of partitions, each with
+ * some of its original records.  An offset that is found by those records would skip all records
+ * that went to other partitions.
  *
- * Records may be missing from a copy for good reasons (retention, compaction, not copied yet), and
- * others may be from elsewhere. So missing ones are searched in the topic's other partitions:
- * finding them there is the proof. Without proof, at least two thirds of the samples of one side
- * have to be on the other.
+ * A copy may lack records for good reasons (retention, compaction, not copied yet), and may have
+ * records from elsewhere.  So missing samples are searched for in the topic's other partitions:
+ * finding them there proves that the routing differs.  Without that proof, at least two thirds of
+ * one side's samples must be on the other side.
  */
 #ifndef KRC_MIGRATE_MATCH_SAMPLE_H
 #define KRC_MIGRATE_MATCH_SAMPLE_H
@@ -16,22 +17,25 @@
 enum { KRC_SAMPLES = 64, KRC_MISSES = 16 };
 
 struct krc_copy_sample {
-    /* contents of the window, without those before the other log's start or after its end */
+    /* How many distinct records of the window the other log has, and lacks.  Records that may be
+     * before its start or after its end do not count as missing. */
     size_t there, missing;
-    struct krc_mark misses[KRC_MISSES]; /* some of the missing, evenly spread */
-    size_t miss_count, elsewhere;       /* and how many of them are in other partitions */
-    size_t reads;                       /* of other partitions */
+    struct krc_mark misses[KRC_MISSES]; /* an evenly spread selection of the missing records */
+    /* The number of `misses`, and how many of them are in other partitions. */
+    size_t miss_count, elsewhere;
+    size_t reads; /* how many other partitions were read */
 };
 
 /*
- * What the partitions of a topic have shown.  Looking elsewhere may read all other partitions, so
- * once KRC_ROUTE_READS were read, the remaining partitions rely on the result.
+ * What is known about how a topic's copy routes records to partitions.  A search for missing
+ * samples may read all other partitions.  So after KRC_ROUTE_READS such reads, the remaining
+ * partitions rely on the result so far.
  */
 enum { KRC_ROUTE_READS = 64 };
 struct krc_routes {
     size_t reads;
     bool differ;
-    /* of the partitions that only the copy has (partitions.h) */
+    /* Whether the partitions that only the copy has contain records (partitions.h). */
     enum { KRC_ADDED_UNKNOWN, KRC_ADDED_EMPTY, KRC_ADDED_WRITTEN } added;
 };
 

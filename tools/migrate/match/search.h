@@ -1,5 +1,5 @@
 /*
- * Searches the place of a committed offset in a copy of its log.
+ * Searches a copy of a log for the offset that corresponds to a committed offset.
  */
 #ifndef KRC_MIGRATE_MATCH_SEARCH_H
 #define KRC_MIGRATE_MATCH_SEARCH_H
@@ -12,17 +12,18 @@ struct krc_search {
     int64_t committed;
     int64_t slack_ms; /* how far timestamps may go back within a log */
     bool timed;       /* copies have the original timestamps */
-    bool is_back;     /* samples: `from` is the copy, whose timestamps may not be those of `to` */
+    /* Sampling in reverse: `from` is the copy, so its timestamps may differ from those of `to`. */
+    bool is_back;
 
     /* results: */
     struct krc_window window;
     struct krc_match match;
     int64_t scan_start;  /* where reading the copy began */
-    int64_t first_seen;  /* the first record read there; -1: none */
+    int64_t first_seen;  /* the offset of the first record read from the copy; -1: none */
     bool was_appended;   /* the copy has timestamps of its own */
     int64_t early, late; /* the range of the window's timestamps */
 
-    int64_t late_in_a_row; /* successive records later than all relevant timestamps */
+    int64_t late_in_a_row; /* consecutive records for which krc_search_is_late was true */
     int64_t count_until;   /* read FROM at least to here */
 };
 
@@ -50,10 +51,10 @@ void krc_search_measure(struct krc_search *search);
 int krc_search_find_start(const struct krc_search *search, struct krc_migrate_log *side,
                           int64_t slack_ms, int64_t *offset, krc_error *error) KRC_MUST_USE;
 
-/* Whether a record is later than all relevant timestamps. */
+/* Whether a record's timestamp is more than `slack_ms` after the window's latest timestamp. */
 bool krc_search_is_late(const struct krc_search *search, const struct krc_mark *mark);
 
-/* Whether this and enough records before it are later than all relevant timestamps. */
+/* Counts consecutive late records, and returns whether there are enough to stop reading. */
 bool krc_search_is_past(struct krc_search *search, const struct krc_mark *mark);
 bool krc_search_was_past(const struct krc_search *search);
 

@@ -8,17 +8,17 @@
 
 #include "base/arena.h"
 
-/* What becomes of records that only the copy has before the place (foreign.h). */
+/* What to do about foreign records (foreign.h) before the translated offset. */
 enum krc_foreign_policy {
-    KRC_FOREIGN_UNCHECKED, /* nobody continues at the place */
-    KRC_FOREIGN_PASSED,    /* they make the migration incomplete */
-    KRC_FOREIGN_READ,      /* the place is before them */
+    KRC_FOREIGN_UNCHECKED, /* do not look for them, as no consumer continues at the offset */
+    KRC_FOREIGN_PASSED,    /* skip them, and report the migration as incomplete */
+    KRC_FOREIGN_READ,      /* move the offset back, so that the group reads them */
 };
 
 struct krc_migrate_options {
     bool same_offsets;                  /* the copy has the same offsets, even if ids differ */
     bool timeless;                      /* the copy has timestamps of its own */
-    bool ignores_headers;               /* all of them */
+    bool ignores_headers;               /* no header is compared */
     bool ignores_schema_ids;            /* set for a partition (schema_ids.h) */
     const char *const *ignored_headers; /* names, besides those that known copiers add */
     size_t ignored_header_count;
@@ -27,7 +27,7 @@ struct krc_migrate_options {
         unread_max; /* unread records of a partition to compare, up to INT32_MAX; 0: 1,000,000 */
     enum krc_foreign_policy foreign;
 
-    struct krc_arena *texts; /* gets the evidence */
+    struct krc_arena *texts; /* owns the texts that explain the verdicts */
 
     /* How the evidence names the options that it recommends (krc_options_set_label). */
     struct krc_migrate_labels {

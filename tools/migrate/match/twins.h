@@ -1,8 +1,8 @@
 /*
- * A shortcut for repeated searches.  At a cutover, a log and its copy usually end with the same
- * records.  The *twins* are the last records that are equal one by one, and unique in both logs.
- * Once a search has found an offset among them, every later offset's search would find its twin, so
- * the twin is looked up instead.
+ * A shortcut for searching several offsets in one partition.  At a cutover, a log and its copy
+ * usually end with the same records.  The *twins* are the last records of both logs, as far as they
+ * are pairwise equal and unique in each log.  Once a search has found an offset among the twins, a
+ * later offset needs no search: its record is equally far from the end in both logs.
  */
 #ifndef KRC_MIGRATE_MATCH_TWINS_H
 #define KRC_MIGRATE_MATCH_TWINS_H

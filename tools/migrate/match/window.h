@@ -10,11 +10,12 @@
 /* All marks with the same content. */
 struct krc_slot {
     struct krc_content content;
-    size_t index;       /* of the first mark */
-    int64_t done, left; /* how many records have it below the committed offset, and from it on, as
-                           far as they were counted */
-    int64_t left_here;  /* of `left`, those in the window */
-    bool met;           /* found on the other side */
+    size_t index; /* the index in the window of the first mark with this content */
+    /* How many records with this content were counted below the committed offset (`done`), and
+     * from it on (`left`). */
+    int64_t done, left;
+    int64_t left_here; /* how many of the `left` records are in the window */
+    bool met;          /* found on the other side */
 };
 
 /*
@@ -24,12 +25,12 @@ struct krc_slot {
 struct krc_window {
     struct krc_mark *marks; /* with the contents that are compared */
     size_t count, split;
-    size_t most; /* on either side of the split */
+    size_t most; /* the maximum number of marks on each side of `split` */
     size_t next; /* while the part before the split is filled as a ring: the next index */
     struct krc_slot *slots; /* sorted by content */
     size_t slot_count;
-    uint64_t filter[64]; /* a bit for each slot: most records that are looked up have none */
-    bool begins, ends;   /* the window has all records before the split, and all after it */
+    uint64_t filter[64]; /* a Bloom filter of the slots, because most lookups find nothing */
+    bool begins, ends;   /* the window reaches the start of the log, and its end */
 };
 
 int krc_window_init(struct krc_window *window, size_t most, krc_error *error) KRC_MUST_USE;

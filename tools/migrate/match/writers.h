@@ -1,18 +1,20 @@
 /*
- * Finds out who has written a copy.  foreign.h *trusts* a record if FROM has lost an offset of
- * which it may be the copy.  The original cannot be compared any more, so producer ids and the
- * other records decide.
+ * Finds out who has written the records of a copy. foreign.h *trusts* a record if it may be the
+ * copy of a record that the original log (FROM) has lost.  With no original to compare, producer
+ * ids and the surrounding records decide.  A *writer* is a producer id, or the lack of one.
  *
- *   - The copier's writers are those of the anchors.  What they have written is a copy.  A batch
- *     without an id shows that only if all known producers have ids.
- *   - Another id is a *producer's* if it has a foreign record, or follows a batch without an id
- *     while no anchor has one.  All its records are foreign.
- *   - Any other may be an earlier run of the copier.  It is *suspect* if writers take turns, which
- *     those runs do not, or if no anchor is like it in having or lacking an id.
- *   - Once a producer seems to have moved, every trusted record that is left is suspect, unless
- *     it is *counted*: FROM has lost exactly as many records there.
+ * - A writer of anchors (records that both logs have) is the copier, so all its records are copies.
+ *   For batches without an id, this holds only if all known producers have ids.
+ * - Another id belongs to an application's *producer* if it has written a foreign record, or if it
+ *   follows a batch without an id while no anchor has an id.  All its records are foreign.
+ * - Any other writer may be an earlier run of the copier.  It is *suspect* if writers alternate,
+ *   which successive runs do not.  It is also suspect if it has an id while all anchors lack ids,
+ *   or the reverse.
+ * - Once a producer seems to have switched to the copy, every remaining trusted record is suspect,
+ *   unless it is *counted*: FROM has lost exactly as many records at that point as the copy has
+ *   trusted records.
  *
- * Ids say nothing if the copy keeps them, or if the anchors' writers take turns.
+ * Ids prove nothing if the copier preserves them, or if the writers of the anchors alternate.
  */
 #ifndef KRC_MIGRATE_MATCH_WRITERS_H
 #define KRC_MIGRATE_MATCH_WRITERS_H

@@ -10,8 +10,8 @@ enum { KRC_DOCUMENT_MAX = 64 << 20, KRC_SITES_MAX = 1000000 };
 enum krc_site_role {
     KRC_SITE_POSITION, /* the consumer resumes there */
     KRC_SITE_FALLBACK, /* before the position; some triggers of Spark resume there instead */
-    KRC_SITE_END,      /* of a batch that Spark has planned, and will run again */
-    KRC_SITE_HISTORY,  /* of a batch that Spark has finished before */
+    KRC_SITE_END,      /* the end of a batch that Spark has planned, and will run again */
+    KRC_SITE_HISTORY,  /* the end of a batch that Spark has already finished */
 };
 
 struct krc_site_value {
@@ -21,7 +21,7 @@ struct krc_site_value {
     struct krc_uuid topic_id;
 };
 
-/* A krc_mention that is kept. */
+/* A position in a text that holds an offset to translate; the stored form of a krc_mention. */
 struct krc_site {
     const char *place;  /* for messages; unique among the sites that have an offset */
     const char *source; /* its name in a checkpoint; else "" */
