@@ -12,7 +12,7 @@
 /* Starts zeroed, except for spool.scratch. */
 struct krc_backlog {
     struct krc_spool spool;
-    int32_t first_period, last_period; /* unless it is empty */
+    int32_t first_period, last_period; /* valid only if the backlog is not empty */
 };
 
 /* Adds a slice.  `period` is the krc_period_of each of its records. */

@@ -19,7 +19,7 @@ int krc_files_withdraw(const struct krc_output *out, const struct krc_topic_part
 int krc_files_open_encoder(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 void krc_files_close_encoder(struct krc_sink *sink);
 
-/* The key of the file that the sink's token names. */
+/* Returns the key of the sink's newest file, which `at` names. */
 struct krc_stored_file krc_files_key(const struct krc_sink *sink);
 
 /* Sets what a commit stores of a file's content. */

@@ -10,7 +10,7 @@
 
 /* All zero: it admits all topics. */
 struct krc_topic_spellings {
-    const char *location; /* NULL: its names keep their case */
+    const char *location; /* NULL: the output's file names are case-sensitive */
     void *tree;           /* of names, compared without case */
 };
 

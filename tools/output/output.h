@@ -16,10 +16,10 @@ struct krc_output_compression {
 
 /* The rows of output/formats.c that the options select. */
 struct krc_output_kind {
-    const char *prefix; /* that `to` has before the path */
+    const char *prefix; /* what precedes the path in the option `to` */
     const struct krc_sink_ops *sink;
     const struct krc_format *format;
-    const struct krc_encoder_ops *encoder; /* NULL for a table, as is the target */
+    const struct krc_encoder_ops *encoder; /* this and `target` are NULL for a SQLite table */
     const struct krc_target_ops *target;
     const struct krc_output_compression *compression;
 };
@@ -52,16 +52,17 @@ struct krc_output {
      * that a run that commits nothing leaves no trace. */
     struct {
         char id[64];
-        bool moved; /* it is another one: drop topic ids and leader epochs of the old one */
+        /* The cluster has changed: drop the old cluster's topic ids and leader epochs. */
+        bool moved;
     } cluster;
     /*
      * The group of a single replay's offsets, if a member continues that replay's output; else "".
      */
     char single_group[256];
     struct krc_lock lock;
-    struct krc_target target;     /* files */
-    struct krc_naming naming;     /* files */
-    struct krc_file_guard *guard; /* of a directory */
+    struct krc_target target;     /* only for an output of files */
+    struct krc_naming naming;     /* only for an output of files */
+    struct krc_file_guard *guard; /* only for an output to a directory */
     struct krc_whole_output *whole;
     struct krc_table *table;
     struct krc_journals *journals; /* of a shared target; then `db` is in memory, and only a copy */

@@ -17,7 +17,8 @@ enum krc_commit_reason {
     KRC_COMMIT_SIZE,        /* enough was written since the last commit, or to fill the file */
     KRC_COMMIT_NEW_FILE,    /* the next batch belongs into another file */
     KRC_COMMIT_HISTORY_END, /* the log no longer has this history */
-    KRC_COMMIT_ASKED,       /* by the clock, by an end, or by another partition's turn */
+    /* Requested by a timer, at an end, or because it is another partition's turn. */
+    KRC_COMMIT_ASKED,
 };
 
 struct krc_written {
@@ -40,24 +41,28 @@ struct krc_sink {
     const struct krc_topic_partition *place;
     struct krc_worker worker; /* the thread's, as is `decoded` */
     struct krc_decoded *decoded;
-    struct krc_stored_sink at;    /* the token: the newest file, and its committed length */
-    struct krc_late_batches late; /* stored, too, if files rotate by time */
-    int64_t uncommitted;          /* bytes of output since the last commit */
-    int64_t filtered;             /* of the history's delivered records */
-    struct krc_sink *next;        /* of the same commit */
-    bool in_transaction;          /* a table: the store's open transaction has its rows */
+    struct krc_stored_sink at; /* the token: the newest file, and its committed length */
+    /* The state of rotation by time (output/rotation.h), which is stored with `at`. */
+    struct krc_late_batches late;
+    int64_t uncommitted;   /* bytes of output since the last commit */
+    int64_t filtered;      /* how many of the history's delivered records the filter has dropped */
+    struct krc_sink *next; /* the next sink in the same commit */
+    bool in_transaction;   /* a table: the store's open transaction has its rows */
     struct krc_sink_sample {
         int64_t records, since_ms;
-    } sample;                 /* files: of the throughput, for the next commit */
+    } sample;                 /* for files: the throughput sample of the next commit */
     struct krc_origin origin; /* its owner sets this before each commit */
 
     /* files */
     struct krc_encoder encoder;
     struct krc_written written; /* into the present file, since the last commit */
-    bool is_finished;           /* the token's file, as of the last commit */
-    struct krc_proof proof;     /* of the token's file, until the stream takes it */
+    bool is_finished;           /* the file in `at` was finished as of the last commit */
+    /* The checksums of the file in `at`, until the stream takes them over. */
+    struct krc_proof proof;
     struct krc_whole_files *whole;
-    const struct krc_stored_file *only_file; /* whole files: leave out other periods; NULL: none */
+    /* A missing file that is being written again: records of other periods are left out; NULL:
+     * none. */
+    const struct krc_stored_file *only_file;
 };
 
 /* Call these through KRC_OPTIONAL, unless they are marked as required. */
@@ -85,7 +90,7 @@ struct krc_sink_ops {
     void (*close)(struct krc_sink *sink); /* drops what is not committed */
     int (*write)(struct krc_sink *sink, struct krc_item *item, krc_error *error);
     int (*rest)(struct krc_sink *sink,
-                krc_error *error); /* frees buffers: others have their turn */
+                krc_error *error); /* frees buffers while other sinks have their turn */
     /* Whether the output needs a commit before `next`, or (NULL) after the last item. */
     enum krc_commit_reason (*due)(const struct krc_sink *sink, const struct krc_item *next);
 

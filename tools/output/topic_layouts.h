@@ -16,7 +16,8 @@ void krc_topic_layouts_free(struct krc_topic_layouts *all);
 struct krc_layout_request {
     struct krc_commit_spans spans;
     struct krc_census census[2];
-    bool begins_history; /* a later history, so the topic may have been recreated */
+    /* The commit begins a later history, so the topic may have been recreated. */
+    bool begins_history;
 };
 
 int krc_layout_request_add(struct krc_layout_request *request, int32_t partition,

@@ -11,7 +11,7 @@
 
 /* Columns are in an array, each followed by its members.  A MAP has two: its keys and its values. */
 struct krc_column {
-    size_t slots; /* up to that of its last value */
+    size_t slots; /* the number of slots up to and including the last value */
     /*
      * For kinds up to KRC_TYPE_DOUBLE, `numbers` has the values, with floating-point values as
      * their bits.  For other leaves, it has each value's length in `bytes`; a decimal takes 16
@@ -20,14 +20,16 @@ struct krc_column {
     size_t values, capacity;
     int64_t *numbers;
     struct krc_buffer bytes;
-    size_t items; /* of all its lists or maps */
+    size_t items; /* the total number of items in the column's lists or maps */
     struct krc_gap {
         uint32_t from, to;
     } *gaps; /* the null slots before `slots` */
     size_t gap_count, gap_capacity;
-    size_t copies; /* of the last value, which have slots, but are neither stored nor in `values` */
+    /* Repeats of the last value, which have slots, but are neither stored nor counted in
+     * `values`. */
+    size_t copies;
     size_t headroom; /* leading bytes that are not values; only krc_column_prepend adds any */
-    size_t rows;     /* a member of the row: all its slots */
+    size_t rows;     /* for a top-level column: the number of slots, including trailing nulls */
     bool has_failed; /* memory has run out, so values are missing */
 
     bool is_portable;
@@ -35,7 +37,7 @@ struct krc_column {
     uint8_t repeated;     /* how many lists and maps are around it */
     struct krc_type type; /* without members */
     struct krc_column *parent;
-    size_t span; /* itself and all below it; 1: a leaf */
+    size_t span; /* the number of columns in this subtree, including this column; 1: a leaf */
     size_t members;
 };
 

@@ -20,16 +20,18 @@ enum krc_route_kind {
 
 struct krc_route {
     struct krc_column *column;
-    struct krc_route *members;          /* as in the writer's type */
-    const struct krc_json_shape *shape; /* stands in for a schema that leaves it open; or NULL */
-    struct krc_detour *detour;          /* for values that do not fit; or NULL */
-    struct krc_column *copy;            /* of a variant: see krc_gets_copies; or NULL */
+    struct krc_route *members; /* as in the writer's type */
+    /* How to read JSON whose own schema leaves its type open; or NULL. */
+    const struct krc_json_shape *shape;
+    struct krc_detour *detour; /* the route for values that do not fit `column`; or NULL */
+    /* For a variant: a second column that gets the values too (krc_gets_copies); or NULL. */
+    struct krc_column *copy;
     uint32_t count;
     uint8_t kind;
     bool enters_union;  /* the slot is that of the column's parent */
     uint8_t plain;      /* the enum krc_value_type that needs no conversion; INVALID: none */
     bool is_duration;   /* its times may be beyond a day, as MySQL's are */
-    uint8_t copy_scale; /* of its timestamps */
+    uint8_t copy_scale; /* the scale of the timestamps that go to `copy` */
 };
 
 /* The route to a variant.  While it is in use, it is swapped with the usual route. */
@@ -44,7 +46,8 @@ struct krc_column_routes {
     const struct krc_type *type;
     struct krc_column *column;
     struct krc_index by_schema;
-    struct krc_arena arena, passing; /* the second is for a schema that is not kept */
+    /* `passing` is for a schema that lives only while its record is decoded. */
+    struct krc_arena arena, passing;
     bool lacks_schema; /* the last route reads JSON without a schema by the types of the columns */
     const struct krc_schema_route *last;
 };

@@ -21,13 +21,14 @@ struct krc_shredder {
     const struct krc_route *root;
     struct krc_detour *taken;
     struct krc_shred_frame {
-        const struct krc_route *route;         /* a list, map, record or union that has begun */
-        const struct krc_route *target, *next; /* of its present value, and of the following one */
-        size_t slot;                           /* of that value */
-        uint32_t fields;                       /* of a record or union */
-        struct krc_column *list;               /* if it is one */
-    } frames[KRC_TYPE_DEPTH_MAX + 1], *top;    /* the first has no `route` */
-    int64_t bytes_left, cells_left;            /* so that a few bytes cannot fill the memory */
+        const struct krc_route *route; /* a list, map, record or union that has begun */
+        /* The routes of the current value and of the next value. */
+        const struct krc_route *target, *next;
+        size_t slot;             /* the slot of the current value */
+        uint32_t fields;         /* of a record or union */
+        struct krc_column *list; /* set if the frame's values are the items of a list or map */
+    } frames[KRC_TYPE_DEPTH_MAX + 1], *top; /* the first has no `route` */
+    int64_t bytes_left, cells_left;         /* so that a few bytes cannot fill the memory */
     const struct krc_column *last_fault;
     struct {
         size_t depth, slot;

@@ -52,7 +52,7 @@ struct krc_avro_type {
     enum krc_avro_logical logical;
     int32_t scale;     /* digits after the point, of a decimal or a second */
     int32_t precision; /* of a decimal; below 1: unknown */
-    int32_t count;     /* of members, or the bytes of a fixed */
+    int32_t count;     /* the number of members, or the size of a fixed in bytes */
     const char *name;  /* the full name, or that of its kind */
     struct krc_avro_member *members;
     const struct krc_avro_type *items; /* of an array or a map */

@@ -1,14 +1,14 @@
 /*
- * Several subschemas may describe one value.  These are its *parts*.  The *sure* ones always apply: by
- * $ref, by allOf, and by a oneOf or anyOf that has one choice beside null.  The others are those of
- * choices and conditions.
+ * Collects the subschemas that describe one value, which are called its *parts*.  A *sure* part
+ * always applies: it is reached through $ref, allOf, or a oneOf or anyOf with only one choice
+ * besides null.  The other parts apply only under a choice or a condition.
  */
 #ifndef KRC_OUTPUT_DECODE_JSON_PARTS_H
 #define KRC_OUTPUT_DECODE_JSON_PARTS_H
 
 #include "output/decode/json_references.h"
 
-/* A set of these says what a value can be, beside null. */
+/* Bits for the types that a value can have, besides null. */
 enum {
     KRC_MAY_BE_BOOLEAN = 1,
     KRC_MAY_BE_INTEGER = 2,
@@ -23,12 +23,12 @@ enum {
 struct krc_json_parts {
     const struct krc_json_parts *outer;
     int depth;
-    bool only_sure; /* the others are not looked for */
+    bool only_sure; /* collect only the parts that always apply */
     struct krc_subschema *list;
-    size_t count, sure; /* the sure parts come first */
+    size_t count, sure; /* the first `sure` of the `count` parts always apply */
     unsigned types;
     const char *lost; /* a reference that leads nowhere; NULL: none */
-    bool is_cut;      /* there are too many */
+    bool is_cut;      /* parts were left out, because a limit was reached */
 };
 
 /* Collects the parts of a value that one subschema declares.  Failures are stored in `r`. */
@@ -46,7 +46,7 @@ void krc_parts_gather_member(struct krc_schema_reading *r, struct krc_json_parts
 const struct krc_json *krc_parts_keyword(const struct krc_json_parts *parts, size_t count,
                                          const char *keyword);
 
-/* The only type beside null that the sure parts name; NULL: none. */
+/* The only type besides null that the sure parts name; NULL: none. */
 const char *krc_parts_sure_type(const struct krc_json_parts *parts);
 
 /* Whether an enclosing value has all of this value's sure parts that have members. */
@@ -58,7 +58,8 @@ bool krc_parts_recur(const struct krc_json_parts *parts);
 /* The distinct properties of the first `count` parts, in their order.  The caller frees the list. */
 struct krc_json_properties {
     const char **names;
-    size_t count, sure; /* the sure ones are first */
+    /* The first `sure` of the `count` names come from parts that always apply. */
+    size_t count, sure;
 };
 struct krc_json_properties krc_parts_properties(struct krc_schema_reading *r,
                                                 const struct krc_json_parts *parts, size_t count);

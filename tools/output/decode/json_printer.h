@@ -10,8 +10,9 @@
 struct krc_json_printer {
     struct krc_visitor visitor;
     struct krc_buffer *out;
-    size_t limit;             /* of `out` */
-    enum krc_value_type last; /* a document begins like the value of a FIELD */
+    size_t limit; /* the maximum length of `out` */
+    /* The type of the last value visited; KRC_VALUE_FIELD at the start of a document. */
+    enum krc_value_type last;
 };
 struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit);
 

@@ -25,7 +25,7 @@ struct krc_subschema krc_json_document_root(const struct krc_json_documents *doc
 /* The state of reading a schema.  It remembers its first failure. */
 struct krc_schema_reading {
     struct krc_json_documents *documents;
-    int files;    /* that were read; 0: the documents are a registry's */
+    int files;    /* how many files were read; 0: the documents come from a registry */
     size_t steps; /* taken so far: references can make a small schema endless */
     int rc;
     krc_error *error;

@@ -14,7 +14,8 @@ int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *aren
 
 struct krc_json_schema_file {
     const struct krc_json_shape *shape;
-    const struct krc_json_shape *sure; /* without choices and conditions, as in release 0.2.0 */
+    /* The shape without choices and conditions, which outputs of release 0.2.0 use. */
+    const struct krc_json_shape *sure;
 };
 
 /*

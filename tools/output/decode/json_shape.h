@@ -12,14 +12,15 @@ struct krc_json_shape {
     enum krc_type_kind kind;
     int32_t scale, precision; /* a DECIMAL's may be beyond those of columns */
     bool has_own_scale;       /* a DECIMAL that is Debezium's object of a scale and a value */
-    bool is_of_envelope;      /* the outermost one: no registry has it */
-    bool is_of_connect;       /* as in struct krc_type, like `unit` */
-    bool is_open_object;      /* of the kind JSON, as nothing is said about its members */
-    bool takes_numbers;       /* a STRING that also takes their text, as a decimal may be either */
-    bool is_wide_integer;     /* a DECIMAL that is never base64 */
-    bool is_lenient;          /* a value that it cannot hold is null, and no fault */
-    bool is_plain_name;       /* JSON needs no escape for it */
-    struct krc_bytes name;    /* of a field, with a NUL after it */
+    bool is_of_envelope; /* the root shape of a Kafka Connect envelope, which no registry has */
+    bool is_of_connect;  /* as in struct krc_type, like `unit` */
+    bool is_open_object; /* an object whose members are not declared, so its kind is JSON */
+    /* A STRING that also takes numbers as text, since a decimal may be written either way. */
+    bool takes_numbers;
+    bool is_wide_integer;  /* a DECIMAL that is never base64 */
+    bool is_lenient;       /* a value that does not fit becomes null, and is not reported */
+    bool is_plain_name;    /* `name` needs no escaping in JSON */
+    struct krc_bytes name; /* of a field, with a NUL after it */
     const char *unit;
     size_t count;
     struct krc_json_shape *members;
@@ -27,8 +28,9 @@ struct krc_json_shape {
     /* A field may have a *twin*, which reads the same value again, as another type.  Of the two, the one
      * that cannot hold all values is lenient.  A record's twins are described after its members. */
     struct krc_json_shape *twin;
-    uint32_t twins, position;             /* of a RECORD; of a twin */
-    struct krc_json_omissions *omissions; /* of the outermost one; NULL: none */
+    /* In a RECORD, how many twins it has; in a twin, its index among the record's fields. */
+    uint32_t twins, position;
+    struct krc_json_omissions *omissions; /* only in the root shape; NULL: none */
 };
 
 extern const struct krc_json_shape krc_any_json;

@@ -97,7 +97,7 @@ int krc_json_take_string(struct krc_cursor *in, struct krc_buffer *scratch,
 /* `digits` * 10^`exponent` */
 struct krc_json_number {
     struct krc_bytes digits; /* with the point, if it has one */
-    uint64_t mantissa;       /* the same, if there are at most 19 */
+    uint64_t mantissa;       /* `digits` as an integer, if there are at most 19 digits */
     size_t count;
     int64_t exponent;
     bool is_negative;

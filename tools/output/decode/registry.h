@@ -11,7 +11,7 @@
 struct krc_registry {
     const struct krc_decoder_owner *owner;
     const char *urls; /* separated by commas; "": none */
-    const char *url;  /* the one of them that is asked next */
+    const char *url;  /* the entry of `urls` that is asked next */
     struct krc_buffer url_list, url_user_info;
     struct krc_secrets secrets;
     struct krc_tls_settings tls;
@@ -31,7 +31,7 @@ void krc_registry_free(struct krc_registry *registry);
 struct krc_registry_query {
     const char *path; /* if it begins with KRC_APICURIO_APIS, it replaces that part of the URL */
     enum krc_registry_body { KRC_SCHEMA_OBJECT, KRC_JSON_LIST, KRC_SCHEMA_TEXT } body;
-    int64_t doubt_ms;   /* how long to ask again if the registry lacks it */
+    int64_t doubt_ms;   /* how long to keep retrying if the registry responds "not found" */
     bool is_recent_api; /* older registries do not know the path */
 };
 

@@ -12,12 +12,14 @@ enum { KRC_SETTING_SIZE = 100 };
 
 /* How keys, or values, are decoded. */
 struct krc_decode_rule {
-    const char *name;                        /* "key", "value" */
-    const struct krc_decode_type *row;       /* NULL: they stay bytes */
-    char setting[KRC_SETTING_SIZE];          /* the type, as a replay stores it */
-    const void *schema;                      /* of a file, if all records have the same */
-    struct krc_proto_pool *pool;             /* of a file */
-    const struct krc_json_shape *sure_shape; /* of a file: for outputs that began with it */
+    const char *name;                  /* "key", "value" */
+    const struct krc_decode_type *row; /* NULL: they stay bytes */
+    char setting[KRC_SETTING_SIZE];    /* the type, as a replay stores it */
+    const void *schema;          /* the schema from a file, if all records have the same schema */
+    struct krc_proto_pool *pool; /* the Protobuf definitions from a file */
+    /* A JSON Schema file's shape without choices and conditions, for outputs that began with
+     * that shape. */
+    const struct krc_json_shape *sure_shape;
     uint64_t fingerprint;
     bool is_text;
     _Atomic(long long) failures, partial, null_fields;
@@ -28,9 +30,9 @@ struct krc_decoder {
     struct krc_decode_rule key, value;
     struct krc_catalog *catalog;     /* NULL: no rule needs it */
     struct krc_envelopes *envelopes; /* NULL: no rule needs them */
-    struct krc_arena schemas;        /* of files */
-    atomic_uint notes;               /* a bit for each that was made */
-    pthread_mutex_t mutex;           /* for what follows */
+    struct krc_arena schemas;        /* owns the schemas that were read from files */
+    atomic_uint notes;               /* a bit for each note that was already reported */
+    pthread_mutex_t mutex;           /* guards the fields below */
     struct krc_partition_map warned; /* topics, with a number for each warning that they have had */
 };
 

@@ -10,7 +10,7 @@
 /* The values of decode.frame. */
 enum krc_framing {
     KRC_FRAMING_CONFLUENT,
-    KRC_FRAMING_PREFIX, /* the same, but headers are ignored */
+    KRC_FRAMING_PREFIX, /* as Confluent's framing, but headers are ignored */
     KRC_FRAMING_GLOBAL_8,
     KRC_FRAMING_GLOBAL_4,
     KRC_FRAMING_CONTENT_8,
@@ -21,7 +21,7 @@ enum krc_id_kind {
     KRC_ID_NONE,
     KRC_ID_CONFLUENT,
     KRC_ID_GUID,
-    KRC_ID_GLOBAL, /* Apicurio's two */
+    KRC_ID_GLOBAL, /* this and KRC_ID_CONTENT are Apicurio's */
     KRC_ID_CONTENT,
     KRC_ID_FINGERPRINT, /* of Avro's single-object encoding */
     KRC_ID_GLUE,
@@ -30,10 +30,10 @@ enum krc_id_kind {
 struct krc_schema_id {
     enum krc_id_kind kind;
     int64_t id;              /* -1: the kind has none */
-    const uint8_t *bytes;    /* 16 of a GUID or of Glue's UUID; 8 of a fingerprint */
+    const uint8_t *bytes;    /* 16 bytes of a GUID or of Glue's UUID, or 8 bytes of a fingerprint */
     struct krc_bytes header; /* what follows the id in Confluent's header; data NULL: no header */
     bool is_compressed;
-    bool is_json;         /* by Apicurio's header */
+    bool is_json;         /* Apicurio's header says that the data is JSON */
     bool may_be_apicurio; /* although the framing is Confluent's */
 };
 

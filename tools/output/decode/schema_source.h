@@ -21,7 +21,8 @@ struct krc_schema_source {
     /* Set by the caller: an archive that gets each description; NULL: none. */
     struct krc_storage *copy_to;
     struct krc_lookups lookups;
-    bool asks_ahead; /* set by the caller: through `lookups`, with their errors */
+    /* Set by the caller: ask in the background through `lookups`, and return their errors. */
+    bool asks_ahead;
 };
 
 /*

@@ -47,7 +47,8 @@ enum krc_json_fallback_reason {
 struct krc_type {
     const char *name; /* of a record's field */
     enum krc_type_kind kind;
-    int32_t scale;                 /* digits after the point: of a decimal; 3, 6 or 9 of a second */
+    /* Digits after the point: of a decimal, or of the seconds in a time (3, 6 or 9). */
+    int32_t scale;
     const char *record;            /* the type's own name in its schema; NULL: none */
     struct krc_type *first, *next; /* its first member, and its next sibling */
     bool is_required;              /* never null; decoded values can always be null */
@@ -58,8 +59,9 @@ struct krc_type {
     const char *renamed_from; /* the field's name in schemas; NULL: `name` */
     struct krc_type_alias *aliases, *record_aliases; /* other names of the field, and of the type */
     enum krc_json_fallback_reason json_fallback_reason;
-    bool has_mixed_units; /* in its versions: so a number without a schema could mean either */
-    bool is_of_connect;   /* Kafka Connect has described it */
+    /* The schema's versions use different units, so a number without a schema is ambiguous. */
+    bool has_mixed_units;
+    bool is_of_connect;  /* Kafka Connect has described it */
     uint32_t variant_of; /* the position, from 1, of the field that this is a variant of; 0: none */
     const char *unit;    /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
 };
@@ -103,13 +105,13 @@ struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
 
 /* `describe` fills in all of a type but its name. */
 struct krc_writer_schema {
-    const void *self; /* identifies it */
+    const void *self; /* identifies the schema */
     void (*describe)(const void *self, struct krc_types *types, struct krc_type *type);
     bool is_temporary; /* it lives only while its record is decoded; else as long as the decoder */
 };
 
-/* Schemas of one field each, which live as long as the decoder.  Together they have all that a passing
- * schema has.  The caller frees the list. */
+/* The fields of a temporary schema, each as a schema of its own that lives as long as the
+ * decoder.  The caller frees the list. */
 struct krc_schema_parts {
     const void **list;
     size_t count;

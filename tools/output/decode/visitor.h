@@ -23,9 +23,9 @@ enum krc_value_type {
     KRC_VALUE_UNSIGNED,        /* to be cast to uint64_t */
     KRC_VALUE_BOOLEAN,         /* 0 or 1 */
     KRC_VALUE_DATE,            /* days since 1970 */
-    KRC_VALUE_TIME,            /* since midnight; a second has 10^scale ticks */
-    KRC_VALUE_TIMESTAMP,       /* such ticks since 1970, UTC */
-    KRC_VALUE_LOCAL_TIMESTAMP, /* the same without a time zone */
+    KRC_VALUE_TIME,            /* ticks since midnight; a second has 10^scale ticks */
+    KRC_VALUE_TIMESTAMP,       /* ticks as in KRC_VALUE_TIME, since 1970 in UTC */
+    KRC_VALUE_LOCAL_TIMESTAMP, /* as KRC_VALUE_TIMESTAMP, without a time zone */
     KRC_VALUE_STRING,
     KRC_VALUE_FIELD, /* its name, or its key in a map */
     KRC_VALUE_BYTES,

@@ -13,11 +13,13 @@
 
 /* What a replay has to know of a format, also of the SQLite table's. */
 struct krc_format {
-    const char *name;   /* as --format has it, and the store's settings */
-    bool decodes;       /* it can have decoded keys and values */
-    bool has_columns;   /* for those, by a layout (output/schema/layout.h) */
-    bool whole_batches; /* as they are in the log, markers too; else records */
-    bool compresses;    /* inside its files, with zstd by default; else the stream does */
+    const char *name; /* the value of --format, which is also saved in the store's settings */
+    bool decodes;     /* it can have decoded keys and values */
+    bool has_columns; /* decoded keys and values become columns (output/schema/layout.h) */
+    /* It stores batches as they are in the log, including markers, rather than records. */
+    bool whole_batches;
+    /* The format compresses internally, with zstd by default; otherwise the stream compresses. */
+    bool compresses;
     /* Why it cannot be written with these options; NULL: it can.  The function may be NULL. */
     const char *(*objection)(const krc_config *config, const krc_replay_options *options);
 };
@@ -52,9 +54,10 @@ struct krc_encoder {
     struct krc_scratch *scratch; /* only if commits end the files */
     const char *layout;          /* the topic's, during a commit; NULL: records name no schemas */
     struct krc_stream stream;
-    int64_t bytes;     /* an appendable format adds what it has encoded, before compression */
-    int base64_fields; /* that its lines have had: enum krc_json_base64_field */
-    void *state;       /* `state_size` bytes, zero at first */
+    int64_t bytes; /* an appendable format adds what it has encoded, before compression */
+    /* The fields that were written in base64 so far: bits of enum krc_json_base64_field. */
+    int base64_fields;
+    void *state; /* `state_size` bytes, zero at first */
 };
 
 struct krc_encoder_ops {

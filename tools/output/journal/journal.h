@@ -26,7 +26,7 @@ struct krc_journal_site {
 /* A writer's commits up to one of them, for metrics. */
 struct krc_commit_tally {
     int64_t commits, bytes;
-    int64_t read_ms; /* they have all records that had arrived by then; 0: unknown */
+    int64_t read_ms; /* the commits include all records that had arrived by this time; 0: unknown */
 };
 
 /* The writer's position at a commit, which krc_journal_confirmed returns once it is published. */
@@ -40,7 +40,8 @@ struct krc_journal_mark {
 };
 
 struct krc_uploaded_file {
-    void *state; /* of a staged struct krc_file, which is too large to keep for each */
+    /* The `state` of the staged krc_file; the whole struct is too large to keep for each upload. */
+    void *state;
     struct krc_stored_file key;
     struct krc_strbuf row; /* as krc_commit_begin_file writes it */
     struct krc_uploaded_file *next;
@@ -58,14 +59,16 @@ struct krc_journal_change {
 struct krc_journal {
     const struct krc_journal_site *site;
     bool is_claimed;
-    struct krc_journal_change next;     /* the writer's, until krc_journal_commit */
-    struct krc_missing_file *rewritten; /* which a new file replaces; NULL: none */
+    struct krc_journal_change next; /* the writer's, until krc_journal_commit */
+    /* The missing file that is being written again; NULL: none. */
+    struct krc_missing_file *rewritten;
     struct krc_errand errand;
 
     /* Owned by the background task (`errand`) while that runs: */
     struct krc_commit_object newest;
     struct {
-        uint64_t first, count; /* each attempt to take it over has the next id */
+        /* The owner ids used so far; each attempt to take the journal over uses the next id. */
+        uint64_t first, count;
         bool has_owned;
     } owners;
     enum {
@@ -75,10 +78,11 @@ struct krc_journal {
     } hold;
     struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
-    int failed_publications;     /* in a row, for missing files */
-    bool is_repairable;          /* the failure was a missing file or a late fence: claim again */
+    /* Consecutive publications that have failed because of missing files. */
+    int failed_publications;
+    bool is_repairable; /* the failure was a missing file or a late fence: claim again */
 
-    pthread_mutex_t mutex; /* for what follows */
+    pthread_mutex_t mutex; /* guards the fields below */
     bool is_appending;     /* the errand will look at `waiting` again, unless it fails */
     struct krc_journal_change waiting;
     struct krc_journal_mark confirmed;

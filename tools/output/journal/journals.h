@@ -18,12 +18,12 @@ struct krc_journals {
     struct krc_journal_site site;
     struct krc_store *store; /* borrowed */
     int version;             /* of its settings, as they were read */
-    bool has_objects;        /* before this run */
+    bool has_objects;        /* the archive had objects before this run */
     struct krc_listing overview;
     atomic_bool needs_overview;
     atomic_bool is_untouched; /* this run has created the archive, and has claimed nothing yet */
 
-    pthread_mutex_t mutex; /* for what follows */
+    pthread_mutex_t mutex; /* guards the fields below */
     struct krc_partition_map places;
     struct krc_journal **list;
     size_t count;

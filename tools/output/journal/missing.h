@@ -13,14 +13,14 @@ struct krc_missing_file {
     const struct krc_json *receipt;
     enum krc_publication fate;
     struct krc_stored_file row;
-    int64_t next_offset; /* at which the commit's next file begins; INT64_MAX: there is none */
-    bool is_replaced;    /* by a new upload... */
-    int64_t lost;        /* ...or else, the number of records that no file has */
+    int64_t next_offset; /* where the commit's next file begins; INT64_MAX: there is no next file */
+    bool is_replaced;    /* a new upload replaces the file */
+    int64_t lost;        /* if the file is not replaced: how many records are lost */
 };
 
 struct krc_missing_files {
     struct krc_json *all;           /* the commit's files */
-    struct krc_missing_file *files; /* in that order */
+    struct krc_missing_file *files; /* in the order of `all` */
     size_t count;
 };
 

@@ -14,7 +14,7 @@ struct krc_pq_chunk {
     struct krc_pq_bounds bounds;
     struct krc_pq_range {
         int64_t position, len;
-    } column_index, offset_index; /* the footer's own */
+    } column_index, offset_index; /* set while the footer is written */
 };
 
 struct krc_pq_property {

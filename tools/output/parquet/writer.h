@@ -11,7 +11,8 @@
 
 struct krc_pq_writer;
 
-/* Creates a writer; the stream's file must have begun.  Free the writer even after a failure. */
+/* Creates a writer.  `out` must already have an open file (krc_stream_begin).  Free the writer
+ * even after a failure. */
 int krc_pq_writer_new(struct krc_pq_writer **writer, struct krc_column *row,
                       const struct krc_compression *how, struct krc_scratch *scratch,
                       struct krc_stream *out, krc_error *error) KRC_MUST_USE;

@@ -15,7 +15,8 @@ struct krc_census {
     } *seen; /* in the order of their first records */
     size_t count, last;
     struct krc_index positions;
-    int64_t from, to; /* the offsets that krc_census_add_record has seen; only in that of keys */
+    /* The range of offsets that krc_census_add_record has seen; set only in the census of keys. */
+    int64_t from, to;
 };
 
 int krc_census_add(struct krc_census *census, struct krc_schema_count more,

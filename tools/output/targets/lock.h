@@ -11,7 +11,7 @@ struct krc_lock {
     int fd; /* -1 at first */
     bool is_held, is_new;
     char path[4300];
-    const char *new_directory; /* that was made to hold it; or NULL */
+    const char *new_directory; /* the directory that was created for the lock file; or NULL */
 };
 
 /* Takes the lock.  `path` is the lock's file, which is "in" or "beside" the `output`. */

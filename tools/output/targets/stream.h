@@ -33,8 +33,9 @@ struct krc_stream {
         KRC_STREAM_FULL, /* the file is still open, but the next batch begins another one */
     } state;
     struct krc_file file;
-    struct krc_proof proof; /* of that file; the owner of a resumed one sets it */
-    int32_t period;         /* of that file, if its name has one */
+    /* The checksums of `file`; the owner sets them when it resumes a file. */
+    struct krc_proof proof;
+    int32_t period; /* the day or hour of `file`, if its name has one */
     const struct krc_naming *naming;
     const struct krc_topic_partition *place;
     struct krc_stored_sink *at;       /* the present file, and its committed length */

@@ -10,8 +10,8 @@
 
 struct krc_target {
     const struct krc_target_ops *ops;
-    const char *path, *store; /* where it is, and the file of its store */
-    bool is_store_named;      /* by the user; else the store is in the target */
+    const char *path, *store; /* the target's location, and the path of its store */
+    bool is_store_named;      /* the user has named the store; otherwise it is inside the target */
     enum krc_file_mode mode;  /* of the files of records */
     const krc_config *config;
     struct krc_lock *lock;       /* for a target that needs one; the output releases it */
