@@ -12,9 +12,9 @@
 #include "store/compacted.h"
 #include "store/losses.h"
 
-/* What a partition has met since its last commit. */
+/* What has happened to a partition since its last commit. */
 struct krc_incidents {
-    enum krc_history_cause began; /* FIRST: no new history */
+    enum krc_history_cause began; /* why a new history began; KRC_HISTORY_FIRST: none did */
     struct krc_stored_loss *losses;
     size_t loss_count;
 };
@@ -22,13 +22,13 @@ struct krc_incidents {
 struct krc_commit {
     struct krc_history *history;
     struct krc_commit_position point;
-    struct krc_sink *sink; /* prepared */
+    struct krc_sink *sink; /* its output is already prepared */
     struct krc_incidents incidents;
     bool settled;
     enum krc_stored_policy policy; /* of its topic; UNKNOWN: the store keeps what it has */
-    int64_t filtered;              /* of the history, up to the point */
-    struct krc_pending pending;    /* a member's; else its topic is NULL */
-    struct krc_commit *next;       /* another one for the same transaction; NULL: none */
+    int64_t filtered; /* how many of the history's records the filter has dropped, up to `point` */
+    struct krc_pending pending; /* only for a group member's commit; otherwise its topic is NULL */
+    struct krc_commit *next;    /* another one for the same transaction; NULL: none */
     /* private */
     bool done;
     int rc;

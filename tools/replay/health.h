@@ -23,7 +23,7 @@ struct krc_health {
     struct krc_topic_partition place;
     krc_stats *stats;                    /* NULL: none */
     struct krc_partition_writer *writer; /* NULL: none */
-    struct krc_health *next;             /* of the job */
+    struct krc_health *next;             /* in the job's list */
 
     int64_t start, until;          /* for the next writer, if the topic is still that of `place` */
     struct krc_full_result result; /* of the last writer, while another may follow */
@@ -31,7 +31,7 @@ struct krc_health {
     struct krc_setback {
         int failures, reported_code;
         int64_t retry_ms, report_ms;
-    } setback;             /* since it last recovered */
+    } setback;             /* failures and retry times since the partition last recovered */
     int64_t unwritable_ms; /* since when it is closed or unconfirmed */
 };
 

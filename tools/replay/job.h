@@ -14,23 +14,25 @@ struct krc_replay_job {
     struct krc_unpacker *unpacker;
     struct krc_buffer scratch;
     struct krc_decoded decoded;
-    struct krc_partition_writer **writers; /* which have not ended */
+    struct krc_partition_writer **writers; /* the writers that have not ended */
     size_t count;
     struct krc_partition_writer
         *done[KRC_WRITERS_PER_COMMIT]; /* the writers that wait for their last commit */
     size_t done_count;
-    bool is_caught_up;              /* all of its partitions are, or have ended */
-    struct krc_health *health;      /* following: a list of all partitions that were ever begun, */
-    struct krc_index begun;         /* and the same by krc_partition_key */
+    bool is_caught_up;         /* each of the job's partitions is caught up or has ended */
+    struct krc_health *health; /* when following: a list of all partitions that were ever begun */
+    struct krc_index begun;    /* the entries of `health`, by krc_partition_key */
     struct krc_discovery discovery; /* of new partitions, if the replay looks for them */
-    uint64_t seen_changes;          /* of the metadata, at its last run */
-    uint64_t seen_member_changes;   /* of the group */
-    int64_t opened_ms, swept_ms;    /* a cluster: when it began, and last looked for idle files */
-    int64_t waited_ms;              /* for the cluster, since a partition last made progress */
-    int64_t note_ms;                /* journals: when the group may get offsets again */
+    uint64_t seen_changes;          /* the metadata's change count when `discovery` last ran */
+    uint64_t seen_member_changes;   /* the group membership's change count, as last seen */
+    /* For a cluster: when the job began, and when it last looked for idle files. */
+    int64_t opened_ms, swept_ms;
+    int64_t waited_ms; /* time spent waiting for the cluster since a partition last made progress */
+    int64_t note_ms;   /* with journals: the earliest time to send offsets to the group again */
     int64_t group_retry_ms; /* following: when to forget that the group has refused offsets */
     int64_t refusal_ms;     /* following: when to report refused credentials again */
-    int64_t retake_ms;      /* when to begin the partitions again that it has fenced; 0: none */
+    /* When to restart partitions that were fenced, or whose commit lacks files; 0: none. */
+    int64_t retake_ms;
 };
 
 /* Opens a job.  It is safe to call krc_job_close whatever the result. */

@@ -13,7 +13,7 @@
 struct krc_full_result {
     struct krc_replay_result result; /* its topic is NULL if there is none */
     int64_t filtered;
-    bool was_loss_reported; /* by an earlier run (replay/reported.h) */
+    bool was_loss_reported; /* an earlier run has reported the loss (replay/reported.h) */
 };
 
 struct krc_lossy_account {
@@ -27,7 +27,7 @@ struct krc_lossy_account krc_lossy_account_of(const struct krc_replay_result *re
 /* Set `findings`, and zero the rest. */
 struct krc_replay_losses {
     krc_findings *findings;
-    bool has_reported; /* a loss of this run */
+    bool has_reported; /* a loss of this run was reported */
     struct krc_lossy_account *rows;
     size_t count;
     struct krc_partition_map by_place;

@@ -10,7 +10,7 @@ struct krc_commit_entry;
 /* What the group says of a partition that it has assigned. */
 struct krc_joined {
     struct krc_start start;     /* the group's committed offset */
-    struct krc_lineage lineage; /* and whose records are before it */
+    struct krc_lineage lineage; /* which members' outputs have the records before `start` */
     int64_t owned_from;         /* where this output took it over; -1: where reading begins */
 };
 
@@ -22,8 +22,8 @@ struct krc_durability {
     int64_t waiting_ms; /* since when no submitted commit has become durable */
     struct {
         int64_t end, seen_ms;
-    } goal;               /* the next `read_ms`, once the position is there */
-    bool has_reached_end; /* with a commit */
+    } goal; /* once the position reaches `end`, `seen_ms` becomes the next `read_ms` */
+    bool has_reached_end; /* a commit was made while the writer was caught up */
 };
 
 struct krc_patient_ops {
@@ -32,14 +32,15 @@ struct krc_patient_ops {
 };
 
 struct krc_partition_writer {
-    size_t at; /* its place in the job's list */
+    size_t at; /* the writer's index in the job's list */
     struct krc_replay_run *run;
     struct krc_unpacker *unpacker; /* the job's */
     int64_t start, until;          /* as they were asked for */
     struct krc_client *client;     /* a cluster: the job's; NULL: a log directory */
     /* Whether the group was, or cannot be, sent offsets (replay/store_protocol.c). */
     bool has_noted, cannot_note;
-    int64_t group_offset; /* when the run began (replay/starts.h); 0 or -1: unknown */
+    /* The group's committed offset when the run began (replay/starts.h); 0 or -1: unknown. */
+    int64_t group_offset;
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;
@@ -47,26 +48,30 @@ struct krc_partition_writer {
     struct krc_incidents incidents;
     int64_t unknown_ms;      /* since when the cluster has not known its topic; 0: known */
     int32_t unchecked_epoch; /* as in struct krc_durable */
-    int64_t
-        history_begun_commit; /* the number of its first commit in `durability`; 0: an earlier run's */
-    int64_t lost_until;       /* in this history */
-    int64_t plain_from, earlier_to;       /* as in struct krc_durable */
-    struct krc_partition_query policy;    /* for a prune; no commit waits for it */
+    /* The number of this history's first commit, as `durability` counts; 0: an earlier run made
+     * it. */
+    int64_t history_begun_commit;
+    int64_t lost_until;             /* the offset at which this history's last loss ends */
+    int64_t plain_from, earlier_to; /* as in struct krc_durable */
+    /* Fetches the topic's cleanup.policy, which a prune needs; no commit waits for it. */
+    struct krc_partition_query policy;
     enum krc_stored_policy stored_policy; /* of the present history */
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;
     struct krc_anchor_check *anchor; /* NULL: it is not a backup's */
     struct krc_durability durability;
-    struct krc_account committed; /* of all that this history's output has */
-    int64_t committed_filtered;   /* of its delivered records */
+    struct krc_account committed; /* covers all committed output of this history */
+    /* How many delivered records in `committed` the filter has dropped. */
+    int64_t committed_filtered;
     enum krc_event_type diverged; /* TRUNCATED or RECREATED, without --new-history; else NOTE */
-    int rc;        /* < 0: a write or a commit has failed, so nothing more is committed... */
-    krc_error why; /* ...for this reason */
-    int64_t reported, total;     /* offsets, in `progress` */
+    int rc;        /* < 0: a write or a commit has failed, so nothing more is committed */
+    krc_error why; /* the error that goes with `rc` */
+    /* This writer's share of the run's `progress`: offsets done, and offsets in total. */
+    int64_t reported, total;
     struct krc_journal *journal; /* this and the next three are for replay/journal/ */
     struct krc_journal_mark confirmed;
-    int64_t noted_offset;        /* that the group has; -1: none */
+    int64_t noted_offset;        /* the offset last committed to the group; -1: none */
     struct krc_rewrite *rewrite; /* NULL: none is under way (replay/journal/rewrite.h) */
     struct krc_partition_writer *next_ended;
     bool

@@ -23,7 +23,8 @@ enum krc_run_state {
 };
 
 struct krc_replay_run {
-    const krc_config *config; /* a copy, by which all waits and walks end once it is stopped */
+    /* A copy whose interrupt function ends all waits and scans once the run is stopped. */
+    const krc_config *config;
     struct krc_interrupt interrupt; /* the application's */
     const krc_replay_options *options;
     const struct krc_replay_partition *partitions; /* of the options, then the postponed ones */
@@ -36,28 +37,32 @@ struct krc_replay_run {
     struct krc_topic_spellings spellings; /* under the mutex */
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
-    struct krc_partition_writer *inserting; /* whose turn it is, if one sink at a time writes */
+    /* The writer whose turn it is, if only one sink may write at a time. */
+    struct krc_partition_writer *inserting;
     struct krc_workers workers; /* threads without a job, or whose job has ended, help the others */
     size_t jobs;
     size_t writers_per_commit; /* how many writers of a job may wait for their last commit */
-    atomic_size_t threads;     /* that have started */
-    atomic_size_t begun_jobs;  /* of a cluster: they have their first writers */
+    atomic_size_t threads;     /* how many threads have started */
+    atomic_size_t begun_jobs;  /* for a cluster: how many jobs have their first writers */
     atomic_size_t ended_jobs;
-    atomic_size_t writers;           /* of all jobs */
-    atomic_size_t closed;            /* partitions that wait for a new writer */
-    atomic_size_t rewrites;          /* writers that a limit of records must not end yet */
-    atomic_size_t next_partition;    /* of log directories */
+    atomic_size_t writers; /* of all jobs */
+    atomic_size_t closed;  /* partitions that wait for a new writer */
+    /* How many writers are rewriting missing files; the record limit must not end them. */
+    atomic_size_t rewrites;
+    atomic_size_t next_partition;    /* for log directories: the next partition for a job to take */
     struct krc_replay_losses losses; /* under the mutex */
-    pthread_mutex_t mutex;           /* for what follows, and the callbacks */
+    pthread_mutex_t mutex;           /* guards the fields below, and the callbacks */
     _Atomic(enum krc_run_state) state;
-    atomic_bool group_unreachable; /* its coordinator does not respond: send no more notes */
-    atomic_int notes;              /* that were reported, and are not repeated: a bit each */
+    /* The group's coordinator does not respond, so no more offsets are sent to it. */
+    atomic_bool group_unreachable;
+    atomic_int notes; /* a bit for each note that was reported and must not be repeated */
     atomic_size_t caught_up_jobs;
-    int64_t records_left;                   /* that the output may take; KRC_NO_END */
-    int unanswered;                         /* commits of a member, in a row */
-    char sink_id[KRC_SINK_ID + 1];          /* of a member's output (replay/group/lineage.h) */
-    char *member_id;                        /* that the store has (replay/group/predecessor.h) */
-    struct krc_replay_partition *postponed; /* until all jobs have ended */
+    int64_t records_left; /* how many more records the output may take; KRC_NO_END: no limit */
+    int unanswered;       /* how many consecutive commits of a group member got no response */
+    char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/group/lineage.h) */
+    char *member_id; /* the member id that is saved in the store (replay/group/predecessor.h) */
+    /* Partitions to begin again after all jobs have ended. */
+    struct krc_replay_partition *postponed;
     size_t postponed_count;
     struct krc_replay_progress progress;
     int rc; /* the first failure */

@@ -14,19 +14,20 @@ struct krc_durable {
     struct krc_uuid topic_id;
     int64_t to;
     int64_t absent;     /* compacted offsets that this run has met, also beyond `to` */
-    int64_t all_absent; /* with those of earlier runs */
+    int64_t all_absent; /* `absent` plus the compacted offsets that earlier runs have met */
     int64_t kept_from;  /* where the history begins, or its last loss ends */
     bool has_loss;      /* `kept_from` is the end of a loss */
-    int64_t
-        earlier_gaps_to; /* other runs have met compacted offsets, and read up to here; else 0 */
+    /* How far earlier runs have read, if they met compacted offsets; else 0. */
+    int64_t earlier_gaps_to;
     int32_t
         unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
-    int32_t last_epoch;      /* of the records that were read from... */
-    int64_t last_epoch_from; /* ...here on */
+    int32_t last_epoch;      /* the leader epoch of the last records that were read */
+    int64_t last_epoch_from; /* the offset from which the records read have `last_epoch` */
     int64_t position;        /* how far it has read */
     int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
-    int64_t earlier_to; /* where this run has ended the history before; 0: it has not */
-    bool had_records;   /* of other runs, in this history */
+    /* The offset at which this run ended the previous history; 0: it ended none. */
+    int64_t earlier_to;
+    bool had_records; /* earlier runs have saved records in this history */
 };
 
 struct krc_history_end {
