@@ -18,6 +18,13 @@ void cmd_trace_config(krc_config *config)
     krc_config_set_trace(config, cmd_print_trace, NULL);
 }
 
+void cmd_untrace_config(const krc_config *config)
+{
+    for (size_t i = 0; i < traced_count; i++)
+        if (traced[i] == config)
+            traced[i] = traced[--traced_count];
+}
+
 int cmd_set_trace(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     krc_error error;

@@ -11,6 +11,9 @@
 /* Sends the trace of a configuration to stderr.  Call it before the flags are parsed. */
 void cmd_trace_config(krc_config *config);
 
+/* Call it before the configuration is freed. */
+void cmd_untrace_config(const krc_config *config);
+
 cmd_flag_fn cmd_set_trace; /* it needs no target */
 
 /* The row for a table of flags. */
