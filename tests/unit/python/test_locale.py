@@ -23,9 +23,8 @@ def decimal_comma(tmp_path, monkeypatch):
 
 
 @pytest.mark.skipif(not shutil.which("localedef"), reason="needs glibc's localedef")
-def test_a_duration_has_a_decimal_point(decimal_comma, tmp_path):
+def test_a_duration_has_a_decimal_point(decimal_comma, source):
     assert locale.str(0.5) == "0,5"
-    config = {"log.dirs": tmp_path}
-    krc.Consumer(config | {"auto.offset.reset": "by_duration:PT0.5S"}).close()
+    krc.Consumer(source | {"auto.offset.reset": "by_duration:PT0.5S"}).close()
     with pytest.raises(krc.Error, match="ISO 8601"):
-        krc.Consumer(config | {"auto.offset.reset": "by_duration:PT0,5S"})
+        krc.Consumer(source | {"auto.offset.reset": "by_duration:PT0,5S"})
