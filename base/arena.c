@@ -12,7 +12,7 @@
 
 enum {
     LEAST_BLOCK = 4096,
-    MOST_KEPT = 1 << 20, /* a larger block is not kept after a reset */
+    KEPT_MAX = 1 << 20, /* a larger block is not kept after a reset */
     ALIGNMENT = alignof(max_align_t),
 };
 
@@ -87,7 +87,7 @@ static void free_blocks(struct krc_arena_block *block)
 void krc_arena_reset(struct krc_arena *arena)
 {
     struct krc_arena_block *newest = arena->blocks;
-    if (newest != NULL && newest->capacity <= MOST_KEPT) {
+    if (newest != NULL && newest->capacity <= KEPT_MAX) {
         free_blocks(newest->older);
         newest->older = NULL;
     } else {

@@ -203,9 +203,9 @@ static int code_of(CURLcode code)
     }
 }
 
-static size_t answer_max(const struct krc_http_request *request)
+static size_t response_max(const struct krc_http_request *request)
 {
-    return request->answer_max > 0 ? request->answer_max : KRC_ANSWER_MAX;
+    return request->response_max > 0 ? request->response_max : KRC_ANSWER_MAX;
 }
 
 static int fail(const struct krc_http_request *request, CURLcode code, const char *why,
@@ -213,7 +213,7 @@ static int fail(const struct krc_http_request *request, CURLcode code, const cha
 {
     if (code == CURLE_WRITE_ERROR)
         return krc_fail(error, KRC_E_TOO_LARGE, "the response of %s is over %zu bytes",
-                        request->server, answer_max(request));
+                        request->server, response_max(request));
     return krc_fail(error, code_of(code), "cannot get %s from %s: %s", request->subject,
                     request->server, why[0] != '\0' ? why : lib.text_of(code));
 }
@@ -273,7 +273,7 @@ int krc_http_send(const struct krc_http_request *request, struct krc_buffer *ans
 {
     sigset_t before;
     KRC_TRY(krc_http_check(error));
-    KRC_TRY(krc_buffer_reserve(answer, answer_max(request), error));
+    KRC_TRY(krc_buffer_reserve(answer, response_max(request), error));
     CURL *curl = lib.init();
     if (curl == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");

@@ -42,7 +42,7 @@ struct krc_http_request {
     struct krc_http_tls tls;
     const char *proxy;           /* a host or a URL; NULL: as the environment says */
     int64_t proxy_port;          /* 0: the port in `proxy` */
-    size_t answer_max;           /* 0: KRC_ANSWER_MAX */
+    size_t response_max;         /* 0: KRC_ANSWER_MAX */
     struct krc_buffer *location; /* gets the URL of a redirect, and a NUL; NULL: not wanted */
     int64_t connect_ms, answer_ms;
     struct krc_interrupt interrupt; /* ends the call within a second */

@@ -383,14 +383,14 @@ static int read_one(struct reader *r, bool *repeats)
     }
 }
 
-enum { MOST_REPEATS = 0x7FFF };
+enum { REPEATS_MAX = 0x7FFF };
 
 /* Parses a decimal number.  Returns -1 if there are no digits. */
 static int read_number(struct reader *r)
 {
     int number = -1;
     for (; *r->at >= '0' && *r->at <= '9'; r->at++)
-        if (number <= MOST_REPEATS)
+        if (number <= REPEATS_MAX)
             number = (number < 0 ? 0 : number) * 10 + (*r->at - '0');
     return number;
 }
@@ -411,7 +411,7 @@ static int read_interval(struct reader *r, size_t from)
     r->at++;
     if (most >= 0 && most < least)
         return fail(r, "in {M,N}, N is less than M");
-    if (least > MOST_REPEATS || most > MOST_REPEATS)
+    if (least > REPEATS_MAX || most > REPEATS_MAX)
         return fail(r, "more than 32767 repetitions");
     return repeat(r, from, least, most);
 }

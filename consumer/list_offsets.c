@@ -244,7 +244,7 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
     const struct krc_log_place *place =
         krc_log_places_get(&handle->places, queries->topic, queries->partition);
     krc_error error;
-    if (place != NULL && place->keeper != NULL) {
+    if (place != NULL && place->provider != NULL) {
         if (krc_linked_archives->answer(place, handle->codecs, queries, &error) < 0)
             queries->error = error;
         return 1;

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 enum {
-    MOST_UNSEEN = 1000000, /* open transactions; each takes 16 bytes or more */
+    UNSEEN_MAX = 1000000, /* open transactions; each takes 16 bytes or more */
     ABORT_MARKER = 0,
     COMMIT_MARKER = 1,
 };
@@ -138,11 +138,11 @@ static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header 
     const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
     if (unseen != NULL && (dropped || *unseen >= 0))
         return KRC_OK;
-    if (f->unseen.count >= MOST_UNSEEN)
+    if (f->unseen.count >= UNSEEN_MAX)
         return krc_fail(error, KRC_E_TOO_LARGE,
                         "more than %d transactions are open at offset %lld: transaction markers "
                         "are missing",
-                        MOST_UNSEEN, (long long)h->base_offset);
+                        UNSEEN_MAX, (long long)h->base_offset);
     return krc_index_put_number(&f->unseen, h->producer_id, pack(h->base_offset, dropped), error);
 }
 

@@ -14,9 +14,9 @@
 
 enum {
     LEAST_MARK = 64 << 10, /* a lower mark saves no wake-up */
-    MOST_MARK = 1 << 20,
-    MOST_TLS_MARK = 256 << 10, /* lower, so that we decrypt while the broker encrypts */
-    TLS_RECORD = 17 << 10,     /* OpenSSL may have this much of the rest already */
+    MARK_MAX = 1 << 20,
+    TLS_MARK_MAX = 256 << 10, /* lower, so that we decrypt while the broker encrypts */
+    TLS_RECORD = 17 << 10,    /* OpenSSL may have this much of the rest already */
     PATIENCE_MS = 20, /* then we read what has arrived: a slow broker must not seem silent */
 };
 
@@ -26,7 +26,7 @@ static int wanted_mark(const struct krc_conn *conn, bool has_tls)
         return 0;
     int64_t rest = (int64_t)(conn->frame->chunk.len - conn->frame_len);
     int64_t mark =
-        has_tls ? krc_sooner(rest - TLS_RECORD, MOST_TLS_MARK) : krc_sooner(rest, MOST_MARK);
+        has_tls ? krc_sooner(rest - TLS_RECORD, TLS_MARK_MAX) : krc_sooner(rest, MARK_MAX);
     return mark < LEAST_MARK ? 0 : (int)mark;
 }
 

@@ -21,14 +21,14 @@ enum {
  * The socket of a connection.  It lives until libuv has closed it, which may be after the
  * connection was closed.
  */
-struct link {
+struct tcp_link {
     uv_tcp_t tcp;
     struct krc_lookup lookup; /* belongs to the lookup thread while `has_lookup` */
     uv_connect_t connect;
     struct krc_loop *loop;
     struct krc_conn *conn; /* NULL: the connection is closed */
     struct krc_tls_link tls;
-    struct link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
+    struct tcp_link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
     const struct krc_address *address; /* the connection's, while it connects */
     int64_t race_ms;        /* when the next address is tried, too; INT64_MAX: it has connected */
     size_t unacknowledged;  /* bytes sent, and not known to be acknowledged */
@@ -39,7 +39,7 @@ struct link {
 
 /* ---- Names ---------------------------------------------------------------------------------- */
 
-static void free_link(struct link *link)
+static void free_link(struct tcp_link *link)
 {
     if (link->has_tcp || link->has_lookup)
         return;
@@ -52,12 +52,12 @@ static void free_link(struct link *link)
 
 static void look_up(void *link)
 {
-    krc_socket_look_up(&((struct link *)link)->lookup);
+    krc_socket_look_up(&((struct tcp_link *)link)->lookup);
 }
 
 static void on_lookup(void *arg)
 {
-    struct link *link = arg;
+    struct tcp_link *link = arg;
     struct krc_conn *conn = link->conn;
     link->has_lookup = false;
     if (conn == NULL) {
@@ -88,9 +88,9 @@ static bool is_number(const struct krc_conn *conn, struct krc_address *address)
     return false;
 }
 
-static struct link *new_link(struct krc_loop *loop, struct krc_conn *conn)
+static struct tcp_link *new_link(struct krc_loop *loop, struct krc_conn *conn)
 {
-    struct link *link = calloc(1, sizeof *link);
+    struct tcp_link *link = calloc(1, sizeof *link);
     if (link == NULL)
         return NULL;
     link->loop = loop;
@@ -111,7 +111,7 @@ void krc_tcp_resolve(void *io, struct krc_conn *conn)
         krc_conn_resolved(conn, &address, 1);
         return;
     }
-    struct link *link = new_link(loop, conn);
+    struct tcp_link *link = new_link(loop, conn);
     if (link == NULL) {
         krc_conn_failed(conn, false, "out of memory");
         return;
@@ -143,7 +143,7 @@ static void trace_address(const struct krc_conn *conn, const char *what,
 
 static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
-    struct link *link = handle->data;
+    struct tcp_link *link = handle->data;
     uint8_t *bytes = NULL;
     size_t len = 0;
     (void)suggested;
@@ -161,7 +161,7 @@ static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 }
 
 /* Copies received bytes to the connection.  Any response among them may close the connection. */
-static void pass_on(struct link *link, const uint8_t *bytes, size_t len)
+static void pass_on(struct tcp_link *link, const uint8_t *bytes, size_t len)
 {
     for (size_t at = 0, room; at < len && link->conn != NULL; at += room) {
         uint8_t *space;
@@ -174,7 +174,7 @@ static void pass_on(struct link *link, const uint8_t *bytes, size_t len)
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
 {
-    struct link *link = stream->data;
+    struct tcp_link *link = stream->data;
     if (link->conn == NULL || n == 0)
         return;
     link->loop->cluster->link.now_ms = krc_uv_now_ms();
@@ -191,7 +191,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buffer)
 
 static void send_raw(void *arg, const uint8_t *bytes, size_t len);
 
-static void begin_tls(struct link *link)
+static void begin_tls(struct tcp_link *link)
 {
     struct krc_loop *loop = link->loop;
     if (loop->cipher == NULL)
@@ -205,14 +205,14 @@ static void begin_tls(struct link *link)
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct link *link = handle->data;
+    struct tcp_link *link = handle->data;
     link->has_tcp = false;
     free_link(link);
 }
 
-static void drop_link(struct krc_conn *conn, struct link *link)
+static void drop_link(struct krc_conn *conn, struct tcp_link *link)
 {
-    struct link *first = conn->io, **at = &first;
+    struct tcp_link *first = conn->io, **at = &first;
     while (*at != link)
         at = &(*at)->rival;
     *at = link->rival;
@@ -236,7 +236,7 @@ void krc_tcp_close(void *io, struct krc_conn *conn)
  * Ends a failed attempt.  The connection fails only if no other attempt is left.  `link` may be
  * NULL.
  */
-static void fail_attempt(struct krc_conn *conn, struct link *link, bool refused, int status)
+static void fail_attempt(struct krc_conn *conn, struct tcp_link *link, bool refused, int status)
 {
     if (link != NULL && (link != conn->io || link->rival != NULL))
         drop_link(conn, link);
@@ -244,7 +244,7 @@ static void fail_attempt(struct krc_conn *conn, struct link *link, bool refused,
         krc_conn_failed(conn, refused, "cannot connect: %s", uv_strerror(status));
 }
 
-static void win_race(struct krc_conn *conn, struct link *link)
+static void win_race(struct krc_conn *conn, struct tcp_link *link)
 {
     while (conn->io != link || link->rival != NULL)
         drop_link(conn, conn->io != link ? conn->io : link->rival);
@@ -257,7 +257,7 @@ static void win_race(struct krc_conn *conn, struct link *link)
 
 static void on_connect(uv_connect_t *request, int status)
 {
-    struct link *link = request->data;
+    struct tcp_link *link = request->data;
     struct krc_conn *conn = link->conn;
     if (conn == NULL)
         return;
@@ -281,7 +281,7 @@ static void on_connect(uv_connect_t *request, int status)
 static void try_address(struct krc_loop *loop, struct krc_conn *conn,
                         const struct krc_address *address)
 {
-    struct link *link = new_link(loop, conn);
+    struct tcp_link *link = new_link(loop, conn);
     trace_address(conn, "connecting to", address);
     krc_socket_reserve_standard();
     int rc = link == NULL ? UV_ENOMEM : uv_tcp_init(loop->uv, &link->tcp);
@@ -309,7 +309,7 @@ void krc_tcp_connect(void *io, struct krc_conn *conn, const struct krc_address *
 
 struct rest {
     uv_write_t request;
-    struct link *link;
+    struct tcp_link *link;
     size_t len;
     char bytes[];
 };
@@ -325,7 +325,7 @@ static void on_written(uv_write_t *request, int status)
 }
 
 /* After bytes could not be sent: makes reading report the end of the connection. */
-static void give_up(struct link *link)
+static void give_up(struct tcp_link *link)
 {
     uv_os_fd_t fd;
     if (uv_fileno((uv_handle_t *)&link->tcp, &fd) == 0)
@@ -333,7 +333,7 @@ static void give_up(struct link *link)
 }
 
 /* Sends without blocking, and returns how many bytes the socket has accepted. */
-static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
+static size_t send_now(struct tcp_link *link, const uint8_t *bytes, size_t len)
 {
     uv_os_fd_t fd;
     if (uv_stream_get_write_queue_size((uv_stream_t *)&link->tcp) > 0 ||
@@ -348,7 +348,7 @@ static size_t send_now(struct link *link, const uint8_t *bytes, size_t len)
  */
 static void send_raw(void *arg, const uint8_t *bytes, size_t len)
 {
-    struct link *link = arg;
+    struct tcp_link *link = arg;
     size_t sent = send_now(link, bytes, len);
     link->unacknowledged += len;
     if (sent == len)
@@ -372,7 +372,7 @@ static void send_raw(void *arg, const uint8_t *bytes, size_t len)
 
 void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len)
 {
-    struct link *link = conn->io;
+    struct tcp_link *link = conn->io;
     (void)io;
     if (link->tls.tls == NULL)
         send_raw(link, bytes, len);
@@ -383,7 +383,7 @@ void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t 
 /*
  * Checks the progress of a large upload, for which there is no event.  Returns when to check again.
  */
-static int64_t watch_upload(struct link *link, int fd)
+static int64_t watch_upload(struct tcp_link *link, int fd)
 {
     enum { LARGE_UPLOAD = 16 << 10, UPLOAD_LOOK_MS = 250 };
     int64_t now_ms = link->conn->link->now_ms;
@@ -400,7 +400,7 @@ static int64_t watch_upload(struct link *link, int fd)
 
 int64_t krc_tcp_prepare_wait(struct krc_conn *conn)
 {
-    struct link *link = conn->io;
+    struct tcp_link *link = conn->io;
     uv_os_fd_t fd;
     if (link == NULL || !link->has_tcp || uv_fileno((uv_handle_t *)&link->tcp, &fd) != 0)
         return INT64_MAX;

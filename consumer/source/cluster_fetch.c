@@ -369,11 +369,11 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
 KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *item,
                                 krc_error *error)
 {
-    enum { MOST_REPEATS = 3 };
+    enum { CLUSTER_FETCH_REPEATS_MAX = 3 };
     int64_t end = s->fetch->completed[0].high_watermark;
     bool is_repeated = s->unstable_at == item->from;
     s->repeats = is_repeated && skips_to_the_end(s, item->from) ? s->repeats + 1 : 0;
-    if (s->repeats >= MOST_REPEATS) {
+    if (s->repeats >= CLUSTER_FETCH_REPEATS_MAX) {
         int rc = refuse_offsets(s, "the high watermark is", end, error);
         s->header.last_offset = -1; /* for skip_broken */
         return skip_broken(s, item, rc, error);

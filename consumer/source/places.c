@@ -98,7 +98,7 @@ static int check_plain_log(struct krc_folder_source *s, krc_error *error)
 int krc_place_source_new(struct krc_source **source, const struct krc_log_place *place,
                          const krc_config *config, struct krc_codecs *codecs, krc_error *error)
 {
-    if (place->keeper != NULL)
+    if (place->provider != NULL)
         return krc_linked_archives->new_source(source, place, config, codecs, error);
     KRC_TRY(krc_folder_source_new(source, place, config, codecs, error));
     if (krc_linked_archives != NULL || place->high_watermark >= 0 || place->file != NULL)

@@ -25,7 +25,7 @@ int krc_place_source_new(struct krc_source **source, const struct krc_log_place 
 
 /*
  * The entry points of the archive code.  The last three are from archive_source.h, and apply to
- * places whose `keeper` is set.
+ * places whose `provider` is set.
  */
 struct krc_archive_ops {
     int (*open)(struct krc_log_places *places, const krc_config *config, krc_error *error);
@@ -45,7 +45,8 @@ extern const struct krc_archive_ops *krc_linked_archives;
 KRC_MUST_USE static inline int krc_place_expect(const struct krc_log_place *place, int64_t start,
                                                 int64_t until, krc_error *error)
 {
-    return place->keeper != NULL ? krc_linked_archives->expect(place, start, until, error) : KRC_OK;
+    return place->provider != NULL ? krc_linked_archives->expect(place, start, until, error)
+                                   : KRC_OK;
 }
 
 #endif

@@ -66,7 +66,7 @@ void krc_cluster_close(struct krc_cluster *cluster)
 
 /* ---- Error reporting ------------------------------------------------------------------------ */
 
-static void look_through(struct krc_cluster *cluster, struct krc_look *look)
+static void look_through(struct krc_cluster *cluster, struct krc_stall_scan *look)
 {
     krc_nodes_look(&cluster->nodes, look);
     krc_metadata_look(&cluster->metadata, look);
@@ -83,7 +83,7 @@ static int64_t look_for_stalls(struct krc_cluster *cluster)
 {
     enum { LOOK_MS = 1000 };
     struct krc_stalls *stalls = &cluster->stalls;
-    struct krc_look look = {.link = &cluster->link, .kind = KRC_KIND_STALLED};
+    struct krc_stall_scan look = {.link = &cluster->link, .kind = KRC_KIND_STALLED};
     char text[80];
     bool is_time = cluster->link.now_ms >= stalls->look_ms;
     if (is_time) {
@@ -100,11 +100,11 @@ static int64_t look_for_stalls(struct krc_cluster *cluster)
 
 void krc_cluster_describe(struct krc_cluster *cluster, char *text, size_t size)
 {
-    struct krc_look look = {.link = &cluster->link, .text = text, .size = size};
+    struct krc_stall_scan look = {.link = &cluster->link, .text = text, .size = size};
     text[0] = '\0';
     look_through(cluster, &look);
     if (cluster->queries.pending[0] != '\0')
-        krc_look_append(&look, "", cluster->queries.pending);
+        krc_stall_describe(&look, "", cluster->queries.pending);
 }
 
 bool krc_cluster_never_reached(const struct krc_cluster *cluster)

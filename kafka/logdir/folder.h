@@ -30,7 +30,7 @@ struct krc_log_place {
     bool lacks_manifest;      /* a replay wrote it, but nothing lists its segments */
     bool is_unproven;         /* like lacks_manifest, but with no sign that a manifest was lost */
     /* Reads an archive; NULL: the files are read as a broker's. */
-    const struct krc_log_keeper *keeper;
+    const struct krc_log_provider *provider;
 };
 
 struct krc_log_places {

@@ -137,8 +137,8 @@ int krc_log_judge_gap(struct krc_log *log, int64_t from, int64_t to,
 int krc_log_explains_gap(struct krc_log *log, int64_t from, int64_t to, krc_error *error)
 {
     const struct krc_gap_rule *rule;
-    if (log->place->keeper != NULL)
-        return log->place->keeper->explains_gap(log->place, from, to);
+    if (log->place->provider != NULL)
+        return log->place->provider->explains_gap(log->place, from, to);
     KRC_TRY(krc_log_judge_gap(log, from, to, &rule, error));
     /* A replay omits aborted transactions, so such a gap casts no doubt on other transactions. */
     return rule->verdict != KRC_GAP_LOST || rule->facts == KRC_FACT_NO_MANIFEST;

@@ -39,8 +39,8 @@ static int read_epochs(struct krc_log *log, krc_error *error)
 int krc_log_open(struct krc_log **out, const struct krc_log_place *place, bool format_07,
                  krc_error *error)
 {
-    if (place->keeper != NULL)
-        return place->keeper->open(out, place, error);
+    if (place->provider != NULL)
+        return place->provider->open(out, place, error);
     struct krc_log *log = calloc(1, sizeof *log);
     *out = NULL;
     if (log == NULL)

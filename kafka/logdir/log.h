@@ -18,12 +18,12 @@ struct krc_segment {
 /* The operations with which an archive provides a log.  This is the first member of the archive's
  * own struct for a partition. */
 struct krc_log;
-struct krc_log_keeper {
+struct krc_log_provider {
     int (*open)(struct krc_log **log, const struct krc_log_place *place, krc_error *error);
     bool (*explains_gap)(const struct krc_log_place *place, int64_t from, int64_t to);
 };
 
-/* The segments of a log that a keeper has opened.  They have no indexes. */
+/* The segments of a log that a provider has opened.  They have no indexes. */
 struct krc_log_files {
     int (*read)(struct krc_log_files *files, size_t segment, int64_t at, void *to, size_t len,
                 krc_error *error);

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-enum { MOST_STRING = INT16_MAX };
+enum { STRING_MAX = INT16_MAX };
 
 static void fail(struct krc_wire *w, int code)
 {
@@ -165,7 +165,7 @@ static int64_t get_length(struct krc_wire *w, bool narrow, bool nullable)
 
 static void put_length(struct krc_wire *w, bool narrow, int64_t length)
 {
-    if (length > (narrow ? MOST_STRING : INT32_MAX - 1))
+    if (length > (narrow ? STRING_MAX : INT32_MAX - 1))
         fail(w, KRC_E_INVALID);
     else if (w->flexible)
         put_unsigned_varint(w, (uint32_t)(length + 1));
@@ -184,7 +184,7 @@ static void blob(struct krc_wire *w, struct krc_bytes *v, bool narrow, bool null
     }
     int64_t length = get_length(w, narrow, nullable);
     *v = (struct krc_bytes){0};
-    if (length > (narrow ? MOST_STRING : INT32_MAX))
+    if (length > (narrow ? STRING_MAX : INT32_MAX))
         fail(w, KRC_E_CORRUPT);
     const uint8_t *p = length >= 0 ? take(w, (size_t)length) : NULL;
     if (p != NULL)

@@ -12,9 +12,9 @@
 #include "base/utf8.h"
 
 /* Kafka does not allow fewer iterations; the maximum takes about a second. */
-enum { FEWEST_ITERATIONS = 4096, MOST_ITERATIONS = 1000000 };
+enum { FEWEST_ITERATIONS = 4096, ITERATIONS_MAX = 1000000 };
 
-enum { MOST_MESSAGE = 4096, MOST_DECODED = MOST_MESSAGE / 4 * 3 };
+enum { SCRAM_MESSAGE_MAX = 4096, DECODED_MAX = SCRAM_MESSAGE_MAX / 4 * 3 };
 
 static int append_text(struct krc_buffer *to, const char *text, krc_error *error)
 {
@@ -126,7 +126,7 @@ static int no_message(const char *name, krc_error *error)
                     name);
 }
 
-/* Parses a positive iteration count, capped at MOST_ITERATIONS + 1.  Returns 0 if it is not a valid
+/* Parses a positive iteration count, capped at ITERATIONS_MAX + 1.  Returns 0 if it is not a valid
  * number. */
 static int read_iterations(struct krc_bytes digits)
 {
@@ -135,14 +135,14 @@ static int read_iterations(struct krc_bytes digits)
         int digit = digits.data[i] - '0';
         if (digit < 0 || digit > 9 || (i == 0 && digit == 0))
             return 0;
-        n = n <= MOST_ITERATIONS ? n * 10 + digit : n;
+        n = n <= ITERATIONS_MAX ? n * 10 + digit : n;
     }
-    return n <= MOST_ITERATIONS ? n : MOST_ITERATIONS + 1;
+    return n <= ITERATIONS_MAX ? n : ITERATIONS_MAX + 1;
 }
 
 struct challenge {
     struct krc_bytes nonce; /* of client and broker */
-    uint8_t salt[MOST_DECODED];
+    uint8_t salt[DECODED_MAX];
     size_t salt_len;
     int iterations;
 };
@@ -165,11 +165,11 @@ static int read_challenge(const struct krc_scram *scram, struct krc_bytes messag
         return no_message("first", error);
     if (c->nonce.len <= ours || memcmp(c->nonce.data, scram->nonce, ours) != 0)
         return krc_fail(error, KRC_E_REFUSED, "the broker's nonce does not begin with ours");
-    if (c->iterations < FEWEST_ITERATIONS || c->iterations > MOST_ITERATIONS)
+    if (c->iterations < FEWEST_ITERATIONS || c->iterations > ITERATIONS_MAX)
         return krc_fail(error, KRC_E_REFUSED,
                         "the broker requires %.*s SCRAM iterations; krc supports %d to %d",
                         iterations.len < 20 ? (int)iterations.len : 20,
-                        (const char *)iterations.data, FEWEST_ITERATIONS, MOST_ITERATIONS);
+                        (const char *)iterations.data, FEWEST_ITERATIONS, ITERATIONS_MAX);
     return KRC_OK;
 }
 
@@ -264,7 +264,7 @@ static int refused(struct krc_bytes why, krc_error *error)
  */
 static int verify(const struct krc_scram *scram, struct krc_bytes message, krc_error *error)
 {
-    uint8_t signature[MOST_DECODED];
+    uint8_t signature[DECODED_MAX];
     size_t len, size = krc_digest_size(scram->digest);
     struct krc_bytes value;
     if (take(&message, 'e', &value))
@@ -284,7 +284,7 @@ int krc_scram_step(void *state, struct krc_bytes from_broker, struct krc_buffer 
                    krc_error *error)
 {
     struct krc_scram *scram = state;
-    if (from_broker.len > MOST_MESSAGE)
+    if (from_broker.len > SCRAM_MESSAGE_MAX)
         return krc_fail(error, KRC_E_CORRUPT,
                         "the broker's answer has %zu bytes, too many for SCRAM", from_broker.len);
     if (requires_extension(from_broker))

@@ -10,8 +10,8 @@ enum { FIRST_WITH_CLUSTER_RIGHTS = 8, LAST_WITH_CLUSTER_RIGHTS = 10 }; /* versio
 enum { MAY_DESCRIBE = 1 << 8 };
 
 /* Without Describe on the cluster, Kafka returns no rights, but Redpanda leaves the field unset. */
-static enum krc_answer_action take_cluster_rights(struct krc_request *call,
-                                                  const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action
+take_cluster_rights(struct krc_request *call, const struct krc_response *answer, int16_t *code)
 {
     const struct krc_metadata_response *r = answer->response;
     static const char redpanda[] = "redpanda.";
@@ -22,7 +22,7 @@ static enum krc_answer_action take_cluster_rights(struct krc_request *call,
     if (*rights < 0 && is_redpanda && answer->version >= FIRST_WITH_CLUSTER_RIGHTS)
         *rights = 0;
     *code = 0;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 int krc_admin_ask_group_listing(krc_admin *admin, krc_error *error)

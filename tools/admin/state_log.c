@@ -112,7 +112,7 @@ static int require_all_files(const struct krc_archived_partition *p, krc_error *
 static int read_partition(struct reading *r, const struct krc_log_place *place)
 {
     const struct krc_config *config = r->handle->config;
-    if (place->keeper != NULL && !config->skip_corrupt)
+    if (place->provider != NULL && !config->skip_corrupt)
         KRC_TRY(require_all_files(krc_archived(place), r->error));
     KRC_TRY(krc_log_open(&r->log, place, config->format_07, r->error));
     krc_lookahead_init(&r->ahead, r->log, config->skip_corrupt);

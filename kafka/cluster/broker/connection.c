@@ -227,7 +227,7 @@ void krc_conn_resolved(struct krc_conn *conn, const struct krc_address *addresse
     connect_next(conn);
 }
 
-static void greeted(void *arg, const struct krc_answer *answer);
+static void greeted(void *arg, const struct krc_response *answer);
 static void authenticate(struct krc_conn *conn);
 
 static void greet(struct krc_conn *conn, int16_t version)
@@ -274,7 +274,7 @@ static void become_ready(struct krc_conn *conn)
     conn->refused = conn->auth_failed = false;
 }
 
-static void greeted(void *arg, const struct krc_answer *answer)
+static void greeted(void *arg, const struct krc_response *answer)
 {
     struct krc_conn *conn = arg;
     if (answer->rc < 0)
@@ -302,7 +302,7 @@ static void greeted(void *arg, const struct krc_answer *answer)
 
 /* ---- Authentication ------------------------------------------------------------------------- */
 
-static void sasl_answered(void *arg, const struct krc_answer *answer);
+static void sasl_answered(void *arg, const struct krc_response *answer);
 
 /* Makes the connection ready, and schedules reauthentication at 85 to 95 percent of the session
  * lifetime, as the Java client does, so that clients spread out.  Brokers refuse to reauthenticate
@@ -353,7 +353,7 @@ static void go_on_with_sasl(struct krc_conn *conn, int rc, krc_error *error)
         krc_conn_auth_failed(conn, rc, "%s", error->message);
 }
 
-static void sasl_answered(void *arg, const struct krc_answer *answer)
+static void sasl_answered(void *arg, const struct krc_response *answer)
 {
     struct krc_conn *conn = arg;
     krc_error error;
@@ -461,8 +461,8 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
         fail(conn, rc, conn->state == KRC_CONN_GREETING,
              "cannot read the response to %s (version %d): %.150s", sent->api->name, sent->version,
              error.message);
-        sent->answer(sent->arg,
-                     &(struct krc_answer){.rc = rc, .why = conn->error, .version = sent->version});
+        sent->answer(sent->arg, &(struct krc_response){
+                                    .rc = rc, .why = conn->error, .version = sent->version});
         return;
     }
     if (conn->state == KRC_CONN_READY) {
@@ -473,14 +473,14 @@ static void handle_response(struct krc_conn *conn, struct krc_inflight *sent,
         if (!conn->is_server)
             conn->link->lost[0] = '\0';
     }
-    sent->answer(sent->arg, &(struct krc_answer){.rc = KRC_OK,
-                                                 .version = sent->version,
-                                                 .is_mock = conn->is_mock,
-                                                 .sent_at_ms = sent->sent_at_ms,
-                                                 .began_ms = conn->began_ms,
-                                                 .node = conn->node,
-                                                 .response = response,
-                                                 .frame = frame});
+    sent->answer(sent->arg, &(struct krc_response){.rc = KRC_OK,
+                                                   .version = sent->version,
+                                                   .is_mock = conn->is_mock,
+                                                   .sent_at_ms = sent->sent_at_ms,
+                                                   .began_ms = conn->began_ms,
+                                                   .node = conn->node,
+                                                   .response = response,
+                                                   .frame = frame});
 }
 
 static void take_frame(struct krc_conn *conn)

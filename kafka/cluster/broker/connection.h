@@ -47,7 +47,7 @@ enum {
 };
 
 /* The response to a request, or why there is none. */
-struct krc_answer {
+struct krc_response {
     int rc; /* KRC_OK, or an error that `why` explains */
     const char *why;
     int32_t size; /* KRC_E_TOO_LARGE: the size of the response */
@@ -60,7 +60,7 @@ struct krc_answer {
     void *response;          /* the API's struct; valid during the call; it points into... */
     struct krc_frame *frame; /* ...this frame, which may be kept */
 };
-typedef void krc_answer_fn(void *arg, const struct krc_answer *answer);
+typedef void krc_response_fn(void *arg, const struct krc_response *answer);
 
 struct krc_inflight {
     struct krc_inflight *next;
@@ -69,7 +69,7 @@ struct krc_inflight {
     int64_t sent_at_ms;
     int32_t correlation_id;
     int64_t overdue_ms, deadline_ms;
-    krc_answer_fn *answer;
+    krc_response_fn *answer;
     void *arg;
 };
 
@@ -164,7 +164,7 @@ int16_t krc_conn_version(const struct krc_conn *conn, const struct krc_api *api)
 /* Sends a request; `answer` is called exactly once, later.  `wait_ms`: how long the broker may
  * delay the response, in addition to request.timeout.ms. */
 int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
-                  const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
+                  const void *request, int32_t wait_ms, krc_response_fn *answer, void *arg,
                   krc_error *error) KRC_MUST_USE;
 
 /* Closes the connection without counting a failure.  Requests in flight are reported as lost. */

@@ -6,7 +6,7 @@
 #include "kafka/protocol/mock_cluster.h"
 
 int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t version,
-                  const void *request, int32_t wait_ms, krc_answer_fn *answer, void *arg,
+                  const void *request, int32_t wait_ms, krc_response_fn *answer, void *arg,
                   krc_error *error)
 {
     struct krc_link *link = conn->link;
@@ -49,7 +49,7 @@ int krc_conn_send(struct krc_conn *conn, const struct krc_api *api, int16_t vers
 void krc_conn_lose_requests(struct krc_conn *conn, int rc, const char *why)
 {
     struct krc_inflight *list = conn->first;
-    struct krc_answer answer = {
+    struct krc_response answer = {
         .rc = rc, .why = why, .size = conn->refused_size, .came = conn->cut_at};
     conn->first = NULL;
     conn->last = &conn->first;

@@ -434,44 +434,44 @@ void krc_node_name(const struct krc_node *node, char *text, size_t size)
              (int)node->port);
 }
 
-static void look_at(struct krc_look *look, struct krc_node *node)
+static void look_at(struct krc_stall_scan *scan, struct krc_node *node)
 {
     char name[240];
     const struct krc_conn *worst = NULL;
     for (int i = 0; i < KRC_PURPOSES && worst == NULL; i++)
-        if (node->conns[i] != NULL && is_stalled(node->conns[i], look->text != NULL))
+        if (node->conns[i] != NULL && is_stalled(node->conns[i], scan->text != NULL))
             worst = node->conns[i];
     if (worst == NULL) {
-        krc_look_fine(look, &node->stall);
+        krc_stall_clear(scan, &node->stall);
         return;
     }
     krc_node_name(node, name, sizeof name);
     bool is_elsewhere = !node->is_server && !worst->was_reached && worst->has_address;
-    krc_look_found(look, &node->stall, "", "%s: %s%s", name,
-                   worst->has_address ? what_it_does(worst) : krc_no_address,
-                   is_elsewhere ? " (address from advertised.listeners)" : "");
+    krc_stall_found(scan, &node->stall, "", "%s: %s%s", name,
+                    worst->has_address ? what_it_does(worst) : krc_no_address,
+                    is_elsewhere ? " (address from advertised.listeners)" : "");
 }
 
-void krc_nodes_look(struct krc_nodes *nodes, struct krc_look *look)
+void krc_nodes_look(struct krc_nodes *nodes, struct krc_stall_scan *scan)
 {
     const char *lost = nodes->link->lost;
     if (lost[0] != '\0')
-        krc_look_found(look, &nodes->stall, "", "%s", lost);
+        krc_stall_found(scan, &nodes->stall, "", "%s", lost);
     else
-        krc_look_fine(look, &nodes->stall);
+        krc_stall_clear(scan, &nodes->stall);
     for (size_t i = 0; i < nodes->count && lost[0] == '\0'; i++)
-        look_at(look, nodes->list[i]);
+        look_at(scan, nodes->list[i]);
     for (size_t i = 0; i < nodes->server_count && nodes->count == 0; i++)
-        look_at(look, nodes->servers[i]);
+        look_at(scan, nodes->servers[i]);
 }
 
 /* Writes the last errors of all brokers to `text`, or "" if there are no errors. */
 static void describe_brokers(struct krc_nodes *nodes, char *text, size_t size)
 {
-    struct krc_look look = {.link = nodes->link, .text = text, .size = size};
+    struct krc_stall_scan scan = {.link = nodes->link, .text = text, .size = size};
     text[0] = '\0';
     for (size_t i = 0; i < nodes->count; i++)
-        look_at(&look, nodes->list[i]);
+        look_at(&scan, nodes->list[i]);
 }
 
 /* ---- Time ----------------------------------------------------------------------------------- */

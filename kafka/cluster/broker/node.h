@@ -63,7 +63,7 @@ void krc_nodes_tick(struct krc_nodes *nodes);
 int64_t krc_nodes_next_ms(const struct krc_nodes *nodes);
 
 /* Reports the errors of brokers, or of bootstrap servers while no broker is known. */
-void krc_nodes_look(struct krc_nodes *nodes, struct krc_look *look);
+void krc_nodes_look(struct krc_nodes *nodes, struct krc_stall_scan *scan);
 
 /* Formats the node's address as "HOST:PORT" or "[HOST]:PORT". */
 void krc_node_name(const struct krc_node *node, char *text, size_t size);

@@ -3,7 +3,7 @@
  * seconds.
  *
  * Each object stores its own last error: a connection stores a message, and a partition an error
- * code.  A scan (struct krc_look) visits all objects and finds the errors that persist.
+ * code.  A scan (struct krc_stall_scan) visits all objects and finds the errors that persist.
  */
 #ifndef KRC_KAFKA_CLUSTER_BROKER_STALL_H
 #define KRC_KAFKA_CLUSTER_BROKER_STALL_H
@@ -36,7 +36,7 @@ static inline bool krc_stall_is_due(struct krc_stall *stall, int64_t now_ms)
 
 /* One scan of all objects.  It either reports persistent errors as notes, or describes all current
  * errors in `text`. */
-struct krc_look {
+struct krc_stall_scan {
     const struct krc_link *link;
     char *text; /* receives the description; NULL: report notes instead */
     size_t size;
@@ -47,18 +47,18 @@ struct krc_look {
 
 /* Adds an error of the object that owns `stall`.  `topic` is "" if the error is not about a
  * topic. */
-void krc_look_found(struct krc_look *look, struct krc_stall *stall, const char *topic,
-                    const char *format, ...) KRC_PRINTF(4, 5);
+void krc_stall_found(struct krc_stall_scan *scan, struct krc_stall *stall, const char *topic,
+                     const char *format, ...) KRC_PRINTF(4, 5);
 
-/* Like krc_look_found, for a request that is being retried after `error_code`.  A code of 0 means
+/* Like krc_stall_found, for a request that is being retried after `error_code`.  A code of 0 means
  * that the request got no result. */
-void krc_look_failed(struct krc_look *look, struct krc_stall *stall, const struct krc_api *api,
-                     int16_t error_code);
+void krc_stall_retrying(struct krc_stall_scan *scan, struct krc_stall *stall,
+                        const struct krc_api *api, int16_t error_code);
 
 /* Records that the object that owns `stall` has no error. */
-void krc_look_fine(const struct krc_look *look, struct krc_stall *stall);
+void krc_stall_clear(const struct krc_stall_scan *scan, struct krc_stall *stall);
 
 /* Adds a sentence to the description. */
-void krc_look_append(struct krc_look *look, const char *topic, const char *sentence);
+void krc_stall_describe(struct krc_stall_scan *scan, const char *topic, const char *sentence);
 
 #endif

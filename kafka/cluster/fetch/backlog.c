@@ -63,7 +63,7 @@ static void note_small_buffer(struct krc_fetching *fetching, int32_t node_id, in
     krc_note(fetching->link, KRC_KIND_OTHER, "", text);
 }
 
-void krc_backlog_answered(struct krc_session *session, const struct krc_answer *answer,
+void krc_backlog_answered(struct krc_session *session, const struct krc_response *answer,
                           size_t bytes, int64_t idle_from_ms)
 {
     const struct krc_fetch_response *response = answer->response;

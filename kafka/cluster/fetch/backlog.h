@@ -8,7 +8,7 @@
 
 /* Measures a response with `bytes` of records, after it was distributed to its partitions.
  * `idle_from_ms` is when the reader began to wait, or INT64_MAX if it was busy. */
-void krc_backlog_answered(struct krc_session *session, const struct krc_answer *answer,
+void krc_backlog_answered(struct krc_session *session, const struct krc_response *response,
                           size_t bytes, int64_t idle_from_ms);
 
 #endif

@@ -276,9 +276,9 @@ static bool are_caught_up(struct krc_partition_fetch **list, size_t count)
 static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_partition_fetch **list,
                              size_t count)
 {
-    enum { MOST_TIMES = 8, BACKLOG_WAIT_MS = 50 };
+    enum { TIMES_MAX = 8, BACKLOG_WAIT_MS = 50 };
     const struct krc_cluster_settings *s = &session->fetching->link->settings;
-    int64_t times = krc_sooner(MOST_TIMES, 1 + (int64_t)(count / s->many_partitions));
+    int64_t times = krc_sooner(TIMES_MAX, 1 + (int64_t)(count / s->many_partitions));
     bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* a partition is in backoff */
     if (has_spread_backlog(session) && are_caught_up(list, count))
         return (int32_t)krc_sooner(s->fetch_max_wait_ms, BACKLOG_WAIT_MS);

@@ -334,7 +334,7 @@ static void pace(struct krc_session *session, enum use use)
         krc_backoff_repeat(session->fetching->link, &session->backoff);
 }
 
-static void take_response(struct krc_session *session, const struct krc_answer *answer)
+static void take_response(struct krc_session *session, const struct krc_response *answer)
 {
     const struct krc_fetch_response *response = answer->response;
     struct krc_fetching *fetching = session->fetching;
@@ -377,7 +377,7 @@ static void take_response(struct krc_session *session, const struct krc_answer *
 /* Handles a request that got no response.  If the response was too large, fetching each partition
  * alone shows which partition has the large batch.  All requests on the connection fail with that
  * error, whichever request caused it. */
-KRC_COLD static void lost(struct krc_session *session, const struct krc_answer *answer)
+KRC_COLD static void lost(struct krc_session *session, const struct krc_response *answer)
 {
     struct krc_partition_fetch *first = session->count > 0 ? session->members[0] : NULL;
     if (answer->rc == KRC_E_TOO_LARGE && session->is_shared) {
@@ -423,7 +423,7 @@ static void advance_session_epoch(struct krc_session *session, int32_t id)
     session->epoch = session->id == 0 ? 0 : session->epoch == INT32_MAX ? 1 : session->epoch + 1;
 }
 
-void krc_session_answered(void *arg, const struct krc_answer *answer)
+void krc_session_answered(void *arg, const struct krc_response *answer)
 {
     struct krc_session *session = arg;
     const struct krc_fetch_response *response = answer->response;

@@ -5,6 +5,6 @@
 #include "kafka/cluster/fetch/session.h"
 
 /* The callback of a Fetch request; `session` is a struct krc_session. */
-void krc_session_answered(void *session, const struct krc_answer *answer);
+void krc_session_answered(void *session, const struct krc_response *response);
 
 #endif

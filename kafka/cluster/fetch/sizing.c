@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "kafka/cluster/fetch/lanes.h"
 
-enum { MOST_BYTES = 50 << 20 }; /* the default of Kafka's clients, so every broker serves it */
+enum { BYTES_MAX = 50 << 20 }; /* the default of Kafka's clients, so every broker serves it */
 
 static const struct krc_cluster_settings *settings_of(const struct krc_session *session)
 {
@@ -28,7 +28,7 @@ static int64_t share(const struct krc_session *session)
 static int64_t largest_response(const struct krc_session *session, int lanes)
 {
     return krc_sooner(share(session) / (krc_greatest(KRC_COMPLETED_MAX, lanes) + 1),
-                      krc_sooner(MOST_BYTES, settings_of(session)->receive_max_bytes / 2));
+                      krc_sooner(BYTES_MAX, settings_of(session)->receive_max_bytes / 2));
 }
 
 /* Returns how far a size limit may grow.  Even if the application holds more batches than expected,
@@ -45,8 +45,7 @@ static int64_t room(const struct krc_session *session)
 static int64_t spread_budget(const struct krc_session *session)
 {
     const struct krc_cluster_settings *s = settings_of(session);
-    return krc_least(share(session) / 2,
-                     s->fetch_grown_bytes > 0 ? MOST_BYTES : s->fetch_max_bytes);
+    return krc_least(share(session) / 2, s->fetch_grown_bytes > 0 ? BYTES_MAX : s->fetch_max_bytes);
 }
 
 int64_t krc_sizing_least_bytes(const struct krc_session *session)

@@ -9,24 +9,24 @@
 #include "kafka/cluster/fetch/request.h"
 #include "kafka/cluster/fetch/session.h"
 
-static void look_at_session(struct krc_look *look, struct krc_session *session,
+static void look_at_session(struct krc_stall_scan *scan, struct krc_session *session,
                             const struct krc_node *node)
 {
     char name[240];
     bool is_throttled = session->is_throttled && session->sizing.fetchable_count > 0;
     if ((session->error_code == 0 && !is_throttled) || node == NULL) {
-        krc_look_fine(look, &session->stall);
+        krc_stall_clear(scan, &session->stall);
         return;
     }
     krc_node_name(node, name, sizeof name);
     if (session->error_code == 0) {
-        krc_look_found(look, &session->stall, "", "%s: fetches are throttled: a quota is exceeded",
-                       name);
+        krc_stall_found(scan, &session->stall, "", "%s: fetches are throttled: a quota is exceeded",
+                        name);
         return;
     }
-    krc_look_found(look, &session->stall, "", "%s: Fetch failed: %s (%s)", name,
-                   krc_kafka_error_name(session->error_code),
-                   krc_kafka_error_text(session->error_code));
+    krc_stall_found(scan, &session->stall, "", "%s: Fetch failed: %s (%s)", name,
+                    krc_kafka_error_name(session->error_code),
+                    krc_kafka_error_text(session->error_code));
 }
 
 /* ---- Partitions ----------------------------------------------------------------------------- */
@@ -80,7 +80,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
         return NOTHING; /* noted by committed_query.c */
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
-    if (asks && r->query.had_answer)
+    if (asks && r->query.had_response)
         return NO_RESULT;
     if (r->is_misdirected)
         return NO_REPLICA;
@@ -115,23 +115,23 @@ static void end_partitions(struct partitions *list)
         snprintf(list->text + len, sizeof list->text - len, " and %d more", list->count - 3);
 }
 
-static void report_partitions(struct krc_look *look, struct krc_topic *topic, enum cause cause,
-                              int16_t code, const struct partitions *list)
+static void report_partitions(struct krc_stall_scan *scan, struct krc_topic *topic,
+                              enum cause cause, int16_t code, const struct partitions *list)
 {
     const char *plural = list->count > 1 ? "s" : "";
     if (code == 0)
-        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s%s%s", plural,
-                       list->text, cause_texts[cause], list->advice != NULL ? "; " : "",
-                       list->advice != NULL ? list->advice : "");
+        krc_stall_found(scan, &topic->stall, topic->name, "partition%s %s: %s%s%s", plural,
+                        list->text, cause_texts[cause], list->advice != NULL ? "; " : "",
+                        list->advice != NULL ? list->advice : "");
     else
-        krc_look_found(look, &topic->stall, topic->name, "partition%s %s: %s failed: %s (%s)",
-                       plural, list->text, cause == FETCH_ERROR ? "Fetch" : "a query",
-                       krc_kafka_error_name(code), krc_kafka_error_text(code));
+        krc_stall_found(scan, &topic->stall, topic->name, "partition%s %s: %s failed: %s (%s)",
+                        plural, list->text, cause == FETCH_ERROR ? "Fetch" : "a query",
+                        krc_kafka_error_name(code), krc_kafka_error_text(code));
 }
 
 /* Reports one sentence for the topic, which lists the partitions that share the first cause
  * found. */
-static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *look,
+static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_scan *scan,
                           struct krc_topic *topic)
 {
     struct partitions list = {.text = ""};
@@ -152,35 +152,35 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_look *
     }
     end_partitions(&list);
     if (cause == NOTHING)
-        krc_look_fine(look, &topic->stall);
+        krc_stall_clear(scan, &topic->stall);
     else
-        report_partitions(look, topic, cause, code, &list);
+        report_partitions(scan, topic, cause, code, &list);
 }
 
-static void look_at_memory(struct krc_fetching *fetching, struct krc_look *look)
+static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan *scan)
 {
     const struct krc_session *s = fetching->sessions;
     while (s != NULL && !krc_session_lacks_memory(s))
         s = s->next;
     if (s == NULL) {
-        krc_look_fine(look, &fetching->full);
+        krc_stall_clear(scan, &fetching->full);
         return;
     }
-    look->kind = KRC_KIND_BUFFER_FULL;
-    krc_look_found(look, &fetching->full, "",
-                   "nothing is fetched: unreleased batches hold %zu bytes; release some, or raise "
-                   "buffered.max.bytes (%lld)",
-                   fetching->link->frames->held,
-                   (long long)fetching->link->settings.buffered_max_bytes);
-    look->kind = KRC_KIND_STALLED;
+    scan->kind = KRC_KIND_BUFFER_FULL;
+    krc_stall_found(scan, &fetching->full, "",
+                    "nothing is fetched: unreleased batches hold %zu bytes; release some, or raise "
+                    "buffered.max.bytes (%lld)",
+                    fetching->link->frames->held,
+                    (long long)fetching->link->settings.buffered_max_bytes);
+    scan->kind = KRC_KIND_STALLED;
 }
 
-void krc_fetching_look(struct krc_fetching *fetching, struct krc_look *look)
+void krc_fetching_look(struct krc_fetching *fetching, struct krc_stall_scan *scan)
 {
-    look_at_memory(fetching, look);
+    look_at_memory(fetching, scan);
     for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next)
-        look_at_session(look, s, krc_node_find(fetching->nodes, s->node_id));
+        look_at_session(scan, s, krc_node_find(fetching->nodes, s->node_id));
     for (size_t i = 0; i < fetching->metadata->count; i++)
         if (fetching->metadata->list[i]->read_count > 0)
-            look_at_topic(fetching, look, fetching->metadata->list[i]);
+            look_at_topic(fetching, scan, fetching->metadata->list[i]);
 }

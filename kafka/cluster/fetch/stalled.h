@@ -6,6 +6,6 @@
 
 #include "kafka/cluster/fetch/partition.h"
 
-void krc_fetching_look(struct krc_fetching *fetching, struct krc_look *look);
+void krc_fetching_look(struct krc_fetching *fetching, struct krc_stall_scan *scan);
 
 #endif

@@ -183,7 +183,7 @@ void krc_member_forget_id(struct krc_membership *member)
 }
 
 void krc_member_send(struct krc_membership *member, const struct krc_api *api, const void *body,
-                     int64_t wait_ms, krc_answer_taker *take)
+                     int64_t wait_ms, krc_response_handler *take)
 {
     member->event = KRC_MEMBER_EVENT_COUNT;
     krc_request_drop(&member->request);

@@ -68,7 +68,7 @@ struct krc_member_ops {
     int64_t (*tick)(
         struct krc_membership *member); /* does what is due; returns when to call again */
     /* Reports what the member is waiting for. */
-    void (*look)(struct krc_membership *member, struct krc_look *look);
+    void (*look)(struct krc_membership *member, struct krc_stall_scan *look);
     void (*close)(struct krc_membership **member);
 };
 
@@ -147,7 +147,7 @@ void krc_member_add(struct krc_membership *member, struct krc_assigned *a);
 void krc_member_remove_released(struct krc_membership *member);
 
 void krc_member_send(struct krc_membership *member, const struct krc_api *api, const void *body,
-                     int64_t wait_ms, krc_answer_taker *take);
+                     int64_t wait_ms, krc_response_handler *take);
 
 /* Copies the id; false: out of memory. */
 bool krc_member_set_id(struct krc_membership *member, struct krc_bytes member_id);

@@ -28,24 +28,24 @@ enum krc_member_event krc_member_rebalance_event(const struct krc_membership *me
 }
 
 /* Handles error codes that all three responses have in common. */
-static enum krc_answer_action action_for(struct krc_membership *member, int16_t code)
+static enum krc_response_action action_for(struct krc_membership *member, int16_t code)
 {
     switch (code) {
     case KRC_KAFKA_REBALANCE_IN_PROGRESS:
         member->event = krc_member_rebalance_event(member);
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     case KRC_KAFKA_UNKNOWN_MEMBER_ID: /* join with a new id */
         krc_member_forget_id(member);
         member->event = KRC_MEMBER_ON_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     case KRC_KAFKA_ILLEGAL_GENERATION: /* keep the id, else we would be in the group twice */
         member->event = KRC_MEMBER_ON_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     default:
         break;
     }
-    enum krc_answer_action action = krc_request_action(&member->request, code);
-    if (action == KRC_ANSWER_FINAL && code != 0)
+    enum krc_response_action action = krc_request_action(&member->request, code);
+    if (action == KRC_RESPONSE_FINAL && code != 0)
         krc_member_refused(member, code, (struct krc_bytes){NULL, 0});
     return action;
 }
@@ -67,28 +67,29 @@ static bool has_missed_rebalance(const struct krc_membership *member,
            r->leader.len > 0 && r->generation_id > (int64_t)member->epoch + 1;
 }
 
-static enum krc_answer_action accept(struct krc_membership *member, const struct krc_answer *answer)
+static enum krc_response_action accept(struct krc_membership *member,
+                                       const struct krc_response *answer)
 {
     const struct krc_join_group_response *r = answer->response;
     krc_error error;
     struct krc_leader_plan *leader_plan = NULL;
     if (!krc_member_set_id(member, r->member_id))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     if (has_missed_rebalance(member, r)) {
         member->event = KRC_MEMBER_ON_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     if (is_us(member, r->leader)) {
         if (member->link->now_ms - member->metadata->asked_at_ms > FRESH_MS)
             krc_metadata_refresh(member->metadata); /* new members often come for new partitions */
         int rc = krc_leader_plan_new(&leader_plan, member->metadata, r, &error);
         if (rc == KRC_E_NOMEM)
-            return KRC_ANSWER_RETRY;
+            return KRC_RESPONSE_RETRY;
         if (rc < 0) {
             krc_member_refused(member, KRC_KAFKA_INCONSISTENT_GROUP_PROTOCOL,
                                krc_bytes_of(error.message));
             member->request.rc = KRC_E_REFUSED;
-            return KRC_ANSWER_FINAL;
+            return KRC_RESPONSE_FINAL;
         }
         if (answer->is_mock && r->member_count > 1)
             leader_plan->held_to_ms = member->link->now_ms + MOCK_HEAD_START_MS;
@@ -101,11 +102,11 @@ static enum krc_answer_action accept(struct krc_membership *member, const struct
     member->epoch = r->generation_id;
     member->assignor = krc_assignor_find(r->protocol_name);
     member->event = KRC_MEMBER_ON_ACCEPTED;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
-static enum krc_answer_action joined(struct krc_request *request, const struct krc_answer *answer,
-                                     int16_t *code)
+static enum krc_response_action joined(struct krc_request *request,
+                                       const struct krc_response *answer, int16_t *code)
 {
     struct krc_membership *member = request->arg;
     const struct krc_join_group_response *r = answer->response;
@@ -119,7 +120,7 @@ static enum krc_answer_action joined(struct krc_request *request, const struct k
         else
             *code = 0; /* the first step of joining (KIP-394) */
         member->event = KRC_MEMBER_ON_NAMED;
-        return krc_member_set_id(member, r->member_id) ? KRC_ANSWER_FINAL : KRC_ANSWER_RETRY;
+        return krc_member_set_id(member, r->member_id) ? KRC_RESPONSE_FINAL : KRC_RESPONSE_RETRY;
     default:
         return action_for(member, r->error_code);
     }
@@ -267,7 +268,7 @@ static bool keep_assignment(struct krc_membership *member, const struct krc_assi
     return true;
 }
 
-static enum krc_answer_action take_share(struct krc_membership *member, struct krc_bytes bytes)
+static enum krc_response_action take_share(struct krc_membership *member, struct krc_bytes bytes)
 {
     struct krc_assignment assignment = {0};
     struct krc_arena arena = {0};
@@ -279,15 +280,15 @@ static enum krc_answer_action take_share(struct krc_membership *member, struct k
         krc_member_refused(member, KRC_KAFKA_INCONSISTENT_GROUP_PROTOCOL,
                            krc_bytes_of(error.message));
         member->request.rc = KRC_E_REFUSED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     if (kept)
         member->event = krc_member_check_assignment(member);
-    return kept ? KRC_ANSWER_FINAL : KRC_ANSWER_RETRY;
+    return kept ? KRC_RESPONSE_FINAL : KRC_RESPONSE_RETRY;
 }
 
-static enum krc_answer_action synced(struct krc_request *request, const struct krc_answer *answer,
-                                     int16_t *code)
+static enum krc_response_action synced(struct krc_request *request,
+                                       const struct krc_response *answer, int16_t *code)
 {
     const struct krc_sync_group_response *r = answer->response;
     *code = r->error_code;
@@ -346,8 +347,8 @@ bool krc_member_plan_is_old(const struct krc_membership *member)
 
 /* ---- Heartbeat ------------------------------------------------------------------------------ */
 
-static enum krc_answer_action heard(struct krc_request *request, const struct krc_answer *answer,
-                                    int16_t *code)
+static enum krc_response_action heard(struct krc_request *request,
+                                      const struct krc_response *answer, int16_t *code)
 {
     const struct krc_heartbeat_response *r = answer->response;
     *code = r->error_code;

@@ -24,24 +24,24 @@ static bool keep_assignment(struct krc_membership *member,
     return true;
 }
 
-static enum krc_answer_action accept(struct krc_membership *member,
-                                     const struct krc_consumer_group_heartbeat_response *r)
+static enum krc_response_action accept(struct krc_membership *member,
+                                       const struct krc_consumer_group_heartbeat_response *r)
 {
     if (r->member_id.data != NULL && !krc_member_set_id(member, r->member_id))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     member->epoch = r->member_epoch;
     int64_t interval_ms = krc_sooner(r->heartbeat_interval_ms, member->lease.session_ms / 2);
     member->interval_ms = interval_ms > INTERVAL_LEAST_MS ? interval_ms : INTERVAL_LEAST_MS;
     if (r->assignment_count >= 0 && !keep_assignment(member, r))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     if (r->assignment_count >= 0 || member->state == KRC_MEMBER_JOINING)
         member->event = krc_member_check_assignment(member);
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* Waits for the session of the previous static member to time out, because that member did not
  * leave. */
-static enum krc_answer_action wait_for_predecessor(struct krc_membership *member)
+static enum krc_response_action wait_for_predecessor(struct krc_membership *member)
 {
     char text[200];
     snprintf(text, sizeof text,
@@ -50,11 +50,11 @@ static enum krc_answer_action wait_for_predecessor(struct krc_membership *member
     if (!member->noted_waiting)
         krc_note(member->link, KRC_KIND_STALLED, "", text);
     member->noted_waiting = true;
-    return KRC_ANSWER_RETRY;
+    return KRC_RESPONSE_RETRY;
 }
 
-static enum krc_answer_action heard(struct krc_request *request, const struct krc_answer *answer,
-                                    int16_t *code)
+static enum krc_response_action heard(struct krc_request *request,
+                                      const struct krc_response *answer, int16_t *code)
 {
     struct krc_membership *member = request->arg;
     const struct krc_consumer_group_heartbeat_response *r = answer->response;
@@ -65,19 +65,19 @@ static enum krc_answer_action heard(struct krc_request *request, const struct kr
     case KRC_KAFKA_UNKNOWN_MEMBER_ID:
     case KRC_KAFKA_FENCED_MEMBER_EPOCH:
         member->event = KRC_MEMBER_ON_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     case KRC_KAFKA_GROUP_ID_NOT_FOUND:
         if (member->epoch == KRC_MEMBER_JOINS)
             break; /* a group of another kind has this name */
         member->event = KRC_MEMBER_ON_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     case KRC_KAFKA_UNRELEASED_INSTANCE_ID:
         return wait_for_predecessor(member);
     default:
         break;
     }
-    enum krc_answer_action action = krc_request_action(request, r->error_code);
-    if (action == KRC_ANSWER_FINAL)
+    enum krc_response_action action = krc_request_action(request, r->error_code);
+    if (action == KRC_RESPONSE_FINAL)
         krc_member_refused(member, r->error_code, r->error_message);
     return action;
 }

@@ -50,23 +50,23 @@ static bool is_gone(int16_t code)
     return code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION || code == KRC_KAFKA_UNKNOWN_TOPIC_ID;
 }
 
-static enum krc_answer_action action_for(struct krc_group_commit *commit, int16_t code)
+static enum krc_response_action action_for(struct krc_group_commit *commit, int16_t code)
 {
     struct krc_membership *member = commit->member;
     if (is_gone(code))
         krc_metadata_refresh(commit->requests->metadata);
     if (commit->once && is_gone(code)) {
         commit->request.rc = KRC_E_REFUSED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     if (member != NULL && is_of_another_generation(code) && may_catch_up(commit, code)) {
         krc_member_heartbeat_now(member);
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     }
     if (member != NULL && (is_fenced(code) || is_of_another_generation(code))) {
         krc_member_heartbeat_now(member); /* a heartbeat gets the same error */
         commit->request.rc = KRC_E_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     return krc_request_action(&commit->request, code);
 }
@@ -132,8 +132,8 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
     return worst;
 }
 
-static enum krc_answer_action committed(struct krc_request *request,
-                                        const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action committed(struct krc_request *request,
+                                          const struct krc_response *answer, int16_t *code)
 {
     struct krc_group_commit *commit = request->arg;
     commit->is_answered = true;
@@ -141,11 +141,11 @@ static enum krc_answer_action committed(struct krc_request *request,
     if (*code == 0 && commit->has_dropped)
         request->rc = KRC_E_REFUSED;
     if (*code == 0)
-        return KRC_ANSWER_FINAL;
-    enum krc_answer_action action = action_for(commit, *code);
-    if (action != KRC_ANSWER_FINAL && !still_owned(commit)) {
+        return KRC_RESPONSE_FINAL;
+    enum krc_response_action action = action_for(commit, *code);
+    if (action != KRC_RESPONSE_FINAL && !still_owned(commit)) {
         request->rc = KRC_E_FENCED;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     if (commit->member != NULL)
         commit->body.member_epoch = commit->member->epoch;

@@ -4,23 +4,23 @@
 #include "kafka/cluster/membership/leave.h"
 
 /* Treats an unknown member or group as success, because the member has already left. */
-static enum krc_answer_action action_for(struct krc_request *request, int16_t code)
+static enum krc_response_action action_for(struct krc_request *request, int16_t code)
 {
     if (code == KRC_KAFKA_UNKNOWN_MEMBER_ID || code == KRC_KAFKA_GROUP_ID_NOT_FOUND)
         code = 0;
     return krc_request_action(request, code);
 }
 
-static enum krc_answer_action heard(struct krc_request *request, const struct krc_answer *answer,
-                                    int16_t *code)
+static enum krc_response_action heard(struct krc_request *request,
+                                      const struct krc_response *answer, int16_t *code)
 {
     const struct krc_consumer_group_heartbeat_response *r = answer->response;
     *code = r->error_code;
     return action_for(request, *code);
 }
 
-static enum krc_answer_action heard_classic(struct krc_request *request,
-                                            const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action heard_classic(struct krc_request *request,
+                                              const struct krc_response *answer, int16_t *code)
 {
     const struct krc_leave_group_response *r = answer->response;
     *code = r->error_code == 0 && r->member_count > 0 ? r->members[0].error_code : r->error_code;

@@ -90,11 +90,11 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
     return *why != '\0';
 }
 
-void krc_member_look(struct krc_membership *member, struct krc_look *look)
+void krc_member_look(struct krc_membership *member, struct krc_stall_scan *scan)
 {
     char why[300];
     if (is_stalled(member, why, sizeof why))
-        krc_look_found(look, &member->stall, "", "group %s: %s", member->settings.group, why);
+        krc_stall_found(scan, &member->stall, "", "group %s: %s", member->settings.group, why);
     else
-        krc_look_fine(look, &member->stall);
+        krc_stall_clear(scan, &member->stall);
 }

@@ -11,6 +11,6 @@ int krc_member_explain(const struct krc_membership *member, krc_error *error);
 
 void krc_member_note_late(struct krc_membership *member);
 void krc_member_note_expiry(const struct krc_membership *member);
-void krc_member_look(struct krc_membership *member, struct krc_look *look);
+void krc_member_look(struct krc_membership *member, struct krc_stall_scan *scan);
 
 #endif

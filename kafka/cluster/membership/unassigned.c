@@ -39,13 +39,13 @@ static int64_t count_assigned(const struct krc_membership *member, struct krc_by
 
 /* Handles the DescribeGroups response.  A group that is not stable has no assignments, and is
  * rebalancing already. */
-static enum krc_answer_action described(struct krc_request *request,
-                                        const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action described(struct krc_request *request,
+                                          const struct krc_response *answer, int16_t *code)
 {
     struct krc_membership *member = request->arg;
     const struct krc_describe_groups_response *response = answer->response;
     if (response->group_count != 1)
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     const struct krc_described_group *group = response->groups;
     int64_t assigned = 0;
     for (int32_t i = 0; i < group->member_count; i++)

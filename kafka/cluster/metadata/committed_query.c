@@ -102,7 +102,7 @@ static void take_error(struct krc_query_batch *batch, const char *why, int16_t e
         q->last_error = error_code;
 }
 
-static void take(struct krc_query_batch *batch, const struct krc_answer *answer)
+static void take(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_offset_fetch_response *r = answer->response;
     if (answer->rc < 0) {

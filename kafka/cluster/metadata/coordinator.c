@@ -76,7 +76,7 @@ static void leave_silent(struct krc_coordinator *c, int32_t successor)
     c->silent_id = -1;
 }
 
-static void found(void *arg, const struct krc_answer *answer)
+static void found(void *arg, const struct krc_response *answer)
 {
     struct krc_coordinator *c = arg;
     const struct krc_find_coordinator_response *r = answer->response;

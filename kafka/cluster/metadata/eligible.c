@@ -27,8 +27,8 @@ static bool leads_on(const struct krc_eligible_leaders *d, const struct krc_topi
     return order > 0 || (order == 0 && next->partition > d->partition);
 }
 
-static enum krc_answer_action described(struct krc_request *request,
-                                        const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action described(struct krc_request *request,
+                                          const struct krc_response *answer, int16_t *code)
 {
     struct krc_eligible_leaders *d = request->arg;
     const struct krc_describe_topic_partitions_response *r = answer->response;
@@ -36,7 +36,7 @@ static enum krc_answer_action described(struct krc_request *request,
     d->is_over =
         r->next.topic.data == NULL || !krc_is_topic_name(r->next.topic.data, r->next.topic.len);
     if (!d->is_over && !leads_on(d, &r->next))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     for (int32_t t = 0; t < r->topic_count; t++) {
         struct krc_topic *topic =
             r->topics[t].name.data == NULL ? NULL : krc_topic_find(d->metadata, r->topics[t].name);
@@ -48,7 +48,7 @@ static enum krc_answer_action described(struct krc_request *request,
                  (const char *)r->next.topic.data);
     d->partition = r->next.partition;
     request->rc = KRC_OK;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 int krc_eligible_leaders_put(struct krc_eligible_leaders *d, krc_error *error)

@@ -303,7 +303,7 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
 
 /* Handles a Metadata response.  A slow broker's response must not override a newer one: a topic id
  * that changed back would look like another recreation. */
-static void answered(struct krc_metadata *metadata, const struct krc_answer *answer)
+static void answered(struct krc_metadata *metadata, const struct krc_response *answer)
 {
     bool is_useless = answer->rc < 0 || answer->sent_at_ms < metadata->asked_at_ms;
     metadata->asking--;
@@ -345,14 +345,14 @@ static void answered(struct krc_metadata *metadata, const struct krc_answer *ans
         from->metadata_ms = answer->sent_at_ms;
 }
 
-static void answered_by_name(void *arg, const struct krc_answer *answer)
+static void answered_by_name(void *arg, const struct krc_response *answer)
 {
     struct krc_metadata *metadata = arg;
     metadata->has_all = false;
     answered(metadata, answer);
 }
 
-static void answered_all(void *arg, const struct krc_answer *answer)
+static void answered_all(void *arg, const struct krc_response *answer)
 {
     struct krc_metadata *metadata = arg;
     metadata->has_all = true;
@@ -394,7 +394,7 @@ static void ask(struct krc_metadata *metadata, struct krc_conn *conn)
                            &request, 0, metadata->all_wanted ? answered_all : answered_by_name,
                            metadata, &error);
     if (rc < 0)
-        answered(metadata, &(struct krc_answer){.rc = rc, .why = error.message});
+        answered(metadata, &(struct krc_response){.rc = rc, .why = error.message});
 }
 
 /* Returns whether all known brokers are in backoff, so that only the bootstrap servers can help. */
@@ -479,25 +479,25 @@ int64_t krc_metadata_tick(struct krc_metadata *metadata)
 
 /* ---- Error reporting ------------------------------------------------------------------------ */
 
-static void look_for_topics(const struct krc_metadata *metadata, struct krc_look *look)
+static void look_for_topics(const struct krc_metadata *metadata, struct krc_stall_scan *scan)
 {
     for (size_t i = 0; i < metadata->count; i++) {
         struct krc_topic *topic = metadata->list[i];
         if (!krc_topic_is_missing(topic))
-            krc_look_fine(look, &topic->absence);
+            krc_stall_clear(scan, &topic->absence);
         else
-            krc_look_found(look, &topic->absence, topic->name, "%s (%s); waiting for the topic",
-                           krc_kafka_error_name(topic->error_code),
-                           krc_kafka_error_text(topic->error_code));
+            krc_stall_found(scan, &topic->absence, topic->name, "%s (%s); waiting for the topic",
+                            krc_kafka_error_name(topic->error_code),
+                            krc_kafka_error_text(topic->error_code));
     }
 }
 
-void krc_metadata_look(struct krc_metadata *metadata, struct krc_look *look)
+void krc_metadata_look(struct krc_metadata *metadata, struct krc_stall_scan *scan)
 {
     if (metadata->fault == NULL)
-        krc_look_fine(look, &metadata->stall);
+        krc_stall_clear(scan, &metadata->stall);
     else
-        krc_look_found(look, &metadata->stall, "", "%s", metadata->fault);
+        krc_stall_found(scan, &metadata->stall, "", "%s", metadata->fault);
     if (metadata->missing > 0)
-        look_for_topics(metadata, look);
+        look_for_topics(metadata, scan);
 }

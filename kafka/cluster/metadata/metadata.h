@@ -24,6 +24,6 @@ bool krc_metadata_confirms(struct krc_metadata *metadata, const struct krc_topic
 int64_t krc_metadata_tick(struct krc_metadata *metadata);
 
 /* Reports missing topics and useless responses. */
-void krc_metadata_look(struct krc_metadata *metadata, struct krc_look *look);
+void krc_metadata_look(struct krc_metadata *metadata, struct krc_stall_scan *scan);
 
 #endif

@@ -108,7 +108,7 @@ static const void *put_offsets(const struct krc_query_batch *batch)
     return request;
 }
 
-static void take_offsets(struct krc_query_batch *batch, const struct krc_answer *answer)
+static void take_offsets(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_list_offsets_response *r = answer->response;
     for (int32_t t = 0; t < r->topic_count; t++) {
@@ -159,7 +159,7 @@ static const void *put_epochs(const struct krc_query_batch *batch)
     return request;
 }
 
-static void take_epochs(struct krc_query_batch *batch, const struct krc_answer *answer)
+static void take_epochs(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_offset_for_leader_epoch_response *r = answer->response;
     for (int32_t t = 0; t < r->topic_count; t++) {
@@ -211,7 +211,7 @@ static enum krc_cleanup cleanup_of(const struct krc_config_result *result)
 
 /* Handles the DescribeConfigs response.  The response is for the whole topic, whichever partition
  * asked. */
-static void take_cleanups(struct krc_query_batch *batch, const struct krc_answer *answer)
+static void take_cleanups(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_describe_configs_response *r = answer->response;
     for (int32_t i = 0; i < r->result_count; i++) {

@@ -27,7 +27,7 @@ void krc_query_ask(struct krc_queries *queries, struct krc_partition_query *q)
     q->kind = queries->kinds[q->type];
     q->last_error = 0;
     q->asked_ms = queries->link->now_ms;
-    q->had_answer = false;
+    q->had_response = false;
     q->is_doubted = false;
     q->is_put_off = false;
     put_open(queries, q);
@@ -145,14 +145,14 @@ static void end_batch(struct krc_query_batch *batch)
     free(batch);
 }
 
-static void answered(void *arg, const struct krc_answer *answer)
+static void answered(void *arg, const struct krc_response *response)
 {
     struct krc_query_batch *batch = arg;
     index_batch(batch);
     for (struct krc_partition_query *q = batch->list; q != NULL; q = q->next)
-        q->had_answer = answer->rc >= 0;
-    if (answer->rc >= 0 || batch->kind->takes_failures)
-        batch->kind->take(batch, answer);
+        q->had_response = response->rc >= 0;
+    if (response->rc >= 0 || batch->kind->takes_failures)
+        batch->kind->take(batch, response);
     end_batch(batch);
 }
 
@@ -322,19 +322,19 @@ int64_t krc_queries_tick(struct krc_queries *queries)
  * commits, which committed_query.c reports. */
 static const struct krc_partition_query *first_failed(const struct krc_partition_query *q)
 {
-    while (q != NULL && (q->owner != NULL || !q->had_answer ||
+    while (q != NULL && (q->owner != NULL || !q->had_response ||
                          q->last_error == KRC_KAFKA_UNSTABLE_OFFSET_COMMIT))
         q = q->next;
     return q;
 }
 
-void krc_queries_look(struct krc_queries *queries, struct krc_look *look)
+void krc_queries_look(struct krc_queries *queries, struct krc_stall_scan *scan)
 {
     const struct krc_partition_query *q = first_failed(queries->open);
     for (const struct krc_query_batch *b = queries->sent; b != NULL && q == NULL; b = b->next)
         q = first_failed(b->list);
     if (q == NULL)
-        krc_look_fine(look, &queries->retry_stall);
+        krc_stall_clear(scan, &queries->retry_stall);
     else
-        krc_look_failed(look, &queries->retry_stall, q->kind->api, q->last_error);
+        krc_stall_retrying(scan, &queries->retry_stall, q->kind->api, q->last_error);
 }

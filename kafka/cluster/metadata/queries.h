@@ -46,7 +46,7 @@ struct krc_partition_query {
     bool is_put_off;
     bool is_doubted;    /* the last response may be from a broker that is no longer the leader */
     int16_t last_error; /* of the last response */
-    bool had_answer;    /* the retry is caused by a response, not by a lost request */
+    bool had_response;  /* the retry is caused by a response, not by a lost request */
 
     int rc;                  /* DONE: KRC_OK, or an error (krc_query_explain) */
     int64_t offset;          /* -1: none */
@@ -92,7 +92,7 @@ void krc_query_drop(struct krc_partition_query *query);
 int krc_query_explain(const struct krc_partition_query *query, krc_error *error);
 
 /* Reports a query that is being retried after a response, if it has no owner to report it. */
-void krc_queries_look(struct krc_queries *queries, struct krc_look *look);
+void krc_queries_look(struct krc_queries *queries, struct krc_stall_scan *scan);
 
 /* Sends what is due; returns when to call again. */
 int64_t krc_queries_tick(struct krc_queries *queries);
@@ -122,7 +122,7 @@ struct krc_query_kind {
     /* Builds the request in the link's arena; NULL: out of memory. */
     const void *(*put)(const struct krc_query_batch *batch);
     /* Handles the response.  Queries that it does not include are resent. */
-    void (*take)(struct krc_query_batch *batch, const struct krc_answer *answer);
+    void (*take)(struct krc_query_batch *batch, const struct krc_response *response);
     bool takes_failures; /* `take` is also called for a lost response */
 };
 

@@ -103,7 +103,7 @@ static void handle_records_error(struct krc_queries *queries, struct krc_partiti
  * the aborted transactions.  `used` is the size of the records of the preceding partitions. */
 static void examine_records(struct krc_queries *queries, struct krc_partition_query *q,
                             const struct krc_fetch_partition *p, int64_t used,
-                            const struct krc_answer *answer)
+                            const struct krc_response *answer)
 {
     bool is_throttled = ((const struct krc_fetch_response *)answer->response)->throttle_time_ms > 0;
     struct krc_link *link = queries->link;
@@ -121,7 +121,7 @@ static void examine_records(struct krc_queries *queries, struct krc_partition_qu
         krc_query_fail(q, KRC_E_INCOMPLETE, 0);
 }
 
-static void take_records_query(struct krc_query_batch *batch, const struct krc_answer *answer)
+static void take_records_query(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_fetch_response *r = answer->response;
     int64_t used = 0;

@@ -68,14 +68,14 @@ static void done(struct krc_request *request, int rc)
     request->rc = rc;
 }
 
-enum krc_answer_action krc_request_action(struct krc_request *request, int16_t error_code)
+enum krc_response_action krc_request_action(struct krc_request *request, int16_t error_code)
 {
     if (krc_coordinator_moved(error_code))
-        return KRC_ANSWER_MOVED;
+        return KRC_RESPONSE_MOVED;
     if (krc_kafka_error_retriable(error_code))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     request->rc = error_code == 0 ? KRC_OK : KRC_E_REFUSED;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 int krc_request_explain(const struct krc_request *request, krc_error *error)
@@ -123,7 +123,7 @@ static void unanswered(struct krc_requests *requests, struct krc_request *reques
         retry(requests, request);
 }
 
-static void answered(void *arg, const struct krc_answer *answer)
+static void answered(void *arg, const struct krc_response *response)
 {
     struct krc_request_sent *sent = arg;
     struct krc_requests *requests = sent->requests;
@@ -134,20 +134,20 @@ static void answered(void *arg, const struct krc_answer *answer)
     unlink_request(request);
     request->sent = NULL;
     request->error_code = 0;
-    if (answer->rc < 0) {
-        unanswered(requests, request, answer->why);
+    if (response->rc < 0) {
+        unanswered(requests, request, response->why);
         return;
     }
-    switch (request->take(request, answer, &request->error_code)) {
-    case KRC_ANSWER_FINAL:
+    switch (request->take(request, response, &request->error_code)) {
+    case KRC_RESPONSE_FINAL:
         if (request->coordinator != NULL)
             krc_coordinator_heard(request->coordinator);
         done(request, request->rc);
         return;
-    case KRC_ANSWER_MOVED:
+    case KRC_RESPONSE_MOVED:
         look_elsewhere(requests, request, krc_kafka_error_name(request->error_code));
         break;
-    case KRC_ANSWER_RETRY:
+    case KRC_RESPONSE_RETRY:
         break;
     }
     retry(requests, request);
@@ -257,13 +257,13 @@ static const struct krc_request *first_failed(const struct krc_request *request,
 }
 
 void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
-                       struct krc_look *look)
+                       struct krc_stall_scan *scan)
 {
     const struct krc_request *request = first_failed(requests->open, explained);
     if (request == NULL)
         request = first_failed(requests->sent, explained);
     if (request == NULL)
-        krc_look_fine(look, &requests->stall);
+        krc_stall_clear(scan, &requests->stall);
     else
-        krc_look_failed(look, &requests->stall, request->api, request->error_code);
+        krc_stall_retrying(scan, &requests->stall, request->api, request->error_code);
 }

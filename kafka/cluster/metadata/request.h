@@ -9,16 +9,17 @@
 struct krc_request;
 
 /* What to do after a response. */
-enum krc_answer_action {
-    KRC_ANSWER_FINAL, /* done, with the `rc` that `take` has set */
-    KRC_ANSWER_RETRY, /* resend later */
-    KRC_ANSWER_MOVED, /* find the new broker in charge, and resend */
+enum krc_response_action {
+    KRC_RESPONSE_FINAL, /* done, with the `rc` that `take` has set */
+    KRC_RESPONSE_RETRY, /* resend later */
+    KRC_RESPONSE_MOVED, /* find the new broker in charge, and resend */
 };
 
 /* Handles the response, which is valid during the call.  Sets `*code` to the error code that
  * messages should show. */
-typedef enum krc_answer_action krc_answer_taker(struct krc_request *request,
-                                                const struct krc_answer *answer, int16_t *code);
+typedef enum krc_response_action krc_response_handler(struct krc_request *request,
+                                                      const struct krc_response *response,
+                                                      int16_t *code);
 
 struct krc_request {
     /* The destination is the first of these that is set: a coordinator, a partition's leader, or
@@ -36,7 +37,7 @@ struct krc_request {
     /* After a lost response the broker may still handle the request, so IF_ANSWERED resends only
      * after an error code.  A request that is not resent ends with KRC_E_IO. */
     enum { KRC_RESEND_ALWAYS, KRC_RESEND_IF_ANSWERED, KRC_RESEND_NEVER } resend;
-    krc_answer_taker *take;
+    krc_response_handler *take;
     /* Called before each send, if not NULL.  If it returns true, the request ends with
      * KRC_E_REFUSED instead. */
     bool (*is_obsolete)(struct krc_request *request);
@@ -78,12 +79,12 @@ int krc_request_explain(const struct krc_request *request, krc_error *error);
 
 /* Returns what to do about an error code of a coordinator.  After a final error `rc` is
  * KRC_E_REFUSED. */
-enum krc_answer_action krc_request_action(struct krc_request *request, int16_t error_code);
+enum krc_response_action krc_request_action(struct krc_request *request, int16_t error_code);
 
 /* Reports a request that is being retried after an error.  Skips `explained`, which its owner
  * reports. */
 void krc_requests_look(struct krc_requests *requests, const struct krc_request *explained,
-                       struct krc_look *look);
+                       struct krc_stall_scan *scan);
 
 /* Sends what is due; returns when to call again. */
 int64_t krc_requests_tick(struct krc_requests *requests);

@@ -51,15 +51,15 @@ static void take_offsets_leaders(struct coordinator_check *c, struct krc_wire_ro
     }
 }
 
-static enum krc_answer_action take_offsets_topic(struct krc_request *call,
-                                                 const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_offsets_topic(struct krc_request *call,
+                                                   const struct krc_response *answer, int16_t *code)
 {
     struct coordinator_check *c = call->arg;
     struct krc_metadata_response *r = answer->response;
     struct krc_metadata_topic topic = {.error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION};
     struct krc_arena arena = {0};
     if ((*code = r->error_code) != 0)
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     (void)krc_wire_next(&r->rows, &topic, &arena);
     if (c->partitions != NULL) {
         take_offsets_leaders(c, &topic.rows, &arena);
@@ -72,11 +72,11 @@ static enum krc_answer_action take_offsets_topic(struct krc_request *call,
     }
     krc_arena_free(&arena);
     call->rc = r->rows.wire.rc < 0 ? r->rows.wire.rc : topic.rows.wire.rc;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 static int ask_any_broker(struct coordinator_check *c, const struct krc_api *api, const void *body,
-                          krc_answer_taker *take)
+                          krc_response_handler *take)
 {
     struct krc_request call = {.node_id = -1, .api = api, .body = body, .take = take, .arg = c};
     int rc = krc_client_request(c->client, &call, c->error);
@@ -117,8 +117,8 @@ static int32_t probe_index(const struct coordinator_check *c, struct krc_bytes n
     return i >= 0 && i < c->count && krc_bytes_are(name, c->partitions[i].probe) ? i : -1;
 }
 
-static enum krc_answer_action take_probe_right(struct krc_request *call,
-                                               const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_probe_right(struct krc_request *call,
+                                                 const struct krc_response *answer, int16_t *code)
 {
     struct coordinator_check *c = call->arg;
     const struct krc_describe_groups_response *r = answer->response;
@@ -126,12 +126,12 @@ static enum krc_answer_action take_probe_right(struct krc_request *call,
     c->may_probe = r->group_count == asked->group_count &&
                    r->groups->error_code != KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
     *code = 0;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* Several brokers may claim a partition, so their ids are added up. */
-static enum krc_answer_action take_probes(struct krc_request *call, const struct krc_answer *answer,
-                                          int16_t *code)
+static enum krc_response_action take_probes(struct krc_request *call,
+                                            const struct krc_response *answer, int16_t *code)
 {
     struct coordinator_check *c = call->arg;
     const struct krc_describe_groups_response *r = answer->response;
@@ -146,15 +146,15 @@ static enum krc_answer_action take_probes(struct krc_request *call, const struct
                 (int64_t)call->node_id + 1;
     }
     *code = 0;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
-static enum krc_answer_action ignore_coordinator(struct krc_request *call,
-                                                 const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action ignore_coordinator(struct krc_request *call,
+                                                   const struct krc_response *answer, int16_t *code)
 {
     (void)call, (void)answer;
     *code = 0;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* ---- Before and after ------------------------------------------------------------------------ */

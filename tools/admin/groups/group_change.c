@@ -57,25 +57,25 @@ static int check_group(struct change *c, const struct rows *rows)
 
 /* ---- Committing ------------------------------------------------------------------------------ */
 
-enum { MOST_NAMED = 600, LONGEST_NAME = 300 /* a topic name has at most 249 characters */ };
+enum { NAMED_MAX = 600, LONGEST_NAME = 300 /* a topic name has at most 249 characters */ };
 
 /* "t-0, t-3 and 5 more" */
 static void name_committed(const struct krc_commit_entry *entries, size_t count,
-                           char text[static MOST_NAMED])
+                           char text[static NAMED_MAX])
 {
     size_t len = 0, left = 0;
     text[0] = '\0';
     for (size_t i = 0; i < count; i++) {
         if (entries[i].error_code != 0)
             continue;
-        if (len + LONGEST_NAME > MOST_NAMED)
+        if (len + LONGEST_NAME > NAMED_MAX)
             left++;
         else
-            len += (size_t)snprintf(text + len, MOST_NAMED - len, "%s%s-%d", len == 0 ? "" : ", ",
+            len += (size_t)snprintf(text + len, NAMED_MAX - len, "%s%s-%d", len == 0 ? "" : ", ",
                                     entries[i].topic->name, (int)entries[i].partition);
     }
     if (left > 0)
-        snprintf(text + len, MOST_NAMED - len, " and %zu more", left);
+        snprintf(text + len, NAMED_MAX - len, " and %zu more", left);
 }
 
 /* Whether any offset was refused; a request refused as a whole has no codes. */
@@ -96,7 +96,7 @@ static bool is_unanswered(int rc)
 static int explain(struct change *c, const struct rows *rows,
                    const struct krc_commit_entry *entries, const krc_error *why)
 {
-    char which[MOST_NAMED] = "";
+    char which[NAMED_MAX] = "";
     const char *before = rows->first > 0 ? "; the groups that come before it were committed" : "";
     if (is_unanswered(why->code))
         return krc_fail(

@@ -62,11 +62,11 @@ static const char *topic_text(struct query *g, struct krc_bytes name)
 }
 
 /* Ends a request, and keeps an allocation failure. */
-static enum krc_answer_action done(struct krc_request *call)
+static enum krc_response_action done(struct krc_request *call)
 {
     const struct query *g = call->arg;
     call->rc = g->rc;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* ---- Members -------------------------------------------------------------------------------- */
@@ -78,8 +78,8 @@ static bool is_none(int16_t code)
     return code == KRC_KAFKA_GROUP_ID_NOT_FOUND || code == KRC_KAFKA_UNSUPPORTED_VERSION;
 }
 
-static enum krc_answer_action take_description(struct krc_request *call,
-                                               const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_description(struct krc_request *call,
+                                                 const struct krc_response *answer, int16_t *code)
 {
     struct query *g = call->arg;
     if (krc_group_describe(&g->group, call->api, answer->response, &g->arena, code) < 0)
@@ -140,8 +140,8 @@ static void add_offsets(struct query *g, const struct krc_offset_fetch_topic *t,
         add_offset(g, name, by_id ? &t->id : &none, &t->partitions[i]);
 }
 
-static enum krc_answer_action take_offsets(struct krc_request *call,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_offsets(struct krc_request *call,
+                                             const struct krc_response *answer, int16_t *code)
 {
     struct query *g = call->arg;
     const struct krc_offset_fetch_response *r = answer->response;
@@ -294,12 +294,12 @@ static bool reads_topics(struct krc_bytes protocol_type)
     return protocol_type.len == 0 || krc_group_type_named(protocol_type) != NULL;
 }
 
-static enum krc_answer_action take_names(struct krc_request *call, const struct krc_answer *answer,
-                                         int16_t *code)
+static enum krc_response_action take_names(struct krc_request *call,
+                                           const struct krc_response *answer, int16_t *code)
 {
     const struct krc_list_groups_response *from = answer->response;
     *code = from->error_code;
-    enum krc_answer_action action = krc_request_action(call, *code);
+    enum krc_response_action action = krc_request_action(call, *code);
     for (int32_t i = 0; *code == 0 && call->rc >= 0 && i < from->group_count; i++)
         if (reads_topics(from->groups[i].protocol_type))
             call->rc =

@@ -44,8 +44,8 @@ static int check_cluster(const krc *handle, krc_error *error)
 
 /* ---- Groups ---------------------------------------------------------------------------------- */
 
-static enum krc_answer_action take_group(struct krc_request *call, const struct krc_answer *answer,
-                                         int16_t *code)
+static enum krc_response_action take_group(struct krc_request *call,
+                                           const struct krc_response *answer, int16_t *code)
 {
     const struct krc_delete_groups_response *r = answer->response;
     *code = r->group_count == 0 ? KRC_KAFKA_GROUP_ID_NOT_FOUND : r->groups->error_code;
@@ -80,8 +80,8 @@ static void note_refusal(struct refusal *refusal, struct krc_bytes topic,
              (const char *)topic.data, (int)p->index);
 }
 
-static enum krc_answer_action take_offsets(struct krc_request *call,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_offsets(struct krc_request *call,
+                                             const struct krc_response *answer, int16_t *code)
 {
     const struct krc_offset_delete_response *r = answer->response;
     *(struct refusal *)call->arg = (struct refusal){.count = 0}; /* of an earlier answer */

@@ -13,22 +13,22 @@ static bool may_be_written(int16_t code)
            code == KRC_KAFKA_NOT_ENOUGH_REPLICAS_AFTER_APPEND;
 }
 
-static enum krc_answer_action take_result(struct krc_request *call, const struct krc_answer *answer,
-                                          int16_t *code)
+static enum krc_response_action take_result(struct krc_request *call,
+                                            const struct krc_response *answer, int16_t *code)
 {
     const struct krc_write_txn_markers_response *r = answer->response;
     if (r->marker_count != 1 || r->markers[0].topic_count != 1 ||
         r->markers[0].topics[0].partition_count != 1) {
         call->rc = KRC_E_CORRUPT;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
     *code = r->markers[0].topics[0].partitions[0].error_code;
     if (may_be_written(*code)) {
         call->rc = KRC_E_REFUSED;
         call->error_code = *code;
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     }
-    return krc_kafka_error_retriable(*code) ? KRC_ANSWER_MOVED : krc_request_action(call, *code);
+    return krc_kafka_error_retriable(*code) ? KRC_RESPONSE_MOVED : krc_request_action(call, *code);
 }
 
 static int explain(const struct krc_request *call, const char *topic, int32_t partition,

@@ -32,10 +32,10 @@ static int explain(const struct krc_request *call, krc_error *error)
     return krc_request_explain(call, error);
 }
 
-static enum krc_answer_action finish(struct krc_request *call, int rc)
+static enum krc_response_action finish(struct krc_request *call, int rc)
 {
     call->rc = rc;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* ---- Open transactions ----------------------------------------------------------------------- */
@@ -112,8 +112,8 @@ static void remove_ended(struct krc_open_transactions *of,
     of->count = kept;
 }
 
-static enum krc_answer_action take_producers(struct krc_request *call,
-                                             const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_producers(struct krc_request *call,
+                                               const struct krc_response *answer, int16_t *code)
 {
     const struct query *q = call->arg;
     const struct krc_describe_producers_partition *p = find_answer(answer->response, q);
@@ -121,7 +121,7 @@ static enum krc_answer_action take_producers(struct krc_request *call,
         return finish(call, KRC_E_CORRUPT);
     *code = p->error_code;
     if (krc_kafka_error_retriable(*code))
-        return KRC_ANSWER_MOVED;
+        return KRC_RESPONSE_MOVED;
     if (*code != 0)
         return finish(call, KRC_E_REFUSED);
     if (q->partition->list == NULL)
@@ -215,12 +215,12 @@ static int add_listed(struct listing *a, int32_t coordinator,
     return krc_transactional_ids_set_state(a->ids, id, listed->state, a->error);
 }
 
-static enum krc_answer_action take_listing(struct krc_request *call,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_listing(struct krc_request *call,
+                                             const struct krc_response *answer, int16_t *code)
 {
     const struct krc_list_transactions_response *r = answer->response;
     *code = r->error_code;
-    enum krc_answer_action action = krc_request_action(call, *code);
+    enum krc_response_action action = krc_request_action(call, *code);
     for (int32_t i = 0; *code == 0 && call->rc >= 0 && i < r->transaction_count; i++)
         call->rc = add_listed(call->arg, call->node_id, &r->transactions[i]);
     return action;
@@ -301,8 +301,8 @@ static void confirm(struct krc_open_transactions *p, const struct krc_described_
         }
 }
 
-static enum krc_answer_action take_description(struct krc_request *call,
-                                               const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_description(struct krc_request *call,
+                                                 const struct krc_response *answer, int16_t *code)
 {
     const struct id_query *q = call->arg;
     struct listing *a = q->listing;

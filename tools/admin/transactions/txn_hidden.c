@@ -33,8 +33,8 @@ static bool add_name(struct names *names, struct krc_bytes start, const char *en
     return true;
 }
 
-static enum krc_answer_action take_acls(struct krc_request *call, const struct krc_answer *answer,
-                                        int16_t *code)
+static enum krc_response_action take_acls(struct krc_request *call,
+                                          const struct krc_response *answer, int16_t *code)
 {
     const struct krc_describe_acls_response *r = answer->response;
     struct names *names = call->arg;
@@ -49,7 +49,7 @@ static enum krc_answer_action take_acls(struct krc_request *call, const struct k
         has_room = add_name(names, r->resources[i].name,
                             r->resources[i].pattern_type == KRC_ACL_LITERAL ? "" : UNLIKELY_END);
     call->rc = has_room ? KRC_OK : KRC_E_NOMEM;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* These codes come after the check of the right. */
@@ -59,8 +59,8 @@ static bool proves_right(int16_t code)
            code == KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS || krc_coordinator_moved(code);
 }
 
-static enum krc_answer_action take_descriptions(struct krc_request *call,
-                                                const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_descriptions(struct krc_request *call,
+                                                  const struct krc_response *answer, int16_t *code)
 {
     const struct krc_describe_transactions_response *r = answer->response;
     const struct krc_describe_transactions_request *request = call->body;
@@ -70,7 +70,7 @@ static enum krc_answer_action take_descriptions(struct krc_request *call,
     if (*code == 0 && r->transaction_count != request->transactional_id_count)
         *code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     call->rc = *code == 0 ? KRC_OK : KRC_E_REFUSED;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 static int check_rights(struct krc_client *client, struct names *names, krc_error *error)

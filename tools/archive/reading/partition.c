@@ -189,7 +189,8 @@ int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partit
     return rc;
 }
 
-static int open_kept_log(struct krc_log **log, const struct krc_log_place *place, krc_error *error)
+static int open_archived_log(struct krc_log **log, const struct krc_log_place *place,
+                             krc_error *error)
 {
     const struct krc_archived_partition *p = krc_archived(place);
     *log = NULL;
@@ -198,7 +199,7 @@ static int open_kept_log(struct krc_log **log, const struct krc_log_place *place
 }
 
 /* End markers lie beyond the end. */
-static bool explains_kept_gap(const struct krc_log_place *place, int64_t from, int64_t to)
+static bool explains_archived_gap(const struct krc_log_place *place, int64_t from, int64_t to)
 {
     const struct krc_archived_partition *p = krc_archived(place);
     struct krc_offset_range left = common_range((struct krc_offset_range){from, to},
@@ -378,7 +379,7 @@ int krc_archived_finish(struct krc_archived_partition *p, krc_error *error)
     if (asprintf(&folder, "%s%s%.*s", h->manifest->storage->location, *name != '\0' ? "/" : "",
                  (int)strcspn(name, "/"), name) < 0)
         return krc_fail_nomem(error, strlen(h->manifest->storage->location));
-    p->keeper = (struct krc_log_keeper){open_kept_log, explains_kept_gap};
+    p->provider = (struct krc_log_provider){open_archived_log, explains_archived_gap};
     p->place = (struct krc_log_place){.interrupt = &p->config->interrupt,
                                       .topic = strdup(h->topic),
                                       .partition = h->partition,
@@ -388,7 +389,7 @@ int krc_archived_finish(struct krc_archived_partition *p, krc_error *error)
                                       .high_watermark = -1,
                                       .cleaned_to = -1,
                                       .recovery_point = -1,
-                                      .keeper = &p->keeper};
+                                      .provider = &p->provider};
     return p->place.topic != NULL ? KRC_OK : krc_fail_nomem(error, strlen(h->topic));
 }
 

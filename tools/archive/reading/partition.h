@@ -11,7 +11,7 @@
 #include "archive/reading/batches.h"
 
 struct krc_archived_partition {
-    struct krc_log_keeper keeper;
+    struct krc_log_provider provider;
     struct krc_log_place place;
     const krc_config *config;
     struct krc_prefetch *prefetch;
@@ -64,7 +64,7 @@ int krc_archived_look_up_all(const struct krc_archived_partition **partition,
 
 static inline const struct krc_archived_partition *krc_archived(const struct krc_log_place *place)
 {
-    return (const struct krc_archived_partition *)place->keeper;
+    return (const struct krc_archived_partition *)place->provider;
 }
 
 /*

@@ -8,7 +8,7 @@
 #include "consumer/source/source.h"
 
 /*
- * Creates the source, without reading anything yet.  `place` must have a keeper.
+ * Creates the source, without reading anything yet.  `place` must have a provider.
  * KRC_E_UNSUPPORTED: see krc_manifest_check_readable.
  */
 int krc_archive_source_new(struct krc_source **source, const struct krc_log_place *place,

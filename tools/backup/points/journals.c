@@ -167,19 +167,19 @@ struct epoch_question {
 };
 
 /* After an error, the next point asks again. */
-static enum krc_answer_action take_journal_epoch(struct krc_request *call,
-                                                 const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_journal_epoch(struct krc_request *call,
+                                                   const struct krc_response *answer, int16_t *code)
 {
     const struct epoch_question *q = call->arg;
     const struct krc_offset_for_leader_epoch_response *r = answer->response;
     *code = 0;
     if (r->topic_count != 1 || r->topics->partition_count != 1)
-        return KRC_ANSWER_FINAL;
+        return KRC_RESPONSE_FINAL;
     const struct krc_epoch_partition *p = r->topics->partitions;
     if (p->error_code == 0 && p->leader_epoch == q->journal->epoch &&
         p->end_offset >= q->journal->durable.to)
         q->journal->valid_epoch = q->partition.current_leader_epoch;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 int krc_journals_validate(struct krc_watched_journals *all, krc *handle,

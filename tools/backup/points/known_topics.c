@@ -109,8 +109,8 @@ static int read_saved_id(void *arg, size_t index, krc_error *error)
     return rc;
 }
 
-static enum krc_answer_action take_topic_state(struct krc_request *call,
-                                               const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_topic_state(struct krc_request *call,
+                                                 const struct krc_response *answer, int16_t *code)
 {
     struct krc_counted_topic *t = call->arg;
     struct krc_metadata_response *r = answer->response;
@@ -119,11 +119,11 @@ static enum krc_answer_action take_topic_state(struct krc_request *call,
     bool has_topic = (*code = r->error_code) == 0 && krc_wire_next(&r->rows, &topic, &scratch);
     krc_arena_free(&scratch);
     if (!has_topic)
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     t->state = topic.error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION   ? TOPIC_DELETED
                : topic.error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED ? TOPIC_HIDDEN
                                                                           : TOPIC_NOT_SAVED;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 static int ask_topic_state(struct krc_client *client, struct krc_counted_topic *t, krc_error *error)

@@ -118,8 +118,8 @@ static int keep_described(struct describing *d, const struct krc_config_result *
     return KRC_OK;
 }
 
-static enum krc_answer_action take_described(struct krc_request *call,
-                                             const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_described(struct krc_request *call,
+                                               const struct krc_response *answer, int16_t *code)
 {
     struct describing *d = call->arg;
     const struct krc_describe_configs_response *r = answer->response;
@@ -133,7 +133,7 @@ static enum krc_answer_action take_described(struct krc_request *call,
         else
             (void)keep_described(d, &r->results[i], answer->version);
     }
-    return *code != 0 ? KRC_ANSWER_RETRY : KRC_ANSWER_FINAL;
+    return *code != 0 ? KRC_RESPONSE_RETRY : KRC_RESPONSE_FINAL;
 }
 
 static int ask_log_starts(krc *handle, struct krc_saved_point *point, krc_error *error)

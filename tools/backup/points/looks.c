@@ -95,8 +95,8 @@ static int look_at_ends(struct krc_observer *o)
 }
 
 /* Only a producer that is listed proves anything, so an error or a hidden id does no harm. */
-static enum krc_answer_action take_ongoing(struct krc_request *call,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_ongoing(struct krc_request *call,
+                                             const struct krc_response *answer, int16_t *code)
 {
     struct krc_evidence *e = call->arg;
     const struct krc_list_transactions_response *r = answer->response;
@@ -109,7 +109,7 @@ static enum krc_answer_action take_ongoing(struct krc_request *call,
         if (krc_bytes_are(r->transactions[i].state, "Ongoing"))
             call->rc = krc_index_put_number(&e->ongoing, producer, bits, NULL);
     }
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 static int ask_coordinators(struct krc_observer *o)

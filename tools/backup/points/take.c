@@ -16,7 +16,7 @@ enum { ATTEMPTS_MAX = 100, ATTEMPTS_MS = 2000 };
 struct taking {
     struct krc_observer o;
     struct krc_saved_point *point;
-    struct krc_point_means *means;
+    struct krc_take_context *means;
     bool reads_groups;                             /* their log */
     struct krc_offset_fetch_request_topic *topics; /* otherwise: those of the point */
     int32_t *partitions, topic_count;
@@ -294,7 +294,7 @@ static int make_attempts(struct taking *t)
     return TAKEN;
 }
 
-static int take_with(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
+static int take_with(krc *handle, struct krc_saved_point *point, struct krc_take_context *means,
                      krc_error *error)
 {
     struct taking t = {{handle, point, .error = error}, .point = point, .means = means};
@@ -306,7 +306,7 @@ static int take_with(krc *handle, struct krc_saved_point *point, struct krc_poin
     return rc;
 }
 
-int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
+int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_take_context *means,
                    krc_error *error)
 {
     for (;;) {

@@ -6,7 +6,7 @@
 
 #include "backup/points/observer.h"
 
-struct krc_point_means {
+struct krc_take_context {
     bool may_read_groups;  /* becomes false once __consumer_offsets is refused */
     size_t tail_bytes;     /* the size limit for the `tail` buffers of all logs together */
     const char *own_group; /* the group of the backup's own members; NULL: none */
@@ -20,7 +20,7 @@ struct krc_point_means {
  * loaded.  The point must have the names of its logs, sorted by topic, and gets everything except
  * its id and its histories.
  */
-int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_point_means *means,
+int krc_take_point(krc *handle, struct krc_saved_point *point, struct krc_take_context *means,
                    krc_error *error) KRC_MUST_USE;
 
 #endif

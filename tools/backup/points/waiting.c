@@ -35,9 +35,9 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
     pthread_mutex_init(&r->mutex, NULL);
     r->options = options;
     r->confirmed = options.confirmed;
-    r->means =
-        (struct krc_point_means){true, options.follows ? 0 : TAIL_BYTES, .own_group = options.group,
-                                 .narrows = krc_runs_as_backup(config)};
+    r->means = (struct krc_take_context){true, options.follows ? 0 : TAIL_BYTES,
+                                         .own_group = options.group,
+                                         .narrows = krc_runs_as_backup(config)};
     r->known_topics =
         (struct krc_known_topics){config->confinement.covers, .arg = config->confinement.arg};
     if (options.follows) /* so that an alert fires if there never is one */

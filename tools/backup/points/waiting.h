@@ -36,7 +36,7 @@ struct krc_recorder {
     krc_config *config;
     krc_admin *admin; /* these two are opened when needed, and closed after a failure */
     struct krc_storage *storage;
-    struct krc_point_means means;
+    struct krc_take_context means;
     /* Until when unproven points are not queued, and until when they are not published. */
     int64_t prefers_proven_ms, keeps_proven_ms;
     bool is_ending; /* a following backup has stopped reading */

@@ -20,7 +20,7 @@ struct restored_state {
     bool has_end;             /* that the user has chosen */
 };
 
-static bool has_groups_of_point(const struct krc_backup *b)
+static bool has_groups_of_point(const struct krc_restore_input *b)
 {
     const struct krc_committed *row;
     size_t count = 0;
@@ -29,12 +29,12 @@ static bool has_groups_of_point(const struct krc_backup *b)
     return b->groups.same == count && b->groups.ahead == 0;
 }
 
-static struct restored_state restored_state_of(const struct krc_backup *b)
+static struct restored_state restored_state_of(const struct krc_restore_input *b)
 {
     struct restored_state s = {.has_other_groups = !has_groups_of_point(b),
-                               .has_end = krc_backup_range_has_end(&b->range)};
+                               .has_end = krc_input_range_has_end(&b->range)};
     const char *last_topic = "";
-    for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+    for (const struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         if (!part->is_selected)
             continue;
         s.parts++;
@@ -55,16 +55,16 @@ static int stop_at_transaction(void *arg, const struct krc_batch_header *header,
 }
 
 /* Only the records before the start can rule that out.  The doubt stays if they are many, or unreadable. */
-static bool may_start_in_transaction(const struct krc_backup *b)
+static bool may_start_in_transaction(const struct krc_restore_input *b)
 {
     enum { EARLIER_OFFSETS_MAX = 100000 };
     krc_error ignored;
-    for (const struct krc_backup_part *p = b->parts; p < b->parts + b->count; p++) {
+    for (const struct krc_input_part *p = b->parts; p < b->parts + b->count; p++) {
         const struct krc_offset_range before = {krc_greatest(p->saved_from, p->expired_until),
                                                 p->late_start};
         if (p->is_selected && p->late_start > 0 &&
             (before.to - before.from > EARLIER_OFFSETS_MAX ||
-             krc_backup_read_range(b, p, before, stop_at_transaction, NULL, &ignored) != 1))
+             krc_input_read_range(b, p, before, stop_at_transaction, NULL, &ignored) != 1))
             return true;
     }
     return false;
@@ -72,7 +72,7 @@ static bool may_start_in_transaction(const struct krc_backup *b)
 
 /* ---- The verdict ----------------------------------------------------------------------------- */
 
-static int report_disagreement(struct krc_backup *b, bool has_evidence, const char *what,
+static int report_disagreement(struct krc_restore_input *b, bool has_evidence, const char *what,
                                krc_error *error)
 {
     enum krc_found kind = has_evidence ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN;
@@ -92,7 +92,7 @@ static int report_disagreement(struct krc_backup *b, bool has_evidence, const ch
 }
 
 /* 1: a backup has tried to take a point, and has recorded why it has none. */
-static int has_failed_point(const struct krc_backup *b, krc_error *error)
+static int has_failed_point(const struct krc_restore_input *b, krc_error *error)
 {
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < b->archives->count; i++)
@@ -103,8 +103,8 @@ static int has_failed_point(const struct krc_backup *b, krc_error *error)
 
 /* A group reads one topic and writes to another.  Within one topic, only an end that the user has not
  * chosen shows that transactions were under way. */
-static int shows_running_transactions(const struct krc_backup *b, const struct restored_state *s,
-                                      krc_error *error)
+static int shows_running_transactions(const struct krc_restore_input *b,
+                                      const struct restored_state *s, krc_error *error)
 {
     if (s->parts == 1)
         return 0;
@@ -115,7 +115,7 @@ static int shows_running_transactions(const struct krc_backup *b, const struct r
 }
 
 /* A transaction's other part may be all that a partition or a group would have had. */
-static int check_transactions_agree(struct krc_backup *b, const struct restored_state *s,
+static int check_transactions_agree(struct krc_restore_input *b, const struct restored_state *s,
                                     krc_error *error)
 {
     if (!b->groups.were_saved && b->point.id == 0) /* such a source promises only partitions */
@@ -124,7 +124,7 @@ static int check_transactions_agree(struct krc_backup *b, const struct restored_
                           "may be restored in part; a backup with groups has restore "
                           "points for %s",
                           krc_option_label(b->options, KRC_OPTION_POINT));
-    int rc = s->has_end ? krc_backup_report_torn(b, error) : 0;
+    int rc = s->has_end ? krc_input_report_torn(b, error) : 0;
     if (rc != 0)
         return rc;
     KRC_TRY(rc = shows_running_transactions(b, s, error));
@@ -133,7 +133,7 @@ static int check_transactions_agree(struct krc_backup *b, const struct restored_
 }
 
 /* An archive that a replay began is restored without a point by default, but krc status judges its point. */
-static int name_point_without_loss(struct krc_backup *b, krc_error *error)
+static int name_point_without_loss(struct krc_restore_input *b, krc_error *error)
 {
     const struct krc_point_evidence evidence = {b->selects, .selection = b->selection};
     const struct krc_finding *f;
@@ -156,7 +156,7 @@ static int name_point_without_loss(struct krc_backup *b, krc_error *error)
                       krc_option_label(b->options, KRC_OPTION_POINT), (long long)b->point.id);
 }
 
-int krc_backup_check_agreement(struct krc_backup *b, krc_error *error)
+int krc_input_check_agreement(struct krc_restore_input *b, krc_error *error)
 {
     const struct restored_state s = restored_state_of(b);
     bool is_the_point = b->point.id > 0 && b->point.reason[0] == '\0' && !s.is_short &&

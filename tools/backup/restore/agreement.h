@@ -2,12 +2,12 @@
 #ifndef KRC_BACKUP_RESTORE_AGREEMENT_H
 #define KRC_BACKUP_RESTORE_AGREEMENT_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 
 /*
  * Reports if the restored state may be one that never existed.  The groups must have been adjusted
  * (at_point.h).
  */
-int krc_backup_check_agreement(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_check_agreement(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

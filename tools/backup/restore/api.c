@@ -62,7 +62,7 @@ void krc_restore_free(krc_restore *r)
     krc_point_marks_free(&r->marks);
     free(r->calls);
     free(r->groups);
-    krc_backup_close(&r->backup);
+    krc_input_close(&r->backup);
     krc_findings_clear(&r->findings);
     krc_arena_free(&r->arena);
     krc_config_free(r->config);
@@ -123,12 +123,12 @@ static int refuse_both(const krc_restore *r, enum krc_option a, enum krc_option 
 
 static int open_backup(krc_restore *r, enum krc_option named_by)
 {
-    struct krc_backup *b = &r->backup;
+    struct krc_restore_input *b = &r->backup;
     const krc_options *o = b->options = r->options;
     size_t dir_count, file_count;
     (void)krc_option_values(o, KRC_OPTION_LOG_DIR, &dir_count);
     (void)krc_option_values(o, KRC_OPTION_JSONL, &file_count);
-    b->range = (struct krc_backup_range){
+    b->range = (struct krc_input_range){
         krc_option_number(o, KRC_OPTION_START), krc_option_number(o, KRC_OPTION_START_MS),
         krc_option_number(o, KRC_OPTION_UNTIL), krc_option_number(o, KRC_OPTION_UNTIL_MS),
         krc_option_number(o, KRC_OPTION_UNTIL_HWM)};
@@ -146,7 +146,7 @@ static int open_backup(krc_restore *r, enum krc_option named_by)
         return krc_fail(r->error, KRC_E_INVALID, "a restore takes only one start and one end");
     b->config = r->config;
     b->findings = &r->findings;
-    return krc_backup_open(b, named_by, r->error);
+    return krc_input_open(b, named_by, r->error);
 }
 
 static int open_and_plan(krc_restore *r)
@@ -161,7 +161,7 @@ static int open_and_plan(krc_restore *r)
     KRC_TRY(open_backup(r, named_by));
     KRC_TRY(connect_to_target(r));
     KRC_TRY(krc_restore_resume_point(r));
-    KRC_TRY(krc_backup_list_parts(&r->backup, named_by, r->error));
+    KRC_TRY(krc_input_list_parts(&r->backup, named_by, r->error));
     return krc_restore_make_plan(r);
 }
 

@@ -11,7 +11,7 @@ static bool is_new_full_copy(const struct krc_manifest_history *h)
     return beginning == KRC_BEGAN_AS_FULL_COPY || beginning == KRC_BEGAN_AS_REPAIR;
 }
 
-static int report_choice(const struct krc_backup *b, const struct krc_manifest_history *h,
+static int report_choice(const struct krc_restore_input *b, const struct krc_manifest_history *h,
                          krc_error *error)
 {
     const char *path = h->manifest->storage->location;
@@ -41,8 +41,8 @@ static int report_choice(const struct krc_backup *b, const struct krc_manifest_h
 
 /* After a repair from files alone, a partition that has stayed empty since its topic was recreated ends
  * with the records of the deleted topic. */
-static int report_unknown_topic(const struct krc_backup *b, const struct krc_manifest_history *h,
-                                krc_error *error)
+static int report_unknown_topic(const struct krc_restore_input *b,
+                                const struct krc_manifest_history *h, krc_error *error)
 {
     const struct krc_manifest *m = h->manifest;
     if (!h->is_newest || !krc_uuid_is_zero(&h->topic_id) ||
@@ -63,7 +63,8 @@ static int report_unknown_topic(const struct krc_backup *b, const struct krc_man
 }
 
 /* A prune may have kept the point, and expired later files. */
-static int64_t end_of_expired(const struct krc_backup *b, const struct krc_archived_partition *p)
+static int64_t end_of_expired(const struct krc_restore_input *b,
+                              const struct krc_archived_partition *p)
 {
     const struct krc_point_log *log =
         krc_point_find_log(&b->point, p->place.topic, p->place.partition);
@@ -73,12 +74,12 @@ static int64_t end_of_expired(const struct krc_backup *b, const struct krc_archi
     return end;
 }
 
-static int add_archived_part(struct krc_backup *b, const struct krc_archived_partition *p,
+static int add_archived_part(struct krc_restore_input *b, const struct krc_archived_partition *p,
                              krc_error *error)
 {
     const struct krc_manifest_history *h = p->history;
-    struct krc_backup_part *part;
-    KRC_TRY(krc_backup_part(b, h->topic, h->partition, &part, error));
+    struct krc_input_part *part;
+    KRC_TRY(krc_input_part(b, h->topic, h->partition, &part, error));
     if (!part->is_selected)
         return KRC_OK;
     part->place = &p->place;
@@ -92,15 +93,15 @@ static int add_archived_part(struct krc_backup *b, const struct krc_archived_par
     for (const struct krc_manifest_history *later = h; !later->is_newest; later++)
         part->is_doubtful |=
             later[1].cause == KRC_HISTORY_RECREATED && krc_uuid_is_zero(&h->topic_id);
-    KRC_TRY(krc_backup_report_unplaced(b->findings, p, error));
+    KRC_TRY(krc_input_report_unplaced(b->findings, p, error));
     if (b->keeps_to_point)
         return KRC_OK;
     KRC_TRY(report_unknown_topic(b, h, error));
     return report_choice(b, h, error);
 }
 
-int krc_backup_report_unplaced(struct krc_findings *findings,
-                               const struct krc_archived_partition *p, krc_error *error)
+int krc_input_report_unplaced(struct krc_findings *findings, const struct krc_archived_partition *p,
+                              krc_error *error)
 {
     if (p->unplaced == 0)
         return KRC_OK;
@@ -136,9 +137,9 @@ int krc_has_expired_meanwhile(const struct krc_manifest_history *h, int64_t *off
     return krc_expiry_skip_now(h->manifest->storage, &key, h->manifest->expiry, offset, error);
 }
 
-int krc_backup_report_event(krc_findings *findings, enum krc_found kind,
-                            const struct krc_archived_partition *p, const struct krc_event *event,
-                            krc_error *error)
+int krc_input_report_event(krc_findings *findings, enum krc_found kind,
+                           const struct krc_archived_partition *p, const struct krc_event *event,
+                           krc_error *error)
 {
     struct krc_spot spot = krc_spot_of_event(event);
     if (p != NULL && (kind == KRC_FOUND_FILE_MISSING || kind == KRC_FOUND_FILE_DAMAGED))
@@ -155,7 +156,7 @@ static const struct krc_manifest_history *history_of_point(const void *point,
 }
 
 /* Whether the point shows that the topic did not have this partition. */
-static bool is_beyond_point(const struct krc_backup *b, const struct krc_manifest_history *h)
+static bool is_beyond_point(const struct krc_restore_input *b, const struct krc_manifest_history *h)
 {
     const struct krc_point_log *first = krc_point_find_log(&b->point, h->topic, 0);
     if (!b->keeps_to_point || first == NULL ||
@@ -165,7 +166,7 @@ static bool is_beyond_point(const struct krc_backup *b, const struct krc_manifes
            krc_is_other_topic(&first->topic_id, &h->topic_id);
 }
 
-static int add_viewed(struct krc_backup *b, const struct krc_archived_partition *p,
+static int add_viewed(struct krc_restore_input *b, const struct krc_archived_partition *p,
                       krc_error *error)
 {
     const struct krc_log_place *place = &p->place;
@@ -183,16 +184,16 @@ static int add_viewed(struct krc_backup *b, const struct krc_archived_partition 
 
 /* The point has all that there is to know of a partition that is empty but for its tail, even if its only
  * commit is lost. */
-static int add_empty_logs(struct krc_backup *b, krc_error *error)
+static int add_empty_logs(struct krc_restore_input *b, krc_error *error)
 {
-    struct krc_backup_part *part;
+    struct krc_input_part *part;
     for (size_t i = 0; i < b->point.log_count; i++) {
         const struct krc_point_log *log = &b->point.logs[i];
         if (krc_log_needed_until(log) > 0 || log->history == 0 ||
             !b->selects(b->selection, log->topic, log->partition) ||
             krc_partition_map_find(&b->by_name, log->topic, log->partition) != NULL)
             continue;
-        KRC_TRY(krc_backup_part(b, log->topic, log->partition, &part, error));
+        KRC_TRY(krc_input_part(b, log->topic, log->partition, &part, error));
         part->history = log->history;
         part->topic_id = log->topic_id;
     }
@@ -200,14 +201,14 @@ static int add_empty_logs(struct krc_backup *b, krc_error *error)
 }
 
 /* The partition has only other histories then. */
-static bool lacks_empty_log(const struct krc_backup *b, const struct krc_manifest_history *h)
+static bool lacks_empty_log(const struct krc_restore_input *b, const struct krc_manifest_history *h)
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, h->topic, h->partition);
     return log != NULL && krc_log_needed_until(log) == 0 && log->history > 0 &&
            h->manifest->is_whole && krc_history_of_log(h->manifest, log) == NULL;
 }
 
-int krc_backup_add_archived(struct krc_backup *b, krc_error *error)
+int krc_input_add_archived(struct krc_restore_input *b, krc_error *error)
 {
     struct krc_history_choice choice = {(int32_t)krc_option_number(b->options, KRC_OPTION_HISTORY),
                                         b->selects, b->selection, .pin_arg = &b->point};

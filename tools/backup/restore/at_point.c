@@ -18,7 +18,7 @@
 /* ---- Choosing -------------------------------------------------------------------------------- */
 
 /* The mark is read first, because a running backup writes it last. */
-int krc_backup_check_newest_point(struct krc_backup *b, krc_error *error)
+int krc_input_check_newest_point(struct krc_restore_input *b, krc_error *error)
 {
     for (size_t i = 0; i < b->archives->count; i++) {
         struct krc_storage *s = b->archives->manifests[i]->storage;
@@ -37,7 +37,8 @@ int krc_backup_check_newest_point(struct krc_backup *b, krc_error *error)
 }
 
 /* The last one that fits; -1: any.  1: found. */
-static int load_last_point(struct krc_backup *b, int64_t id, int64_t latest_ms, krc_error *error)
+static int load_last_point(struct krc_restore_input *b, int64_t id, int64_t latest_ms,
+                           krc_error *error)
 {
     int rc = 0;
     for (size_t i = 0; rc == 0 && i < b->archives->count; i++) {
@@ -51,7 +52,7 @@ static int load_last_point(struct krc_backup *b, int64_t id, int64_t latest_ms, 
 }
 
 /* Unless the backup has said so, only timestamps show it.  They prove nothing. */
-static int warn_of_old_point(struct krc_backup *b, krc_error *error)
+static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
 {
     int64_t newest_ms = b->point.time_ms;
     for (size_t k = 0; k < b->archives->count; k++) {
@@ -77,14 +78,14 @@ static int warn_of_old_point(struct krc_backup *b, krc_error *error)
                                     minutes);
 }
 
-static bool has_limits(const struct krc_backup_range *range)
+static bool has_limits(const struct krc_input_range *range)
 {
     return range->from >= 0 || range->from_ms >= 0 || range->until >= 0 || range->until_ms >= 0 ||
            range->ends_at_high_watermark;
 }
 
 /* 0: the backup has no point to name instead. */
-static int refuse_early_time(struct krc_backup *b, const char *choice, krc_error *error)
+static int refuse_early_time(struct krc_restore_input *b, const char *choice, krc_error *error)
 {
     int64_t newest, oldest = 0;
     char text[32];
@@ -103,7 +104,7 @@ static int refuse_early_time(struct krc_backup *b, const char *choice, krc_error
                     text);
 }
 
-static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error *error)
+static int load_chosen_point(struct krc_restore_input *b, const char *choice, krc_error *error)
 {
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
     if (has_limits(&b->range))
@@ -129,7 +130,7 @@ static int load_chosen_point(struct krc_backup *b, const char *choice, krc_error
 
 /* The last one before the end of the range, or else the newest.  A restore of all records does not
  * need it. */
-static int load_nearest_point(struct krc_backup *b, krc_error *error)
+static int load_nearest_point(struct krc_restore_input *b, krc_error *error)
 {
     int rc = load_last_point(b, -1, b->range.until_ms, error);
     if (rc == 0 && b->range.until_ms >= 0)
@@ -140,8 +141,9 @@ static int load_nearest_point(struct krc_backup *b, krc_error *error)
     return POINT_FINDING(POINT_DAMAGED, KRC_NOWHERE, "%s", error->message);
 }
 
-static int refuse_other_history(const struct krc_backup *b, const struct krc_backup_part *part,
-                                int32_t history, krc_error *error)
+static int refuse_other_history(const struct krc_restore_input *b,
+                                const struct krc_input_part *part, int32_t history,
+                                krc_error *error)
 {
     return krc_fail(error, KRC_E_MISMATCH,
                     "point %lld is of another history of %s-%d, which was truncated or recreated: "
@@ -150,7 +152,7 @@ static int refuse_other_history(const struct krc_backup *b, const struct krc_bac
                     krc_option_label(b->options, KRC_OPTION_HISTORY), (int)history);
 }
 
-static bool is_part_named(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool is_part_named(const struct krc_restore_input *b, const struct krc_input_part *part)
 {
     const krc_committed_list *named = krc_options_selection(b->options);
     return krc_committed_find(named, "", part->topic, part->partition) != NULL ||
@@ -158,10 +160,10 @@ static bool is_part_named(const struct krc_backup *b, const struct krc_backup_pa
 }
 
 /* A topic that has wholly expired needs no word, and earlier_point.c has a better one for some. */
-static int leave_out_topic(struct krc_backup *b, struct krc_backup_part *part, const char *why,
-                           krc_error *error)
+static int leave_out_topic(struct krc_restore_input *b, struct krc_input_part *part,
+                           const char *why, krc_error *error)
 {
-    bool has_files = part->place == NULL || part->place->keeper == NULL ||
+    bool has_files = part->place == NULL || part->place->provider == NULL ||
                      krc_archived(part->place)->extents.count > 0;
     part->is_selected = false;
     part->place = NULL;
@@ -173,7 +175,8 @@ static int leave_out_topic(struct krc_backup *b, struct krc_backup_part *part, c
 }
 
 /* Whoever names a topic wants its records. */
-static int leave_out_deleted(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+static int leave_out_deleted(struct krc_restore_input *b, struct krc_input_part *part,
+                             krc_error *error)
 {
     const struct krc_gone_topic *gone = krc_gone_topic_named(&b->gone, part->topic);
     if (is_part_named(b, part) && gone != NULL)
@@ -192,7 +195,8 @@ static int leave_out_deleted(struct krc_backup *b, struct krc_backup_part *part,
 }
 
 /* krc backup warns when a topic leaves its points.  A replay does not. */
-static bool is_younger_than_point(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool is_younger_than_point(const struct krc_restore_input *b,
+                                  const struct krc_input_part *part)
 {
     for (size_t i = 0; i < b->point.log_count; i++)
         if (strcmp(b->point.logs[i].topic, part->topic) == 0)
@@ -202,7 +206,7 @@ static bool is_younger_than_point(const struct krc_backup *b, const struct krc_b
 }
 
 /* Of the nearest point's flaws, only this one concerns a restore of all records. */
-static int check_tombstones_of_part(struct krc_backup *b, const struct krc_backup_part *part,
+static int check_tombstones_of_part(struct krc_restore_input *b, const struct krc_input_part *part,
                                     krc_error *error)
 {
     const struct krc_flaw flaw = {KRC_FLAW_TOMBSTONES, &b->point, part->topic,
@@ -212,7 +216,8 @@ static int check_tombstones_of_part(struct krc_backup *b, const struct krc_backu
                : KRC_OK;
 }
 
-static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+static int find_point_log(struct krc_restore_input *b, struct krc_input_part *part,
+                          krc_error *error)
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, part->topic, part->partition);
     if (log != NULL && krc_same_or_unknown(&log->topic_id, &part->topic_id) &&
@@ -237,18 +242,18 @@ static int find_point_log(struct krc_backup *b, struct krc_backup_part *part, kr
                              part->topic, (int)part->partition, (long long)b->point.id);
 }
 
-bool krc_backup_has_range_or_history(const struct krc_backup *b)
+bool krc_input_has_range_or_history(const struct krc_restore_input *b)
 {
     return has_limits(&b->range) || krc_option_number(b->options, KRC_OPTION_HISTORY) > 0;
 }
 
 /* NULL: the restore keeps to none. */
-static const char *choice_of_point(const struct krc_backup *b)
+static const char *choice_of_point(const struct krc_restore_input *b)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
     if (choice != NULL)
         return strcmp(choice, "none") == 0 ? NULL : choice;
-    if (krc_backup_has_range_or_history(b))
+    if (krc_input_has_range_or_history(b))
         return NULL;
     if (krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return "latest";
@@ -260,13 +265,13 @@ static const char *choice_of_point(const struct krc_backup *b)
 }
 
 /* Whoever names a point, a history or a range has made a choice, and needs no advice. */
-static bool has_chosen_time(const struct krc_backup *b)
+static bool has_chosen_time(const struct krc_restore_input *b)
 {
     const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
-    return (choice != NULL && strcmp(choice, "latest") != 0) || krc_backup_has_range_or_history(b);
+    return (choice != NULL && strcmp(choice, "latest") != 0) || krc_input_has_range_or_history(b);
 }
 
-int krc_backup_find_gone_topics(struct krc_backup *b, krc_error *error)
+int krc_input_find_gone_topics(struct krc_restore_input *b, krc_error *error)
 {
     if (has_chosen_time(b) || b->given_point > 0 || b->point.id == 0)
         return KRC_OK;
@@ -277,7 +282,7 @@ int krc_backup_find_gone_topics(struct krc_backup *b, krc_error *error)
     return KRC_OK;
 }
 
-int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
+int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
 {
     const char *choice = choice_of_point(b);
     b->keeps_to_point = choice != NULL || b->given_point > 0;
@@ -290,11 +295,11 @@ int krc_backup_choose_point(struct krc_backup *b, krc_error *error)
     if (b->given_point > 0)
         return load_last_point(b, b->given_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
-        KRC_TRY(krc_backup_check_newest_point(b, error));
+        KRC_TRY(krc_input_check_newest_point(b, error));
     return choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error);
 }
 
-int krc_backup_replace_point(struct krc_backup *b, int64_t id, krc_error *error)
+int krc_input_replace_point(struct krc_restore_input *b, int64_t id, krc_error *error)
 {
     struct krc_saved_point before = b->point;
     b->point = (struct krc_saved_point){0};
@@ -311,7 +316,7 @@ int krc_backup_replace_point(struct krc_backup *b, int64_t id, krc_error *error)
     return 1;
 }
 
-int krc_backup_apply_point(struct krc_backup *b, krc_error *error)
+int krc_input_apply_point(struct krc_restore_input *b, krc_error *error)
 {
     for (size_t i = 0; i < b->count; i++)
         if (b->parts[i].is_selected)
@@ -326,8 +331,8 @@ static bool compacts(const struct krc_topic_settings *settings)
     return krc_settings_contain(settings, "cleanup.policy", "compact");
 }
 
-static int warn_of_later_compaction(struct krc_backup *b, const char *topic, const char *then,
-                                    krc_error *error)
+static int warn_of_later_compaction(struct krc_restore_input *b, const char *topic,
+                                    const char *then, krc_error *error)
 {
     return krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_IN_TOPIC(topic), error,
                       "topic %s gets its last saved settings, so it will be compacted, "
@@ -337,7 +342,7 @@ static int warn_of_later_compaction(struct krc_backup *b, const char *topic, con
 }
 
 /* Points of 6632b9bf have no settings, and only the newest is known to go with the saved ones. */
-static int doubt_saved_settings(struct krc_backup *b, const char *topic, krc_error *error)
+static int doubt_saved_settings(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
     for (size_t i = 0; i < b->archives->count; i++) {
         int64_t newest;
@@ -349,8 +354,8 @@ static int doubt_saved_settings(struct krc_backup *b, const char *topic, krc_err
     return KRC_OK;
 }
 
-int krc_backup_adjust_settings(struct krc_backup *b, const struct krc_backup_part *part,
-                               struct krc_saved_topic *saved, krc_error *error)
+int krc_input_adjust_settings(struct krc_restore_input *b, const struct krc_input_part *part,
+                              struct krc_saved_topic *saved, krc_error *error)
 {
     const struct krc_topic_settings *then = krc_point_settings(&b->point, part->in_point);
     if (b->keeps_to_point && then != NULL) {
@@ -375,18 +380,18 @@ int krc_backup_adjust_settings(struct krc_backup *b, const struct krc_backup_par
 
 /* ---- Groups ---------------------------------------------------------------------------------- */
 
-static const struct krc_committed *row_in_point(const struct krc_backup *b,
+static const struct krc_committed *row_in_point(const struct krc_restore_input *b,
                                                 const struct krc_committed *row)
 {
     return krc_committed_find(b->point.offsets, row->group, row->topic, row->partition);
 }
 
-static int take_point_offsets(struct krc_backup *b, const char *topic,
+static int take_point_offsets(struct krc_restore_input *b, const char *topic,
                               struct krc_saved_topic *saved, krc_error *error)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
-        if (row_in_point(b, row) == NULL && krc_backup_wants_groups(b))
+        if (row_in_point(b, row) == NULL && krc_input_wants_groups(b))
             KRC_TRY(POINT_FINDING(
                 GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
                 "group %s lacked offsets in topic %s at point %lld: its consumers start "
@@ -405,7 +410,7 @@ static int take_point_offsets(struct krc_backup *b, const char *topic,
 }
 
 /* What a group has made of a record may be later than the time at which the restore ends. */
-static int take_group_back(struct krc_backup *b, struct krc_committed *row, int64_t offset,
+static int take_group_back(struct krc_restore_input *b, struct krc_committed *row, int64_t offset,
                            krc_error *error)
 {
     row->offset = offset;
@@ -416,7 +421,7 @@ static int take_group_back(struct krc_backup *b, struct krc_committed *row, int6
 }
 
 /* A single partition cannot have the results of its own readers. */
-static bool takes_groups_back(const struct krc_backup *b)
+static bool takes_groups_back(const struct krc_restore_input *b)
 {
     size_t selected = 0;
     if (b->point.id == 0 || b->point.time_ms > b->range.until_ms)
@@ -426,14 +431,14 @@ static bool takes_groups_back(const struct krc_backup *b)
     return selected > 1;
 }
 
-int krc_backup_adjust_groups(struct krc_backup *b, const char *topic, struct krc_saved_topic *saved,
-                             krc_error *error)
+int krc_input_adjust_groups(struct krc_restore_input *b, const char *topic,
+                            struct krc_saved_topic *saved, krc_error *error)
 {
     if (b->keeps_to_point)
         return take_point_offsets(b, topic, saved, error);
     bool takes_back = takes_groups_back(b);
     b->groups.were_saved |= saved->partitions > 0;
-    if (!krc_backup_wants_groups(b))
+    if (!krc_input_wants_groups(b))
         return KRC_OK;
     for (size_t i = 0; krc_committed_at(saved->offsets, i) != NULL; i++) {
         struct krc_committed *row = krc_committed_row(saved->offsets, i);
@@ -455,7 +460,7 @@ int krc_backup_adjust_groups(struct krc_backup *b, const char *topic, struct krc
 static int compare_log_with_part(const void *key, const void *member)
 {
     const struct krc_point_log *log = key;
-    const struct krc_backup_part *part = member;
+    const struct krc_input_part *part = member;
     int order = strcmp(log->topic, part->topic);
     return order != 0 ? order
                       : (log->partition > part->partition) - (log->partition < part->partition);
@@ -463,22 +468,23 @@ static int compare_log_with_part(const void *key, const void *member)
 
 static struct krc_found_log find_surveyed_log(const void *backup, const struct krc_point_log *log)
 {
-    const struct krc_backup *b = backup;
-    const struct krc_backup_part *part =
+    const struct krc_restore_input *b = backup;
+    const struct krc_input_part *part =
         b->count > 0 ? bsearch(log, b->parts, b->count, sizeof *part, compare_log_with_part) : NULL;
     if (part == NULL || part->in_point == NULL || !part->is_selected)
         return (struct krc_found_log){NULL, KRC_NO_LOG};
     if (part->place == NULL)
         return (struct krc_found_log){NULL, KRC_NO_END};
-    return (struct krc_found_log){
-        part->place->keeper != NULL ? krc_archived(part->place)->history : NULL, part->read_until};
+    return (struct krc_found_log){part->place->provider != NULL ? krc_archived(part->place)->history
+                                                                : NULL,
+                                  part->read_until};
 }
 
 /* Only for what the point itself says: a missing file may spoil the earlier ones, too. */
-static int name_earlier_good_point(struct krc_backup *b, krc_error *error)
+static int name_earlier_good_point(struct krc_restore_input *b, krc_error *error)
 {
     const struct krc_point_evidence evidence = {b->selects, b->selection,
-                                                .ignores_groups = !krc_backup_wants_groups(b)};
+                                                .ignores_groups = !krc_input_wants_groups(b)};
     struct krc_saved_point good = {0};
     struct krc_flaw flaw;
     if (has_chosen_time(b) || b->given_point > 0 || b->archives->count != 1 ||
@@ -495,12 +501,12 @@ static int name_earlier_good_point(struct krc_backup *b, krc_error *error)
 }
 
 /* The survey has reported damage where it has met it. */
-int krc_backup_check_point(struct krc_backup *b, krc_error *error)
+int krc_input_check_point(struct krc_restore_input *b, krc_error *error)
 {
     const struct krc_point_evidence evidence = {b->selects, b->selection, .find = find_surveyed_log,
                                                 .logs = b,
-                                                .ignores_groups = !krc_backup_wants_groups(b)};
-    for (const struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+                                                .ignores_groups = !krc_input_wants_groups(b)};
+    for (const struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         const struct krc_point_log *log = part->in_point;
         if (log == NULL || !part->is_selected)
             continue;

@@ -5,45 +5,46 @@
 #ifndef KRC_BACKUP_RESTORE_AT_POINT_H
 #define KRC_BACKUP_RESTORE_AT_POINT_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 #include "backup/restore/saved.h"
 
 /* Reports if an archive has lost its newest point. */
-int krc_backup_check_newest_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_check_newest_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /* Loads the point, which chooses the parts' histories.  Call it before the parts are listed. */
-int krc_backup_choose_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_choose_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
-/* Fills `gone`.  Call it after krc_backup_choose_point. */
-int krc_backup_find_gone_topics(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+/* Fills `gone`.  Call it after krc_input_choose_point. */
+int krc_input_find_gone_topics(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /*
- * Replaces the point that krc_backup_choose_point has chosen.  Returns 0, and changes nothing, if
+ * Replaces the point that krc_input_choose_point has chosen.  Returns 0, and changes nothing, if
  * the backup lacks the point `id`.
  */
-int krc_backup_replace_point(struct krc_backup *backup, int64_t id, krc_error *error) KRC_MUST_USE;
+int krc_input_replace_point(struct krc_restore_input *backup, int64_t id,
+                            krc_error *error) KRC_MUST_USE;
 
 /* Whether a range or a history was requested.  If so, the restore uses no restore point by
  * default. */
-bool krc_backup_has_range_or_history(const struct krc_backup *backup);
+bool krc_input_has_range_or_history(const struct krc_restore_input *backup);
 
 /* Before the survey: gives each part its log in the point. */
-int krc_backup_apply_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_apply_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /*
  * These replace a topic's saved settings and offsets with the values to restore.  Call them for
  * each topic after the survey.  `part` is any selected part of the topic.
  */
-int krc_backup_adjust_settings(struct krc_backup *backup, const struct krc_backup_part *part,
-                               struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
-int krc_backup_adjust_groups(struct krc_backup *backup, const char *topic,
-                             struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
+int krc_input_adjust_settings(struct krc_restore_input *backup, const struct krc_input_part *part,
+                              struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
+int krc_input_adjust_groups(struct krc_restore_input *backup, const char *topic,
+                            struct krc_saved_topic *saved, krc_error *error) KRC_MUST_USE;
 
 /* Reports what the backup lacks of the restore point, if the restore uses a point.  Call it
  * last. */
-int krc_backup_check_point(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_check_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
-static inline bool krc_is_short_of_point(const struct krc_backup_part *part)
+static inline bool krc_is_short_of_point(const struct krc_input_part *part)
 {
     return part->in_point != NULL && part->place != NULL &&
            part->read_until < part->in_point->until;

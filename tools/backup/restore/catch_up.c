@@ -147,7 +147,7 @@ static int compare(krc_restore *r, const struct krc_restore_topic *t,
     krc_index_free(&c.unexplained);
     (void)!krc_position(r->logs, p->row.to_topic, p->row.partition, &read);
     krc_scan_clear(&scan);
-    krc_backup_end(&w.cursor);
+    krc_input_end(&w.cursor);
     KRC_TRY(rc);
     w.at.target = krc_least(p->end_offset, until);
     krc_restore_walk_keep(&w);

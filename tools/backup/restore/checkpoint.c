@@ -25,7 +25,7 @@ struct checkpoint_key {
     char text[384];
 };
 
-static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_backup_part *part,
+static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_input_part *part,
                                             const char *kind, int64_t number)
 {
     struct checkpoint_key key;
@@ -37,7 +37,7 @@ static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_
     return key;
 }
 
-static void checkpoint_fields(struct krc_backup_part *part, int64_t *fields[CHECKPOINT_FIELDS])
+static void checkpoint_fields(struct krc_input_part *part, int64_t *fields[CHECKPOINT_FIELDS])
 {
     struct krc_checkpoint *t = &part->checkpoint;
     int64_t *const all[CHECKPOINT_FIELDS] = {
@@ -50,10 +50,11 @@ static void checkpoint_fields(struct krc_backup_part *part, int64_t *fields[CHEC
 }
 
 /* Only then does the part's log up to an offset say what was restored. */
-static bool can_have_checkpoint(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool can_have_checkpoint(const struct krc_restore_input *b,
+                                const struct krc_input_part *part)
 {
-    const struct krc_backup_range *r = &b->range;
-    return part->is_selected && part->place != NULL && part->place->keeper != NULL &&
+    const struct krc_input_range *r = &b->range;
+    return part->is_selected && part->place != NULL && part->place->provider != NULL &&
            !krc_uuid_is_zero(&part->topic_id) && !part->was_truncated &&
            part->current_until == KRC_NO_END && (part->in_point != NULL || !b->keeps_to_point) &&
            r->from < 0 && r->from_ms < 0 && r->until < 0 && r->until_ms < 0 &&
@@ -61,8 +62,8 @@ static bool can_have_checkpoint(const struct krc_backup *b, const struct krc_bac
 }
 
 /* The transactions that this run leaves to a later one. */
-static const struct krc_point_log *withheld(const struct krc_backup *b,
-                                            const struct krc_backup_part *part)
+static const struct krc_point_log *withheld(const struct krc_restore_input *b,
+                                            const struct krc_input_part *part)
 {
     static const struct krc_point_log none;
     return b->keeps_to_point ? part->in_point : &none;
@@ -79,7 +80,7 @@ static bool withholds(const struct krc_point_log *log, struct krc_later_txns txn
 /* ---- Loading --------------------------------------------------------------------------------- */
 
 /* 0: the text is not valid. */
-static int parse_checkpoint(struct krc_backup_part *part, const char *text, krc_error *error)
+static int parse_checkpoint(struct krc_input_part *part, const char *text, krc_error *error)
 {
     int64_t *fields[CHECKPOINT_FIELDS];
     struct krc_later_txns txns;
@@ -98,7 +99,8 @@ static int parse_checkpoint(struct krc_backup_part *part, const char *text, krc_
 }
 
 /* Whether this run restores all that the checkpoint has. */
-static bool continues_checkpoint(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool continues_checkpoint(const struct krc_restore_input *b,
+                                 const struct krc_input_part *part)
 {
     const struct krc_point_log *now = withheld(b, part), *then = &part->checkpoint.log;
     for (size_t i = 0; i < now->later_count; i++)
@@ -107,7 +109,7 @@ static bool continues_checkpoint(const struct krc_backup *b, const struct krc_ba
     return then->until <= (b->keeps_to_point ? now->until : krc_archived(part->place)->end);
 }
 
-static void forget_checkpoint(struct krc_backup_part *part)
+static void forget_checkpoint(struct krc_input_part *part)
 {
     free(part->checkpoint.log.later);
     part->checkpoint = (struct krc_checkpoint){0};
@@ -116,7 +118,7 @@ static void forget_checkpoint(struct krc_backup_part *part)
 }
 
 /* 1: the part has one, so two queries ask for the start and the end of the target's log. */
-static int load_checkpoint(krc_restore *r, struct krc_backup_part *part,
+static int load_checkpoint(krc_restore *r, struct krc_input_part *part,
                            struct krc_offset_query *query)
 {
     char name[KRC_TARGET_NAME_SIZE];
@@ -139,7 +141,7 @@ static int load_checkpoint(krc_restore *r, struct krc_backup_part *part,
 }
 
 /* The survey begins at the first record that is due. */
-static void begin_after_checkpoint(const struct krc_backup *b, struct krc_backup_part *part)
+static void begin_after_checkpoint(const struct krc_restore_input *b, struct krc_input_part *part)
 {
     const struct krc_point_log *then = &part->checkpoint.log;
     part->from = then->until;
@@ -151,7 +153,7 @@ static void begin_after_checkpoint(const struct krc_backup *b, struct krc_backup
 }
 
 /* Only a point can show that the original has been emptied, too. */
-static int confirm_checkpoint(krc_restore *r, struct krc_backup_part *part,
+static int confirm_checkpoint(krc_restore *r, struct krc_input_part *part,
                               const struct krc_offset_query *start,
                               const struct krc_offset_query *end)
 {
@@ -173,7 +175,7 @@ static int confirm_checkpoint(krc_restore *r, struct krc_backup_part *part,
 
 static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
 {
-    struct krc_backup *b = &r->backup;
+    struct krc_restore_input *b = &r->backup;
     size_t count = 0;
     KRC_TRY(krc_load_topics(r->logs, NULL, 0, r->error));
     for (size_t i = 0; i < b->count; i++) {
@@ -183,7 +185,7 @@ static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
     }
     if (count > 0)
         KRC_TRY(krc_list_offsets(r->logs, queries, count, r->error));
-    for (struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+    for (struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         if (!krc_has_checkpoint(part))
             continue;
         KRC_TRY(confirm_checkpoint(r, part, &queries[0], &queries[1]));
@@ -237,11 +239,11 @@ static int follow_key(void *arg, const struct krc_batch_header *header,
 }
 
 /* 1: a late record follows a newer one of its key. */
-static int overtakes_a_key(krc_restore *r, const struct krc_backup_part *part)
+static int overtakes_a_key(krc_restore *r, const struct krc_input_part *part)
 {
     struct key_order order = {&part->checkpoint.log,
                               .now = r->backup.keeps_to_point ? part->in_point : NULL};
-    int rc = krc_backup_read_range(
+    int rc = krc_input_read_range(
         &r->backup, part, (struct krc_offset_range){part->from, part->checkpoint.records_end},
         follow_key, &order, r->error);
     int64_t key, is_stale = 0;
@@ -252,7 +254,7 @@ static int overtakes_a_key(krc_restore *r, const struct krc_backup_part *part)
 }
 
 static int report_late_records(krc_restore *r, const struct krc_restore_topic *t,
-                               const struct krc_backup_part *part)
+                               const struct krc_input_part *part)
 {
     int rc = krc_settings_contain(&t->saved.settings, "cleanup.policy", "compact")
                  ? overtakes_a_key(r, part)
@@ -317,9 +319,9 @@ static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_part
     int64_t unread = mapping.to - krc_least(krc_greatest(stop->source, mapping.from), mapping.to);
     if (unread > 0 && stop->source > mapping.from && mapping.records < mapping.to - mapping.from) {
         unread = 0;
-        KRC_TRY(rc = krc_backup_read_range(&r->backup, p->part,
-                                           (struct krc_offset_range){stop->source, mapping.to},
-                                           count_record, &unread, r->error));
+        KRC_TRY(rc = krc_input_read_range(&r->backup, p->part,
+                                          (struct krc_offset_range){stop->source, mapping.to},
+                                          count_record, &unread, r->error));
         unread = rc == 1 ? unread : mapping.records;
     }
     stop->target = mapping.target + mapping.records - krc_least(unread, mapping.records);
@@ -364,10 +366,10 @@ int krc_restore_begin_at_checkpoints(krc_restore *r)
 /* ---- Saving ---------------------------------------------------------------------------------- */
 
 /* The part with the id that the target's topic has now. */
-static struct krc_backup_part part_in(const struct krc_restore_topic *t,
-                                      const struct krc_restore_partition *p)
+static struct krc_input_part part_in(const struct krc_restore_topic *t,
+                                     const struct krc_restore_partition *p)
 {
-    struct krc_backup_part part = *p->part;
+    struct krc_input_part part = *p->part;
     part.checkpoint.target_id = t->facts.id;
     return part;
 }
@@ -375,7 +377,7 @@ static struct krc_backup_part part_in(const struct krc_restore_topic *t,
 int krc_restore_load_mappings(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p)
 {
-    const struct krc_backup_part part = part_in(t, p);
+    const struct krc_input_part part = part_in(t, p);
     return krc_restore_load_numbers(r, checkpoint_key(t->to_name, &part, "legs", part.from).text,
                                     &p->earlier_mappings, 1);
 }
@@ -388,7 +390,7 @@ static int put_checkpoint_row(krc_restore *r, struct checkpoint_key key, const i
 
 /* The last one may still grow, so it is written each time. */
 static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
-                        struct krc_backup_part *part)
+                        struct krc_input_part *part)
 {
     size_t count = p->done.mappings + (p->done.mapping.records > 0);
     for (size_t i = p->stored_mappings; i < count; i++) {
@@ -410,7 +412,7 @@ static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
                                     &part->checkpoint.mappings, 1);
 }
 
-static int put_checkpoint(krc_restore *r, const char *topic, struct krc_backup_part *part)
+static int put_checkpoint(krc_restore *r, const char *topic, struct krc_input_part *part)
 {
     const struct krc_point_log *now = withheld(&r->backup, part);
     struct krc_strbuf text = {0};
@@ -432,7 +434,7 @@ static int put_checkpoint(krc_restore *r, const char *topic, struct krc_backup_p
 int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
                                 struct krc_restore_partition *p)
 {
-    struct krc_backup_part part = part_in(t, p);
+    struct krc_input_part part = part_in(t, p);
     const struct krc_point_log *now = withheld(&r->backup, &part);
     if (!p->leaves_checkpoint || krc_uuid_is_zero(&t->facts.id))
         return KRC_OK;

@@ -175,7 +175,7 @@ static int write_batches(struct copy *c)
     int64_t bytes = 0, before;
     for (int i = 0; i < c->producer.queue_count; i++) {
         struct krc_restore_partition *p = c->writers[i].walk.partition;
-        KRC_TRY(krc_backup_read_ahead(&c->r->backup, p->part, p->done.source, c->r->error));
+        KRC_TRY(krc_input_read_ahead(&c->r->backup, p->part, p->done.source, c->r->error));
         KRC_TRY(krc_restore_walk_begin(c->r, p, &c->writers[i].walk));
     }
     do {
@@ -198,7 +198,7 @@ static int queue_batches(struct copy *c)
 {
     int rc = write_batches(c);
     for (int i = 0; i < c->producer.queue_count; i++) {
-        krc_backup_end(&c->writers[i].walk.cursor);
+        krc_input_end(&c->writers[i].walk.cursor);
         krc_buffer_free(&c->writers[i].builder.plain);
         c->writers[i].builder.count = 0;
     }
@@ -210,7 +210,7 @@ static int expect_set(const struct topic_set *set)
     for (const struct copy *c = set->first; c < set->end; c++)
         for (int i = 0; i < c->producer.queue_count; i++) {
             const struct krc_restore_partition *p = c->writers[i].walk.partition;
-            KRC_TRY(krc_backup_expect(&set->r->backup, p->part, p->done.source, set->r->error));
+            KRC_TRY(krc_input_expect(&set->r->backup, p->part, p->done.source, set->r->error));
         }
     return KRC_OK;
 }
@@ -535,9 +535,9 @@ static size_t set_size(const struct krc_restore_topic *topics, size_t left)
     for (int64_t bytes = 0, files = 0; count < left && count < KRC_TOGETHER_MAX; count++) {
         int64_t before = bytes, files_before = files;
         for (size_t i = 0; i < topics[count].count; i++) {
-            const struct krc_backup_part *part = topics[count].partitions[i].part;
+            const struct krc_input_part *part = topics[count].partitions[i].part;
             bytes += part->bytes - part->checkpoint.bytes;
-            files += krc_backup_downloads(part);
+            files += krc_input_downloads(part);
         }
         parked += bytes - before > KRC_FIRST_ROUND_BYTES && files > files_before
                       ? topics[count].count

@@ -8,13 +8,13 @@
 #include "backup/restore/spool.h"
 #include "consumer/source/places.h"
 
-int krc_backup_source(struct krc_backup *b, const struct krc_backup_part *part,
-                      struct krc_source **source, krc_error *error)
+int krc_input_source(struct krc_restore_input *b, const struct krc_input_part *part,
+                     struct krc_source **source, krc_error *error)
 {
     *source = NULL;
     if (part->place == NULL)
-        return part->spooled != NULL ? krc_spool_source_new(source, b, part, error) : KRC_OK;
-    if (part->place->keeper == NULL)
+        return part->spooled != NULL ? krc_line_spool_source_new(source, b, part, error) : KRC_OK;
+    if (part->place->provider == NULL)
         return krc_place_source_new(source, part->place, b->config, b->codecs, error);
     KRC_TRY(krc_archive_source_new(source, part->place, b->archive_config, b->codecs, error));
     krc_archive_source_set_codec(*source, KRC_GZIP);
@@ -23,7 +23,7 @@ int krc_backup_source(struct krc_backup *b, const struct krc_backup_part *part,
 
 /* ---- Between rounds: files have no index, so a new source would read one from its start -------- */
 
-static struct krc_source *unpark(struct krc_backup *b, const struct krc_backup_part *part)
+static struct krc_source *unpark(struct krc_restore_input *b, const struct krc_input_part *part)
 {
     for (size_t i = 0; i < KRC_PARKED_MAX; i++)
         if (b->parked[i].part == part) {
@@ -33,10 +33,10 @@ static struct krc_source *unpark(struct krc_backup *b, const struct krc_backup_p
     return NULL;
 }
 
-int64_t krc_backup_downloads(const struct krc_backup_part *part)
+int64_t krc_input_downloads(const struct krc_input_part *part)
 {
     int64_t count = 0;
-    if (part->place == NULL || part->place->keeper == NULL)
+    if (part->place == NULL || part->place->provider == NULL)
         return 0;
     const struct krc_extents *all = &krc_archived(part->place)->extents;
     for (size_t i = 0; i < all->count; i++) {
@@ -47,16 +47,16 @@ int64_t krc_backup_downloads(const struct krc_backup_part *part)
     return count;
 }
 
-static bool needs_new_reader(const struct krc_backup *b, const struct krc_backup_part *part)
+static bool needs_new_reader(const struct krc_restore_input *b, const struct krc_input_part *part)
 {
     for (size_t i = 0; i < KRC_PARKED_MAX; i++)
         if (b->parked[i].part == part)
             return false;
-    return part->place != NULL && part->place->keeper != NULL;
+    return part->place != NULL && part->place->provider != NULL;
 }
 
-int krc_backup_expect(const struct krc_backup *b, const struct krc_backup_part *part,
-                      int64_t offset, krc_error *error)
+int krc_input_expect(const struct krc_restore_input *b, const struct krc_input_part *part,
+                     int64_t offset, krc_error *error)
 {
     return needs_new_reader(b, part)
                ? krc_archived_expect(krc_archived(part->place),
@@ -64,15 +64,15 @@ int krc_backup_expect(const struct krc_backup *b, const struct krc_backup_part *
                : KRC_OK;
 }
 
-int krc_backup_read_ahead(const struct krc_backup *b, const struct krc_backup_part *part,
-                          int64_t offset, krc_error *error)
+int krc_input_read_ahead(const struct krc_restore_input *b, const struct krc_input_part *part,
+                         int64_t offset, krc_error *error)
 {
     return needs_new_reader(b, part)
                ? krc_archived_read_ahead(krc_archived(part->place), offset, error)
                : KRC_OK;
 }
 
-static void park(struct krc_backup_cursor *c)
+static void park(struct krc_input_cursor *c)
 {
     struct krc_parked_source *slot = c->backup->parked;
     while (slot->part != NULL && slot + 1 < c->backup->parked + KRC_PARKED_MAX)
@@ -87,11 +87,11 @@ static void park(struct krc_backup_cursor *c)
 
 /* The cluster no longer had those offsets at the point, so the point does not need them.  A file that is
  * gone is still a fault, unless a prune has just taken it. */
-static bool is_loss_before_point(struct krc_backup_cursor *c, const struct krc_event *event)
+static bool is_loss_before_point(struct krc_input_cursor *c, const struct krc_event *event)
 {
-    const struct krc_backup_part *part = c->part;
+    const struct krc_input_part *part = c->part;
     if (!c->backup->keeps_to_point || part->in_point == NULL || event->type != KRC_EVENT_LOST ||
-        event->to > part->in_point->start || part->place->keeper == NULL)
+        event->to > part->in_point->start || part->place->provider == NULL)
         return false;
     if (krc_has_repartition_name(part->topic) && !krc_part_was_begun_by_backup(part))
         return false; /* its groups decide */
@@ -103,9 +103,9 @@ static bool is_loss_before_point(struct krc_backup_cursor *c, const struct krc_e
 
 /* A log's end may show that later files are unpublished or unlisted, as in a copy that lags.  A point does
  * not need those, but unlisted ones may mean that it is not the latest. */
-static bool is_after_point(const struct krc_backup_cursor *c, const struct krc_event *event)
+static bool is_after_point(const struct krc_input_cursor *c, const struct krc_event *event)
 {
-    const struct krc_backup *b = c->backup;
+    const struct krc_restore_input *b = c->backup;
     enum krc_found kind = krc_found_of_event(event);
     if (!b->keeps_to_point || c->part->in_point == NULL ||
         event->from < krc_log_needed_until(c->part->in_point))
@@ -122,7 +122,7 @@ static bool is_after_point(const struct krc_backup_cursor *c, const struct krc_e
 static void report_event(void *arg, const struct krc_event *event,
                          const struct krc_offset_update *reset)
 {
-    struct krc_backup_cursor *c = arg;
+    struct krc_input_cursor *c = arg;
     (void)reset;
     if (event->type == KRC_EVENT_CAUGHT_UP || is_after_point(c, event))
         return;
@@ -152,13 +152,13 @@ static void report_event(void *arg, const struct krc_event *event,
     c->has_met_loss |= event->type != KRC_EVENT_NOTE;
     if (event->type == KRC_EVENT_INCOMPLETE) /* the target cannot get those records later */
         kind = KRC_FOUND_OFFSETS_LOST;
-    (void)!krc_backup_report_event(c->backup->findings, kind,
-                                   c->part->place != NULL ? krc_archived(c->part->place) : NULL,
-                                   event, &c->failure);
+    (void)!krc_input_report_event(c->backup->findings, kind,
+                                  c->part->place != NULL ? krc_archived(c->part->place) : NULL,
+                                  event, &c->failure);
 }
 
 /* Returns where the part's source has to end. */
-static int64_t seek_point_tail(struct krc_backup_cursor *c, int64_t offset)
+static int64_t seek_point_tail(struct krc_input_cursor *c, int64_t offset)
 {
     const struct krc_point_log *log = c->part->in_point;
     struct krc_batch_header h;
@@ -170,13 +170,13 @@ static int64_t seek_point_tail(struct krc_backup_cursor *c, int64_t offset)
     return log->tail_from;
 }
 
-static bool is_in_checkpoint(const struct krc_backup_part *part, int64_t from,
+static bool is_in_checkpoint(const struct krc_input_part *part, int64_t from,
                              const struct krc_batch_header *header)
 {
     return from < part->checkpoint.log.until && krc_point_has_batch(&part->checkpoint.log, header);
 }
 
-static int next_of_point_tail(struct krc_backup_cursor *c)
+static int next_of_point_tail(struct krc_input_cursor *c)
 {
     struct krc_batch_header h;
     for (;; c->tail_at += (size_t)h.size) {
@@ -194,16 +194,16 @@ static int next_of_point_tail(struct krc_backup_cursor *c)
     return 1;
 }
 
-int krc_backup_seek(struct krc_backup_cursor *c, struct krc_backup *b,
-                    const struct krc_backup_part *part, int64_t offset, krc_error *error)
+int krc_input_seek(struct krc_input_cursor *c, struct krc_restore_input *b,
+                   const struct krc_input_part *part, int64_t offset, krc_error *error)
 {
-    *c = (struct krc_backup_cursor){b, part, .place = {part->topic, .partition = part->partition}};
+    *c = (struct krc_input_cursor){b, part, .place = {part->topic, .partition = part->partition}};
     int64_t until = seek_point_tail(c, offset);
     if (offset == until || (c->tail != NULL && offset > until))
         return KRC_OK;
     struct krc_source *source = unpark(b, part);
     if (source == NULL)
-        KRC_TRY(krc_backup_source(b, part, &source, error));
+        KRC_TRY(krc_input_source(b, part, &source, error));
     if (source == NULL)
         return KRC_OK;
     source->until = until;
@@ -216,7 +216,7 @@ int krc_backup_seek(struct krc_backup_cursor *c, struct krc_backup *b,
 }
 
 /* Nothing is restored beyond an open transaction. */
-static int report_undecided(struct krc_backup_cursor *c, krc_error *error)
+static int report_undecided(struct krc_input_cursor *c, krc_error *error)
 {
     long long undecided = c->tracker.source->ops->undecided(c->tracker.source);
     if (undecided <= 0)
@@ -229,21 +229,21 @@ static int report_undecided(struct krc_backup_cursor *c, krc_error *error)
         c->part->topic, (int)c->part->partition, undecided);
 }
 
-bool krc_backup_is_in_point(const struct krc_backup_cursor *c)
+bool krc_input_is_in_point(const struct krc_input_cursor *c)
 {
     return c->part->in_point != NULL &&
            krc_point_has_batch(c->part->in_point, &c->item.batch.header);
 }
 
-static bool is_to_pass(const struct krc_backup_cursor *c)
+static bool is_to_pass(const struct krc_input_cursor *c)
 {
     if (c->item.type == KRC_ITEM_RECORDS)
-        return (c->backup->keeps_to_point && !krc_backup_is_in_point(c)) ||
+        return (c->backup->keeps_to_point && !krc_input_is_in_point(c)) ||
                is_in_checkpoint(c->part, c->item.from, &c->item.batch.header);
     return c->item.type == KRC_ITEM_CAUGHT_UP;
 }
 
-int krc_backup_step(struct krc_backup_cursor *c, krc_error *error)
+int krc_input_step(struct krc_input_cursor *c, krc_error *error)
 {
     KRC_TRY(krc_check_interrupt(&c->backup->config->interrupt, "restoring", error));
     if (c->tracker.source == NULL || c->tail_at > 0)
@@ -258,26 +258,26 @@ int krc_backup_step(struct krc_backup_cursor *c, krc_error *error)
     return next_of_point_tail(c);
 }
 
-int krc_backup_next(struct krc_backup_cursor *c, krc_error *error)
+int krc_input_next(struct krc_input_cursor *c, krc_error *error)
 {
     int rc;
     do
-        rc = krc_backup_step(c, error);
+        rc = krc_input_step(c, error);
     while (rc == 1 && c->item.type == KRC_ITEM_PASSED);
     return rc;
 }
 
-void krc_backup_end(struct krc_backup_cursor *c)
+void krc_input_end(struct krc_input_cursor *c)
 {
     if (c->tracker.source != NULL && c->backup->is_surveyed && c->part->place != NULL &&
-        c->part->place->keeper != NULL && c->tracker.offsets.position < c->part->until)
+        c->part->place->provider != NULL && c->tracker.offsets.position < c->part->until)
         park(c);
     krc_tracker_close(&c->tracker);
     c->tracker.stats = NULL;
     krc_buffer_free(&c->scratch);
 }
 
-int krc_backup_unpack(struct krc_backup_cursor *c, krc_error *error)
+int krc_input_unpack(struct krc_input_cursor *c, krc_error *error)
 {
     struct krc_item *item = &c->item;
     if (item->records.count > 0)
@@ -290,28 +290,28 @@ int krc_backup_unpack(struct krc_backup_cursor *c, krc_error *error)
     return rc;
 }
 
-int krc_backup_read_range(const struct krc_backup *b, const struct krc_backup_part *part,
-                          struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
-                          krc_error *error)
+int krc_input_read_range(const struct krc_restore_input *b, const struct krc_input_part *part,
+                         struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
+                         krc_error *error)
 {
     struct krc_findings findings = {0};
-    struct krc_backup backup = *b;
-    const struct krc_backup_part whole = {part->topic, part->partition, .until = range.to,
-                                          .place = part->place};
-    struct krc_backup_cursor c;
+    struct krc_restore_input backup = *b;
+    const struct krc_input_part whole = {part->topic, part->partition, .until = range.to,
+                                         .place = part->place};
+    struct krc_input_cursor c;
     struct krc_record record;
     backup.findings = &findings;
     backup.is_surveyed = backup.keeps_to_point = false;
-    int rc = krc_backup_seek(&c, &backup, &whole, range.from, error);
+    int rc = krc_input_seek(&c, &backup, &whole, range.from, error);
     bool goes_on = true;
-    while (goes_on && rc >= 0 && (rc = krc_backup_next(&c, error)) == 1 &&
-           (rc = krc_backup_unpack(&c, error)) >= 0)
+    while (goes_on && rc >= 0 && (rc = krc_input_next(&c, error)) == 1 &&
+           (rc = krc_input_unpack(&c, error)) >= 0)
         while (goes_on && krc_item_next_record(&c.item, &record))
             if (record.offset >= range.from && record.offset < range.to)
                 goes_on = (rc = each(arg, &c.item.batch.header, &record, error)) == 0;
     bool is_whole =
         goes_on && !c.has_met_loss && c.purged_until == 0 && c.tracker.offsets.position >= range.to;
-    krc_backup_end(&c);
+    krc_input_end(&c);
     krc_findings_clear(&findings);
     return rc < 0 ? rc : is_whole;
 }

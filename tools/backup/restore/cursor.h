@@ -4,13 +4,13 @@
 #ifndef KRC_BACKUP_RESTORE_CURSOR_H
 #define KRC_BACKUP_RESTORE_CURSOR_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 #include "consumer/source/tracker.h"
 
 /* A cursor must not move in memory until it has ended. */
-struct krc_backup_cursor {
-    struct krc_backup *backup;
-    const struct krc_backup_part *part;
+struct krc_input_cursor {
+    struct krc_restore_input *backup;
+    const struct krc_input_part *part;
     struct krc_item item; /* the present batch */
     struct krc_buffer scratch;
     struct krc_topic_partition place;
@@ -24,42 +24,42 @@ struct krc_backup_cursor {
 };
 
 /* Gets the source of a part.  `*source` is NULL if the partition has no records. */
-int krc_backup_source(struct krc_backup *backup, const struct krc_backup_part *part,
-                      struct krc_source **source, krc_error *error) KRC_MUST_USE;
+int krc_input_source(struct krc_restore_input *backup, const struct krc_input_part *part,
+                     struct krc_source **source, krc_error *error) KRC_MUST_USE;
 
 /* How many of a surveyed part's files are in a bucket. */
-int64_t krc_backup_downloads(const struct krc_backup_part *part);
+int64_t krc_input_downloads(const struct krc_input_part *part);
 
 /*
  * These announce that a cursor will begin at `offset`, to save round trips.  The first is for a few
  * small parts that are read in this order; the second for parts that are about to be read
  * concurrently.
  */
-int krc_backup_expect(const struct krc_backup *backup, const struct krc_backup_part *part,
-                      int64_t offset, krc_error *error) KRC_MUST_USE;
-int krc_backup_read_ahead(const struct krc_backup *backup, const struct krc_backup_part *part,
-                          int64_t offset, krc_error *error) KRC_MUST_USE;
+int krc_input_expect(const struct krc_restore_input *backup, const struct krc_input_part *part,
+                     int64_t offset, krc_error *error) KRC_MUST_USE;
+int krc_input_read_ahead(const struct krc_restore_input *backup, const struct krc_input_part *part,
+                         int64_t offset, krc_error *error) KRC_MUST_USE;
 
 /*
  * Starts a cursor.  `offset` is the part's `from`, or where an item has begun or ended.  End a
  * cursor after an error, too.  It is safe to end a cursor that is all zero or has already ended.
  */
-int krc_backup_seek(struct krc_backup_cursor *cursor, struct krc_backup *backup,
-                    const struct krc_backup_part *part, int64_t offset,
-                    krc_error *error) KRC_MUST_USE;
-void krc_backup_end(struct krc_backup_cursor *cursor);
+int krc_input_seek(struct krc_input_cursor *cursor, struct krc_restore_input *backup,
+                   const struct krc_input_part *part, int64_t offset,
+                   krc_error *error) KRC_MUST_USE;
+void krc_input_end(struct krc_input_cursor *cursor);
 
 /* Advances to the next item.  Returns 1, or 0 at the end. */
-int krc_backup_next(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+int krc_input_next(struct krc_input_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
-/* Like krc_backup_next, but also stops at items that a restore skips, such as markers. */
-int krc_backup_step(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+/* Like krc_input_next, but also stops at items that a restore skips, such as markers. */
+int krc_input_step(struct krc_input_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
 /* Whether the present item belongs to the backup's restore point. */
-bool krc_backup_is_in_point(const struct krc_backup_cursor *cursor);
+bool krc_input_is_in_point(const struct krc_input_cursor *cursor);
 
 /* Prepares the present item for krc_item_next_record. */
-int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MUST_USE;
+int krc_input_unpack(struct krc_input_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
 /*
  * Passes each committed record of a range to `each`, until `each` returns nonzero.  It reports no
@@ -68,9 +68,9 @@ int krc_backup_unpack(struct krc_backup_cursor *cursor, krc_error *error) KRC_MU
  */
 typedef int krc_saved_record_fn(void *arg, const struct krc_batch_header *header,
                                 const struct krc_record *record, krc_error *error);
-int krc_backup_read_range(const struct krc_backup *backup, const struct krc_backup_part *part,
-                          struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
-                          krc_error *error) KRC_MUST_USE;
+int krc_input_read_range(const struct krc_restore_input *backup, const struct krc_input_part *part,
+                         struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
+                         krc_error *error) KRC_MUST_USE;
 
 /* The first field in which a saved record and a cluster's differ; NULL: none.  `has_own_time`: the
  * cluster sets timestamps. */

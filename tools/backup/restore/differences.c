@@ -16,8 +16,8 @@ struct broker_settings {
 };
 
 /* A refusal leaves the list empty. */
-static enum krc_answer_action take_broker_settings(struct krc_request *call,
-                                                   const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action
+take_broker_settings(struct krc_request *call, const struct krc_response *answer, int16_t *code)
 {
     struct broker_settings *b = call->arg;
     const struct krc_describe_configs_response *r = answer->response;
@@ -25,7 +25,7 @@ static enum krc_answer_action take_broker_settings(struct krc_request *call,
     if (r->result_count == 1 && r->results->error_code == 0)
         (void)!krc_settings_add_described(&b->settings, r->results, answer->version, &b->texts,
                                           &b->failure);
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 /* A preview has the defaults of the controller, whose file may differ from those of the brokers.  The

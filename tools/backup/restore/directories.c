@@ -14,7 +14,7 @@
 #include "kafka/logdir/log.h"
 
 /* A broker's log may begin anywhere, but no retention removes the first files of an archive. */
-static int report_lacking_manifest(struct krc_backup *b, const struct krc_log_place *place,
+static int report_lacking_manifest(struct krc_restore_input *b, const struct krc_log_place *place,
                                    krc_error *error)
 {
     struct krc_log *log;
@@ -35,7 +35,7 @@ static int report_lacking_manifest(struct krc_backup *b, const struct krc_log_pl
 }
 
 /* Without a store, only the names of directories show that there are several histories. */
-static int add_unlisted(struct krc_backup *b, struct krc_backup_part *part, int32_t history,
+static int add_unlisted(struct krc_restore_input *b, struct krc_input_part *part, int32_t history,
                         const struct krc_log_place *place, krc_error *error)
 {
     char second[PATH_MAX];
@@ -59,9 +59,9 @@ static int add_unlisted(struct krc_backup *b, struct krc_backup_part *part, int3
 }
 
 /* A path TOPIC-PARTITION.h2 is found as a topic of that name, and no checkpoint lists its gaps. */
-static int add_place(struct krc_backup *b, struct krc_log_place *place, krc_error *error)
+static int add_place(struct krc_restore_input *b, struct krc_log_place *place, krc_error *error)
 {
-    struct krc_backup_part *part;
+    struct krc_input_part *part;
     struct krc_file_id id;
     char real[PATH_MAX];
     if (krc_parse_stem(place->topic, strlen(place->topic), &id) && id.history > 1 &&
@@ -69,14 +69,15 @@ static int add_place(struct krc_backup *b, struct krc_log_place *place, krc_erro
         place->cleaned_to = INT64_MAX;
     else
         id = krc_file_id_of(place->topic, place->partition, 1, -1);
-    KRC_TRY(krc_backup_part(b, id.topic, id.partition, &part, error));
+    KRC_TRY(krc_input_part(b, id.topic, id.partition, &part, error));
     return part->is_selected ? add_unlisted(b, part, id.history, place, error) : KRC_OK;
 }
 
-static int add_lost(struct krc_backup *b, const struct krc_lost_folder *lost, krc_error *error)
+static int add_lost(struct krc_restore_input *b, const struct krc_lost_folder *lost,
+                    krc_error *error)
 {
-    struct krc_backup_part *part;
-    KRC_TRY(krc_backup_part(b, lost->topic, lost->partition, &part, error));
+    struct krc_input_part *part;
+    KRC_TRY(krc_input_part(b, lost->topic, lost->partition, &part, error));
     return !part->is_selected || part->place != NULL
                ? KRC_OK
                : krc_report(b->findings, KRC_FOUND_PARTITION_MISSING,
@@ -108,7 +109,7 @@ static int by_partition_of_place(const void *left, const void *right)
 }
 
 /* Unlike a reader's list, this one may have a partition several times. */
-static int find_all_replicas(struct krc_backup *b, krc_error *error)
+static int find_all_replicas(struct krc_restore_input *b, krc_error *error)
 {
     struct krc_log_places *all = &b->places, found;
     for (size_t i = 0; i < b->archives->other_count; i++) {
@@ -128,7 +129,7 @@ static int find_all_replicas(struct krc_backup *b, krc_error *error)
 }
 
 /* A broker that was down still has the partitions of a topic that was recreated meanwhile. */
-static int report_mixed_topics(struct krc_backup *b, const struct krc_log_place *one,
+static int report_mixed_topics(struct krc_restore_input *b, const struct krc_log_place *one,
                                const struct krc_log_place *other, krc_error *error)
 {
     if (one == NULL || strcmp(one->topic, other->topic) != 0 ||
@@ -139,7 +140,7 @@ static int report_mixed_topics(struct krc_backup *b, const struct krc_log_place 
                       one->folder, other->folder);
 }
 
-int krc_backup_add_directories(struct krc_backup *b, krc_error *error)
+int krc_input_add_directories(struct krc_restore_input *b, krc_error *error)
 {
     const struct krc_log_place *previous = NULL;
     KRC_TRY(find_all_replicas(b, error));

@@ -4,9 +4,9 @@
 #ifndef KRC_BACKUP_RESTORE_DIRECTORIES_H
 #define KRC_BACKUP_RESTORE_DIRECTORIES_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 
 /* Adds the partitions in the paths that are not archives. */
-int krc_backup_add_directories(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_add_directories(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

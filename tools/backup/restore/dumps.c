@@ -24,7 +24,7 @@ static int remark_on_members(struct krc_findings *findings, struct krc_dump_rema
     return KRC_OK;
 }
 
-static int remark_on_replaced_bytes(struct krc_backup *b, const struct krc_json_record *line,
+static int remark_on_replaced_bytes(struct krc_restore_input *b, const struct krc_json_record *line,
                                     krc_error *error)
 {
     if (!krc_option_number(b->options, KRC_OPTION_FORCE))
@@ -39,7 +39,7 @@ static int remark_on_replaced_bytes(struct krc_backup *b, const struct krc_json_
                       (long long)line->record.offset, line->topic, (int)line->partition);
 }
 
-int krc_dump_remark(struct krc_backup *b, struct krc_dump_remarks *said,
+int krc_dump_remark(struct krc_restore_input *b, struct krc_dump_remarks *said,
                     const struct krc_json_record *line, krc_error *error)
 {
     if (line->dialect == KRC_JSON_OF_RPK && !said->names_rpk) {

@@ -4,7 +4,7 @@
 #ifndef KRC_BACKUP_RESTORE_DUMPS_H
 #define KRC_BACKUP_RESTORE_DUMPS_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 #include "archive/reading/json_record.h"
 
 /* What was reported already.  Starts zeroed. */
@@ -17,7 +17,7 @@ struct krc_dump_remarks {
  * Checks a line; call it for each record that is restored.  KRC_E_UNSUPPORTED: the line has lost
  * bytes, and the restore is not forced.
  */
-int krc_dump_remark(struct krc_backup *backup, struct krc_dump_remarks *said,
+int krc_dump_remark(struct krc_restore_input *backup, struct krc_dump_remarks *said,
                     const struct krc_json_record *line, krc_error *error) KRC_MUST_USE;
 
 #endif

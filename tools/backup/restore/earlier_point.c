@@ -17,7 +17,7 @@ static bool has_gone_recently(const struct krc_gone_topic *topic)
     return krc_now_ms() - topic->gone_ms < GONE_RECENTLY_MS;
 }
 
-int krc_backup_report_gone_topics(struct krc_backup *b, krc_error *error)
+int krc_input_report_gone_topics(struct krc_restore_input *b, krc_error *error)
 {
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
     int64_t records = 0, better_point = 0;
@@ -49,7 +49,7 @@ int krc_backup_report_gone_topics(struct krc_backup *b, krc_error *error)
 /* ---- An interrupted restore ------------------------------------------------------------------ */
 
 struct trial_selection {
-    const struct krc_backup *backup;
+    const struct krc_restore_input *backup;
     int64_t point;
 };
 
@@ -174,7 +174,7 @@ static int report_other_points(krc_restore *r)
     }
     if (tag == 0 && (fitting.is_finished || fitting.count == 1))
         return KRC_OK;
-    r->needs_point = tag != 0 || !krc_backup_wants_groups(&r->backup);
+    r->needs_point = tag != 0 || !krc_input_wants_groups(&r->backup);
     if (r->needs_point)
         return KRC_REPORT(
             r, HISTORY_CHANGED, KRC_NOWHERE,

@@ -8,7 +8,7 @@
 #include "backup/restore/restore.h"
 
 /* Reports the topics that are gone from the newest point.  Call it after the survey. */
-int krc_backup_report_gone_topics(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_report_gone_topics(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /*
  * After the plan: reports if the target has an unfinished restore of a topic that is gone.  `plan`

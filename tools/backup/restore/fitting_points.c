@@ -30,7 +30,7 @@ static int find_first_lacking(krc_restore *r, struct krc_restore_partition *p, i
     int rc = krc_restore_walk_begin(r, p, &walk);
     if (rc >= 0 && (rc = krc_restore_walk_item(&walk, r->error)) == 1)
         *offset = walk.cursor.item.from;
-    krc_backup_end(&walk.cursor);
+    krc_input_end(&walk.cursor);
     return rc;
 }
 
@@ -106,7 +106,7 @@ static int search_earlier_points(struct fitting_search *s, struct krc_fitting_po
 
 int krc_restore_find_fitting_points(krc_restore *r, int tag, struct krc_fitting_points *fitting)
 {
-    const struct krc_backup *b = &r->backup;
+    const struct krc_restore_input *b = &r->backup;
     size_t size = r->count * sizeof(int64_t);
     struct fitting_search s = {r, tag, .lacks_from = krc_arena_take(&r->arena, size)};
     *fitting = (struct krc_fitting_points){0};

@@ -30,7 +30,8 @@ static int by_group(const void *left, const void *right)
 }
 
 /* The partition's leader epoch when the offsets were saved; -1: unknown. */
-static int32_t epoch_when_saved(const struct krc_backup *b, const struct krc_backup_part *part,
+static int32_t epoch_when_saved(const struct krc_restore_input *b,
+                                const struct krc_input_part *part,
                                 const struct krc_saved_topic *saved)
 {
     if (b->keeps_to_point && part->in_point != NULL)
@@ -40,7 +41,7 @@ static int32_t epoch_when_saved(const struct krc_backup *b, const struct krc_bac
 
 /* An offset counts only as far as its own history has the restored records.  The group has read none
  * of a later leader epoch than its commit's, or than the partition's when it was saved. */
-static int64_t shared_offset(const struct krc_backup *b, const struct krc_backup_part *part,
+static int64_t shared_offset(const struct krc_restore_input *b, const struct krc_input_part *part,
                              const struct krc_committed *row, const struct krc_saved_topic *saved)
 {
     bool is_of_history = /* as a point's offsets are, whatever has happened since */
@@ -55,7 +56,7 @@ static int64_t shared_offset(const struct krc_backup *b, const struct krc_backup
 
 /* Kafka Streams purges nothing that it has not read, so there the records have surely existed. */
 static int check_first_unread(krc_restore *r, const struct krc_restore_topic *t,
-                              const struct krc_backup_part *part, const struct krc_committed *row)
+                              const struct krc_input_part *part, const struct krc_committed *row)
 {
     const struct krc_point_log *log = r->backup.keeps_to_point ? part->in_point : NULL;
     int64_t start = log != NULL ? log->start : -1;
@@ -162,12 +163,12 @@ static int read_group(struct group_set *w, struct target_group *g)
     return (int)group->member_count;
 }
 
-static enum krc_answer_action take_heartbeat(struct krc_request *call,
-                                             const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_heartbeat(struct krc_request *call,
+                                               const struct krc_response *answer, int16_t *code)
 {
     *code = ((const struct krc_heartbeat_response *)answer->response)->error_code;
     call->rc = *code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ? KRC_E_REFUSED : KRC_OK;
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
 static int check_group(struct group_set *w, struct target_group *g)

@@ -40,7 +40,7 @@ struct input {
 };
 
 struct inputs {
-    struct krc_backup *backup;
+    struct krc_restore_input *backup;
     struct input *list;
     size_t count, open;
     struct archived_records **archived; /* for each part that was there before; or NULL */
@@ -52,8 +52,8 @@ struct inputs {
 /* ---- A partition that is in an archive, too -------------------------------------------------- */
 
 struct archived_records {
-    struct krc_backup_part part; /* as it was before it had lines */
-    struct krc_backup_cursor cursor;
+    struct krc_input_part part; /* as it was before it had lines */
+    struct krc_input_cursor cursor;
     struct krc_record next;
     bool has_next;
 };
@@ -61,10 +61,10 @@ struct archived_records {
 static int read_archived(struct archived_records *a, krc_error *error)
 {
     while (!(a->has_next = krc_item_next_record(&a->cursor.item, &a->next))) {
-        int rc = krc_backup_next(&a->cursor, error);
+        int rc = krc_input_next(&a->cursor, error);
         if (rc <= 0)
             return rc;
-        KRC_TRY(krc_backup_unpack(&a->cursor, error));
+        KRC_TRY(krc_input_unpack(&a->cursor, error));
     }
     return KRC_OK;
 }
@@ -72,7 +72,8 @@ static int read_archived(struct archived_records *a, krc_error *error)
 static int spool_archived(struct archived_records *a, int64_t before, krc_error *error)
 {
     while (a != NULL && a->has_next && a->next.offset < before) {
-        KRC_TRY(krc_spool_add(a->cursor.backup, a->part.topic, a->part.partition, &a->next, error));
+        KRC_TRY(krc_line_spool_add(a->cursor.backup, a->part.topic, a->part.partition, &a->next,
+                                   error));
         KRC_TRY(read_archived(a, error));
     }
     return KRC_OK;
@@ -80,8 +81,8 @@ static int spool_archived(struct archived_records *a, int64_t before, krc_error 
 
 static int spool_line(struct inputs *all, const struct krc_json_record *line, krc_error *error)
 {
-    struct krc_backup_part *part;
-    KRC_TRY(krc_backup_part(all->backup, line->topic, line->partition, &part, error));
+    struct krc_input_part *part;
+    KRC_TRY(krc_input_part(all->backup, line->topic, line->partition, &part, error));
     size_t i = (size_t)(part - all->backup->parts);
     if (part->place != NULL) {
         struct archived_records *a = all->archived[i] = calloc(1, sizeof *a);
@@ -89,12 +90,12 @@ static int spool_line(struct inputs *all, const struct krc_json_record *line, kr
             return krc_fail_nomem(error, sizeof *a);
         a->part = *part;
         part->place = NULL;
-        KRC_TRY(krc_backup_seek(&a->cursor, all->backup, &a->part, KRC_EARLIEST, error));
+        KRC_TRY(krc_input_seek(&a->cursor, all->backup, &a->part, KRC_EARLIEST, error));
         KRC_TRY(read_archived(a, error));
     }
     if (i < all->archived_count)
         KRC_TRY(spool_archived(all->archived[i], line->record.offset, error));
-    int rc = krc_spool_add(all->backup, line->topic, line->partition, &line->record, error);
+    int rc = krc_line_spool_add(all->backup, line->topic, line->partition, &line->record, error);
     return rc == 1 ? krc_dump_remark(all->backup, &all->remarks, line, error) : rc;
 }
 
@@ -245,10 +246,10 @@ static int spool_file(struct inputs *all, struct input in, krc_error *error)
 
 static int add_file(struct inputs *all, struct input in, krc_error *error)
 {
-    struct krc_backup_part *part = NULL;
+    struct krc_input_part *part = NULL;
     int rc = open_input(all, &in, error);
     if (rc == 1)
-        rc = krc_backup_part(all->backup, in.parsed.topic, in.parsed.partition, &part, error);
+        rc = krc_input_part(all->backup, in.parsed.topic, in.parsed.partition, &part, error);
     close_input(all, &in);
     if (rc < 0 || part == NULL)
         return rc;
@@ -306,8 +307,8 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 static int check_seam(const struct inputs *all, const struct input *ended, const struct input *next,
                       krc_error *error)
 {
-    const struct krc_backup *b = all->backup;
-    const struct krc_backup_part *part = &b->parts[next->part];
+    const struct krc_restore_input *b = all->backup;
+    const struct krc_input_part *part = &b->parts[next->part];
     char first[32];
     snprintf(first, sizeof first, ".%020lld.", (long long)next->offset);
     if (strstr(next->path, first) == NULL || next->part < all->archived_count ||
@@ -358,7 +359,7 @@ static int merge(struct inputs *all, krc_error *error)
 
 static int add_path(struct inputs *all, const char *path, krc_error *error)
 {
-    struct krc_backup *b = all->backup;
+    struct krc_restore_input *b = all->backup;
     const struct input in = {path, .is_base64 = krc_option_number(b->options, KRC_OPTION_BASE64)};
     struct stat status;
     int rc = strcmp(path, "-") == 0 ? 0 : krc_path_status(path, &status, error);
@@ -377,17 +378,17 @@ static int add_path(struct inputs *all, const char *path, krc_error *error)
 
 static int spool_all(struct inputs *all, krc_error *error)
 {
-    struct krc_backup *b = all->backup;
-    KRC_TRY(krc_spool_open(b, error));
+    struct krc_restore_input *b = all->backup;
+    KRC_TRY(krc_line_spool_open(b, error));
     for (size_t i = 0; i < b->archives->other_count; i++)
         KRC_TRY(add_path(all, b->archives->others[i], error));
     KRC_TRY(merge(all, error));
     for (size_t i = 0; i < all->archived_count; i++)
         KRC_TRY(spool_archived(all->archived[i], INT64_MAX, error));
-    return krc_spool_flush(b, error);
+    return krc_line_spool_flush(b, error);
 }
 
-int krc_backup_add_lines(struct krc_backup *b, krc_error *error)
+int krc_input_add_lines(struct krc_restore_input *b, krc_error *error)
 {
     struct inputs all = {b, .archived = calloc(b->count + 1, sizeof(struct archived_records *)),
                          .archived_count = b->count};
@@ -398,7 +399,7 @@ int krc_backup_add_lines(struct krc_backup *b, krc_error *error)
         close_input(&all, &all.list[i]);
     for (size_t i = 0; i < all.archived_count; i++) {
         if (all.archived[i] != NULL)
-            krc_backup_end(&all.archived[i]->cursor);
+            krc_input_end(&all.archived[i]->cursor);
         free(all.archived[i]);
     }
     free(all.archived);

@@ -7,8 +7,8 @@
 #include "backup/restore/spool.h"
 
 struct left_out {
-    struct krc_backup backup; /* a copy with findings of its own */
-    struct krc_backup_part part;
+    struct krc_restore_input backup; /* a copy with findings of its own */
+    struct krc_input_part part;
     int64_t records;
     bool is_lower_bound;
 };
@@ -16,16 +16,16 @@ struct left_out {
 static int count_by_reading(struct left_out *out, int64_t from, int64_t to, krc_error *error)
 {
     struct krc_findings findings = {0};
-    struct krc_backup_cursor c;
+    struct krc_input_cursor c;
     struct krc_record record;
     out->backup.findings = &findings;
     out->part.until = to;
-    int rc = krc_backup_seek(&c, &out->backup, &out->part, from, error);
-    while (rc >= 0 && (rc = krc_backup_next(&c, error)) == 1 &&
-           (rc = krc_backup_unpack(&c, error)) >= 0)
+    int rc = krc_input_seek(&c, &out->backup, &out->part, from, error);
+    while (rc >= 0 && (rc = krc_input_next(&c, error)) == 1 &&
+           (rc = krc_input_unpack(&c, error)) >= 0)
         while (krc_item_next_record(&c.item, &record))
             out->records += krc_is_within_times(&out->backup.range, record.timestamp_ms);
-    krc_backup_end(&c);
+    krc_input_end(&c);
     out->is_lower_bound |= rc < 0 || krc_findings_first(&findings, KRC_SEVERITY_INCOMPLETE) != NULL;
     out->backup.findings = NULL;
     krc_findings_clear(&findings);
@@ -33,7 +33,7 @@ static int count_by_reading(struct left_out *out, int64_t from, int64_t to, krc_
 }
 
 /* Of the offsets from `cut` on; -1: it must be read. */
-static int64_t count_by_manifest(const struct krc_backup_range *range, const struct krc_extent *e,
+static int64_t count_by_manifest(const struct krc_input_range *range, const struct krc_extent *e,
                                  int64_t cut)
 {
     const struct krc_stored_file *row = &e->file->row;
@@ -66,17 +66,17 @@ static int count_in_archive(struct left_out *out, int64_t cut, krc_error *error)
     return KRC_OK;
 }
 
-int krc_backup_report_left_out(const struct krc_backup_cursor *ended, krc_error *error)
+int krc_input_report_left_out(const struct krc_input_cursor *ended, krc_error *error)
 {
-    const struct krc_backup *b = ended->backup;
-    const struct krc_backup_part *part = ended->part;
+    const struct krc_restore_input *b = ended->backup;
+    const struct krc_input_part *part = ended->part;
     if (b->range.until_ms < 0 || ended->tracker.source == NULL)
         return KRC_OK;
     struct left_out out = {*b, *part, .records = 0};
     int64_t cut = ended->tracker.offsets.position;
     if (part->place == NULL)
-        out.records = krc_spool_left_out(part);
-    else if (part->place->keeper != NULL)
+        out.records = krc_line_spool_left_out(part);
+    else if (part->place->provider != NULL)
         KRC_TRY(count_in_archive(&out, cut, error));
     else
         KRC_TRY(count_by_reading(&out, cut, KRC_NO_END, error));

@@ -10,7 +10,6 @@
 /*
  * Counts the older records after a cursor that has reached the end of its range, and warns of them.
  */
-int krc_backup_report_left_out(const struct krc_backup_cursor *ended,
-                               krc_error *error) KRC_MUST_USE;
+int krc_input_report_left_out(const struct krc_input_cursor *ended, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -22,7 +22,7 @@ struct overdue_search {
 
 /* A group below the log start had lost its place already. */
 static int64_t first_unread_offset(const struct krc_restore_topic *t,
-                                   const struct krc_backup_part *part)
+                                   const struct krc_input_part *part)
 {
     const struct krc_committed *row;
     int64_t start = part->in_point != NULL ? krc_greatest(part->in_point->start, 0) : 0,
@@ -67,7 +67,7 @@ static int count_if_overdue(void *arg, const struct krc_batch_header *header,
 static int judge_overdue_partition(krc_restore *r, struct krc_restore_topic *t,
                                    struct krc_restore_partition *p)
 {
-    const struct krc_backup_part *part = p->part;
+    const struct krc_input_part *part = p->part;
     struct overdue_search s = {t,
                                p,
                                krc_settings_number(&t->wanted, "retention.ms"),
@@ -84,7 +84,7 @@ static int judge_overdue_partition(krc_restore *r, struct krc_restore_topic *t,
     if (range.from >= part->until || !is_overdue_at(&s, part->oldest_ms, s.now_ms))
         return KRC_OK;
     if (range.from < range.to)
-        KRC_TRY(krc_backup_read_range(&r->backup, part, range, count_if_overdue, &s, r->error));
+        KRC_TRY(krc_input_read_range(&r->backup, part, range, count_if_overdue, &s, r->error));
     if (!s.has_ended && range.to < part->until && is_overdue_at(&s, part->newest_ms, s.now_ms))
         give_up_until(&s, part->until, part->newest_ms);
     return KRC_OK;

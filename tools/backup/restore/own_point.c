@@ -41,7 +41,7 @@ static int resume_marked_point(krc_restore *r, const struct krc_point_mark_row *
     r->resumed = mark;
     if (r->backup.keeps_to_point && r->backup.point.id == mark->point && !mark->was_chosen)
         return KRC_OK;
-    int is_there = krc_backup_replace_point(&r->backup, mark->point, r->error);
+    int is_there = krc_input_replace_point(&r->backup, mark->point, r->error);
     KRC_TRY(is_there);
     if (!is_there) {
         r->resumed = NULL;
@@ -60,9 +60,9 @@ int krc_restore_resume_point(krc_restore *r)
     const char *choice = krc_option_text(r->options, KRC_OPTION_POINT);
     const struct krc_point_mark_row *first = NULL;
     r->has_chosen_point = choice != NULL && strcmp(choice, "latest") != 0;
-    r->marks.is_unusable = r->backup.point.id == 0 || r->backup.given_point > 0 ||
-                           !krc_backup_wants_groups(&r->backup);
-    if (choice != NULL || krc_backup_has_range_or_history(&r->backup))
+    r->marks.is_unusable =
+        r->backup.point.id == 0 || r->backup.given_point > 0 || !krc_input_wants_groups(&r->backup);
+    if (choice != NULL || krc_input_has_range_or_history(&r->backup))
         return KRC_OK;
     KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
     for (size_t i = 0; i < r->marks.count; i++) {
@@ -120,7 +120,7 @@ int krc_restore_mark_point(krc_restore *r)
     if (!r->backup.keeps_to_point)
         return KRC_OK;
     KRC_TRY(commit_own_marks(r, FIRST_RENEWAL_MS));
-    if (r->tag == 0 || !krc_backup_wants_groups(&r->backup))
+    if (r->tag == 0 || !krc_input_wants_groups(&r->backup))
         return KRC_OK;
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         if (t->transactional_id == NULL && krc_restore_lacks_records(t))

@@ -31,11 +31,11 @@ static int measure_built(struct packed_sizes *s)
     return KRC_OK;
 }
 
-static int measure_item(struct packed_sizes *s, struct krc_backup_cursor *c)
+static int measure_item(struct packed_sizes *s, struct krc_input_cursor *c)
 {
     size_t limit = (size_t)krc_least((int64_t)s->batch_max, KRC_BUILT_BYTES_MAX);
     struct krc_record record;
-    KRC_TRY(krc_backup_unpack(c, s->r->error));
+    KRC_TRY(krc_input_unpack(c, s->r->error));
     while (krc_item_next_record(&c->item, &record)) {
         if (!krc_builder_fits(&s->builder, &record, limit))
             KRC_TRY(measure_built(s));
@@ -47,16 +47,16 @@ static int measure_item(struct packed_sizes *s, struct krc_backup_cursor *c)
 static int measure_part(krc_restore *r, const struct krc_restore_topic *t,
                         struct krc_restore_partition *p)
 {
-    struct krc_backup_part *part = &r->backup.parts[p->part - r->backup.parts];
+    struct krc_input_part *part = &r->backup.parts[p->part - r->backup.parts];
     struct packed_sizes s = {r, .batch_max = krc_settings_batch_max(&t->settings),
                              .packs_all = t->packs};
-    struct krc_backup_cursor c;
-    int rc = krc_backup_seek(&c, &r->backup, part, part->from, r->error);
-    while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1)
+    struct krc_input_cursor c;
+    int rc = krc_input_seek(&c, &r->backup, part, part->from, r->error);
+    while (rc >= 0 && (rc = krc_input_next(&c, r->error)) == 1)
         rc = measure_item(&s, &c);
     if (rc >= 0)
         rc = measure_built(&s);
-    krc_backup_end(&c);
+    krc_input_end(&c);
     krc_buffer_free(&s.builder.plain);
     krc_buffer_free(&s.scratch);
     KRC_TRY(rc);
@@ -66,10 +66,10 @@ static int measure_part(krc_restore *r, const struct krc_restore_topic *t,
     return KRC_OK;
 }
 
-static bool is_of_lines(const struct krc_backup_part *part)
+static bool is_of_lines(const struct krc_input_part *part)
 {
     return part->spooled != NULL ||
-           (part->place != NULL && part->place->keeper != NULL &&
+           (part->place != NULL && part->place->provider != NULL &&
             krc_archived(part->place)->history->manifest->settings.has_lines);
 }
 

@@ -62,7 +62,7 @@ static int name_unselected_topic(krc_restore *r, const char *topic)
 
 /* Kafka Streams deletes what it has read, which may be before a backup gets to it. */
 static int check_purged(krc_restore *r, const struct krc_restore_topic *t,
-                        const struct krc_backup_part *part)
+                        const struct krc_input_part *part)
 {
     const struct krc_committed *row;
     int64_t lowest = -1;
@@ -83,14 +83,14 @@ static int check_purged(krc_restore *r, const struct krc_restore_topic *t,
 }
 
 /* `parts`: all that the backup has of one topic. */
-static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t count)
+static int add_topic(krc_restore *r, const struct krc_input_part *parts, size_t count)
 {
     struct krc_restore_topic *t = &r->topics[r->topic_count];
     *t = (struct krc_restore_topic){
         .name = parts->topic,
         .partitions = &r->partitions[r->count],
         .partition_count = (int32_t)krc_least(parts[count - 1].partition + INT64_C(1), INT32_MAX)};
-    for (const struct krc_backup_part *part = parts; part < parts + count; part++)
+    for (const struct krc_input_part *part = parts; part < parts + count; part++)
         if (part->is_selected)
             t->partitions[t->count++] =
                 (struct krc_restore_partition){.row = {.topic = part->topic,
@@ -104,16 +104,16 @@ static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t
     r->count += t->count;
     r->topic_count++;
     KRC_TRY(name_topic(r, t));
-    KRC_TRY(krc_backup_load_saved(&r->backup, parts, count, &t->saved, r->error));
-    KRC_TRY(krc_backup_adjust_settings(&r->backup, t->partitions->part, &t->saved, r->error));
-    KRC_TRY(krc_backup_adjust_groups(&r->backup, t->name, &t->saved, r->error));
+    KRC_TRY(krc_input_load_saved(&r->backup, parts, count, &t->saved, r->error));
+    KRC_TRY(krc_input_adjust_settings(&r->backup, t->partitions->part, &t->saved, r->error));
+    KRC_TRY(krc_input_adjust_groups(&r->backup, t->name, &t->saved, r->error));
     for (size_t i = 0; i < t->count; i++) {
         t->partitions[i].row.to_topic = t->to_name;
         KRC_TRY(check_purged(r, t, t->partitions[i].part));
     }
     if (t->partition_count < t->saved.partitions)
         t->partition_count = t->saved.partitions;
-    bool is_reported = krc_backup_lacking_partition(&r->backup, parts, count, &t->saved) >= 0;
+    bool is_reported = krc_input_lacking_partition(&r->backup, parts, count, &t->saved) >= 0;
     return count >= (size_t)t->partition_count || is_reported
                ? KRC_OK
                : KRC_REPORT(r, LEFT_OUT, KRC_IN_TOPIC(t->name),
@@ -123,19 +123,19 @@ static int add_topic(krc_restore *r, const struct krc_backup_part *parts, size_t
 
 static int add_topics(krc_restore *r)
 {
-    const struct krc_backup *b = &r->backup;
+    const struct krc_restore_input *b = &r->backup;
     r->topics = krc_arena_take(&r->arena, (b->count + 1) * sizeof *r->topics);
     r->partitions = krc_arena_take(&r->arena, (b->count + 1) * sizeof *r->partitions);
     if (r->topics == NULL || r->partitions == NULL)
         return krc_fail_nomem(r->error, b->count * sizeof *r->partitions);
     for (size_t first = 0, count; first < b->count; first += count) {
-        count = krc_backup_parts_of_topic(b, first);
+        count = krc_input_parts_of_topic(b, first);
         KRC_TRY(add_topic(r, &b->parts[first], count));
     }
     return KRC_OK;
 }
 
-static bool has_named(const struct krc_backup *b, const struct krc_committed *row)
+static bool has_named(const struct krc_restore_input *b, const struct krc_committed *row)
 {
     for (size_t i = 0; i < b->count; i++)
         if (strcmp(b->parts[i].topic, row->topic) == 0 &&
@@ -360,14 +360,14 @@ int krc_restore_make_plan(krc_restore *r)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_load_checkpoints(r));
-    KRC_TRY(krc_backup_survey(&r->backup, r->error));
-    KRC_TRY(krc_backup_report_gone_topics(&r->backup, r->error));
+    KRC_TRY(krc_input_survey(&r->backup, r->error));
+    KRC_TRY(krc_input_report_gone_topics(&r->backup, r->error));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
     KRC_TRY(warn_of_idle_exclusions(r));
-    KRC_TRY(r->backup.keeps_to_point ? krc_backup_check_point(&r->backup, r->error)
-                                     : krc_backup_check_agreement(&r->backup, r->error));
-    if (krc_backup_wants_groups(&r->backup))
+    KRC_TRY(r->backup.keeps_to_point ? krc_input_check_point(&r->backup, r->error)
+                                     : krc_input_check_agreement(&r->backup, r->error));
+    if (krc_input_wants_groups(&r->backup))
         KRC_TRY(krc_restore_plan_groups(r));
     KRC_TRY(krc_restore_begin_at_checkpoints(r));
     KRC_TRY(check_apis(r));

@@ -67,12 +67,12 @@ static int add_point_mark(struct krc_point_marks *marks, struct krc_bytes topic,
     return KRC_OK;
 }
 
-static enum krc_answer_action take_point_marks(struct krc_request *call,
-                                               const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_point_marks(struct krc_request *call,
+                                                 const struct krc_response *answer, int16_t *code)
 {
     const struct krc_offset_fetch_response *r = answer->response;
     *code = r->error_code == KRC_KAFKA_GROUP_ID_NOT_FOUND ? 0 : r->error_code;
-    enum krc_answer_action action = krc_request_action(call, *code);
+    enum krc_response_action action = krc_request_action(call, *code);
     for (int32_t t = 0; *code == 0 && t < r->topic_count; t++)
         for (int32_t i = 0; call->rc >= 0 && i < r->topics[t].partition_count; i++)
             call->rc = add_point_mark(call->arg, r->topics[t].name, &r->topics[t].partitions[i]);
@@ -111,8 +111,8 @@ struct marks_commit {
 };
 
 /* The coordinator may not know a new topic yet. */
-static enum krc_answer_action take_marked(struct krc_request *call, const struct krc_answer *answer,
-                                          int16_t *code)
+static enum krc_response_action take_marked(struct krc_request *call,
+                                            const struct krc_response *answer, int16_t *code)
 {
     const struct krc_offset_commit_response *r = answer->response;
     for (int32_t t = 0; t < r->topic_count; t++)
@@ -152,8 +152,8 @@ int krc_point_marks_commit(struct krc_point_marks *marks, struct krc_client *cli
     return rc;
 }
 
-static enum krc_answer_action take_marks_deleted(struct krc_request *call,
-                                                 const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_marks_deleted(struct krc_request *call,
+                                                   const struct krc_response *answer, int16_t *code)
 {
     const struct krc_delete_groups_response *r = answer->response;
     *code = r->group_count == 1 ? r->groups->error_code : KRC_KAFKA_UNKNOWN_SERVER_ERROR;

@@ -137,7 +137,7 @@ static enum krc_producer_stop take_rejection(struct krc_producer *p, struct krc_
 }
 
 /* NULL: there is no response, or it lacks the partition. */
-static const struct krc_produce_partition *result_for(const struct krc_answer *answer,
+static const struct krc_produce_partition *result_for(const struct krc_response *answer,
                                                       int32_t partition)
 {
     const struct krc_produce_response *r = answer->response;
@@ -172,7 +172,7 @@ static void take_result(struct krc_producer *p, struct krc_queue *queue,
         p->stop = take_rejection(p, queue, result);
 }
 
-static void responded(void *arg, const struct krc_answer *answer)
+static void responded(void *arg, const struct krc_response *answer)
 {
     struct krc_produce_sent *sent = arg;
     struct krc_producer *p = sent->producer;

@@ -31,12 +31,12 @@ static struct key key_of(const struct krc_restore_topic *t, const struct krc_res
 static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
                                struct krc_restore_place *place)
 {
-    struct krc_backup_cursor c;
+    struct krc_input_cursor c;
     int64_t records = 0;
-    int rc = krc_backup_seek(&c, &r->backup, p->part, p->part->from, r->error);
-    while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 && c.item.from < place->source)
+    int rc = krc_input_seek(&c, &r->backup, p->part, p->part->from, r->error);
+    while (rc >= 0 && (rc = krc_input_next(&c, r->error)) == 1 && c.item.from < place->source)
         records += c.item.count;
-    krc_backup_end(&c);
+    krc_input_end(&c);
     p->has_earlier_copy = records != place->records;
     place->records = records;
     return rc;

@@ -212,7 +212,7 @@ static int find_best_replica(const struct disk_replica *all, size_t count,
     return rc;
 }
 
-static int compare_replicas(struct krc_backup *b, struct disk_replica *all, size_t count,
+static int compare_replicas(struct krc_restore_input *b, struct disk_replica *all, size_t count,
                             struct krc_log_place **chosen, krc_error *error)
 {
     const struct disk_replica *best;
@@ -232,7 +232,7 @@ static int compare_replicas(struct krc_backup *b, struct disk_replica *all, size
     return KRC_OK;
 }
 
-int krc_choose_replica(struct krc_backup *b, struct krc_log_place *places, size_t count,
+int krc_choose_replica(struct krc_restore_input *b, struct krc_log_place *places, size_t count,
                        struct krc_log_place **chosen, krc_error *error)
 {
     struct disk_replica *all = calloc(count, sizeof *all);

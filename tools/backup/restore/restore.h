@@ -55,7 +55,7 @@ struct krc_group_stop {
 
 struct krc_restore_partition {
     struct krc_restored row;
-    const struct krc_backup_part *part;
+    const struct krc_input_part *part;
     struct krc_restore_place done;
     struct krc_restore_place last_item; /* where the last item before `done` begins */
     bool was_stored;                    /* the store shows that an earlier run has written to it */
@@ -131,7 +131,7 @@ struct krc_restore {
     const struct krc_point_mark_row
         *resumed; /* NULL: none; this and `excluded` are valid only while the plan is made */
     struct krc_topic_filter excluded;
-    struct krc_backup backup;
+    struct krc_restore_input backup;
     struct krc_findings findings;
     struct krc_restore_topic *topics;
     struct krc_restore_partition *partitions;
@@ -199,7 +199,7 @@ static inline bool krc_restore_is_untouched(const struct krc_restore_topic *t)
 
 struct krc_restore_walk {
     struct krc_restore_partition *partition;
-    struct krc_backup_cursor cursor; /* end it, even after an error */
+    struct krc_input_cursor cursor; /* end it, even after an error */
     struct krc_restore_place at, last_item;
     int32_t left; /* how many records of the current batch are after `at` */
 };

@@ -11,7 +11,7 @@
 
 static int download_saved_file(void *backup, size_t index, krc_error *error)
 {
-    const struct krc_backup *b = backup;
+    const struct krc_restore_input *b = backup;
     struct krc_downloaded_file *file = &b->downloaded.list[index];
     int rc = krc_storage_get(b->archives->manifests[0]->storage, file->name, &file->text, error);
     if (rc <= 0)
@@ -19,7 +19,7 @@ static int download_saved_file(void *backup, size_t index, krc_error *error)
     return rc == KRC_E_REFUSED ? KRC_OK : rc;
 }
 
-static int want_saved_file(struct krc_backup *b, const char *topic, krc_error *error)
+static int want_saved_file(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
     char name[KRC_FILE_NAME_MAX];
     snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
@@ -32,7 +32,7 @@ static int want_saved_file(struct krc_backup *b, const char *topic, krc_error *e
     return KRC_OK;
 }
 
-int krc_backup_download_saved(struct krc_backup *b, krc_error *error)
+int krc_input_download_saved(struct krc_restore_input *b, krc_error *error)
 {
     if (b->archives->count != 1 ||
         !krc_storage_has(b->archives->manifests[0]->storage, KRC_HAS_SERVER))
@@ -44,22 +44,22 @@ int krc_backup_download_saved(struct krc_backup *b, krc_error *error)
                                 download_saved_file, b, error);
 }
 
-const struct krc_buffer *krc_backup_downloaded(const struct krc_backup *b, const char *name)
+const struct krc_buffer *krc_input_downloaded(const struct krc_restore_input *b, const char *name)
 {
     const size_t *at = krc_partition_map_find(&b->downloaded.by_name, name, 0);
     return at != NULL && b->downloaded.list[*at].text.len > 0 ? &b->downloaded.list[*at].text
                                                               : NULL;
 }
 
-int krc_backup_seems_compacted(const struct krc_backup *b, const struct krc_backup_part *part,
-                               krc_error *error)
+int krc_input_seems_compacted(const struct krc_restore_input *b, const struct krc_input_part *part,
+                              krc_error *error)
 {
     const struct krc_topic_settings *then = krc_point_settings(&b->point, part->in_point);
     char name[KRC_FILE_NAME_MAX];
     if (b->keeps_to_point && then != NULL)
         return krc_settings_contain(then, "cleanup.policy", "compact");
     snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
-    const struct krc_buffer *text = krc_backup_downloaded(b, name);
+    const struct krc_buffer *text = krc_input_downloaded(b, name);
     if (text == NULL)
         return 0;
     struct krc_saved_topic saved = {0};

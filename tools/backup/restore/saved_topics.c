@@ -8,17 +8,17 @@
 #include "base/names.h"
 
 /* How many of the other paths may have such files. */
-static size_t directory_count(const struct krc_backup *b)
+static size_t directory_count(const struct krc_restore_input *b)
 {
     return b->places.count > 0 ? b->archives->other_count : 0;
 }
 
 /* 1: one of the paths has it. */
-static int load_named(struct krc_backup *b, const char *name, struct krc_buffer *text,
+static int load_named(struct krc_restore_input *b, const char *name, struct krc_buffer *text,
                       krc_error *error)
 {
     const struct krc_archives *a = b->archives;
-    const struct krc_buffer *downloaded = krc_backup_downloaded(b, name);
+    const struct krc_buffer *downloaded = krc_input_downloaded(b, name);
     int rc = downloaded != NULL;
     if (downloaded != NULL)
         KRC_TRY(krc_buffer_append(text, downloaded->data, downloaded->len, error));
@@ -30,8 +30,8 @@ static int load_named(struct krc_backup *b, const char *name, struct krc_buffer 
     return rc;
 }
 
-int krc_backup_read_saved(struct krc_backup *b, const char *name, struct krc_saved_topic *saved,
-                          krc_error *error)
+int krc_input_read_saved(struct krc_restore_input *b, const char *name,
+                         struct krc_saved_topic *saved, krc_error *error)
 {
     struct krc_buffer text = {0};
     int found = load_named(b, name, &text, error), rc = found;
@@ -42,7 +42,7 @@ int krc_backup_read_saved(struct krc_backup *b, const char *name, struct krc_sav
     return rc < 0 ? rc : found;
 }
 
-static int report_if_marked(struct krc_backup *b, const char *topic, krc_error *error)
+static int report_if_marked(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
     char marker[sizeof KRC_SAVED_MARKER + KRC_TOPIC_NAME_MAX];
     struct krc_buffer text = {0};
@@ -56,12 +56,12 @@ static int report_if_marked(struct krc_backup *b, const char *topic, krc_error *
                                 topic);
 }
 
-static int find_saved(struct krc_backup *b, const struct krc_backup_part *part,
+static int find_saved(struct krc_restore_input *b, const struct krc_input_part *part,
                       struct krc_saved_topic *saved, krc_error *error)
 {
     char name[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX], deleted[KRC_DELETED_NAME_SIZE];
     snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
-    int rc = krc_backup_read_saved(b, name, saved, error);
+    int rc = krc_input_read_saved(b, name, saved, error);
     if (rc == 0 && part->place == NULL && b->keeps_to_point &&
         krc_point_settings(&b->point, part->in_point) != NULL)
         return krc_report(b->findings, KRC_FOUND_TARGET_DIFFERS, KRC_IN_TOPIC(part->topic), error,
@@ -75,7 +75,7 @@ static int find_saved(struct krc_backup *b, const struct krc_backup_part *part,
     *saved = (struct krc_saved_topic){0};
     krc_name_deleted_topic(&part->topic_id, deleted);
     snprintf(name, sizeof name, KRC_SAVED_NAME, deleted);
-    if ((rc = krc_backup_read_saved(b, name, saved, error)) != 0 ||
+    if ((rc = krc_input_read_saved(b, name, saved, error)) != 0 ||
         (b->keeps_to_point && krc_point_settings(&b->point, part->in_point) != NULL))
         return rc;
     return krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_IN_TOPIC(part->topic), error,
@@ -85,9 +85,9 @@ static int find_saved(struct krc_backup *b, const struct krc_backup_part *part,
 }
 
 /* A path inside an archive selects partitions, too. */
-int32_t krc_backup_lacking_partition(const struct krc_backup *b,
-                                     const struct krc_backup_part *parts, size_t count,
-                                     const struct krc_saved_topic *saved)
+int32_t krc_input_lacking_partition(const struct krc_restore_input *b,
+                                    const struct krc_input_part *parts, size_t count,
+                                    const struct krc_saved_topic *saved)
 {
     size_t at = 0;
     for (size_t i = 0; i < b->archives->count; i++)
@@ -101,8 +101,8 @@ int32_t krc_backup_lacking_partition(const struct krc_backup *b,
     return -1;
 }
 
-int krc_backup_load_saved(struct krc_backup *b, const struct krc_backup_part *parts, size_t count,
-                          struct krc_saved_topic *saved, krc_error *error)
+int krc_input_load_saved(struct krc_restore_input *b, const struct krc_input_part *parts,
+                         size_t count, struct krc_saved_topic *saved, krc_error *error)
 {
     size_t first = 0;
     while (first < count && !parts[first].is_selected)
@@ -113,12 +113,12 @@ int krc_backup_load_saved(struct krc_backup *b, const struct krc_backup_part *pa
     const struct krc_point_log *log = b->keeps_to_point ? parts[first].in_point : NULL;
     if (log != NULL && log->partitions > 0 && saved->partitions > 0)
         saved->partitions = log->partitions;
-    if (saved->may_lack_groups && krc_backup_wants_groups(b) &&
+    if (saved->may_lack_groups && krc_input_wants_groups(b) &&
         (log == NULL || log->partitions == 0)) /* else its reason says so */
         KRC_TRY(krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_NOWHERE, error,
                            "the backup may lack groups: it was saved without the rights to "
                            "see all; check the target's with krc offsets groups"));
-    int32_t lacking = krc_backup_lacking_partition(b, parts, count, saved);
+    int32_t lacking = krc_input_lacking_partition(b, parts, count, saved);
     return lacking < 0 ? KRC_OK
                        : krc_report(b->findings, KRC_FOUND_PARTITION_MISSING,
                                     KRC_IN_PARTITION(parts->topic, lacking), error,
@@ -129,7 +129,7 @@ int krc_backup_load_saved(struct krc_backup *b, const struct krc_backup_part *pa
 
 /* ---- Topics of which only the settings are left ----------------------------------------------- */
 
-bool krc_backup_lacks_topic(const struct krc_backup *b, const char *topic)
+bool krc_input_lacks_topic(const struct krc_restore_input *b, const char *topic)
 {
     for (size_t i = 0; i < b->count; i++)
         if (strcmp(b->parts[i].topic, topic) == 0)
@@ -137,10 +137,10 @@ bool krc_backup_lacks_topic(const struct krc_backup *b, const char *topic)
     return b->selects(b->selection, topic, 0);
 }
 
-static int check_saved_name(struct krc_backup *b, const char *name, krc_error *error)
+static int check_saved_name(struct krc_restore_input *b, const char *name, krc_error *error)
 {
     char topic[KRC_TOPIC_NAME_MAX + 1];
-    if (!krc_topic_of_saved_name(name, topic) || !krc_backup_lacks_topic(b, topic))
+    if (!krc_topic_of_saved_name(name, topic) || !krc_input_lacks_topic(b, topic))
         return KRC_OK;
     bool is_younger = b->keeps_to_point && krc_point_knows_what_it_lacks(&b->point) &&
                       krc_point_find_log(&b->point, topic, 0) == NULL;
@@ -150,14 +150,15 @@ static int check_saved_name(struct krc_backup *b, const char *name, krc_error *e
         "topic %s is not restored: the backup has its settings, but none of its partitions", topic);
 }
 
-static int check_listed_names(struct krc_backup *b, const struct krc_listing *l, krc_error *error)
+static int check_listed_names(struct krc_restore_input *b, const struct krc_listing *l,
+                              krc_error *error)
 {
     for (size_t i = 0; i < l->count; i++)
         KRC_TRY(check_saved_name(b, l->entries[i].name, error));
     return KRC_OK;
 }
 
-static int check_names_in(struct krc_backup *b, const char *directory, krc_error *error)
+static int check_names_in(struct krc_restore_input *b, const char *directory, krc_error *error)
 {
     struct krc_listing listing = {KRC_LIST_FILES, .prefix = KRC_SAVED_DIRECTORY "/"};
     struct krc_storage *storage = NULL;
@@ -170,7 +171,7 @@ static int check_names_in(struct krc_backup *b, const char *directory, krc_error
     return rc;
 }
 
-int krc_backup_check_saved_names(struct krc_backup *b, krc_error *error)
+int krc_input_check_saved_names(struct krc_restore_input *b, krc_error *error)
 {
     for (size_t i = 0; i < b->archives->count; i++)
         if (b->archives->manifests[i]->is_whole)

@@ -26,11 +26,11 @@ static const char *const keeping[KEEPING][2] = {{"retention.ms", "-1"},
                                                 {TIME_TYPE, "CreateTime"}};
 
 /* The extremes of its partitions. */
-static struct krc_backup_part extremes_of(const struct krc_restore_topic *t)
+static struct krc_input_part extremes_of(const struct krc_restore_topic *t)
 {
-    struct krc_backup_part all = {.oldest_ms = INT64_MAX, .newest_ms = -1};
+    struct krc_input_part all = {.oldest_ms = INT64_MAX, .newest_ms = -1};
     for (size_t i = 0; i < t->count; i++) {
-        const struct krc_backup_part *part = t->partitions[i].part;
+        const struct krc_input_part *part = t->partitions[i].part;
         all.oldest_ms =
             part->oldest_ms < 0 ? all.oldest_ms : krc_least(all.oldest_ms, part->oldest_ms);
         all.newest_ms = part->newest_ms > all.newest_ms ? part->newest_ms : all.newest_ms;
@@ -243,7 +243,7 @@ static int hold_retention(krc_restore *r, const struct krc_restore_topic *t,
                           const struct krc_topic_settings *s, enum krc_holds holds,
                           struct krc_topic_settings *to)
 {
-    const struct krc_backup_part all = extremes_of(t);
+    const struct krc_input_part all = extremes_of(t);
     const struct {
         const char *name;
         int64_t used, margin;
@@ -266,7 +266,7 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
                      const struct krc_topic_settings *s, enum krc_holds holds,
                      struct krc_topic_settings *to)
 {
-    const struct krc_backup_part all = extremes_of(t);
+    const struct krc_input_part all = extremes_of(t);
     if (holds == KRC_HOLDS_KEEPING || (t->lacks_keys && is_compacting(s))) {
         KRC_TRY(propose_keeping(r, to));
     } else if (holds == KRC_HOLDS_AMPLE && is_compacting(s)) {
@@ -290,7 +290,7 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
 int krc_restore_list_holds(krc_restore *r, struct krc_restore_topic *t, enum krc_holds holds)
 {
     const struct krc_topic_settings *s = &t->settings;
-    const struct krc_backup_part all = extremes_of(t);
+    const struct krc_input_part all = extremes_of(t);
     int64_t lead = all.newest_ms - krc_now_ms();
     int64_t age = holds == KRC_HOLDS_AMPLE ? INT64_MAX - 1 : krc_now_ms() - all.oldest_ms;
     t->changes.count = 0;
@@ -507,7 +507,7 @@ bool krc_restore_contradicts_settings(const struct krc_restore_topic *t, int16_t
         return (int64_t)bytes <= krc_settings_number(s, MESSAGE_MAX);
     if (code == KRC_KAFKA_INVALID_RECORD)
         return t->lacks_keys && s->count > 0 && !is_compacting(s);
-    const struct krc_backup_part all = extremes_of(t);
+    const struct krc_input_part all = extremes_of(t);
     int64_t age = krc_now_ms() - all.oldest_ms, lead = all.newest_ms - krc_now_ms();
     return code == KRC_KAFKA_INVALID_TIMESTAMP && s->count > 0 && !exceeds(age, s, BEFORE_MAX) &&
            !exceeds(lead, s, AFTER_MAX) && !exceeds(krc_greatest(age, lead), s, DIFFERENCE_MAX);
@@ -550,7 +550,7 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
 int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t)
 {
     const struct krc_topic_settings *s = &t->settings;
-    const struct krc_backup_part all = extremes_of(t);
+    const struct krc_input_part all = extremes_of(t);
     int64_t age = krc_now_ms() - all.oldest_ms, lead = all.newest_ms - krc_now_ms();
     const struct {
         const char *name;

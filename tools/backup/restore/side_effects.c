@@ -95,7 +95,7 @@ static void note_drill(krc_restore *r)
 /* The point's offsets in partitions that are not restored, and whose originals the target has. */
 static int list_unselected_offsets(krc_restore *r, krc_committed_list *list)
 {
-    const struct krc_backup *b = &r->backup;
+    const struct krc_restore_input *b = &r->backup;
     const struct krc_committed *row;
     for (size_t i = 0, unselected = 0; (row = krc_committed_at(b->point.offsets, i)) != NULL; i++) {
         const struct krc_point_log *log = krc_point_find_log(&b->point, row->topic, row->partition);
@@ -150,7 +150,7 @@ int krc_restore_report_side_effects(krc_restore *r)
     note_markers(r);
     if (r->backup.keeps_to_point)
         note_deleted_records(r);
-    if (!krc_backup_wants_groups(&r->backup))
+    if (!krc_input_wants_groups(&r->backup))
         return KRC_OK;
     if (krc_option_text(r->options, KRC_OPTION_TOPIC_PREFIX) != NULL)
         note_drill(r);

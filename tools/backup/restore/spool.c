@@ -40,7 +40,7 @@ static int fail_file(const char *verb, krc_error *error)
                           krc_scratch_directory());
 }
 
-int krc_spool_open(struct krc_backup *b, krc_error *error)
+int krc_line_spool_open(struct krc_restore_input *b, krc_error *error)
 {
     struct krc_line_spool *s = b->spool = calloc(1, sizeof *s);
     if (s == NULL)
@@ -49,7 +49,7 @@ int krc_spool_open(struct krc_backup *b, krc_error *error)
     return s->fd < 0 ? fail_file("create", error) : KRC_OK;
 }
 
-void krc_spool_close(struct krc_backup *b)
+void krc_line_spool_close(struct krc_restore_input *b)
 {
     struct krc_line_spool *s = b->spool;
     for (size_t i = 0; i < b->count; i++) {
@@ -67,7 +67,7 @@ void krc_spool_close(struct krc_backup *b)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-static int write_batch(struct krc_backup *b, struct krc_spooled *p, krc_error *error)
+static int write_batch(struct krc_restore_input *b, struct krc_spooled *p, krc_error *error)
 {
     struct krc_line_spool *s = b->spool;
     struct krc_bytes batch;
@@ -87,7 +87,7 @@ static int write_batch(struct krc_backup *b, struct krc_spooled *p, krc_error *e
     return KRC_OK;
 }
 
-int krc_spool_flush(struct krc_backup *b, krc_error *error)
+int krc_line_spool_flush(struct krc_restore_input *b, krc_error *error)
 {
     for (size_t i = 0; i < b->count; i++) {
         struct krc_spooled *p = b->parts[i].spooled;
@@ -103,7 +103,7 @@ int krc_spool_flush(struct krc_backup *b, krc_error *error)
 
 /* As in a log, a time stands for the first record that has reached it.  In Kafka 0.7, which has no
  * timestamps, the records of a compressed set share an offset. */
-static int follow_range(const struct krc_backup_range *range, struct krc_spooled *p,
+static int follow_range(const struct krc_input_range *range, struct krc_spooled *p,
                         const struct krc_record *r, krc_error *error)
 {
     if (r->offset < 0 && (range->from >= 0 || range->until >= 0))
@@ -126,7 +126,7 @@ static int follow_range(const struct krc_backup_range *range, struct krc_spooled
     return KRC_OK;
 }
 
-static int append(struct krc_backup *b, struct krc_spooled *p, struct krc_record record,
+static int append(struct krc_restore_input *b, struct krc_spooled *p, struct krc_record record,
                   krc_error *error)
 {
     struct krc_line_spool *s = b->spool;
@@ -136,14 +136,14 @@ static int append(struct krc_backup *b, struct krc_spooled *p, struct krc_record
         KRC_TRY(write_batch(b, p, error));
     KRC_TRY(krc_builder_add(&p->builder, &record, error));
     s->buffered += p->builder.plain.capacity - before;
-    return s->buffered > BUFFERED_MAX ? krc_spool_flush(b, error) : KRC_OK;
+    return s->buffered > BUFFERED_MAX ? krc_line_spool_flush(b, error) : KRC_OK;
 }
 
-int krc_spool_add(struct krc_backup *b, const char *topic, int32_t partition,
-                  const struct krc_record *record, krc_error *error)
+int krc_line_spool_add(struct krc_restore_input *b, const char *topic, int32_t partition,
+                       const struct krc_record *record, krc_error *error)
 {
-    struct krc_backup_part *part;
-    KRC_TRY(krc_backup_part(b, topic, partition, &part, error));
+    struct krc_input_part *part;
+    KRC_TRY(krc_input_part(b, topic, partition, &part, error));
     struct krc_spooled *p = part->spooled;
     if (!part->is_selected)
         return KRC_OK;
@@ -160,7 +160,7 @@ int krc_spool_add(struct krc_backup *b, const char *topic, int32_t partition,
     return p->phase == IN_RANGE;
 }
 
-int64_t krc_spool_left_out(const struct krc_backup_part *part)
+int64_t krc_line_spool_left_out(const struct krc_input_part *part)
 {
     return part->spooled->left_out;
 }
@@ -254,8 +254,8 @@ static void close_spool_source(struct krc_source *source)
 }
 
 /* Its positions have no epochs, are never out of range, and are not committed. */
-int krc_spool_source_new(struct krc_source **source, const struct krc_backup *b,
-                         const struct krc_backup_part *part, krc_error *error)
+int krc_line_spool_source_new(struct krc_source **source, const struct krc_restore_input *b,
+                              const struct krc_input_part *part, krc_error *error)
 {
     static const struct krc_source_ops table = {.notice = krc_no_notice,
                                                 .where = start_of_spool,

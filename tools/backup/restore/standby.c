@@ -40,7 +40,7 @@ static int are_all_completed(krc_restore *r, const struct krc_saved_point *earli
     bool has_any = false, has_all = true;
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         for (size_t i = 0; i < t->count; i++) {
-            const struct krc_backup_part *p = t->partitions[i].part;
+            const struct krc_input_part *p = t->partitions[i].part;
             int64_t point = 0;
             KRC_TRY(krc_restore_load_numbers(r, completion_key(t, i).text, &point, 1));
             *newest = krc_greatest(*newest, point);

@@ -21,8 +21,8 @@
 /* ---- Ranges ---------------------------------------------------------------------------------- */
 
 /* A start outside the log is its nearest end, as one offset serves all partitions. */
-static int find_start(struct krc_source *source, const struct krc_backup_range *range,
-                      int64_t *from, krc_error *error)
+static int find_start(struct krc_source *source, const struct krc_input_range *range, int64_t *from,
+                      krc_error *error)
 {
     int64_t start = 0, end = 0;
     if (range->from_ms >= 0)
@@ -32,21 +32,22 @@ static int find_start(struct krc_source *source, const struct krc_backup_range *
     return KRC_OK;
 }
 
-static int apply_start(struct krc_backup *b, struct krc_backup_part *part,
-                       const struct krc_backup_range *range, krc_error *error)
+static int apply_start(struct krc_restore_input *b, struct krc_input_part *part,
+                       const struct krc_input_range *range, krc_error *error)
 {
     struct krc_source *source;
-    KRC_TRY(krc_backup_source(b, part, &source, error));
+    KRC_TRY(krc_input_source(b, part, &source, error));
     int rc = find_start(source, range, &part->from, error);
     source->ops->close(source);
     return rc;
 }
 
 /* A standby may be further on already. */
-static int start_at_log_start(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+static int start_at_log_start(struct krc_restore_input *b, struct krc_input_part *part,
+                              krc_error *error)
 {
-    const struct krc_backup_range range = {krc_least(part->in_point->start, part->until),
-                                           .from_ms = -1};
+    const struct krc_input_range range = {krc_least(part->in_point->start, part->until),
+                                          .from_ms = -1};
     if (range.from < 0)
         return krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_IN_TOPIC(part->topic), error,
                           "topic %s gets all saved records despite %s: point %lld does not have "
@@ -61,9 +62,9 @@ static int start_at_log_start(struct krc_backup *b, struct krc_backup_part *part
 }
 
 /* The spool has only what is in range. */
-static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+static int apply_range(struct krc_restore_input *b, struct krc_input_part *part, krc_error *error)
 {
-    const struct krc_backup_range *range = &b->range;
+    const struct krc_input_range *range = &b->range;
     if (part->place == NULL)
         return KRC_OK;
     if (range->until >= 0 || range->until_ms >= 0)
@@ -85,7 +86,7 @@ static int apply_range(struct krc_backup *b, struct krc_backup_part *part, krc_e
 
 /* ---- The survey ------------------------------------------------------------------------------ */
 
-static void count_time(struct krc_backup_part *part, int64_t ms)
+static void count_time(struct krc_input_part *part, int64_t ms)
 {
     if (ms >= 0 && (part->oldest_ms < 0 || ms < part->oldest_ms))
         part->oldest_ms = ms;
@@ -94,7 +95,7 @@ static void count_time(struct krc_backup_part *part, int64_t ms)
 }
 
 /* Of the timestamps, only the first and the highest of each batch are seen. */
-static void count_item(struct krc_backup_part *part, struct krc_item *item)
+static void count_item(struct krc_input_part *part, struct krc_item *item)
 {
     const struct krc_batch_header *header = &item->batch.header;
     struct krc_record first;
@@ -114,30 +115,30 @@ static void count_item(struct krc_backup_part *part, struct krc_item *item)
     part->bytes += header->size;
 }
 
-static int note_epoch(struct krc_backup_part *part, const struct krc_item *item, krc_error *error)
+static int note_epoch(struct krc_input_part *part, const struct krc_item *item, krc_error *error)
 {
     if (!part->was_truncated ||
         (part->epoch_count > 0 && part->epochs[part->epoch_count - 1].epoch >= item->epoch))
         return KRC_OK;
     KRC_TRY(KRC_GROW(part->epochs, part->epoch_count, error));
-    part->epochs[part->epoch_count++] = (struct krc_backup_epoch){item->epoch, item->from};
+    part->epochs[part->epoch_count++] = (struct krc_input_epoch){item->epoch, item->from};
     return KRC_OK;
 }
 
 /* Before count_item, which takes a record. */
-static int look_at_keys(struct krc_backup_part *part, struct krc_backup_cursor *c, krc_error *error)
+static int look_at_keys(struct krc_input_part *part, struct krc_input_cursor *c, krc_error *error)
 {
     struct krc_record record;
     if (part->keys != KRC_KEYS_PRESENT)
         return KRC_OK;
-    KRC_TRY(krc_backup_unpack(c, error));
+    KRC_TRY(krc_input_unpack(c, error));
     for (struct krc_item rest = c->item; krc_item_next_record(&rest, &record);)
         if (record.key.data == NULL)
             part->keys = KRC_KEYS_LACKING;
     return KRC_OK;
 }
 
-static bool checkpoint_has_later_transactions(const struct krc_backup_part *part)
+static bool checkpoint_has_later_transactions(const struct krc_input_part *part)
 {
     const struct krc_point_log *log = part->in_point;
     int64_t in_point_until = log != NULL ? log->until : 0;
@@ -147,14 +148,14 @@ static bool checkpoint_has_later_transactions(const struct krc_backup_part *part
 }
 
 /* Narrows the range to the records that are there now, so that the backup may grow meanwhile. */
-static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error *error)
+static int survey(struct krc_restore_input *b, struct krc_input_part *part, krc_error *error)
 {
-    struct krc_backup_cursor c;
+    struct krc_input_cursor c;
     int64_t from = part->checkpoint.log.until, until = from;
     part->has_later_transactions = !b->keeps_to_point && checkpoint_has_later_transactions(part);
-    int rc = krc_backup_seek(&c, b, part, part->from, error);
-    while (rc >= 0 && (rc = krc_backup_step(&c, error)) == 1) {
-        if ((rc = krc_backup_follow_transactions(b, part, &c.item, error)) < 0 ||
+    int rc = krc_input_seek(&c, b, part, part->from, error);
+    while (rc >= 0 && (rc = krc_input_step(&c, error)) == 1) {
+        if ((rc = krc_input_follow_transactions(b, part, &c.item, error)) < 0 ||
             c.item.type == KRC_ITEM_PASSED)
             continue;
         if ((rc = look_at_keys(part, &c, error)) < 0)
@@ -163,7 +164,7 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         until = c.item.to;
         count_item(part, &c.item);
         part->has_later_transactions |=
-            c.item.batch.header.transactional && !krc_backup_is_in_point(&c);
+            c.item.batch.header.transactional && !krc_input_is_in_point(&c);
         rc = note_epoch(part, &c.item, error);
     }
     part->purged_until = c.purged_until;
@@ -171,30 +172,30 @@ static int survey(struct krc_backup *b, struct krc_backup_part *part, krc_error 
         c.has_met_loss && krc_findings_first(b->findings, KRC_SEVERITY_INCOMPLETE) != NULL;
     part->read_until = c.tracker.source != NULL ? c.tracker.offsets.position : part->until;
     if (rc >= 0)
-        rc = krc_backup_report_left_out(&c, error);
-    krc_backup_end(&c);
+        rc = krc_input_report_left_out(&c, error);
+    krc_input_end(&c);
     part->from = from;
     part->until = until;
     return rc;
 }
 
 /* A compacted topic takes no record without a key.  To look for those later costs a download. */
-static int survey_topic(struct krc_backup *b, struct krc_backup_part *parts, size_t count,
+static int survey_topic(struct krc_restore_input *b, struct krc_input_part *parts, size_t count,
                         krc_error *error)
 {
     int is_compacted = -1;
-    for (struct krc_backup_part *part = parts; part < parts + count; part++) {
+    for (struct krc_input_part *part = parts; part < parts + count; part++) {
         if (!part->is_selected)
             continue;
         if (is_compacted < 0)
-            KRC_TRY(is_compacted = krc_backup_seems_compacted(b, part, error));
+            KRC_TRY(is_compacted = krc_input_seems_compacted(b, part, error));
         part->keys = is_compacted ? KRC_KEYS_PRESENT : KRC_KEYS_UNSEEN;
         KRC_TRY(survey(b, part, error));
     }
     return KRC_OK;
 }
 
-int krc_backup_survey(struct krc_backup *b, krc_error *error)
+int krc_input_survey(struct krc_restore_input *b, krc_error *error)
 {
     for (size_t i = 0; i < b->count; i++)
         KRC_TRY(apply_range(b, &b->parts[i], error));
@@ -203,7 +204,7 @@ int krc_backup_survey(struct krc_backup *b, krc_error *error)
             KRC_TRY(
                 krc_place_expect(b->parts[i].place, b->parts[i].from, b->parts[i].until, error));
     for (size_t first = 0, count; first < b->count; first += count) {
-        count = krc_backup_parts_of_topic(b, first);
+        count = krc_input_parts_of_topic(b, first);
         KRC_TRY(survey_topic(b, &b->parts[first], count, error));
     }
     b->is_surveyed = true;
@@ -212,7 +213,7 @@ int krc_backup_survey(struct krc_backup *b, krc_error *error)
 
 /* ---- Opening --------------------------------------------------------------------------------- */
 
-static int check_archive(const struct krc_backup *b, const struct krc_manifest *m,
+static int check_archive(const struct krc_restore_input *b, const struct krc_manifest *m,
                          enum krc_option named_by, krc_error *error)
 {
     KRC_TRY(krc_manifest_check_readable(m, true, error));
@@ -225,7 +226,7 @@ static int check_archive(const struct krc_backup *b, const struct krc_manifest *
     return KRC_OK;
 }
 
-static int require_history(const struct krc_backup *b, krc_error *error)
+static int require_history(const struct krc_restore_input *b, krc_error *error)
 {
     int64_t wanted = krc_option_number(b->options, KRC_OPTION_HISTORY);
     bool is_found = wanted == 0;
@@ -239,9 +240,9 @@ static int require_history(const struct krc_backup *b, krc_error *error)
 }
 
 /* The record that ends a range by time may lie before the offset at which it starts. */
-static struct krc_manifest_scope scope_of(const struct krc_backup *b)
+static struct krc_manifest_scope scope_of(const struct krc_restore_input *b)
 {
-    const struct krc_backup_range *r = &b->range;
+    const struct krc_input_range *r = &b->range;
     return (struct krc_manifest_scope){
         {r->until_ms < 0 ? r->from : 0, r->until >= 0 ? r->until : INT64_MAX},
         r->from_ms,
@@ -251,7 +252,7 @@ static struct krc_manifest_scope scope_of(const struct krc_backup *b)
         .omits_topics = krc_options_selection(b->options) != NULL};
 }
 
-static int load_manifests(struct krc_backup *b, enum krc_option named_by, krc_error *error)
+static int load_manifests(struct krc_restore_input *b, enum krc_option named_by, krc_error *error)
 {
     size_t count;
     const char *const *paths = krc_option_values(b->options, named_by, &count);
@@ -264,7 +265,7 @@ static int load_manifests(struct krc_backup *b, enum krc_option named_by, krc_er
     return krc_archives_adopt_partitions(b->archives, error);
 }
 
-static bool needs_later_manifest(const struct krc_backup *b)
+static bool needs_later_manifest(const struct krc_restore_input *b)
 {
     if (!b->keeps_to_point || b->archives->count != 1)
         return false;
@@ -273,7 +274,7 @@ static bool needs_later_manifest(const struct krc_backup *b)
     return krc_point_is_ahead(&b->point, &evidence);
 }
 
-int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *error)
+int krc_input_open(struct krc_restore_input *b, enum krc_option named_by, krc_error *error)
 {
     b->unit = "offset";
     if ((b->codecs = krc_codecs_new()) == NULL ||
@@ -282,33 +283,33 @@ int krc_backup_open(struct krc_backup *b, enum krc_option named_by, krc_error *e
     /* a loss without a place is reported once, not for each gap */
     KRC_TRY(krc_config_set(b->archive_config, "log.gaps", "compacted", error));
     KRC_TRY(load_manifests(b, named_by, error));
-    KRC_TRY(krc_backup_choose_point(b, error));
+    KRC_TRY(krc_input_choose_point(b, error));
     if (needs_later_manifest(b))
         KRC_TRY(load_manifests(b, named_by, error));
-    return krc_backup_find_gone_topics(b, error);
+    return krc_input_find_gone_topics(b, error);
 }
 
-int krc_backup_list_parts(struct krc_backup *b, enum krc_option named_by, krc_error *error)
+int krc_input_list_parts(struct krc_restore_input *b, enum krc_option named_by, krc_error *error)
 {
-    KRC_TRY(krc_backup_add_archived(b, error));
+    KRC_TRY(krc_input_add_archived(b, error));
     if (b->archives->other_count > 0)
-        KRC_TRY(named_by == KRC_OPTION_JSONL ? krc_backup_add_lines(b, error)
-                                             : krc_backup_add_directories(b, error));
-    krc_backup_sort(b);
+        KRC_TRY(named_by == KRC_OPTION_JSONL ? krc_input_add_lines(b, error)
+                                             : krc_input_add_directories(b, error));
+    krc_input_sort(b);
     KRC_TRY(require_history(b, error));
-    KRC_TRY(krc_backup_apply_point(b, error));
-    KRC_TRY(krc_backup_check_saved_names(b, error));
-    return krc_backup_download_saved(b, error);
+    KRC_TRY(krc_input_apply_point(b, error));
+    KRC_TRY(krc_input_check_saved_names(b, error));
+    return krc_input_download_saved(b, error);
 }
 
-void krc_backup_close(struct krc_backup *b)
+void krc_input_close(struct krc_restore_input *b)
 {
     for (size_t i = 0; i < KRC_PARKED_MAX; i++)
         if (b->parked[i].part != NULL)
             b->parked[i].source->ops->close(b->parked[i].source);
     if (b->spool != NULL)
-        krc_spool_close(b);
-    krc_backup_free_parts(b);
+        krc_line_spool_close(b);
+    krc_input_free_parts(b);
     krc_saved_point_free(&b->point);
     free(b->gone.list);
     krc_places_close(&b->places);

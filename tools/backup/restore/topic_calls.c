@@ -43,11 +43,11 @@ struct topic_call {
     } body;
 };
 
-static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
-                                       struct krc_bytes message)
+static enum krc_response_action conclude(struct topic_call *call, int16_t code,
+                                         struct krc_bytes message)
 {
     if (code != 0 && krc_kafka_error_retriable(code))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     call->asked->error_code = code;
     if (message.len == 0)
         message = krc_bytes_of(krc_kafka_error_text(code));
@@ -63,26 +63,26 @@ static enum krc_answer_action conclude(struct topic_call *call, int16_t code,
                      : KRC_E_REFUSED,
                  "%s (%.*s)", krc_kafka_error_name(code), (int)message.len,
                  (const char *)message.data);
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
-static enum krc_answer_action lack_result(const struct krc_request *request)
+static enum krc_response_action lack_result(const struct krc_request *request)
 {
     struct topic_call *call = request->arg;
     krc_fail(&call->asked->refusal, KRC_E_CORRUPT, "the response to %s lacks the topic",
              request->api->name);
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
-static enum krc_answer_action take_facts(struct krc_request *request,
-                                         const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_facts(struct krc_request *request,
+                                           const struct krc_response *answer, int16_t *code)
 {
     struct topic_call *call = request->arg;
     struct krc_metadata_response *r = answer->response;
     struct krc_topic_facts *facts = call->asked->facts;
     struct krc_metadata_topic topic;
     if ((*code = r->error_code) != 0 || !krc_wire_next(&r->rows, &topic, call->scratch))
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     *code = topic.error_code;
     bool tells_rights = answer->version >= 8 && topic.authorized_operations > 0;
     *facts = (struct krc_topic_facts){topic.partition_count, topic.id,
@@ -91,12 +91,12 @@ static enum krc_answer_action take_facts(struct krc_request *request,
     if (*code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED)
         facts->rights = 0;
     return facts->rights == 0 || *code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION
-               ? KRC_ANSWER_FINAL
+               ? KRC_RESPONSE_FINAL
                : conclude(call, *code, (struct krc_bytes){0});
 }
 
-static enum krc_answer_action take_settings(struct krc_request *request,
-                                            const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_settings(struct krc_request *request,
+                                              const struct krc_response *answer, int16_t *code)
 {
     const struct topic_call *call = request->arg;
     const struct krc_describe_configs_response *r = answer->response;
@@ -109,11 +109,11 @@ static enum krc_answer_action take_settings(struct krc_request *request,
 }
 
 /* A broker may not know a new topic yet, so only the metadata shows that one was deleted. */
-static enum krc_answer_action take_listed_settings(struct krc_request *request,
-                                                   const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action
+take_listed_settings(struct krc_request *request, const struct krc_response *answer, int16_t *code)
 {
     const struct topic_call *call = request->arg;
-    enum krc_answer_action action = take_settings(request, answer, code);
+    enum krc_response_action action = take_settings(request, answer, code);
     if (*code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
         return action;
     const struct krc_topic *topic =
@@ -123,11 +123,11 @@ static enum krc_answer_action take_listed_settings(struct krc_request *request,
         return action;
     }
     krc_fail(&call->asked->refusal, KRC_E_NOT_FOUND, "it was deleted meanwhile");
-    return KRC_ANSWER_FINAL;
+    return KRC_RESPONSE_FINAL;
 }
 
-static enum krc_answer_action take_altered(struct krc_request *request,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_altered(struct krc_request *request,
+                                             const struct krc_response *answer, int16_t *code)
 {
     const struct krc_incremental_alter_configs_response *r = answer->response;
     if (r->result_count != 1)
@@ -151,8 +151,8 @@ static int take_preview(const struct topic_call *call, const struct krc_created_
 
 /* With KRaft any broker forwards the request; with ZooKeeper only the controller takes it.
  * KRaft charges a validation to the quota, too, but only after it has passed all checks. */
-static enum krc_answer_action take_created(struct krc_request *request,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_created(struct krc_request *request,
+                                             const struct krc_response *answer, int16_t *code)
 {
     struct topic_call *call = request->arg;
     const struct krc_create_topics_response *r = answer->response;
@@ -166,7 +166,7 @@ static enum krc_answer_action take_created(struct krc_request *request,
         *code = 0;
     note_quota(call->quota, r->throttle_time_ms, *code == 0);
     return *code == KRC_KAFKA_TOPIC_ALREADY_EXISTS
-               ? KRC_ANSWER_FINAL
+               ? KRC_RESPONSE_FINAL
                : conclude(call, *code, r->topics->error_message);
 }
 

@@ -152,7 +152,7 @@ static int check_rights(krc_restore *r, struct krc_restore_topic *t)
                            "not authorized for topic %s: grant Write on it", t->to_name));
     if ((t->facts.rights & KRC_MAY_READ) == 0)
         KRC_TRY(krc_report(&r->findings,
-                           t->saved.offsets != NULL && krc_backup_wants_groups(&r->backup)
+                           t->saved.offsets != NULL && krc_input_wants_groups(&r->backup)
                                ? KRC_FOUND_GROUPS_MISSING
                                : KRC_FOUND_TARGET_DIFFERS,
                            KRC_IN_TOPIC(t->name), r->error,
@@ -192,18 +192,18 @@ static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
          t->count >= (size_t)t->facts.partitions))
         return KRC_OK;
     for (size_t i = 0; i < t->count && !t->lacks_keys; i++) {
-        const struct krc_backup_part *part = t->partitions[i].part;
-        struct krc_backup_cursor c;
+        const struct krc_input_part *part = t->partitions[i].part;
+        struct krc_input_cursor c;
         struct krc_record record;
         t->lacks_keys = part->keys == KRC_KEYS_LACKING;
         if (part->keys != KRC_KEYS_UNSEEN)
             continue;
-        int rc = krc_backup_seek(&c, &r->backup, part, part->from, r->error);
-        while (rc >= 0 && (rc = krc_backup_next(&c, r->error)) == 1 &&
-               (rc = krc_backup_unpack(&c, r->error)) >= 0)
+        int rc = krc_input_seek(&c, &r->backup, part, part->from, r->error);
+        while (rc >= 0 && (rc = krc_input_next(&c, r->error)) == 1 &&
+               (rc = krc_input_unpack(&c, r->error)) >= 0)
             while (krc_item_next_record(&c.item, &record))
                 t->lacks_keys |= record.key.data == NULL;
-        krc_backup_end(&c);
+        krc_input_end(&c);
         KRC_TRY(rc);
     }
     return KRC_OK;

@@ -13,18 +13,18 @@ enum {
 
 struct krc_commit_marker {
     int64_t producer, time_ms, offset;
-    const struct krc_backup_part *part;
+    const struct krc_input_part *part;
     int16_t epoch; /* of its records */
     bool has_own_epoch, is_restored;
 };
 
-static size_t markers_per_part(const struct krc_backup *b)
+static size_t markers_per_part(const struct krc_restore_input *b)
 {
     return 16 + MARKERS_MAX / b->count;
 }
 
 /* `open` has the epoch of each producer with committed records that no marker has followed yet. */
-static int follow_item(struct krc_backup_part *part, struct krc_index *open,
+static int follow_item(struct krc_input_part *part, struct krc_index *open,
                        const struct krc_item *item, krc_error *error)
 {
     const struct krc_batch_header *h = &item->batch.header;
@@ -47,11 +47,11 @@ static int follow_item(struct krc_backup_part *part, struct krc_index *open,
     return KRC_OK;
 }
 
-int krc_backup_follow_transactions(const struct krc_backup *b, struct krc_backup_part *part,
-                                   const struct krc_item *item, krc_error *error)
+int krc_input_follow_transactions(const struct krc_restore_input *b, struct krc_input_part *part,
+                                  const struct krc_item *item, krc_error *error)
 {
     size_t half = markers_per_part(b) / 2;
-    if (!krc_backup_range_has_end(&b->range))
+    if (!krc_input_range_has_end(&b->range))
         return KRC_OK;
     if (part->marker_count == 2 * half) {
         memcpy(part->markers, part->markers + half, half * sizeof *part->markers);
@@ -63,7 +63,7 @@ int krc_backup_follow_transactions(const struct krc_backup *b, struct krc_backup
 /* ---- Beyond the end -------------------------------------------------------------------------- */
 
 struct beyond {
-    struct krc_backup_part *part;
+    struct krc_input_part *part;
     struct krc_index open; /* transactions that begin there */
     int64_t until_ms;
     size_t markers_max;
@@ -74,21 +74,21 @@ struct beyond {
 typedef int beyond_fn(struct beyond *beyond, const struct krc_item *item, krc_error *error);
 
 /* The restore does not need these records, so a fault in them only ends the search. */
-static int read_beyond(const struct krc_backup *b, struct beyond *beyond, beyond_fn *take,
+static int read_beyond(const struct krc_restore_input *b, struct beyond *beyond, beyond_fn *take,
                        krc_error *error)
 {
     struct krc_findings ignored = {0};
-    struct krc_backup backup = *b;
-    struct krc_backup_part rest = *beyond->part;
-    struct krc_backup_cursor c;
+    struct krc_restore_input backup = *b;
+    struct krc_input_part rest = *beyond->part;
+    struct krc_input_cursor c;
     backup.findings = &ignored;
     backup.is_surveyed = false;
     rest.until = KRC_NO_END;
-    int rc = krc_backup_seek(&c, &backup, &rest, rest.read_until, error);
-    while (rc >= 0 && (rc = krc_backup_step(&c, error)) == 1)
+    int rc = krc_input_seek(&c, &backup, &rest, rest.read_until, error);
+    while (rc >= 0 && (rc = krc_input_step(&c, error)) == 1)
         if (c.item.batch.bytes != NULL && (rc = take(beyond, &c.item, error)) == 1)
             break;
-    krc_backup_end(&c);
+    krc_input_end(&c);
     krc_index_free(&beyond->open);
     krc_findings_clear(&ignored);
     return rc == KRC_E_INTERRUPTED || rc == KRC_E_NOMEM ? rc : KRC_OK;
@@ -162,14 +162,14 @@ static bool is_torn_after(const struct marker_list *all, size_t i)
            (ms_apart(a, b) <= AT_ONCE_MS && !has_rival(all, i, i + 1) && !has_rival(all, i + 1, i));
 }
 
-static int collect_markers(struct krc_backup *b, struct marker_list *all, krc_error *error)
+static int collect_markers(struct krc_restore_input *b, struct marker_list *all, krc_error *error)
 {
     enum { SKEW_MS = 1000 };
     int64_t newest_ms = 0;
     for (size_t i = 0; i < b->count; i++)
         for (size_t m = 0; m < b->parts[i].marker_count; m++)
             newest_ms = krc_greatest(newest_ms, b->parts[i].markers[m].time_ms);
-    for (struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+    for (struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         struct beyond beyond = {part,
                                 .until_ms = krc_least(newest_ms, INT64_MAX - SKEW_MS) + SKEW_MS,
                                 .markers_max = part->marker_count + markers_per_part(b)};
@@ -186,7 +186,8 @@ static int collect_markers(struct krc_backup *b, struct marker_list *all, krc_er
     return KRC_OK;
 }
 
-static int report_pair(struct krc_backup *b, const struct krc_commit_marker *pair, krc_error *error)
+static int report_pair(struct krc_restore_input *b, const struct krc_commit_marker *pair,
+                       krc_error *error)
 {
     const struct krc_commit_marker *in = &pair[!pair->is_restored], *out = &pair[pair->is_restored];
     KRC_TRY(krc_report(b->findings, KRC_FOUND_NOT_CONSISTENT,
@@ -200,7 +201,7 @@ static int report_pair(struct krc_backup *b, const struct krc_commit_marker *pai
     return 1;
 }
 
-static int report_between_partitions(struct krc_backup *b, krc_error *error)
+static int report_between_partitions(struct krc_restore_input *b, krc_error *error)
 {
     struct marker_list all = {0};
     int rc = collect_markers(b, &all, error);
@@ -211,10 +212,10 @@ static int report_between_partitions(struct krc_backup *b, krc_error *error)
     return rc;
 }
 
-int krc_backup_report_torn(struct krc_backup *b, krc_error *error)
+int krc_input_report_torn(struct krc_restore_input *b, krc_error *error)
 {
     size_t selected = 0;
-    for (struct krc_backup_part *part = b->parts; part < b->parts + b->count; part++) {
+    for (struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         struct beyond beyond = {.part = part};
         selected += part->is_selected;
         if (part->open_transactions.count > 0)

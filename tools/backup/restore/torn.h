@@ -11,10 +11,11 @@
 #include "backup/restore/cursor.h"
 
 /* Tracks a part's transactions.  Call it for each item of the part's range. */
-int krc_backup_follow_transactions(const struct krc_backup *backup, struct krc_backup_part *part,
-                                   const struct krc_item *item, krc_error *error) KRC_MUST_USE;
+int krc_input_follow_transactions(const struct krc_restore_input *backup,
+                                  struct krc_input_part *part, const struct krc_item *item,
+                                  krc_error *error) KRC_MUST_USE;
 
 /* Reports a partly restored transaction, and then returns 1.  Call it after the survey. */
-int krc_backup_report_torn(struct krc_backup *backup, krc_error *error) KRC_MUST_USE;
+int krc_input_report_torn(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 #endif

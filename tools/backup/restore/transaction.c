@@ -15,15 +15,15 @@ static int16_t error_of_partitions(const struct krc_add_partitions_to_txn_respon
     return code;
 }
 
-static enum krc_answer_action take_added(struct krc_request *call, const struct krc_answer *answer,
-                                         int16_t *code)
+static enum krc_response_action take_added(struct krc_request *call,
+                                           const struct krc_response *answer, int16_t *code)
 {
     *code = error_of_partitions(answer->response);
     return krc_request_action(call, *code);
 }
 
-static enum krc_answer_action take_probed(struct krc_request *call, const struct krc_answer *answer,
-                                          int16_t *code)
+static enum krc_response_action take_probed(struct krc_request *call,
+                                            const struct krc_response *answer, int16_t *code)
 {
     if (error_of_partitions(answer->response) == KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
         *code = KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
@@ -36,8 +36,8 @@ static int32_t tagged_timeout_ms(const struct krc_restore_txn *txn)
     return (txn->timeout_ms - txn->tag) / 1000 * 1000 + txn->tag;
 }
 
-static enum krc_answer_action take_txn_tag(struct krc_request *call,
-                                           const struct krc_answer *answer, int16_t *code)
+static enum krc_response_action take_txn_tag(struct krc_request *call,
+                                             const struct krc_response *answer, int16_t *code)
 {
     const struct krc_describe_transactions_response *r = answer->response;
     struct krc_restore_txn *txn = call->arg;
@@ -46,8 +46,8 @@ static enum krc_answer_action take_txn_tag(struct krc_request *call,
     return krc_request_action(call, *code == KRC_KAFKA_TRANSACTIONAL_ID_NOT_FOUND ? 0 : *code);
 }
 
-static enum krc_answer_action take_epoch(struct krc_request *call, const struct krc_answer *answer,
-                                         int16_t *code)
+static enum krc_response_action take_epoch(struct krc_request *call,
+                                           const struct krc_response *answer, int16_t *code)
 {
     const struct krc_init_producer_id_response *response = answer->response;
     struct krc_restore_txn *txn = call->arg;
@@ -56,13 +56,13 @@ static enum krc_answer_action take_epoch(struct krc_request *call, const struct 
     *code = response->error_code;
     if (*code == KRC_KAFKA_INVALID_TRANSACTION_TIMEOUT && (txn->timeout_ms /= 2) > 1000) {
         txn->body.fence.transaction_timeout_ms = tagged_timeout_ms(txn);
-        return KRC_ANSWER_RETRY;
+        return KRC_RESPONSE_RETRY;
     }
     return krc_request_action(call, *code);
 }
 
-static enum krc_answer_action take_ended(struct krc_request *call, const struct krc_answer *answer,
-                                         int16_t *code)
+static enum krc_response_action take_ended(struct krc_request *call,
+                                           const struct krc_response *answer, int16_t *code)
 {
     *code = ((const struct krc_end_txn_response *)answer->response)->error_code;
     return krc_request_action(call, *code);
@@ -83,7 +83,7 @@ int krc_restore_txn_check(const struct krc_restore_txn *txn, int16_t code, krc_e
 }
 
 static void start_txn_call(struct krc_restore_txn *txn, const struct krc_api *api,
-                           krc_answer_taker *taker)
+                           krc_response_handler *taker)
 {
     struct krc_cluster *cluster = &txn->client->cluster;
     bool needs_coordinator = txn->id != NULL && taker != take_probed;

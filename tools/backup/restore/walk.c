@@ -9,7 +9,7 @@ int krc_restore_walk_begin(krc_restore *r, struct krc_restore_partition *p,
                            struct krc_restore_walk *w)
 {
     *w = (struct krc_restore_walk){.partition = p, .at = p->done, .last_item = p->last_item};
-    return krc_backup_seek(&w->cursor, &r->backup, p->part, p->done.source, r->error);
+    return krc_input_seek(&w->cursor, &r->backup, p->part, p->done.source, r->error);
 }
 
 static int fail_changed(const struct krc_restore_walk *w, krc_error *error)
@@ -24,7 +24,7 @@ int krc_restore_walk_item(struct krc_restore_walk *w, krc_error *error)
     struct krc_record skipped;
     if (w->left > 0)
         return 1;
-    int has_item = krc_backup_next(&w->cursor, error);
+    int has_item = krc_input_next(&w->cursor, error);
     KRC_TRY(has_item);
     if (!has_item)
         return w->at.records == w->cursor.part->records ? 0 : fail_changed(w, error);
@@ -33,7 +33,7 @@ int krc_restore_walk_item(struct krc_restore_walk *w, krc_error *error)
     if (w->left <= 0 || w->left > w->cursor.part->records - w->at.records)
         return fail_changed(w, error);
     if (w->at.skip > 0)
-        KRC_TRY(krc_backup_unpack(&w->cursor, error));
+        KRC_TRY(krc_input_unpack(&w->cursor, error));
     for (int32_t i = 0; i < w->at.skip; i++)
         (void)krc_item_next_record(&w->cursor.item, &skipped);
     return 1;
@@ -44,7 +44,7 @@ int krc_restore_walk_record(struct krc_restore_walk *w, struct krc_record *recor
     int rc = krc_restore_walk_item(w, error);
     if (rc <= 0)
         return rc;
-    KRC_TRY(krc_backup_unpack(&w->cursor, error));
+    KRC_TRY(krc_input_unpack(&w->cursor, error));
     return krc_item_next_record(&w->cursor.item, record);
 }
 

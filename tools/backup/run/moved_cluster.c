@@ -19,7 +19,7 @@ struct cluster_move {
 };
 
 /* A restore does not keep producers, so no marker would end a saved transaction. */
-static int has_same_offsets(struct cluster_move *m, const struct krc_backup_part *part,
+static int has_same_offsets(struct cluster_move *m, const struct krc_input_part *part,
                             krc_error *error)
 {
     struct krc_log_offsets live;
@@ -39,7 +39,7 @@ static int has_same_offsets(struct cluster_move *m, const struct krc_backup_part
 }
 
 /* All partitions of a topic share its id, so they continue together or not at all. */
-static int compare_moved_topic(struct cluster_move *m, const struct krc_backup_part *parts,
+static int compare_moved_topic(struct cluster_move *m, const struct krc_input_part *parts,
                                size_t count, krc_error *error)
 {
     int is_same = 1;
@@ -105,11 +105,11 @@ static bool is_in_new_cluster(const void *covered, const char *topic, int32_t pa
 
 static int compare_moved_topics(struct cluster_move *m, krc_error *error)
 {
-    const struct krc_backup *b = &m->saved.backup;
+    const struct krc_restore_input *b = &m->saved.backup;
     KRC_TRY(krc_open_for_tool(&m->cluster, m->saved.config, error));
     KRC_TRY(krc_load_topics(m->cluster, NULL, 0, error));
     for (size_t first = 0, count; first < b->count; first += count) {
-        count = krc_backup_parts_of_topic(b, first);
+        count = krc_input_parts_of_topic(b, first);
         if (b->parts[first].is_selected)
             KRC_TRY(compare_moved_topic(m, &b->parts[first], count, error));
     }

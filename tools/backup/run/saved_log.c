@@ -19,15 +19,15 @@ int krc_saved_logs_open(struct krc_saved_logs *s, const char *archive, const krc
     KRC_TRY(krc_config_set(s->config, "offset.store.file", "", error));
     KRC_TRY(krc_options_set(s->options, "log-dir", archive, error));
     KRC_TRY(krc_options_set(s->options, "point", "none", error));
-    s->backup = (struct krc_backup){.config = s->config,
-                                    .findings = &s->unreported,
-                                    .range = {-1, -1, -1, -1, false},
-                                    .selects = selects,
-                                    .selection = selection,
-                                    .options = s->options};
-    int rc = krc_backup_open(&s->backup, KRC_OPTION_LOG_DIR, error);
+    s->backup = (struct krc_restore_input){.config = s->config,
+                                           .findings = &s->unreported,
+                                           .range = {-1, -1, -1, -1, false},
+                                           .selects = selects,
+                                           .selection = selection,
+                                           .options = s->options};
+    int rc = krc_input_open(&s->backup, KRC_OPTION_LOG_DIR, error);
     if (rc >= 0)
-        rc = krc_backup_list_parts(&s->backup, KRC_OPTION_LOG_DIR, error);
+        rc = krc_input_list_parts(&s->backup, KRC_OPTION_LOG_DIR, error);
     if (rc < 0)
         return krc_is_archive_damage(rc) ? 0 : rc;
     return s->backup.archives->count > 0;
@@ -35,16 +35,16 @@ int krc_saved_logs_open(struct krc_saved_logs *s, const char *archive, const krc
 
 void krc_saved_logs_close(struct krc_saved_logs *s)
 {
-    krc_backup_close(&s->backup);
+    krc_input_close(&s->backup);
     krc_findings_clear(&s->unreported);
     krc_options_free(s->options);
     krc_config_free(s->config);
     *s = (struct krc_saved_logs){0};
 }
 
-int64_t krc_saved_log_end(const struct krc_backup_part *part)
+int64_t krc_saved_log_end(const struct krc_input_part *part)
 {
-    return part->place != NULL && part->place->keeper != NULL
+    return part->place != NULL && part->place->provider != NULL
                ? krc_archived(part->place)->history->account.to
                : -1;
 }
@@ -52,7 +52,7 @@ int64_t krc_saved_log_end(const struct krc_backup_part *part)
 /* ---- Comparing ------------------------------------------------------------------------------- */
 
 struct log_comparison {
-    struct krc_backup_cursor cursor;
+    struct krc_input_cursor cursor;
     struct krc_index open_transactions; /* of the saved records so far, by producer */
     int64_t end;                        /* of the saved offsets */
     struct krc_record_evidence match;
@@ -76,12 +76,12 @@ static int next_saved_record(struct log_comparison *log, struct krc_record *reco
 {
     struct krc_item *item = &log->cursor.item;
     while (item->type != KRC_ITEM_RECORDS || !krc_item_next_record(item, record)) {
-        int rc = krc_backup_step(&log->cursor, error);
+        int rc = krc_input_step(&log->cursor, error);
         if (rc <= 0)
             return rc;
         KRC_TRY(track_saved_transaction(log, error));
         if (item->type == KRC_ITEM_RECORDS)
-            KRC_TRY(krc_backup_unpack(&log->cursor, error));
+            KRC_TRY(krc_input_unpack(&log->cursor, error));
     }
     return 1;
 }
@@ -121,7 +121,7 @@ static int compare_live_range(struct log_comparison *log, krc *cluster,
                               struct krc_offset_range range, krc_error *error)
 {
     static const struct krc_scan_ops ops = {compare_live_batch, .expects_deletions = true};
-    const struct krc_backup_part *part = log->cursor.part;
+    const struct krc_input_part *part = log->cursor.part;
     struct krc_scan scan = {cluster, &ops, .arg = NULL};
     struct krc_record unmatched;
     int rc = krc_scan_add(&scan, part->topic, part->partition, range.from, range.to, log, error);
@@ -136,7 +136,7 @@ static int compare_live_range(struct log_comparison *log, krc *cluster,
     return KRC_OK;
 }
 
-int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_part *part,
+int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_input_part *part,
                           krc *cluster, const struct krc_log_offsets *live, int64_t from,
                           struct krc_record_evidence *match, krc_error *error)
 {
@@ -147,10 +147,10 @@ int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_
     if (match->is_shorter || range.from >= range.to)
         return KRC_OK;
     match->differs = true; /* if the archive cannot be read */
-    int rc = krc_backup_seek(&log.cursor, &saved->backup, part, krc_least(from, log.end), error);
+    int rc = krc_input_seek(&log.cursor, &saved->backup, part, krc_least(from, log.end), error);
     if (rc >= 0 && (rc = compare_live_range(&log, cluster, range, error)) >= 0)
         *match = log.match;
-    krc_backup_end(&log.cursor);
+    krc_input_end(&log.cursor);
     krc_index_free(&log.open_transactions);
     return krc_is_archive_damage(rc) ? KRC_OK : rc;
 }

@@ -4,14 +4,14 @@
 #ifndef KRC_BACKUP_RUN_SAVED_LOG_H
 #define KRC_BACKUP_RUN_SAVED_LOG_H
 
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 
 /*
  * The newest history of each partition.  The struct must not move while it is open.  All zero:
  * closed.
  */
 struct krc_saved_logs {
-    struct krc_backup backup;
+    struct krc_restore_input backup;
     krc_config *config; /* also for a consumer of the cluster */
     krc_options *options;
     struct krc_findings unreported; /* what the archive lacks shows as a difference */
@@ -31,13 +31,13 @@ int krc_saved_logs_open(struct krc_saved_logs *saved, const char *archive, const
 void krc_saved_logs_close(struct krc_saved_logs *saved);
 
 /* Returns the end offset of the saved log, or -1 if no manifest describes the partition. */
-int64_t krc_saved_log_end(const struct krc_backup_part *part);
+int64_t krc_saved_log_end(const struct krc_input_part *part);
 
 /*
  * Whether the cluster's log starts before the point's log.  Such a log cannot continue the history,
  * because a prune deletes the files before the point's start.
  */
-static inline bool krc_starts_before_point(const struct krc_backup_part *part,
+static inline bool krc_starts_before_point(const struct krc_input_part *part,
                                            const struct krc_log_offsets *live)
 {
     return part->in_point != NULL && live->log_start_offset < part->in_point->start;
@@ -47,7 +47,7 @@ static inline bool krc_starts_before_point(const struct krc_backup_part *part,
  * Compares the records from `from` to the saved end, and the batch after that end.  `live` has the
  * offsets of the cluster's log.
  */
-int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_backup_part *part,
+int krc_saved_log_compare(struct krc_saved_logs *saved, const struct krc_input_part *part,
                           krc *cluster, const struct krc_log_offsets *live, int64_t from,
                           struct krc_record_evidence *match, krc_error *error) KRC_MUST_USE;
 

@@ -37,20 +37,20 @@ enum log_likeness {
     LOG_OTHER,
 };
 
-static bool has_point_with_records(const struct krc_backup_part *part)
+static bool has_point_with_records(const struct krc_input_part *part)
 {
     return part->in_point != NULL && part->in_point->until > 0;
 }
 
 /* 1: the end of the log does not speak for the rest.  The first files may be lost, or compaction may have
  * removed records. */
-static int needs_whole_comparison(struct krc_backup *b, struct krc_backup_part *part, int64_t start,
-                                  krc_error *error)
+static int needs_whole_comparison(struct krc_restore_input *b, struct krc_input_part *part,
+                                  int64_t start, krc_error *error)
 {
     struct krc_saved_topic saved = {0};
     if (has_point_with_records(part))
         return 0;
-    int rc = krc_backup_load_saved(b, part, 1, &saved, error);
+    int rc = krc_input_load_saved(b, part, 1, &saved, error);
     bool only_deletes = rc >= 0 && saved.settings.count > 0 &&
                         !krc_settings_contain(&saved.settings, "cleanup.policy", "compact");
     krc_saved_topic_free(&saved);
@@ -59,7 +59,8 @@ static int needs_whole_comparison(struct krc_backup *b, struct krc_backup_part *
 
 /* Only a point says how long a compacted log went unseen.  Without one, any record that the log has lost
  * may have gone with a tombstone that is not saved. */
-static enum log_likeness likeness_of(const struct krc_backup *b, const struct krc_backup_part *part,
+static enum log_likeness likeness_of(const struct krc_restore_input *b,
+                                     const struct krc_input_part *part,
                                      struct krc_record_evidence *m)
 {
     m->is_compacted = part->in_point != NULL && krc_is_log_compacted(&b->point, part->in_point);
@@ -72,7 +73,7 @@ static enum log_likeness likeness_of(const struct krc_backup *b, const struct kr
 }
 
 /* Returns enum log_likeness. */
-static int compare_unknown_log(struct krc_saved_logs *saved, struct krc_backup_part *part,
+static int compare_unknown_log(struct krc_saved_logs *saved, struct krc_input_part *part,
                                krc *cluster, krc_error *error)
 {
     struct krc_log_offsets live;
@@ -121,14 +122,14 @@ static int judge_by_name(struct krc_unknown_topics *u, const char *topic, enum l
 static int compare_unknown_topic(struct krc_unknown_topics *u, const char *topic, krc *cluster,
                                  krc_error *error)
 {
-    const struct krc_backup *b = &u->saved.backup;
+    const struct krc_restore_input *b = &u->saved.backup;
     const size_t *known = krc_partition_map_find(&u->compared, topic, 0);
     int result = LOG_WITHOUT_EVIDENCE;
     bool has_saved_offsets = false;
     if (known != NULL)
         return (int)*known;
     for (size_t i = 0; result != LOG_SAME && i < b->count; i++) {
-        struct krc_backup_part *part = &b->parts[i];
+        struct krc_input_part *part = &b->parts[i];
         if (strcmp(part->topic, topic) != 0 || !krc_uuid_is_zero(&part->topic_id) ||
             krc_saved_log_end(part) < 0)
             continue;
@@ -146,8 +147,7 @@ static int compare_unknown_topic(struct krc_unknown_topics *u, const char *topic
 
 /* It may be the same log after all, and its new history would hide this loss. */
 static int report_unsaved_offsets(const struct krc_unknown_topics *u,
-                                  const struct krc_backup_part *part, krc *cluster,
-                                  krc_error *error)
+                                  const struct krc_input_part *part, krc *cluster, krc_error *error)
 {
     struct krc_log_offsets live;
     KRC_TRY(krc_log_offsets(cluster, part->topic, part->partition, &live, error));
@@ -162,7 +162,7 @@ static int report_unsaved_offsets(const struct krc_unknown_topics *u,
     return KRC_OK;
 }
 
-static int is_same_log(struct krc_unknown_topics *u, struct krc_backup_part *part, krc *cluster,
+static int is_same_log(struct krc_unknown_topics *u, struct krc_input_part *part, krc *cluster,
                        krc_error *error)
 {
     KRC_TRY(krc_load_topics(cluster, &part->topic, 1, error));
@@ -185,11 +185,11 @@ static bool is_of_backup(const void *config, const char *topic, int32_t partitio
 }
 
 /* NULL: the archive is not open, or the history has grown since. */
-static struct krc_backup_part *find_saved_part(const struct krc_backup *b,
-                                               const struct krc_history_end *end)
+static struct krc_input_part *find_saved_part(const struct krc_restore_input *b,
+                                              const struct krc_history_end *end)
 {
     for (size_t i = 0; i < b->count; i++) {
-        struct krc_backup_part *part = &b->parts[i];
+        struct krc_input_part *part = &b->parts[i];
         if (part->partition == end->partition && strcmp(part->topic, end->topic) == 0 &&
             part->history == end->history && krc_saved_log_end(part) == end->offset)
             return part;
@@ -200,7 +200,7 @@ static struct krc_backup_part *find_saved_part(const struct krc_backup *b,
 static int identify_history(struct krc_unknown_topics *u, const struct krc_history_end *end,
                             krc_error *error)
 {
-    struct krc_backup_part *part = find_saved_part(&u->saved.backup, end);
+    struct krc_input_part *part = find_saved_part(&u->saved.backup, end);
     krc *cluster;
     if (part == NULL) {
         krc_saved_logs_close(&u->saved);

@@ -102,7 +102,7 @@ static int take_event(struct proving *v, enum krc_found kind, const struct krc_e
     } else if (kind == KRC_FOUND_OFFSETS_LOST && v->leaves_losses_to_points) {
         return note_damage(v, offsets, KRC_LOST_OFFSETS, event->message, &v->failure);
     }
-    return krc_backup_report_event(v->checks.findings, kind, v->partition, event, &v->failure);
+    return krc_input_report_event(v->checks.findings, kind, v->partition, event, &v->failure);
 }
 
 static void keep_event(void *arg, const struct krc_event *event,
@@ -286,7 +286,7 @@ static int check_history(struct proving *v, const struct krc_archived_partition 
     int rc = is_readable ? read_all_records(v) : report_lacks(v);
     v->was_cut_short = rc == KRC_E_IO;
     KRC_TRY(keep_going(v, KRC_IN_PARTITION(p->place.topic, p->place.partition), rc));
-    KRC_TRY(krc_backup_report_unplaced(v->checks.findings, p, v->error));
+    KRC_TRY(krc_input_report_unplaced(v->checks.findings, p, v->error));
     rc = check_all_files(v, &unproven);
     free(unproven.list);
     KRC_TRY(rc);
@@ -347,7 +347,7 @@ static int check_all_histories(struct proving *v)
 /* ---- Saved settings and groups --------------------------------------------------------------- */
 
 /* Those of deleted topics, and of topics without partitions here.  A restore of a point may read them. */
-static int check_topics_without_parts(struct proving *v, struct krc_backup *b,
+static int check_topics_without_parts(struct proving *v, struct krc_restore_input *b,
                                       const struct krc_manifest *m)
 {
     static const char prefix[] = KRC_SAVED_DELETED;
@@ -357,9 +357,9 @@ static int check_topics_without_parts(struct proving *v, struct krc_backup *b,
         const char *name = m->listing.entries[i].name;
         bool is_deleted = strncmp(name, prefix, strlen(prefix)) == 0 && !krc_is_staged_name(name);
         if (!is_deleted && !(m->is_whole && krc_topic_of_saved_name(name, topic) &&
-                             krc_backup_lacks_topic(b, topic)))
+                             krc_input_lacks_topic(b, topic)))
             continue;
-        int rc = krc_backup_read_saved(b, name, &saved, v->error);
+        int rc = krc_input_read_saved(b, name, &saved, v->error);
         krc_saved_topic_free(&saved);
         KRC_TRY(keep_going(v, KRC_NOWHERE, rc));
     }
@@ -381,26 +381,27 @@ static int check_saved_schemas(struct proving *v, struct krc_storage *storage)
     return rc;
 }
 
-static int add_unlisted_parts(struct proving *v, struct krc_backup *b, const struct krc_manifest *m)
+static int add_unlisted_parts(struct proving *v, struct krc_restore_input *b,
+                              const struct krc_manifest *m)
 {
-    struct krc_backup_part *part;
+    struct krc_input_part *part;
     for (size_t i = 0; i < m->history_count; i++)
         if (m->histories[i].is_read_as_log)
-            KRC_TRY(krc_backup_part(b, m->histories[i].topic, m->histories[i].partition, &part,
-                                    v->error));
+            KRC_TRY(krc_input_part(b, m->histories[i].topic, m->histories[i].partition, &part,
+                                   v->error));
     return KRC_OK;
 }
 
-static int check_saved_files(struct proving *v, struct krc_backup *b)
+static int check_saved_files(struct proving *v, struct krc_restore_input *b)
 {
-    KRC_TRY(krc_backup_add_archived(b, v->error));
+    KRC_TRY(krc_input_add_archived(b, v->error));
     for (size_t i = 0; i < v->archives->count; i++)
         KRC_TRY(add_unlisted_parts(v, b, v->archives->manifests[i]));
-    krc_backup_sort(b);
+    krc_input_sort(b);
     for (size_t first = 0, count; first < b->count; first += count) {
         struct krc_saved_topic saved = {0};
-        count = krc_backup_parts_of_topic(b, first);
-        int rc = krc_backup_load_saved(b, &b->parts[first], count, &saved, v->error);
+        count = krc_input_parts_of_topic(b, first);
+        int rc = krc_input_load_saved(b, &b->parts[first], count, &saved, v->error);
         if (rc >= 0 && saved.partitions > 0 && !saved.is_checked)
             rc = krc_report(v->checks.findings, KRC_FOUND_FILE_UNCHECKED,
                             KRC_IN_TOPIC(b->parts[first].topic), v->error,
@@ -416,8 +417,8 @@ static int check_saved_files(struct proving *v, struct krc_backup *b)
         KRC_TRY(krc_verify_points(&evidence, v->config, v->checks.findings, v->error));
         KRC_TRY(check_saved_schemas(v, v->archives->manifests[i]->storage));
     }
-    KRC_TRY(krc_backup_check_newest_point(b, v->error));
-    return krc_backup_check_saved_names(b, v->error);
+    KRC_TRY(krc_input_check_newest_point(b, v->error));
+    return krc_input_check_saved_names(b, v->error);
 }
 
 /* A backup's points have their own groups, and say if they may lack some.  A topic's file may be of an
@@ -444,11 +445,11 @@ static int is_left_to_points(const struct proving *v, struct krc_saved_point *ne
 static int check_as_backup(struct proving *v)
 {
     struct krc_findings found = {.is_strict = v->config->is_strict};
-    struct krc_backup b = {.config = v->config,
-                           .findings = &found,
-                           .selects = v->checks.selects,
-                           .selection = v->checks.selection,
-                           .archives = v->archives};
+    struct krc_restore_input b = {.config = v->config,
+                                  .findings = &found,
+                                  .selects = v->checks.selects,
+                                  .selection = v->checks.selection,
+                                  .archives = v->archives};
     struct krc_saved_point newest = {0};
     int rc = check_saved_files(v, &b);
     for (size_t i = 0; rc >= 0 && i < found.count; i++) {
@@ -460,7 +461,7 @@ static int check_as_backup(struct proving *v)
                             v->error, "%s", f->message);
     }
     krc_saved_point_free(&newest);
-    krc_backup_free_parts(&b);
+    krc_input_free_parts(&b);
     krc_findings_clear(&found);
     return rc;
 }

@@ -33,7 +33,7 @@ struct krc_archives *krc_archives_of(const krc *handle)
 enum krc_log_kind krc_log_kind(const krc *handle, const char *topic, int32_t partition)
 {
     const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
-    if (place != NULL && place->keeper != NULL)
+    if (place != NULL && place->provider != NULL)
         return KRC_LOG_OF_ARCHIVE;
     return place != NULL && place->lacks_manifest && !place->is_unproven ? KRC_LOG_WITHOUT_MANIFEST
                                                                          : KRC_LOG_OF_BROKER;

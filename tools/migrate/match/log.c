@@ -79,7 +79,7 @@ static const struct krc_log_place *place_of(const struct krc_migrate_log *side)
 static int refuse_filtered(const struct krc_migrate_log *side, krc_error *error)
 {
     const struct krc_log_place *place = place_of(side);
-    if (place == NULL || place->keeper == NULL ||
+    if (place == NULL || place->provider == NULL ||
         !krc_archived(place)->history->manifest->settings.is_filtered)
         return KRC_OK;
     return krc_fail(error, KRC_E_UNSUPPORTED,

@@ -79,10 +79,10 @@ static int list_batches(const char *root, const char *log, struct batch_ids *ids
 {
     char path[PATH_MAX];
     struct batch_ids found = {.path = path, .error = error};
-    KRC_TRY(krc_input_path(path, root, log, error));
+    KRC_TRY(krc_location_path(path, root, log, error));
     int rc = krc_has_file(root, log, error);
     if (rc > 0)
-        rc = krc_input_list(path, add_batch_id, &found, error);
+        rc = krc_location_list(path, add_batch_id, &found, error);
     if (found.count > 0)
         qsort(found.list, found.count, sizeof *found.list, by_batch_id);
     *ids = (struct batch_ids){.list = found.list, .count = found.count};
@@ -130,7 +130,7 @@ static int fail_log_line(const struct checkpoint_reader *r, const char *why)
 static int open_log_file(struct checkpoint_reader *r, const char *name)
 {
     struct krc_document *d;
-    KRC_TRY(krc_input_path(r->path, r->checkpoint->path, name, r->error));
+    KRC_TRY(krc_location_path(r->path, r->checkpoint->path, name, r->error));
     KRC_TRY(krc_documents_add(r->all, name, &d, r->error));
     r->text = &d->text;
     r->next = r->line_number = 0;
@@ -334,7 +334,7 @@ static int read_initial_offsets(void *arg, const char *source)
     struct checkpoint_reader *r = arg;
     char name[NAME_MAX + sizeof "sources//0"];
     snprintf(name, sizeof name, "sources/%s/0", source);
-    KRC_TRY(krc_input_path(r->path, r->checkpoint->path, name, r->error));
+    KRC_TRY(krc_location_path(r->path, r->checkpoint->path, name, r->error));
     int rc = has_fact(r, source, IS_OTHER) ? 0 : krc_has_file(r->checkpoint->path, name, r->error);
     if (rc == 1 && !has_fact(r, source, IS_KAFKA))
         rc = krc_hadoop_read(r->path, sniff_initial, NULL, r->error);
@@ -415,11 +415,11 @@ static int read_checkpoint_logs(struct checkpoint_reader *r, struct batch_ids *i
     KRC_TRY(find_last_batch(c->path, "commits", &c->last_commit, r->error));
     KRC_TRY(list_batches(c->path, "offsets", ids, r->error));
     KRC_TRY(read_batch_files(r, ids));
-    KRC_TRY(krc_input_path(sources, c->path, "sources", r->error));
+    KRC_TRY(krc_location_path(sources, c->path, "sources", r->error));
     int has_sources = krc_has_file(c->path, "sources", r->error);
     KRC_TRY(has_sources);
     if (has_sources)
-        KRC_TRY(krc_input_list(sources, read_initial_offsets, r, r->error));
+        KRC_TRY(krc_location_list(sources, read_initial_offsets, r, r->error));
     if (r->all->count == 0)
         return krc_fail(
             r->error, KRC_E_INVALID,

@@ -11,7 +11,8 @@
 #include "base/crc.h"
 #include "base/files.h"
 
-int krc_input_path(char path[PATH_MAX], const char *directory, const char *name, krc_error *error)
+int krc_location_path(char path[PATH_MAX], const char *directory, const char *name,
+                      krc_error *error)
 {
     size_t len = strlen(directory);
     const char *slash = len == 0 || directory[len - 1] == '/' ? "" : "/";
@@ -20,18 +21,18 @@ int krc_input_path(char path[PATH_MAX], const char *directory, const char *name,
     return krc_fail(error, KRC_E_INVALID, "a path is too long: %.200s...", path);
 }
 
-const char *krc_input_name(const char *path)
+const char *krc_location_name(const char *path)
 {
     return strcmp(path, "-") == 0 ? "standard input" : path;
 }
 
-bool krc_input_is_directory(const char *path)
+bool krc_location_is_directory(const char *path)
 {
     struct stat status;
     return strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISDIR(status.st_mode);
 }
 
-int krc_input_load(const char *path, struct krc_buffer *text, krc_error *error)
+int krc_location_load(const char *path, struct krc_buffer *text, krc_error *error)
 {
     bool is_stdin = strcmp(path, "-") == 0;
     int fd = is_stdin ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC), rc = KRC_OK;
@@ -39,16 +40,16 @@ int krc_input_load(const char *path, struct krc_buffer *text, krc_error *error)
         return krc_fail(error, KRC_E_IO, "cannot open %s: %s%s", path, strerror(errno),
                         strstr(path, ":/") != NULL ? "; copy it to a local disk first" : "");
     if (krc_read_to_end(fd, text, KRC_DOCUMENT_MAX - 1) < 0)
-        rc = krc_fail_errno(error, "cannot read %s", krc_input_name(path));
+        rc = krc_fail_errno(error, "cannot read %s", krc_location_name(path));
     else if (text->len >= KRC_DOCUMENT_MAX)
         rc = krc_fail(error, KRC_E_TOO_LARGE, "%s is too large: more than %d MiB",
-                      krc_input_name(path), KRC_DOCUMENT_MAX >> 20);
+                      krc_location_name(path), KRC_DOCUMENT_MAX >> 20);
     if (!is_stdin)
         close(fd);
     return rc;
 }
 
-int krc_input_list(const char *path, krc_name_fn *visit, void *arg, krc_error *error)
+int krc_location_list(const char *path, krc_name_fn *visit, void *arg, krc_error *error)
 {
     const char *name;
     DIR *dir = opendir(path);

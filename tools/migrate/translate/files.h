@@ -9,13 +9,13 @@
 
 #include "base/buffer.h"
 
-int krc_input_path(char path[PATH_MAX], const char *directory, const char *name,
-                   krc_error *error) KRC_MUST_USE;
+int krc_location_path(char path[PATH_MAX], const char *directory, const char *name,
+                      krc_error *error) KRC_MUST_USE;
 
 /* Returns a path's name for messages.  "-" is standard input. */
-const char *krc_input_name(const char *path);
-bool krc_input_is_directory(const char *path);
-int krc_input_load(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
+const char *krc_location_name(const char *path);
+bool krc_location_is_directory(const char *path);
+int krc_location_load(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;
 
 /*
  * Passes a regular file to `take` in pieces.  Stops at the first nonzero result, and returns it.
@@ -33,6 +33,7 @@ bool krc_hadoop_sums_path(char sums[PATH_MAX], const char *path);
 
 /* Calls `visit` with each name in a directory but "." and "..". */
 typedef int krc_name_fn(void *arg, const char *name);
-int krc_input_list(const char *path, krc_name_fn *visit, void *arg, krc_error *error) KRC_MUST_USE;
+int krc_location_list(const char *path, krc_name_fn *visit, void *arg,
+                      krc_error *error) KRC_MUST_USE;
 
 #endif

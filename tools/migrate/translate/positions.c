@@ -63,9 +63,9 @@ static int read_checkpoint_positions(const krc_admin *admin, const char *path,
 static int read_file_positions(const char *path, struct krc_offsets_file *in)
 {
     struct krc_buffer text = {0};
-    int rc = krc_input_load(path, &text, in->error);
+    int rc = krc_location_load(path, &text, in->error);
     if (rc >= 0 && (rc = krc_offsets_file_read(in, &text)) < 0)
-        krc_error_in(in->error, "%s", krc_input_name(path));
+        krc_error_in(in->error, "%s", krc_location_name(path));
     krc_buffer_free(&text);
     return rc;
 }
@@ -105,7 +105,7 @@ static int resolve_log_ends(krc_admin *admin, const char *path, krc_committed_li
                  : krc_fail(error, KRC_E_STATE,
                             "%s: %s-%d has -1 or -2, an end of its log: name a cluster or a log "
                             "directory",
-                            krc_input_name(path), row->topic, (int)row->partition);
+                            krc_location_name(path), row->topic, (int)row->partition);
     if (rc >= 0)
         rc = take_log_ends(list, lags, error);
     krc_lag_list_free(lags);
@@ -126,8 +126,8 @@ int krc_admin_read_offsets(krc_admin *admin, const char *path, const krc_options
                                   .error = &why};
     if (in.list == NULL)
         return krc_fail_nomem(error, sizeof *in.list);
-    int rc = krc_input_is_directory(path) ? read_checkpoint_positions(admin, path, &in)
-                                          : read_file_positions(path, &in);
+    int rc = krc_location_is_directory(path) ? read_checkpoint_positions(admin, path, &in)
+                                             : read_file_positions(path, &in);
     if (rc >= 0)
         rc = resolve_log_ends(admin, path, in.list, &why);
     if (rc >= 0)

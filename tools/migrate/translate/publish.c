@@ -32,7 +32,7 @@ struct publishing {
 static int find_output_parent(const char *to, char parent[PATH_MAX], krc_error *error)
 {
     char path[PATH_MAX];
-    KRC_TRY(krc_input_path(path, "", to, error));
+    KRC_TRY(krc_location_path(path, "", to, error));
     return realpath(dirname(path), parent) == NULL ? krc_fail_errno(error, "cannot create %s", to)
                                                    : KRC_OK;
 }
@@ -130,7 +130,7 @@ static int descend_to(char path[PATH_MAX], const char *name, krc_error *error)
 {
     char parent[PATH_MAX];
     memcpy(parent, path, strlen(path) + 1);
-    return krc_input_path(path, parent, name, error);
+    return krc_location_path(path, parent, name, error);
 }
 
 static int copy_child(void *arg, const char *name);
@@ -148,7 +148,7 @@ static int copy_current(struct publishing *p)
                         COPY_DEPTH_MAX, p->from);
     if (mkdir(p->to, (status.st_mode & 0777) | 0700) != 0)
         return krc_fail_errno(p->error, "cannot create %s", p->to);
-    KRC_TRY(krc_input_list(p->from, copy_child, p, p->error));
+    KRC_TRY(krc_location_list(p->from, copy_child, p, p->error));
     return flush_output_directory(p->to, p->error);
 }
 
@@ -169,19 +169,19 @@ static int copy_checkpoint(struct publishing *p)
 {
     char sums[PATH_MAX];
     for (size_t i = 0; i < p->all->count; i++) {
-        KRC_TRY(krc_input_path(p->from, p->checkpoint->path, p->all->list[i].name, p->error));
+        KRC_TRY(krc_location_path(p->from, p->checkpoint->path, p->all->list[i].name, p->error));
         KRC_TRY(krc_partition_map_add(&p->replaced, p->from, BY_DOCUMENT, i, p->error));
         if (krc_hadoop_sums_path(sums, p->from))
             KRC_TRY(krc_partition_map_add(&p->replaced, sums, BY_ITS_SUMS, i, p->error));
     }
-    KRC_TRY(krc_input_path(p->from, "", p->checkpoint->path, p->error));
+    KRC_TRY(krc_location_path(p->from, "", p->checkpoint->path, p->error));
     KRC_TRY(copy_current(p));
     return krc_spark_checkpoint_check_idle(p->checkpoint, p->error);
 }
 
 static int stage_and_rename(struct publishing *p, const char *stage, const char *to)
 {
-    KRC_TRY(krc_input_path(p->to, stage, "output", p->error));
+    KRC_TRY(krc_location_path(p->to, stage, "output", p->error));
     KRC_TRY(p->checkpoint->path != NULL ? copy_checkpoint(p)
                                         : write_output_file(p, &p->all->list[0].output, NULL));
     KRC_TRY(krc_check_output_path(to, NULL, p->error));
@@ -195,7 +195,7 @@ int krc_publish_documents(const struct krc_documents *all,
     char parent[PATH_MAX], stage[PATH_MAX];
     struct publishing p = {all, checkpoint, interrupt, .error = error};
     KRC_TRY(find_output_parent(to, parent, error));
-    KRC_TRY(krc_input_path(stage, parent, ".krc-translate-XXXXXX", error));
+    KRC_TRY(krc_location_path(stage, parent, ".krc-translate-XXXXXX", error));
     if (mkdtemp(stage) == NULL)
         return krc_fail_errno(error, "cannot create %s", to);
     int rc = stage_and_rename(&p, stage, to);

@@ -136,15 +136,15 @@ static int parse_input(krc_translation *t, krc_error *error)
 static int read_input(krc_translation **translation, const char *from, krc_error *error)
 {
     struct krc_document *d;
-    KRC_TRY(new_translation(translation, krc_input_name(from), error));
+    KRC_TRY(new_translation(translation, krc_location_name(from), error));
     krc_translation *t = *translation;
-    if (krc_input_is_directory(from)) {
+    if (krc_location_is_directory(from)) {
         t->checkpoint.path = from;
         KRC_TRY(krc_spark_checkpoint_read(&t->checkpoint, &t->documents, error));
         return list_input_partitions(t, error);
     }
     KRC_TRY(krc_documents_add(&t->documents, NULL, &d, error));
-    KRC_TRY(krc_input_load(from, &d->text, error));
+    KRC_TRY(krc_location_load(from, &d->text, error));
     return parse_input(t, error);
 }
 

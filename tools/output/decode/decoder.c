@@ -10,7 +10,7 @@
 #include "output/decode/protobuf.h"
 #include "output/decode/rules.h"
 
-enum { NOTES_MOST = 3, KEPT_BYTES = 4 << 20 };
+enum { DECODER_NOTES_MAX = 3, KEPT_BYTES = 4 << 20 };
 
 int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
                      krc_error *error)
@@ -312,7 +312,7 @@ void krc_decoder_count_null_fields(struct krc_decoder *d, enum krc_record_field 
 {
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     krc_error text;
-    if (++rule->null_fields <= NOTES_MOST) {
+    if (++rule->null_fields <= DECODER_NOTES_MAX) {
         (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s",
                        place->topic, (int)place->partition, (long long)record->offset, why);
         d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text.message);
@@ -371,11 +371,11 @@ int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
     field->text.len = 0;
     KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
     long long failures = rc == KRC_E_CORRUPT ? ++rule->failures : 0;
-    if (failures <= NOTES_MOST)
+    if (failures <= DECODER_NOTES_MAX)
         explain(error, rule, place, record);
     if (rc != KRC_E_CORRUPT)
         return rc;
-    if (failures <= NOTES_MOST)
+    if (failures <= DECODER_NOTES_MAX)
         d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", error->message);
     if (visitor->is_typed != NULL)
         count_nulls(d, which, place, WARNED_OF_VALUES, 1);

@@ -163,8 +163,8 @@ static struct krc_leave_group leave;
 static struct krc_eligible_leaders description;
 static int16_t code_now;
 
-static enum krc_answer_action take(struct krc_request *taken, const struct krc_answer *answer,
-                                   int16_t *code)
+static enum krc_response_action take(struct krc_request *taken, const struct krc_response *answer,
+                                     int16_t *code)
 {
     (void)answer;
     *code = code_now;

@@ -208,7 +208,10 @@ static const struct krc_json *inner_rows(const struct krc_json *object)
     return found;
 }
 
-enum { MOST_DEPTH = 4, MOST_OUTER_MEMBERS = 64 }; /* each row searches its outer objects */
+enum {
+    COMMITTED_JSON_DEPTH_MAX = 4,
+    OUTER_MEMBERS_MAX = 64
+}; /* each row searches its outer objects */
 
 /* `is_by_line`: errors name the line, and not the number of the entry. */
 static int add_rows(struct krc_offsets_file *in, const struct krc_json *array,
@@ -219,7 +222,7 @@ static int add_rows(struct krc_offsets_file *in, const struct krc_json *array,
     for (uint32_t n = 1; rc >= 0 && e.object != NULL; e.object = e.object->next, n++) {
         snprintf(e.place, sizeof e.place, "%s %" PRIu32, is_by_line ? "line" : "entry",
                  is_by_line ? e.object->line : n);
-        bool may_wrap = depth < MOST_DEPTH && e.object->count <= MOST_OUTER_MEMBERS;
+        bool may_wrap = depth < COMMITTED_JSON_DEPTH_MAX && e.object->count <= OUTER_MEMBERS_MAX;
         const struct krc_json *inner = may_wrap ? inner_rows(e.object) : NULL;
         if (depth == 0 && e.object->type == KRC_JSON_ARRAY)
             rc = add_rows(in, e.object, NULL, 1, array->count > 1);

@@ -1,13 +1,13 @@
 /*
  * The list of a backup's partitions.
  */
-#include "backup/restore/backup.h"
+#include "backup/restore/input.h"
 
 #include "base/bytes.h"
 #include "base/vec.h"
 
-int krc_backup_part(struct krc_backup *b, const char *topic, int32_t partition,
-                    struct krc_backup_part **part, krc_error *error)
+int krc_input_part(struct krc_restore_input *b, const char *topic, int32_t partition,
+                   struct krc_input_part **part, krc_error *error)
 {
     const size_t *found = krc_partition_map_find(&b->by_name, topic, partition);
     if (found != NULL) {
@@ -20,32 +20,32 @@ int krc_backup_part(struct krc_backup *b, const char *topic, int32_t partition,
     KRC_TRY(KRC_GROW(b->parts, b->count, error));
     KRC_TRY(krc_partition_map_add(&b->by_name, topic, partition, b->count, error));
     *part = &b->parts[b->count++];
-    **part = (struct krc_backup_part){.topic = name,
-                                      .partition = partition,
-                                      .is_selected = b->selects(b->selection, topic, partition),
-                                      .from = KRC_EARLIEST,
-                                      .until = KRC_NO_END,
-                                      .current_until = KRC_NO_END,
-                                      .oldest_ms = -1,
-                                      .newest_ms = -1};
+    **part = (struct krc_input_part){.topic = name,
+                                     .partition = partition,
+                                     .is_selected = b->selects(b->selection, topic, partition),
+                                     .from = KRC_EARLIEST,
+                                     .until = KRC_NO_END,
+                                     .current_until = KRC_NO_END,
+                                     .oldest_ms = -1,
+                                     .newest_ms = -1};
     return KRC_OK;
 }
 
 static int by_partition(const void *left, const void *right)
 {
-    const struct krc_backup_part *a = left, *b = right;
+    const struct krc_input_part *a = left, *b = right;
     int order = strcmp(a->topic, b->topic);
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
 
-void krc_backup_sort(struct krc_backup *b)
+void krc_input_sort(struct krc_restore_input *b)
 {
     krc_partition_map_free(&b->by_name);
     if (b->count > 0)
         qsort(b->parts, b->count, sizeof *b->parts, by_partition);
 }
 
-size_t krc_backup_parts_of_topic(const struct krc_backup *b, size_t first)
+size_t krc_input_parts_of_topic(const struct krc_restore_input *b, size_t first)
 {
     size_t end = first + 1;
     while (end < b->count && strcmp(b->parts[end].topic, b->parts[first].topic) == 0)
@@ -53,7 +53,7 @@ size_t krc_backup_parts_of_topic(const struct krc_backup *b, size_t first)
     return end - first;
 }
 
-void krc_backup_free_parts(struct krc_backup *b)
+void krc_input_free_parts(struct krc_restore_input *b)
 {
     for (size_t i = 0; i < b->count; i++) {
         free(b->parts[i].epochs);

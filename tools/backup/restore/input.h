@@ -2,8 +2,8 @@
  * What a restore reads: partitions of committed batches.  Each has a source, as for any other reader
  * (cursor.h); the rest of a restore knows no files.
  */
-#ifndef KRC_BACKUP_RESTORE_BACKUP_H
-#define KRC_BACKUP_RESTORE_BACKUP_H
+#ifndef KRC_BACKUP_RESTORE_INPUT_H
+#define KRC_BACKUP_RESTORE_INPUT_H
 
 #include "admin/options.h"
 #include "backup/points/gone_topics.h"
@@ -24,7 +24,7 @@ struct krc_checkpoint {
     int64_t mappings, records, bytes, changes_offsets;
 };
 
-struct krc_backup_part {
+struct krc_input_part {
     const char *topic;
     int32_t partition;
     bool is_selected;    /* unselected parts only show how many partitions the topic had */
@@ -65,49 +65,49 @@ struct krc_backup_part {
     int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
     int64_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
     bool is_measured; /* the batch sizes were measured again with gzip (packing.h) */
-    struct krc_backup_epoch {
+    struct krc_input_epoch {
         int32_t epoch;
         int64_t from;
     } *epochs; /* ascending; only of a log that was truncated */
     size_t epoch_count;
 };
 
-static inline bool krc_has_checkpoint(const struct krc_backup_part *part)
+static inline bool krc_has_checkpoint(const struct krc_input_part *part)
 {
     return part->checkpoint.log.until > 0;
 }
 
 /* Which records are wanted; -1: no limit. */
-struct krc_backup_range {
+struct krc_input_range {
     int64_t from, from_ms, until, until_ms;
     bool ends_at_high_watermark;
 };
 
 /* Whether a timestamp is within the range, which must end at a time. */
-static inline bool krc_is_within_times(const struct krc_backup_range *range, int64_t ms)
+static inline bool krc_is_within_times(const struct krc_input_range *range, int64_t ms)
 {
     return ms >= 0 && ms >= range->from_ms && ms < range->until_ms;
 }
 
-static inline bool krc_backup_range_has_end(const struct krc_backup_range *range)
+static inline bool krc_input_range_has_end(const struct krc_input_range *range)
 {
     return range->until >= 0 || range->until_ms >= 0 || range->ends_at_high_watermark;
 }
 
 enum { KRC_PARKED_MAX = 16 };
 
-struct krc_backup {
-    /* set before krc_backup_open: */
+struct krc_restore_input {
+    /* set before krc_input_open: */
     const krc_config *config;
     struct krc_findings *findings;
-    struct krc_backup_range range;
+    struct krc_input_range range;
     krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
     const void *selection;
     const krc_options *options;
     /* A point id that replaces the option "point" (own_point.h, earlier_point.h); 0: none. */
     int64_t given_point;
 
-    struct krc_backup_part *parts; /* sorted by topic and partition once it is open */
+    struct krc_input_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
     struct krc_partition_map by_name; /* only until the backup is open */
     bool is_surveyed;
@@ -141,26 +141,26 @@ struct krc_backup {
     /* The records of the paths that are not archives, if they are JSON lines. */
     struct krc_line_spool *spool;
     struct krc_parked_source {
-        const struct krc_backup_part *part; /* NULL: none */
+        const struct krc_input_part *part; /* NULL: none */
         struct krc_source *source;
     } parked[KRC_PARKED_MAX];
 };
 
 /* Whether groups are to be restored.  Call it only while the plan is made. */
-static inline bool krc_backup_wants_groups(const struct krc_backup *backup)
+static inline bool krc_input_wants_groups(const struct krc_restore_input *backup)
 {
     return !krc_option_number(backup->options, KRC_OPTION_NO_GROUPS);
 }
 
 /* Finds or adds a partition, which stays in place until the next one is added. */
-int krc_backup_part(struct krc_backup *backup, const char *topic, int32_t partition,
-                    struct krc_backup_part **part, krc_error *error) KRC_MUST_USE;
-void krc_backup_sort(struct krc_backup *backup);
+int krc_input_part(struct krc_restore_input *backup, const char *topic, int32_t partition,
+                   struct krc_input_part **part, krc_error *error) KRC_MUST_USE;
+void krc_input_sort(struct krc_restore_input *backup);
 
 /* How many parts have the same topic, from this one on. */
-size_t krc_backup_parts_of_topic(const struct krc_backup *backup, size_t first);
+size_t krc_input_parts_of_topic(const struct krc_restore_input *backup, size_t first);
 
 /* Frees the parts, and the view that they refer to. */
-void krc_backup_free_parts(struct krc_backup *backup);
+void krc_input_free_parts(struct krc_restore_input *backup);
 
 #endif
