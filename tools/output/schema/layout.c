@@ -364,7 +364,7 @@ void krc_layout_add_units(struct krc_layout *layout, enum krc_record_field which
 {
     struct krc_layout_side *side = &layout->sides[which];
     for (size_t i = written->count; i-- > 0;)
-        (void)absorb(side, side_of(&written->seen[i].schema), &side->type, KRC_MERGE_UNITS);
+        (void)absorb(side, side_of(&written->seen[i].schema), &side->type, KRC_MERGE_WRITTEN_UNITS);
     for (size_t i = 0; i < next->count; i++)
         (void)absorb(side, side_of(&next->seen[i].schema), &side->type, KRC_MERGE_UNITS);
 }

@@ -192,13 +192,15 @@ static bool may_become(const struct type_merge *m, const struct krc_type *type,
             is_lossless(type, merged));
 }
 
-/* In a layout, `is_of_connect` says that a version has been asked. */
-static void adopt_unit(struct krc_types *types, struct krc_type *type, const struct krc_type *other,
-                       enum krc_type_kind kind)
+/* In a layout, `is_of_connect` says that a version has already decided the column's unit. */
+static void adopt_unit(const struct type_merge *m, struct krc_type *type,
+                       const struct krc_type *other, enum krc_type_kind kind)
 {
+    bool is_time =
+        m->mode == KRC_MERGE_WRITTEN_UNITS && krc_is_temporal(other) && other->is_of_connect;
     if (!type->is_of_connect && type->unit == NULL && kind == type->kind &&
         (kind <= KRC_TYPE_INT64 || kind == KRC_TYPE_BYTES))
-        type->unit = krc_types_text(types, other->unit);
+        type->unit = krc_types_text(m->types, is_time ? krc_label_of(other).text : other->unit);
     type->is_of_connect = true;
 }
 
@@ -247,8 +249,8 @@ static void merge_plain(struct type_merge *m, struct krc_type *type, const struc
         merge_members(m, type, other->first);
     } else if (kind >= KRC_TYPE_LIST) {
         merge_type(m, type->first, other->first);
-    } else if (m->mode == KRC_MERGE_UNITS) {
-        adopt_unit(m->types, type, other, kind);
+    } else if (m->mode == KRC_MERGE_UNITS || m->mode == KRC_MERGE_WRITTEN_UNITS) {
+        adopt_unit(m, type, other, kind);
     } else {
         merge_scalar(m, type, other, kind);
     }

@@ -14,6 +14,9 @@ enum krc_merge_mode {
     KRC_MERGE_EXACT,
     /* Widens nothing.  A column that was stored without its unit gets that of the first version. */
     KRC_MERGE_UNITS,
+    /* Like KRC_MERGE_UNITS, for a version whose values are in the column already.  If the version is a
+     * decoded time of Connect, an integer column has its numbers, and so gets its unit. */
+    KRC_MERGE_WRITTEN_UNITS,
     /* Takes over the other's names and types, and makes a union of a single type. */
     KRC_MERGE_RESHAPE,
     /*
