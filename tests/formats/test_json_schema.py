@@ -72,6 +72,18 @@ def test_a_choice_stays_text_and_has_a_twin(topic, declare, choice):
     ]
 
 
+def test_typed_additional_properties_are_a_map(topic, declare):
+    more = "additionalProperties"
+    write = declare(object_of(x=A | {more: INTEGER}, c={"oneOf": [A, B]}) | {more: B})
+    first = {"é": {"b": "y"}, "x": {"k": 2, "a": 1, "l": "no integer"}, "c": {"a": 3}, "z": None}
+    assert topic.write([write(first), write({"x": {"a": 4}})]).replay("-q", "--portable") == ""
+    assert query(topic, f"value.x, value.c__struct.a, value.{more}, value_bytes") == [
+        ({"a": 1, more: {"k": 2, "l": None}}, 3, {"é": {"b": "y"}, "z": None}, write(first)),
+        ({"a": 4, more: None}, None, None, None),
+    ]
+    assert streamed(topic, portable=True) == query(topic)
+
+
 def test_choices_give_one_field_all_their_types(topic, declare):
     one = object_of(kind={"const": "a"}, n=INTEGER, any=INTEGER, o=A)
     other = object_of(kind={"enum": ["b"]}, n={"type": "number"}, any=STRING, o=B)
@@ -166,7 +178,7 @@ def nested(depth):
 @pytest.mark.parametrize(
     "schema, names",
     [
-        (A | {"additionalProperties": B}, ["*.b", "*"]),
+        (object_of(additionalProperties=A) | {"additionalProperties": B}, ["*.b", "*"]),
         (A | {"patternProperties": {"^x": INTEGER}, "additionalProperties": True}, ["*"]),
         (object_of(t={"type": "array", "prefixItems": [A, B]}), ["t.a", "t.b"]),
         (object_of(t={"type": "array", "items": [A]}), ["t.a"]),

@@ -7,7 +7,7 @@ import pytest
 from judges import parquet_files, query
 from logs import krc
 from released import RELEASES
-from topics import finer_times, orders_with_choices, payments
+from topics import counts_by_name, finer_times, orders_with_choices, payments, timestamps_of_both
 
 
 @pytest.fixture(params=sorted(RELEASES.glob("*-schemas.tar.xz")), ids=lambda path: path.name[:8])
@@ -65,3 +65,15 @@ def test_stored_variants_get_later_values(topic, path):
     assert topic.write(finer_times(topic) * 2).replay("-q", "--portable", to="variants") == ""
     rows = joined(topic, "variants", "value.at, value.at__int64_timestamp_us")
     assert rows == [(1000, None), (1000, None), (None, 10**6)] * 2
+
+
+def test_a_stored_column_keeps_both_timestamps_of_its_unit(topic):
+    shutil.unpack_archive(RELEASES / "6632b9bf-timestamps.tar.xz", topic.work)
+    topic.write(timestamps_of_both(topic) * 2).replay("--portable")
+    assert joined(topic, "out", "value.at") == [1000] * 6
+
+
+def test_an_archive_without_additional_properties_stays_so(topic):
+    shutil.unpack_archive(RELEASES / "414b8e9b-counts.tar.xz", topic.work)
+    assert "get no columns: *;" in topic.write(counts_by_name(topic) * 2).replay("--portable")
+    assert joined(topic, "out", "value") == [{"all": 3, "new": 1}] * 2

@@ -117,6 +117,23 @@ def orders_with_choices(topic):
     return [b'{"state":"paid","card":1}', b'{"state":"open","cash":2}']
 
 
+def timestamps_of_both(topic):
+    """The same second twice as Debezium's Timestamp, and then as Connect's."""
+    name = {"connect.name": "org.apache.kafka.connect.data.Timestamp"}
+    types = of_debezium("long", "Timestamp"), logical("long", "timestamp-millis") | name
+    first, second = (topic.avro(record("R", at=type))({"at": 1000}) for type in types)
+    return [first, first, second]
+
+
+def counts_by_name(topic):
+    """A record whose JSON Schema is in a file, and has a choice and additional properties."""
+    file, number = topic.work / "counts.json", {"type": "integer"}
+    file.write_text(json.dumps({"properties": {"all": number}, "additionalProperties": number,
+                                "anyOf": [{"properties": {"new": number}}, {}]}))
+    topic.type = f"json:{file}"
+    return [b'{"all":3,"new":1,"red":2}']
+
+
 def payments(topic):
     return topic.write(*([topic.avro(record("R", kg=type, pay=[CARD, CASH], E="int", e="int"))(
         {"kg": kg, "pay": {"cents": 5}, "e": 6, "E": 7})] * 2

@@ -127,6 +127,8 @@ static void audit_other_members(struct audit *a, const struct krc_json_parts *pa
     size_t len = enter(a, "*");
     bool has_any = audit_keyword(a, parts, "patternProperties");
     has_any |= audit_keyword(a, parts, "unevaluatedProperties");
+    if (shape->additional != NULL)
+        shape = shape->additional;
     if (shape->kind == KRC_TYPE_MAP)
         audit_member(a, parts, "additionalProperties", NULL, shape->members);
     else

@@ -16,7 +16,7 @@
 struct shaping {
     struct krc_shape_builder builder;
     struct krc_schema_reading *reading;
-    bool only_sure;
+    enum krc_json_detail detail;
 };
 
 enum type_source {
@@ -37,7 +37,8 @@ static struct krc_json_parts member_parts(const struct shaping *s,
                                           const struct krc_json_parts *outer, const char *keyword,
                                           const char *name)
 {
-    struct krc_json_parts parts = {outer, outer->depth + 1, .only_sure = s->only_sure};
+    struct krc_json_parts parts = {outer, outer->depth + 1,
+                                   .only_sure = s->detail == KRC_JSON_SURE_PARTS};
     krc_parts_gather_member(s->reading, &parts, keyword, name);
     return parts;
 }
@@ -85,7 +86,7 @@ static void add_twin(struct shaping *s, const struct krc_json_parts *parts,
     enum krc_type_kind kind = innermost(field)->kind;
     struct krc_json_shape twin = krc_any_json;
     size_t count = s->builder.count;
-    if (s->only_sure || (kind != KRC_TYPE_JSON && kind != KRC_TYPE_INT64))
+    if (s->detail == KRC_JSON_SURE_PARTS || (kind != KRC_TYPE_JSON && kind != KRC_TYPE_INT64))
         return;
     shape_parts(s, parts, BY_ANY_CHOICE, &twin);
     if (innermost(&twin)->kind != (kind == KRC_TYPE_JSON ? KRC_TYPE_RECORD : KRC_TYPE_DECIMAL)) {
@@ -115,6 +116,24 @@ static void shape_fields(struct shaping *s, const struct krc_json_parts *outer,
     krc_shape_sort_fields(&s->builder, record);
 }
 
+/* krc does not evaluate "patternProperties", so beside them it cannot tell which members are additional. */
+static void add_additional(struct shaping *s, const struct krc_json_parts *parts,
+                           struct krc_json_shape *record)
+{
+    static const char name[] = "additionalProperties";
+    const struct krc_json *declared = krc_parts_keyword(parts, parts->count, name);
+    struct krc_json_parts in_map = *parts;
+    if (s->detail < KRC_JSON_ADDITIONAL || s->builder.has_failed ||
+        ++in_map.depth >= KRC_TYPE_DEPTH_MAX || !krc_json_is(declared, KRC_JSON_OBJECT) ||
+        declared->count == 0 ||
+        krc_parts_keyword(parts, parts->count, "patternProperties") != NULL ||
+        krc_json_shape_field(record, krc_bytes_of(name)) != NULL ||
+        (record->additional = krc_shapes_new(&s->builder, 1)) == NULL)
+        return;
+    krc_shape_set_name(&s->builder, record->additional, name);
+    shape_items(s, &in_map, BY_ALL_PARTS, KRC_TYPE_MAP, record->additional);
+}
+
 static void shape_object(struct shaping *s, const struct krc_json_parts *parts,
                          enum type_source source, struct krc_json_shape *shape)
 {
@@ -126,6 +145,7 @@ static void shape_object(struct shaping *s, const struct krc_json_parts *parts,
         shape->is_open_object = shape->kind == KRC_TYPE_JSON;
     } else if (krc_shape_nest(&s->builder, shape, KRC_TYPE_RECORD, count, parts->depth) != NULL) {
         shape_fields(s, parts, source, &all, shape);
+        add_additional(s, parts, shape);
     }
     free(all.names);
 }
@@ -224,7 +244,7 @@ static void shape_parts(struct shaping *s, const struct krc_json_parts *parts,
 static struct krc_json_shape *shape_root(struct shaping *s, struct krc_subschema root,
                                          enum type_source source)
 {
-    struct krc_json_parts parts = {.only_sure = s->only_sure};
+    struct krc_json_parts parts = {.only_sure = s->detail == KRC_JSON_SURE_PARTS};
     struct krc_json_shape *shape = krc_shapes_new(&s->builder, 1);
     s->reading->steps = 0;
     krc_parts_gather(s->reading, &parts, root);
@@ -236,21 +256,16 @@ static struct krc_json_shape *shape_root(struct shaping *s, struct krc_subschema
     return s->reading->rc >= 0 ? shape : NULL;
 }
 
-static struct krc_json_shape *shape_sure_parts(struct krc_schema_reading *r,
-                                               struct krc_subschema root, struct krc_arena *arena)
+/* If there are too many fields for this level of detail, the result has a lower level. */
+static struct krc_json_shape *shape_document(struct krc_schema_reading *r,
+                                             struct krc_subschema root, struct krc_arena *arena,
+                                             enum krc_json_detail detail, enum type_source source)
 {
-    return shape_root(&(struct shaping){{.arena = arena}, r, true}, root, BY_SURE_PARTS);
-}
-
-/* If there is no room for all fields, the sure ones get it. */
-static struct krc_json_shape *shape_all_parts(struct krc_schema_reading *r,
-                                              struct krc_subschema root, struct krc_arena *arena,
-                                              enum type_source source)
-{
-    struct shaping s = {{.arena = arena}, .reading = r};
-    struct krc_json_shape *shape = shape_root(&s, root, source);
-    if (shape != NULL && s.builder.is_full)
-        shape = shape_sure_parts(r, root, arena);
+    struct shaping s = {{.arena = arena}, r, detail};
+    struct krc_json_shape *shape =
+        shape_root(&s, root, detail == KRC_JSON_SURE_PARTS ? BY_SURE_PARTS : source);
+    if (shape != NULL && s.builder.is_full && detail > KRC_JSON_SURE_PARTS)
+        return shape_document(r, root, arena, detail - 1, source);
     if (shape != NULL)
         krc_find_omissions(r, root, shape, arena);
     return shape;
@@ -260,7 +275,8 @@ int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *aren
                           const struct krc_json_shape **shape, krc_error *error)
 {
     struct krc_schema_reading r = {all, .error = error};
-    *shape = shape_all_parts(&r, krc_json_document_root(all), arena, BY_SURE_PARTS);
+    *shape =
+        shape_document(&r, krc_json_document_root(all), arena, KRC_JSON_ADDITIONAL, BY_SURE_PARTS);
     return r.rc;
 }
 
@@ -268,20 +284,22 @@ static int shape_file(struct krc_schema_reading *r, struct krc_arena *arena,
                       struct krc_json_schema_file *file)
 {
     struct krc_subschema root = krc_json_document_root(r->documents);
-    struct krc_json_shape *sure = shape_sure_parts(r, root, arena);
-    if ((file->sure = sure) == NULL)
+    const struct krc_json_shape *shape = NULL;
+    enum type_source source = BY_SURE_PARTS;
+    for (enum krc_json_detail detail = KRC_JSON_SURE_PARTS; detail < KRC_JSON_DETAILS; detail++) {
+        if ((shape = file->shapes[detail] = shape_document(r, root, arena, detail, source)) == NULL)
+            return r->rc;
+        if (shape->kind == KRC_TYPE_JSON)
+            source = BY_ANY_CHOICE;
+    }
+    if (r->rc < 0 || shape->kind != KRC_TYPE_JSON)
         return r->rc;
-    krc_find_omissions(r, root, sure, arena);
-    file->shape = shape_all_parts(r, root, arena,
-                                  sure->kind == KRC_TYPE_JSON ? BY_ANY_CHOICE : BY_SURE_PARTS);
-    if (r->rc < 0 || file->shape->kind != KRC_TYPE_JSON)
-        return r->rc;
-    if (file->shape->omissions != NULL)
+    if (shape->omissions != NULL)
         return krc_fail(r->error, KRC_E_CORRUPT,
                         "none of its fields can get a column, because they are more than %d, or "
                         "krc cannot find them: %.*s; to keep values as text, decode them as json",
-                        KRC_TYPES_MAX, (int)strcspn(file->shape->omissions->text, "\n"),
-                        file->shape->omissions->text);
+                        KRC_TYPES_MAX, (int)strcspn(shape->omissions->text, "\n"),
+                        shape->omissions->text);
     return krc_fail(r->error, KRC_E_CORRUPT,
                     "it has no \"properties\", and no single \"type\"; to keep values as text, "
                     "decode them as json");
@@ -308,5 +326,7 @@ uint32_t krc_json_shape_checksum(uint32_t before, const struct krc_json_shape *s
         crc = krc_crc32c(crc, shape->name.data, shape->name.len);
     for (size_t i = 0; i < shape->count; i++)
         crc = krc_json_shape_checksum(crc, &shape->members[i]);
+    if (shape->additional != NULL)
+        crc = krc_json_shape_checksum(crc, shape->additional);
     return shape->twin != NULL ? krc_json_shape_checksum(crc, shape->twin) : crc;
 }

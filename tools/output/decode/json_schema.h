@@ -12,10 +12,17 @@
 int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *arena,
                           const struct krc_json_shape **shape, krc_error *error) KRC_MUST_USE;
 
+/* How much of a schema becomes columns.  Each level includes the levels before it. */
+enum krc_json_detail {
+    KRC_JSON_SURE_PARTS, /* the properties that always apply */
+    KRC_JSON_CHOICES,    /* also the properties in choices and conditions */
+    KRC_JSON_ADDITIONAL, /* also a map for typed "additionalProperties" beside named properties */
+    KRC_JSON_DETAILS
+};
+
+/* A file's shape at each level of detail.  An output keeps the level that it began with. */
 struct krc_json_schema_file {
-    const struct krc_json_shape *shape;
-    /* The shape without choices and conditions, which outputs of release 0.2.0 use. */
-    const struct krc_json_shape *sure;
+    const struct krc_json_shape *shapes[KRC_JSON_DETAILS];
 };
 
 /*

@@ -53,12 +53,15 @@ void krc_describe_json(const void *self, struct krc_types *types, struct krc_typ
         type->scale = shape->scale;
     if (shape->kind < KRC_TYPE_LIST)
         return;
-    type = krc_type_nest(types, type, shape->kind, shape->count + shape->twins, 0);
+    size_t count = shape->count + shape->twins + (shape->additional != NULL);
+    type = krc_type_nest(types, type, shape->kind, count, 0);
     for (size_t i = 0; type != NULL && i < shape->count; i++)
         type = describe_json_member(&shape->members[i], types, type);
     for (size_t i = 0; type != NULL && i < shape->count; i++)
         if (shape->members[i].twin != NULL)
             type = describe_json_member(shape->members[i].twin, types, type);
+    if (type != NULL && shape->additional != NULL)
+        (void)describe_json_member(shape->additional, types, type);
 }
 
 struct krc_json_shape *krc_shapes_new(struct krc_shape_builder *b, size_t count)

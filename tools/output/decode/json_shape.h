@@ -30,6 +30,9 @@ struct krc_json_shape {
     struct krc_json_shape *twin;
     /* In a RECORD, how many twins it has; in a twin, its index among the record's fields. */
     uint32_t twins, position;
+    /* In a RECORD, the MAP that takes the members which the schema does not name, or NULL.  It is
+     * described after the twins. */
+    struct krc_json_shape *additional;
     struct krc_json_omissions *omissions; /* only in the root shape; NULL: none */
 };
 

@@ -275,10 +275,38 @@ __attribute__((noinline)) static void walk_twins(struct json_walk *w,
     w->is_lenient = was_lenient;
 }
 
+/* Reads an object again from `members` on, and visits the members without a field as one map. */
+__attribute__((noinline)) static void
+walk_additional(struct json_walk *w, const struct krc_json_shape *record, const uint8_t *members)
+{
+    const struct krc_json_shape *map = record->additional;
+    bool was_lenient = w->is_lenient;
+    if (map == NULL || !krc_decoding_ok(w->d) || !w->d->visitor->counts_fields)
+        return;
+    w->in->p = members;
+    w->is_lenient = true;
+    KRC_VISIT(w->d, FIELD, .scale = (int32_t)(record->count + record->twins), .bytes = map->name);
+    KRC_VISIT(w->d, MAP);
+    for (bool is_first = true; has_entry(w, '}', is_first); is_first = false) {
+        struct krc_bytes name = walk_string(w);
+        expect_token(w, ':');
+        if (krc_json_shape_field(record, name) != NULL) {
+            (void)krc_json_take_value(w->in);
+            continue;
+        }
+        KRC_VISIT(w->d, FIELD, .bytes = name);
+        walk_value(w, map->members);
+    }
+    KRC_VISIT(w->d, END_MAP);
+    w->is_lenient = was_lenient;
+}
+
 /* Members mostly come in the order of the schema. */
 static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
 {
     const struct krc_json_shape *next = shape->members, *end = next + shape->count;
+    const uint8_t *members = w->in->p;
+    bool has_others = false;
     KRC_VISIT(w->d, RECORD);
     for (bool is_first = true; has_entry(w, '}', is_first); is_first = false) {
         size_t run =
@@ -291,7 +319,7 @@ static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
                                                  : krc_json_shape_field(shape, walk_string(w));
         expect_token(w, ':');
         if (field == NULL) {
-            w->is_partial = true;
+            w->is_partial = has_others = true;
             pass_over_value(w);
             continue;
         }
@@ -301,6 +329,8 @@ static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
         field->twin == NULL ? walk_value(w, field) : walk_twins(w, field);
         next = field->twin == NULL ? field + 1 : end;
     }
+    if (has_others)
+        walk_additional(w, shape, members);
     KRC_VISIT(w->d, END_RECORD);
 }
 

@@ -323,24 +323,23 @@ static int parse_avro_file(struct krc_decoder *d, struct krc_decode_rule *rule, 
 static int parse_json_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
                            const char *text, krc_error *error)
 {
-    struct krc_json_schema_file file;
-    KRC_TRY(krc_json_schema_read(path, text, &d->schemas, &file, error));
-    rule->schema = file.shape;
-    rule->sure_shape = file.sure;
-    set_checksum(rule->setting, rule, krc_json_shape_checksum(0, file.shape));
+    KRC_TRY(krc_json_schema_read(path, text, &d->schemas, &rule->json_file, error));
+    rule->schema = rule->json_file.shapes[KRC_JSON_DETAILS - 1];
+    set_checksum(rule->setting, rule, krc_json_shape_checksum(0, rule->schema));
     return KRC_OK;
 }
 
 void krc_rule_continue(struct krc_decode_rule *rule, const char *begun)
 {
     char setting[KRC_SETTING_SIZE];
-    if (rule->sure_shape == NULL)
-        return;
-    set_checksum(setting, rule, krc_json_shape_checksum(0, rule->sure_shape));
-    if (strncmp(begun, setting, strlen(setting)) != 0)
-        return;
-    rule->schema = rule->sure_shape;
-    memcpy(rule->setting, setting, sizeof setting);
+    for (size_t i = 0; i < KRC_JSON_DETAILS && rule->json_file.shapes[i] != NULL; i++) {
+        set_checksum(setting, rule, krc_json_shape_checksum(0, rule->json_file.shapes[i]));
+        if (strncmp(begun, setting, strlen(setting)) == 0) {
+            rule->schema = rule->json_file.shapes[i];
+            memcpy(rule->setting, setting, sizeof setting);
+            return;
+        }
+    }
 }
 
 /* `message`: the name of that of all records; NULL: they name theirs. */

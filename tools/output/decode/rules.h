@@ -7,6 +7,7 @@
 
 #include "output/decode/catalog.h"
 #include "output/decode/envelope.h"
+#include "output/decode/json_schema.h"
 
 enum { KRC_SETTING_SIZE = 100 };
 
@@ -17,9 +18,7 @@ struct krc_decode_rule {
     char setting[KRC_SETTING_SIZE];    /* the type, as a replay stores it */
     const void *schema;          /* the schema from a file, if all records have the same schema */
     struct krc_proto_pool *pool; /* the Protobuf definitions from a file */
-    /* A JSON Schema file's shape without choices and conditions, for outputs that began with
-     * that shape. */
-    const struct krc_json_shape *sure_shape;
+    struct krc_json_schema_file json_file; /* zeroed unless the schema is a JSON Schema file */
     uint64_t fingerprint;
     bool is_text;
     _Atomic(long long) failures, partial, null_fields;
