@@ -39,6 +39,7 @@ struct keeper {
     int holds;
     pthread_cond_t stopped;
     bool is_stopped;
+    int64_t turns_in_a_row; /* how many checks in a row have found the owner busy */
     int64_t own_turn_ms;    /* when the thread last ran the loop */
     int64_t look_ms;        /* with a task: the interval between checks of an owner that polls */
     int descriptor, due_ms; /* with a task: what to wait for after the last turn */
@@ -162,16 +163,19 @@ static void await_responses(struct keeper *k)
 }
 
 /*
- * Runs the task if the owner is busy.  Each check costs CPU time, so checks become rarer while the
- * owner runs the loop itself.
+ * Runs the task if the owner is busy.  Each check of the owner costs CPU time, so checks become
+ * rarer while the owner handles the responses itself.  They become frequent again once the thread
+ * has waited for a response, and the owner is still busy after that.
  */
 static void work(struct keeper *k)
 {
     if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS) && stand_in(k)) {
         k->ops.owner = KRC_OWNER_HAS_NEWS;
-        k->look_ms = TASK_LOOK_MIN_MS;
+        if (++k->turns_in_a_row > 1)
+            k->look_ms = TASK_LOOK_MIN_MS;
         await_responses(k);
     } else {
+        k->turns_in_a_row = 0;
         k->look_ms = krc_sooner(2 * k->look_ms, TASK_LOOK_MAX_MS);
         keep_alive(k, k->look_ms);
     }

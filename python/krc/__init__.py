@@ -24,7 +24,6 @@ from ._consumer import Consumer
 from ._findings import Finding, Findings, FindingSeverity, Outcome
 from ._lists import Record
 from ._native import lib as _lib
-from ._read import Range, read
 from ._replay import replay
 from ._stats import Stats
 from ._types import (EARLIEST, LATEST, NO_END, PRESENT_END, STORED, Account, CommittedOffset, Event,
@@ -59,11 +58,15 @@ if _typing.TYPE_CHECKING:
                                Transaction, TransactionalId, TransactionState, TransactionSummary,
                                Translated, Verdict, Verified)
     from ._backup import check_backup, repair, run_backup
+    from ._read import Range, read
 else:
     def __getattr__(name: str) -> object:
-        """Imports the admin part at its first use, so that a consumer does not pay for it."""
+        """Imports read() and the admin part at their first use, to keep a consumer small."""
         if name in ("confluent", "testing"):
             return __import__(f"{__name__}.{name}", fromlist=["*"])
+        if name in ("Range", "read"):
+            from . import _read
+            return globals().setdefault(name, getattr(_read, name))
         if name in __all__:
             from . import _admin, _admin_archives, _admin_lists, _admin_types, _backup
             for module in (_admin_types, _admin_lists, _admin, _admin_archives, _backup):

@@ -26,6 +26,7 @@ class Timers:
         self.client, self.assignment = group.client, group.assignment
         self.offsets, self.brokers = self.assignment.offsets, Brokers(self.client)
         settings = self.client.settings
+        self.watches_brokers = bool(settings.on_error or settings.on_throttle)
         self.intervals = {  # 0: never
             self.offsets.commit_by_clock: settings.commit_interval * settings.commits_in_python,
             group.retry_refused: RETRY_INTERVAL,
@@ -49,14 +50,18 @@ class Timers:
         if 0 < self.client.due_at <= time.monotonic():
             self.client.due_at = min(self.run(), GREENLET_INTERVAL) + time.monotonic()
 
+    @property
+    def awaits_responses(self) -> bool:
+        return bool(self.offsets.is_committing or self.assignment.unlocated)
+
     def run(self) -> float:
         """Runs the jobs that are due, and returns the seconds until the next one."""
         for job in [job for job, at in self.due.items() if at <= time.monotonic()]:
             self._do(job)
             self.due[job] = time.monotonic() + self.intervals[job]
-        if self.offsets.is_committing or self.assignment.unlocated:
-            self._do(self._take_answers)
-        if self.client.settings.on_error or self.client.settings.on_throttle:
+        if self.awaits_responses:
+            self._do(self._take_responses)
+        if self.watches_brokers:
             self._do(self.brokers.watch)
         return max(0, min(self.due.values()) - time.monotonic())
 
@@ -66,7 +71,7 @@ class Timers:
         except KafkaException as error:
             self.client.settings.logger.log(logging.WARNING, "%s", error.args[0].str())
 
-    def _take_answers(self) -> None:
+    def _take_responses(self) -> None:
         lib.krc_keep_alive(self.client.handle, None)
         self.offsets.advance()
         if self.assignment.unlocated and not self.offsets.is_committing:  # it would wait for that
@@ -84,7 +89,9 @@ def keep_time(
     while (timers := reference()) is not None:
         if consumer() is None or timers.client.is_closed:
             return timers.client.close()
-        seconds = min(tick, timers.run())
+        seconds = timers.run()
+        if timers.awaits_responses or timers.watches_brokers:
+            seconds = min(tick, seconds)
         del timers
         try:
             alarm.get(timeout=seconds)
