@@ -40,7 +40,6 @@ struct http_transfer {
     struct krc_http_response *response;
     struct krc_strbuf lines;
     struct curl_slist headers[CALL_HEADERS_MAX];
-    size_t sent;
     int rc; /* of reading the body */
     krc_error *error;
     char why[CURL_ERROR_SIZE];
@@ -57,14 +56,15 @@ static size_t supply(char *to, size_t size, size_t count, void *arg)
 {
     struct http_transfer *t = arg;
     const struct krc_http_body *body = &t->call->body;
-    size_t left = body->bytes.len - t->sent, len = size * count < left ? size * count : left;
+    size_t *sent = &t->response->sent;
+    size_t left = body->bytes.len - *sent, len = size * count < left ? size * count : left;
     if (len == 0)
         return 0;
     if (body->read == NULL)
-        memcpy(to, body->bytes.data + t->sent, len);
-    else if ((t->rc = body->read(body->arg, t->sent, (uint8_t *)to, len, t->error)) >= 0)
+        memcpy(to, body->bytes.data + *sent, len);
+    else if ((t->rc = body->read(body->arg, *sent, (uint8_t *)to, len, t->error)) >= 0)
         len = (size_t)t->rc;
-    t->sent += len;
+    *sent += len;
     return t->rc < 0 ? CURL_READFUNC_ABORT : len;
 }
 
@@ -74,7 +74,7 @@ static size_t supply(char *to, size_t size, size_t count, void *arg)
  */
 static int rewind_body(void *arg, curl_off_t offset, int origin)
 {
-    ((struct http_transfer *)arg)->sent = 0;
+    ((struct http_transfer *)arg)->response->sent = 0;
     return offset == 0 && origin == SEEK_SET ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_CANTSEEK;
 }
 
@@ -183,6 +183,7 @@ int krc_http_call(void **session, const struct krc_http_call *call,
     if (call->expected_bytes > 0)
         krc_buffer_swap(&room, &response->body.buffer);
     krc_http_response_free(response);
+    response->sent = 0;
     if (call->expected_bytes > 0) {
         response->body.buffer = (struct krc_buffer){room.data, .capacity = room.capacity};
         size_t size = call->expected_bytes + 1;

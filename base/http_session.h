@@ -28,6 +28,7 @@ struct krc_http_call {
 
 struct krc_http_response {
     struct krc_strbuf headers, body;
+    size_t sent;     /* how many bytes of the request's body have been passed to the connection */
     bool is_late;    /* the server has got the request, but not responded in time */
     int64_t date_ms; /* the server's clock; 0: unknown */
 };

@@ -14,8 +14,6 @@
 #include "cmd/metrics/metrics.h"
 #include "cmd/replay_hints.h"
 
-enum { BACKUP_STOP_S = 28 }; /* Kubernetes kills after 30 */
-
 struct backup {
     struct cmd_source source;
     struct metrics_options metrics;
@@ -31,9 +29,11 @@ static void show_saved(void *line, const struct krc_progress *progress)
     cmd_progress_show(line, progress->read);
 }
 
+/* The library limits its own waits after a stop, so it is not blocked as long as it keeps asking. */
 static bool is_backup_stopped(void *arg)
 {
     (void)arg;
+    cmd_stop_goes_on("saving what was read");
     return cmd_stop_asked();
 }
 
@@ -41,7 +41,7 @@ static int back_up(void *arg)
 {
     struct backup *b = arg;
     krc_error error;
-    cmd_stop_allow(BACKUP_STOP_S);
+    cmd_stop_allow_backlog();
     cmd_stop_begin();
     krc_config_set_interrupt(b->source.config, is_backup_stopped, NULL);
     cmd_progress_begin(&b->progress, !b->source.messages.quiet);

@@ -26,8 +26,6 @@
 
 enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
 
-enum { FOLLOWER_STOP_S = 28 }; /* Kubernetes kills after 30 */
-
 struct arguments {
     struct cmd_source source;
     struct metrics_options metrics;
@@ -76,6 +74,8 @@ static void on_failure(void *arg, const krc_error *error)
 static bool is_to_end(void *arg)
 {
     struct arguments *arguments = arg;
+    if (arguments->options.follow) /* its uploads go on for as long as they make progress */
+        cmd_stop_goes_on("committing what was taken");
     return cmd_stop_is_due(arguments->last_data_ms, arguments->source.timeout_ms,
                            &arguments->gave_up);
 }
@@ -188,7 +188,7 @@ static int replay_all(void *arg)
     bool joins = arguments->options.join;
     arguments->last_data_ms = cmd_clock_ms();
     if (arguments->options.follow)
-        cmd_stop_allow(FOLLOWER_STOP_S);
+        cmd_stop_allow_backlog();
     cmd_stop_begin();
     krc_config_set_interrupt(arguments->source.config, is_to_end, arguments);
     int rc = joins ? KRC_OK : open_source(&arguments->source, &handle, &error);

@@ -13,6 +13,7 @@
 #include "cmd/common/times.h"
 
 enum { WATCH_S = 4, LATE_MS = 3000, LONG_MS = 3500 };
+enum { BACKLOG_WATCH_S = 28 }; /* Kubernetes kills after 30 */
 
 static atomic_bool asked;
 static bool ignores_hangup; /* set before any signal handler is */
@@ -80,9 +81,9 @@ void cmd_stop_begin(void)
     handle_all(on_signal);
 }
 
-void cmd_stop_allow(unsigned seconds)
+void cmd_stop_allow_backlog(void)
 {
-    allowed_s = seconds;
+    allowed_s = BACKLOG_WATCH_S;
 }
 
 bool cmd_stop_asked(void)

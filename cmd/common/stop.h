@@ -15,10 +15,10 @@ void cmd_stop_init(void);
 void cmd_stop_begin(void);
 
 /*
- * Allows more than four seconds for stopping, for a command that commits a backlog then.  Call it
- * before cmd_stop_begin.
+ * Allows half a minute instead of four seconds between two calls of cmd_stop_goes_on, for a command
+ * that commits a backlog when it stops.  Call it before cmd_stop_begin.
  */
-void cmd_stop_allow(unsigned seconds);
+void cmd_stop_allow_backlog(void);
 
 bool cmd_stop_asked(void);
 

@@ -48,11 +48,19 @@ enum krc_patience {
     KRC_WAITS_FOR_SERVER, /* forever, but not for a name that fails while others work: KRC_E_IO */
 };
 
+/* Values of `stop_silence_ms`, for the writers of records and of metadata. */
+enum { KRC_RECORDS_SILENCE_MS = 10000, KRC_METADATA_SILENCE_MS = 5000 };
+
 /* The first member of a back end's own struct. */
 struct krc_storage {
     const struct krc_storage_ops *ops;
     char *location;             /* its path or URL, without a slash at the end */
     enum krc_patience patience; /* set by the owner */
+    /*
+     * Set by an owner that finishes its work after an interrupt: requests then go on until none has
+     * made progress for this long.  0: they fail a few seconds after the interrupt.
+     */
+    int64_t stop_silence_ms;
     /* Set by the owner: `stage` may hold back a file of up to this many bytes; see `take_held`. */
     int64_t held_max;
     struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */

@@ -9,6 +9,7 @@
 
 #include "admin/handle.h"
 #include "admin/options.h"
+#include "backup/grace.h"
 #include "backup/points/policy.h"
 #include "backup/points/schedule.h"
 #include "backup/save_topics.h"
@@ -20,7 +21,10 @@
 #include "base/thread.h"
 #include "replay/losses.h"
 
-enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50, GRACE_MS = 3000 };
+enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50 };
+
+/* After a stop, a cluster that has responded gets this long for the groups, and again for the points. */
+enum { LAST_STEP_MS = 10000 };
 
 struct backing_up {
     const krc_config *config; /* these three are the caller's */
@@ -37,7 +41,7 @@ struct backing_up {
     atomic_bool
         has_begun; /* the replay has made the archive its own; a new one had to be empty until then */
     _Atomic enum { BEFORE_REPLAY, BESIDE_REPLAY, JOINING_SAVER, AFTER_REPLAY } phase;
-    int64_t late_ms; /* when to give up the last saving; 0: not interrupted yet */
+    struct krc_grace grace; /* for the steps after the replay */
 
     pthread_mutex_t mutex; /* for the caller's functions, and the rest */
     struct krc_partition_map
@@ -236,6 +240,11 @@ static bool is_run_ending(const struct backing_up *b)
     return b->phase == AFTER_REPLAY && !goes_on_following(b);
 }
 
+static void allow_after_stop(struct backing_up *b, int64_t ms)
+{
+    b->grace = (struct krc_grace){b->config->interrupt, .length_ms = ms};
+}
+
 /* With a new handle each time, which knows no deleted topics. */
 static int save_once(struct backing_up *b, krc_error *error)
 {
@@ -246,6 +255,8 @@ static int save_once(struct backing_up *b, krc_error *error)
     b->saved.is_provisional = !is_run_ending(b);
     if (rc >= 0)
         rc = select_topics(b, krc_admin_source(admin), selection, error);
+    if (rc >= 0 && b->round != NULL)
+        allow_after_stop(b, LAST_STEP_MS);
     if (rc >= 0 && krc_options_selection(selection) != NULL)
         rc = krc_save_groups_again(admin, b->options->to, selection, &b->saved, error);
     if (rc < 0)
@@ -344,44 +355,39 @@ static void *keep_saving(void *arg)
     return NULL;
 }
 
-static bool is_late(struct backing_up *b)
-{
-    if (b->late_ms == 0 && krc_is_interrupted(&b->config->interrupt))
-        b->late_ms = krc_monotonic_ms() + GRACE_MS;
-    return b->late_ms != 0 && krc_monotonic_ms() >= b->late_ms;
-}
-
 static bool is_saving_interrupted(void *arg)
 {
     struct backing_up *b = arg;
     if (b->phase == BEFORE_REPLAY)
         return krc_is_interrupted(&b->config->interrupt) ||
                (b->options->stop != NULL && relay_stop(b));
-    return b->phase == AFTER_REPLAY ? is_late(b) : b->phase == JOINING_SAVER;
+    return b->phase == AFTER_REPLAY ? krc_grace_is_over(&b->grace) : b->phase == JOINING_SAVER;
 }
 
 /* Returns the omissions.  With "strict", the lack of a proven point is one. */
 static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
 {
+    allow_after_stop(b, KRC_CLUSTER_GRACE_MS);
     int omissions = save(b, error);
-    if (omissions == KRC_E_MISMATCH && b->options->follow) { /* another cluster has the address */
+    if (omissions < 0) {
+        /* The cluster may be gone, and the points that were taken of it are all that is left. */
         if (krc_recorder_topic_changes(b->points.recorder) == b->saved_changes)
             krc_schedule_publish_last(&b->points);
+        if (omissions != KRC_E_MISMATCH || !b->options->follow)
+            krc_schedule_give_up(&b->points, error);
         return omissions;
     }
-    if (omissions < 0) {
-        krc_schedule_give_up(&b->points, error);
-        return omissions;
-    }
+    allow_after_stop(b, b->grace.length_ms);
     int outcome = krc_schedule_end(&b->points, replayed, error);
     KRC_TRY(outcome);
-    bool is_proven = outcome == KRC_POINT_PROVEN;
+    bool lacks_point =
+        outcome != KRC_POINT_PROVEN && (outcome != KRC_POINT_NOT_YET || b->round == NULL);
     if (b->round != NULL)
         b->round->point = (enum krc_point_outcome)outcome;
-    if (!is_proven && !b->has_told_of_lack && replayed >= 0 && !goes_on_following(b))
+    if (lacks_point && !b->has_told_of_lack && replayed >= 0 && !goes_on_following(b))
         krc_tell(b->losses.findings, KRC_FOUND_NO_POINT, KRC_NOWHERE,
                  "this run ends without a proven restore point");
-    return omissions + (b->config->is_strict && !is_proven);
+    return omissions + (b->config->is_strict && lacks_point);
 }
 
 /* Also after a replay that has failed with `rc`: its other partitions are a backup. */
@@ -482,6 +488,7 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
     krc_config_set_stats(b->for_saving, NULL);
     KRC_TRY(krc_config_set(b->for_saving, "offset.store.file", "", error));
     KRC_TRY(krc_config_set(b->for_saving, "commit.to.group", "false", error));
+    b->saved.stop_silence_ms = KRC_METADATA_SILENCE_MS;
     b->saved.own_group = b->options->join ? b->config->group_id : NULL;
     b->points.options =
         (struct krc_recorder_options){.to = b->options->to,

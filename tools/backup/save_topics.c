@@ -318,6 +318,7 @@ static int save(struct saving *s, const krc_committed_list *selection)
     KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, reload_topics, selection, &s->logs,
                            s->error));
     KRC_TRY(krc_storage_open(&s->storage, s->directory, s->admin->config, s->error));
+    s->storage->stop_silence_ms = s->memory->stop_silence_ms;
     KRC_TRY(save_topics(s, selection));
     return s->omissions;
 }

@@ -13,9 +13,10 @@ struct krc_topic_memo {
     bool is_purged;           /* the result of krc_saved_is_purged */
 };
 
-/* What one call leaves for the next.  Set `own_group` and `is_provisional`, and zero the rest. */
+/* What one call leaves for the next.  Set the fields up to `is_provisional`, and zero the rest. */
 struct krc_save_memory {
-    const char *own_group; /* the backup's own group, which is not saved; NULL: none */
+    const char *own_group;   /* the backup's own group, which is not saved; NULL: none */
+    int64_t stop_silence_ms; /* as in struct krc_storage */
     /* Omissions are only warnings, because a later call decides what the backup lacks. */
     bool is_provisional;
     /* The warnings already given, keyed by group or topic name and by kind. */

@@ -134,6 +134,8 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
                                     .fences_late = krc_policy_of(out->config)->fences_late &&
                                                    !out->options.join && !out->options.follow};
     site.storage->patience = out->options.follow ? KRC_WAITS_FOREVER : KRC_WAITS_FOR_TIMEOUT;
+    if (out->options.follow || krc_policy_of(out->config)->finishes_after_stop)
+        site.storage->stop_silence_ms = KRC_RECORDS_SILENCE_MS;
     KRC_TRY(krc_journals_open(&out->journals, &site, out->db, error));
     out->target.state = out->journals;
     KRC_TRY(agree_on_settings(out, here, error));

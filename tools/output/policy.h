@@ -32,6 +32,8 @@ struct krc_replay_policy {
 
     /* A partition is committed at once when it first reaches its end. */
     bool commits_when_caught_up;
+    /* After a stop, uploads finish, and a follower commits all that it has read, however long it takes. */
+    bool finishes_after_stop;
     /* A deleted topic is given up soon, and is incomplete only if it had unread records. */
     bool expects_deleted_topics;
     /* A run that does not follow gives up partitions that make no progress. */

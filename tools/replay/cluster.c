@@ -401,6 +401,7 @@ static void read_partitions(struct krc_replay_job *job)
 static bool is_left_to_next_run(const struct krc_partition_writer *w)
 {
     return w->run->state == KRC_RUN_STOPPED && w->run->options->follow && w->rc >= 0 &&
+           !krc_policy_of(w->run->config)->finishes_after_stop &&
            w->run->output.kind.sink->commit_ends_files && w->sink.uncommitted > 0;
 }
 
@@ -414,6 +415,7 @@ static void end_partitions(struct krc_replay_job *job)
         if (krc_loop_now_ms() >= late_ms && is_left_to_next_run(w))
             w->rc = krc_fail(&w->why, KRC_E_INTERRUPTED, "stopped before the last commit");
         krc_job_end_soon(job, w);
+        krc_run_show_life(job->run);
     }
     krc_job_end_done(job);
     krc_job_confirm(job, 0);

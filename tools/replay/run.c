@@ -127,6 +127,12 @@ bool krc_run_is_stopped(const struct krc_replay_run *run)
     return krc_is_interrupted(&run->config->interrupt);
 }
 
+void krc_run_show_life(const struct krc_replay_run *run)
+{
+    if (run->state == KRC_RUN_STOPPED)
+        (void)krc_run_is_stopped(run);
+}
+
 void krc_run_end(struct krc_replay_run *run)
 {
     enum krc_run_state expected = KRC_RUN_GOES_ON;

@@ -83,6 +83,12 @@ static inline bool krc_run_is_first(struct krc_replay_run *run, int note)
     return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
 }
 
+/*
+ * Calls the application's interrupt function again if the run is stopped.  Call it between the steps
+ * of stopping, so that the application can tell a long stop from one that is blocked.
+ */
+void krc_run_show_life(const struct krc_replay_run *run);
+
 /* Passes the result to the application, unless it is empty, and clears it. */
 void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *full);
 

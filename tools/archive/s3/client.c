@@ -10,8 +10,7 @@
 #include "base/http_session.h"
 #include "base/text.h"
 
-/* A following replay commits its backlog when it stops, for as long as the bucket makes progress. */
-enum { STOP_GRACE_MS = 2500, FOLLOWER_GRACE_MS = 5000, FOLLOWER_STOP_MS = 20000 };
+enum { STOP_GRACE_MS = 2500 };
 
 #define HOST_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789-"
 
@@ -126,29 +125,40 @@ void krc_s3_close(struct krc_storage *storage)
 
 /* ---- Errands --------------------------------------------------------------------------------- */
 
-static bool is_of_follower(const struct krc_s3 *s3)
-{
-    return s3->storage.patience != KRC_WAITS_FOR_TIMEOUT;
-}
-
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why)
 {
     pthread_mutex_lock(&s3->mutex);
-    if (s3->give_up_ms == INT64_MAX) {
+    if (s3->give_up_ms == INT64_MAX)
         s3->why = *why;
-        s3->last_grace_ms = is_of_follower(s3) ? krc_monotonic_ms() + FOLLOWER_STOP_MS : 0;
-    }
     s3->give_up_ms = krc_least(s3->give_up_ms, krc_monotonic_ms() + delay_ms);
     pthread_mutex_unlock(&s3->mutex);
 }
 
-void krc_s3_note_progress(struct krc_s3 *s3)
+/*
+ * Bytes that were sent may still be in the buffers of the kernel or of a proxy, where their progress
+ * cannot be seen.  So they count as moving for as long as a very slow link would need for them.
+ */
+void krc_s3_note_progress(struct krc_s3 *s3, size_t unanswered_bytes)
 {
-    int64_t now_ms = krc_monotonic_ms();
+    enum { SLOW_BYTES_PER_MS = 4, BUFFERED_MAX_MS = 20000 };
+    int64_t buffered_ms = krc_least((int64_t)unanswered_bytes / SLOW_BYTES_PER_MS, BUFFERED_MAX_MS);
     pthread_mutex_lock(&s3->mutex);
-    if (now_ms < s3->give_up_ms && s3->give_up_ms < s3->last_grace_ms)
-        s3->give_up_ms = krc_least(now_ms + FOLLOWER_GRACE_MS, s3->last_grace_ms);
+    s3->progress_ms = krc_greatest(s3->progress_ms, krc_monotonic_ms() + buffered_ms);
     pthread_mutex_unlock(&s3->mutex);
+}
+
+static void pass_interrupt_on(struct krc_s3 *s3, const krc_error *why)
+{
+    pthread_mutex_lock(&s3->mutex);
+    if (!s3->is_stopping) /* a server that has just returned from an outage gets its chance */
+        s3->progress_ms = krc_greatest(s3->progress_ms, krc_monotonic_ms());
+    s3->is_stopping = true;
+    int64_t silent_ms = s3->active_requests > 0 ? krc_monotonic_ms() - s3->progress_ms : 0;
+    pthread_mutex_unlock(&s3->mutex);
+    if (s3->storage.stop_silence_ms == 0)
+        krc_s3_give_up(s3, STOP_GRACE_MS, why);
+    else if (silent_ms >= s3->storage.stop_silence_ms)
+        krc_s3_give_up(s3, 0, why);
 }
 
 void krc_s3_cancel(struct krc_storage *storage, const krc_error *why)
@@ -169,7 +179,7 @@ static void watch(void *arg)
     struct krc_event note = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
     krc_error why;
     if (krc_check_interrupt(&config->interrupt, "waiting for the bucket", &why) < 0)
-        krc_s3_give_up(s3, is_of_follower(s3) ? FOLLOWER_GRACE_MS : STOP_GRACE_MS, &why);
+        pass_interrupt_on(s3, &why);
     pthread_mutex_lock(&s3->mutex);
     snprintf(note.message, sizeof note.message, "%s", s3->note);
     s3->note[0] = '\0';

@@ -30,10 +30,12 @@ struct krc_s3 {
 
     pthread_mutex_t mutex; /* guards the fields below */
     char region[KRC_AWS_REGION_SIZE];
-    int64_t skew_ms;       /* how far the server's clock is ahead of ours */
-    int64_t give_up_ms;    /* when all requests fail */
-    krc_error why;         /* the error that requests return after `give_up_ms` */
-    int64_t last_grace_ms; /* until when a success postpones `give_up_ms`; 0: never */
+    int64_t skew_ms;    /* how far the server's clock is ahead of ours */
+    int64_t give_up_ms; /* when all requests fail */
+    krc_error why;      /* the error that requests return after `give_up_ms` */
+    int active_requests;
+    bool is_stopping;    /* the owner is interrupted */
+    int64_t progress_ms; /* when a request last made progress; it may be in the future */
     int64_t quiet_until_ms;
     char note[480];                      /* for the owner; "": none */
     void *sessions[KRC_CONNECTIONS_MAX]; /* idle HTTP sessions */
@@ -54,8 +56,8 @@ void krc_s3_close(struct krc_storage *storage);
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why);
 void krc_s3_cancel(struct krc_storage *storage, const krc_error *why);
 
-/* Records that a request has succeeded. */
-void krc_s3_note_progress(struct krc_s3 *s3);
+/* Records that a request has made progress, and has sent so many bytes without a response. */
+void krc_s3_note_progress(struct krc_s3 *s3, size_t unanswered_bytes);
 
 /* Computes the bucket's endpoint.  The bucket's name goes into the host or into the path. */
 int krc_s3_address(const struct krc_s3 *s3, const char *region, struct krc_aws_endpoint *endpoint,

@@ -69,6 +69,7 @@ struct s3_attempt {
     char region[KRC_AWS_REGION_SIZE];
     int64_t skew_ms;
     int corrections;
+    size_t furthest;      /* the most bytes that one attempt has sent and received */
     bool is_server_error; /* the last status was 5xx */
 };
 
@@ -85,6 +86,19 @@ static int check_given_up(struct krc_s3 *s3, krc_error *error)
 static bool has_given_up(void *s3)
 {
     return check_given_up(s3, NULL) < 0;
+}
+
+/* Called often during a transfer.  A retry makes progress only once it gets further than before. */
+static bool watch_transfer(void *arg)
+{
+    struct s3_attempt *a = arg;
+    const struct krc_http_response *response = &a->request->response;
+    size_t transferred = response->sent + response->body.buffer.len;
+    if (transferred > a->furthest) {
+        a->furthest = transferred;
+        krc_s3_note_progress(a->s3, response->sent);
+    }
+    return has_given_up(a->s3);
 }
 
 static void report(struct krc_s3 *s3, const char *what, const krc_error *why)
@@ -147,6 +161,7 @@ static int call(struct s3_attempt *a, krc_error *error)
     if (rc == KRC_NOT_RENEWED)
         report(s3, "cannot renew the credentials", error);
     if (rc >= 0 && (rc = sign(a, &url, &headers, error)) >= 0) {
+        call.interrupt = (struct krc_interrupt){watch_transfer, a};
         call.url = krc_built(&url);
         call.headers = krc_built(&headers);
         rc = krc_http_call(&a->session, &call, &a->request->response, error);
@@ -273,9 +288,9 @@ static int attempt(struct s3_attempt *a, krc_error *error)
         KRC_TRY(check_given_up(a->s3, error));
     else
         rc = judge(a, rc, error);
-    if (rc >= 0)
-        krc_s3_note_progress(a->s3);
-    else if (r->status != 404 && r->status != 412) /* these two are results */
+    if (rc >= 0 || r->status == 404 || r->status == 412) /* these two are results */
+        krc_s3_note_progress(a->s3, 0);
+    else
         krc_stats_add(a->s3->config->stats, KRC_STAT_BUCKET_FAILURES, 1);
     if (rc < 0)
         krc_error_in(error, "cannot %s s3://%s/%s%s", r->doing, a->s3->bucket, a->s3->prefix,
@@ -359,12 +374,15 @@ static int send_in_session(void *arg, krc_error *error)
     struct s3_attempt *a = arg;
     struct krc_s3 *s3 = a->s3;
     pthread_mutex_lock(&s3->mutex);
+    if (s3->active_requests++ == 0)
+        s3->progress_ms = krc_monotonic_ms();
     if (s3->session_count > 0)
         a->session = s3->sessions[--s3->session_count];
     pthread_mutex_unlock(&s3->mutex);
     int rc = persist(a, error);
     krc_wipe(&a->keys, sizeof a->keys);
     pthread_mutex_lock(&s3->mutex);
+    s3->active_requests--;
     s3->sessions[s3->session_count++] = a->session; /* there is one for each thread at most */
     pthread_mutex_unlock(&s3->mutex);
     return rc;

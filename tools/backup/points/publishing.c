@@ -12,16 +12,16 @@
 
 /* ---- Logs that do not go on ------------------------------------------------------------------ */
 
-/* A follower gives the transaction a minute. */
+/* For a follower, the transaction must have stayed open for `patience_ms`. */
 static bool is_behind_transaction(struct krc_recorder *r, const struct krc_waiting_point *w,
-                                  const struct krc_point_log *log)
+                                  const struct krc_point_log *log, int64_t patience_ms)
 {
     const struct krc_waiting_point *last = &r->waiting[r->count - 1];
     const struct krc_point_log *now = krc_point_find_log(&last->point, log->topic, log->partition);
     if (log->stable >= krc_log_needed_until(log) || krc_recorder_report_of(r, log).to < log->stable)
         return false;
     return !r->options.follows || (now != NULL && now->stable == log->stable &&
-                                   last->taken_ms - w->taken_ms >= KRC_UNPROVEN_AFTER_MS);
+                                   last->taken_ms - w->taken_ms >= patience_ms);
 }
 
 static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
@@ -30,7 +30,7 @@ static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
     const struct krc_durable report = krc_recorder_report_of(r, log);
     struct krc_topic_pause pause;
     if (krc_recorder_has_given_up(r, log) || krc_recorder_is_paused(r, log->topic, &pause) ||
-        is_behind_transaction(r, w, log))
+        is_behind_transaction(r, w, log, KRC_UNPROVEN_AFTER_MS))
         return true;
     return r->options.follows
                ? krc_monotonic_ms() - w->taken_ms >= krc_recorder_patience_ms(r)
@@ -56,7 +56,8 @@ static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w,
     else if (krc_recorder_is_paused(r, log->topic, &pause))
         krc_point_doubt_topic(&w->point, log->topic, KRC_LASTING, "topic %s cannot be saved: %s",
                               log->topic, pause.why);
-    else if (!krc_recorder_has_given_up(r, log) && is_behind_transaction(r, w, log))
+    else if (!krc_recorder_has_given_up(r, log) &&
+             is_behind_transaction(r, w, log, KRC_UNPROVEN_AFTER_MS))
         krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,
                               "it lacks records of %s-%d that are behind the open transaction at "
                               "offset %lld; back up again when that has ended (see krc txns)",
@@ -373,6 +374,21 @@ static int check_given_up_logs(struct krc_recorder *r, const struct krc_saved_po
                             "cause, and restart the backup",
                             log->topic, (int)log->partition);
     return KRC_OK;
+}
+
+bool krc_recorder_only_lacks_time(struct krc_recorder *r)
+{
+    const struct krc_saved_point *p = &r->waiting->point;
+    for (size_t i = 0; r->count > 0 && i < p->log_count; i++) {
+        const struct krc_point_log *log = &p->logs[i];
+        const struct krc_durable report = krc_recorder_report_of(r, log);
+        bool has_lost_commit = report.position > krc_greatest(report.to, 0);
+        if (krc_recorder_lags(r, log) &&
+            (has_lost_commit || is_stuck(r, r->waiting, log) ||
+             is_behind_transaction(r, r->waiting, log, KRC_POINT_EVERY_MS)))
+            return false;
+    }
+    return r->count > 0 && p->reason[0] == '\0';
 }
 
 int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_error *error)

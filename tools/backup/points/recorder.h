@@ -15,6 +15,8 @@
 
 struct krc_recorder;
 
+enum { KRC_POINT_EVERY_MS = 3000 }; /* how often a follower takes a point */
+
 /* For this long, no unproven point replaces a follower's proven point. */
 enum { KRC_UNPROVEN_AFTER_MS = 60 * 1000 };
 
@@ -85,12 +87,16 @@ enum krc_point_outcome {
     KRC_POINT_UNPROVEN, /* the error says why */
     KRC_POINT_SPOILED,  /* unproven, and not saved because of `may_retake` */
     KRC_POINT_AWAITED,  /* only of a schedule: it waits for other members of the group */
+    KRC_POINT_NOT_YET, /* only of a schedule: a healthy follower has stopped before its first point */
 };
 
 /* Writes the newest point that is durable, unless the archive has it, and drops those before it. */
 int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
 bool krc_recorder_has_waiting(const struct krc_recorder *recorder);
+
+/* Whether the oldest waiting point lacks nothing but records that the replay has yet to read. */
+bool krc_recorder_only_lacks_time(struct krc_recorder *recorder);
 
 /*
  * Fails with KRC_E_BUSY if no point has become durable, although one was taken `patience_ms` ago;

@@ -150,11 +150,14 @@ static int end_following(struct krc_point_schedule *s, krc_error *error)
     int rc = check_held_up(s, error);
     if (rc < 0 && rc != KRC_E_BUSY)
         return rc;
-    if (rc >= 0 && s->options.group == NULL)
+    bool only_lacks_time = krc_recorder_only_lacks_time(s->recorder);
+    if (rc >= 0 && s->options.group == NULL && !only_lacks_time)
         rc = krc_recorder_check_waiting(s->recorder, KRC_POINT_EVERY_MS, error);
     note_point_trouble(s, rc, error);
     if (is_being_refused(s))
         s->options.warn(s->options.arg, &s->trouble);
+    if (!s->is_proven && s->trouble.code == KRC_OK && only_lacks_time)
+        return KRC_POINT_NOT_YET;
     return s->is_proven && rc >= 0 && !is_being_refused(s) ? KRC_POINT_PROVEN : KRC_POINT_NONE;
 }
 

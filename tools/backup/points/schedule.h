@@ -4,8 +4,6 @@
 
 #include "backup/points/recorder.h"
 
-enum { KRC_POINT_EVERY_MS = 3000 };
-
 /* A step that has failed each time since `since_ms`.  Both times are by the monotonic clock. */
 struct krc_failing_step {
     int64_t since_ms; /* 0: its last attempt has succeeded */

@@ -266,8 +266,10 @@ int krc_recorder_open_cluster(struct krc_recorder *r, krc **handle, krc_error *e
 
 int krc_recorder_open_storage(struct krc_recorder *r, krc_error *error)
 {
-    return r->storage != NULL ? KRC_OK
-                              : krc_storage_open(&r->storage, r->options.to, r->config, error);
+    if (r->storage == NULL)
+        KRC_TRY(krc_storage_open(&r->storage, r->options.to, r->config, error));
+    r->storage->stop_silence_ms = KRC_METADATA_SILENCE_MS;
+    return KRC_OK;
 }
 
 /* Neither is of use after an interrupt or a timeout. */

@@ -21,7 +21,6 @@
 
 enum {
     MAINTENANCE_NAP_MS = 20,
-    LAST_RECORD_MS = 10000, /* after an interrupt */
     MINUTE_IN_MS = 60 * 1000,
     HOUR_IN_MS = 60 * MINUTE_IN_MS,
     DAY_IN_MS = 24 * HOUR_IN_MS,
@@ -29,14 +28,6 @@ enum {
     FEW_PAGES = 3,       /* list those */
     MANY_FILES = 100000, /* are checked by one run, roughly */
 };
-
-static bool is_record_late(void *arg)
-{
-    struct krc_maintenance *s = arg;
-    if (s->interrupted_ms == 0 && krc_is_interrupted(&s->given->interrupt))
-        s->interrupted_ms = krc_monotonic_ms();
-    return s->interrupted_ms != 0 && krc_monotonic_ms() - s->interrupted_ms > LAST_RECORD_MS;
-}
 
 static int open_maintenance_storage(struct krc_maintenance *s, krc_error *error)
 {
@@ -46,6 +37,8 @@ static int open_maintenance_storage(struct krc_maintenance *s, krc_error *error)
     if (rc < 0) {
         krc_storage_close(s->storage);
         s->storage = NULL;
+    } else {
+        s->storage->stop_silence_ms = KRC_METADATA_SILENCE_MS;
     }
     return rc;
 }
@@ -99,7 +92,6 @@ int krc_maintenance_open(struct krc_maintenance *s, krc_error *error)
     struct stat status;
     if ((s->config = krc_config_copy(s->given)) == NULL)
         return krc_fail_nomem(error, sizeof *s->config);
-    krc_config_set_interrupt(s->config, is_record_late, s);
     krc_config_set_stats(s->config, NULL);
     int rc = krc_location_has(s->archive, KRC_HAS_PATHS)
                  ? krc_path_status(s->archive, &status, error)
@@ -112,6 +104,7 @@ int krc_maintenance_open(struct krc_maintenance *s, krc_error *error)
     s->had_record = rc > 0 || !s->layout.exists;
     s->had_succeeded =
         s->record.ended_ms > 0 && s->record.failure[0] == '\0' && s->record.mended_ms == 0;
+    s->mended_ms = s->record.mended_ms;
     s->is_archive = s->layout.exists;
     if (s->record.confirmed_ms == 0)
         s->record.confirmed_ms = s->layout.exists ? s->record.begun_ms : krc_now_ms();
@@ -272,13 +265,25 @@ static int look_after_points(struct krc_maintenance *s, int64_t memory_ms, krc_e
     return rc;
 }
 
+/* This may take minutes, so it uses a storage of its own, whose requests end soon after a stop. */
+static int measure_whole_archive(const struct krc_maintenance *s, struct krc_archive_size *size,
+                                 krc_error *error)
+{
+    struct krc_storage *storage = NULL;
+    int rc = krc_storage_open(&storage, s->archive, s->config, error);
+    if (rc >= 0)
+        rc = krc_archive_measure(size, storage, INT_MAX, error);
+    krc_storage_close(storage);
+    return rc;
+}
+
 static int take_stock(struct krc_maintenance *s, krc_error *error)
 {
     struct krc_archive_size *size = &s->record.size;
     int64_t newest;
-    KRC_TRY(open_maintenance_storage(s, error));
     if (size->files < FEW_FILES || is_of_other_day(size))
-        KRC_TRY(krc_archive_measure(size, s->storage, INT_MAX, error));
+        KRC_TRY(measure_whole_archive(s, size, error));
+    KRC_TRY(open_maintenance_storage(s, error));
     return size->files < FEW_FILES
                ? KRC_OK
                : krc_points_span(s->storage, &newest, &s->record.oldest_point, error);
@@ -328,13 +333,19 @@ static bool are_chores_due(struct krc_maintenance *s, int64_t now_ms)
     return has_changed;
 }
 
+/* Until a follower has a point or a failure, the verdict of the run before it stands. */
+static bool has_own_verdict(const struct krc_maintenance *s, int64_t memory_ms)
+{
+    return !s->follows || s->newest_point > 0 || !krc_outcome_is_sound(s->outcome, memory_ms);
+}
+
 /* A backup that follows has no end, so a loss spoils it for a day. */
 static void do_chores_of_follower(struct krc_maintenance *s, int64_t *due_ms)
 {
     int64_t now_ms = krc_monotonic_ms();
     krc_error error;
-    if (s->newest_point == 0 && krc_outcome_is_sound(s->outcome, DAY_IN_MS))
-        return; /* the verdict of the run before stands */
+    if (!has_own_verdict(s, DAY_IN_MS))
+        return;
     if (are_chores_due(s, now_ms)) {
         int rc = look_after_points(s, DAY_IN_MS, &error);
         if (rc >= 0)
@@ -357,6 +368,8 @@ static void *keep_watch(void *arg)
         if (s->is_archive && s->follows)
             do_chores_of_follower(s, &due_ms);
         if (s->is_archive && !s->is_ending && krc_monotonic_ms() >= due_ms) {
+            if (krc_is_interrupted(&s->config->interrupt))
+                break; /* the last record follows */
             (void)!write_run_record(s, &ignored);
             due_ms = krc_monotonic_ms() + KRC_RUN_RECORD_EVERY_MS;
         }
@@ -428,7 +441,10 @@ static void do_last_chores(struct krc_maintenance *s)
     } else if (s->newest_point > 0) {
         report_chore(s, judge_point_at_stop(s, &error), &error);
     }
-    (void)note_verdict(s, INT64_MAX);
+    if (has_own_verdict(s, INT64_MAX))
+        (void)note_verdict(s, INT64_MAX);
+    else
+        s->record.mended_ms = s->mended_ms;
     s->record.ended_ms = krc_now_ms();
     report_chore(s, write_run_record(s, &error), &error);
 }

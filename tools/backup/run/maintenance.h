@@ -25,11 +25,11 @@ struct krc_maintenance {
     struct krc_run_record record;
     bool had_record, has_thread;
     bool had_succeeded; /* the previous run succeeded, and not just through a repair */
+    int64_t mended_ms;  /* as in the record of the previous run */
     pthread_t thread;
     atomic_bool is_archive, is_ending;
     _Atomic int64_t newest_point;        /* of this run; 0: none yet */
     _Atomic int64_t point, confirmed_ms; /* this run's last proven point; 0: none yet */
-    _Atomic int64_t interrupted_ms;
     int64_t pruned_ms, look_ms; /* the last prune, and the next look at the files; monotonic */
     int64_t
         shared_loss_ms; /* when another running member has found the record's loss; 0: none has */

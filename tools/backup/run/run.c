@@ -9,6 +9,7 @@
 
 #include "archive/spool.h"
 #include "backup/back_up.h"
+#include "backup/grace.h"
 #include "backup/points/policy.h"
 #include "backup/run/maintenance.h"
 #include "backup/run/moved_cluster.h"
@@ -117,7 +118,7 @@ static int run_round(struct backup_run *run, struct krc_backup_round *round)
     run->earlier_records += run->records;
     run->records = 0;
     int rc = krc_back_up_round(run->config, &run->replay, round, &error);
-    if (rc < 0 && !run->has_failure)
+    if (rc < 0 && !run->has_failure && !(rc == KRC_E_INTERRUPTED && run->replay.follow))
         krc_findings_add_error(run->outcome.findings, &error);
     return rc;
 }
@@ -262,6 +263,17 @@ static void check_scratch_directory(const struct backup_run *run)
                  krc_scratch_directory());
 }
 
+/* If a follower is stopped as it starts, the cluster's response shows that it was healthy. */
+static int list_first_partitions(struct backup_run *run, krc_error *error)
+{
+    struct krc_grace grace = {run->config->interrupt,
+                              .length_ms = run->replay.follow ? KRC_CLUSTER_GRACE_MS : 0};
+    krc_config_set_interrupt(run->config, krc_grace_is_over, &grace);
+    int rc = krc_coverage_list(&run->coverage, run->config, &run->covered, error);
+    run->config->interrupt = grace.interrupt;
+    return rc;
+}
+
 static int back_up_cluster(struct backup_run *run, krc_error *error)
 {
     KRC_TRY(configure_backup(run, error));
@@ -271,7 +283,7 @@ static int back_up_cluster(struct backup_run *run, krc_error *error)
                                                run->maintenance.record.confirmed_ms,
                                                run->maintenance.had_succeeded};
     KRC_TRY(adopt_layout(run, error));
-    KRC_TRY(krc_coverage_list(&run->coverage, run->config, &run->covered, error));
+    KRC_TRY(list_first_partitions(run, error));
     KRC_TRY(krc_coverage_check(&run->coverage, &run->covered, run->replay.follow,
                                run->outcome.findings, error));
     KRC_TRY(adopt_cluster(run, error));
@@ -295,6 +307,9 @@ static void summarise_run(const struct backup_run *run)
                  "stopped; the last %s restore point is %lld",
                  run->maintenance.flaw.code < 0 && proven == newest ? "(incomplete)" : "consistent",
                  proven);
+    else if (run->replay.follow && newest == 0 && run->outcome.worst.code == KRC_OK)
+        krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                 "stopped before this run had a restore point; the next run continues the backup");
     else if (!run->replay.follow && newest > 0)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "saved %lld new record%s of %zu topic%s; restore point %lld is %s", records,

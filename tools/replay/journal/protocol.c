@@ -90,6 +90,7 @@ static void confirm(struct krc_replay_job *job, size_t waiting_max)
         waiting += job->writers[i]->is_done;
     for (size_t i = 0; i < job->count; i++) {
         struct krc_partition_writer *w = job->writers[i];
+        krc_run_show_life(job->run);
         if (KRC_AWAY(job->client, krc_writer_confirm(w, w->is_done && waiting > waiting_max)) &&
             (w->is_done || w->rc < 0)) {
             waiting -= w->is_done;
