@@ -49,7 +49,7 @@ $B/krc_reader-before: $B/krc_reader.o
 # Each part has a target bench-PART, which prints its sections, or appends them to BENCH_APPEND.
 BENCH_PARTS := quick habits readers folders links \
               growth rebalances size workers connect groups migrate all-groups compare archives tables \
-              restore restore-far restore-links s3 s3-read backup age checksums
+              restore restore-far restore-links s3 s3-read backup recipes age checksums
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B

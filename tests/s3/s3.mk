@@ -19,7 +19,7 @@ S3_SERVERS := $(MINIO) $(WEED) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/class
 S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
            $(S3_PYTHON) -m pytest --basetemp "$$work"
 
-.PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read bench-age bench-backup
+.PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read bench-age bench-backup bench-recipes
 check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(S3_SERVERS) ## buckets of MinIO and SeaweedFS, AWS credentials, MSK IAM
 	@$(S3_TESTS) tests/s3 $(ONLY)
 
@@ -46,6 +46,9 @@ bench-s3-read: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/dela
 
 bench-backup: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## compression, and a backup and a restore of 2,000 partitions
 	@$(S3_PYTHON) bench/backups.py $(BENCH_OUT)
+
+bench-recipes: $(BUILD)/krc $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## the files and requests of the backup guide's recipes in a month
+	@$(IN_MEMORY) $(S3_PYTHON) bench/recipes.py $(BENCH_OUT)
 
 bench-age: $(addprefix $(BUILD)/,krc bench/measure) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## requests and memory for a bucket after a day and after a year
 	@$(IN_MEMORY) $(S3_PYTHON) bench/age.py $(BENCH_OUT)

@@ -229,7 +229,8 @@ static bool is_in_scope(const struct krc_manifest_history *h, size_t i, struct d
     bool is_wanted =
         file->state == KRC_ARCHIVED_SKIPPED && is_inside && needs_more &&
         (scope->selects == NULL || scope->selects(scope->selection, h->topic, h->partition)) &&
-        (scope->until_in == NULL || range.from < scope->until_in(scope->bounds, h));
+        (scope->until_in == NULL || range.from < scope->until_in(scope->bounds, h)) &&
+        (scope->from_in == NULL || range.to > scope->from_in(scope->starts, h));
     w->found += is_inside ? krc_least(file->span.commits, scope->enough) : 0;
     if (w->phase != BEFORE_START)
         return is_wanted && w->phase == AFTER_START;

@@ -43,6 +43,9 @@ struct krc_manifest_scope {
      */
     int64_t (*until_in)(const void *bounds, const struct krc_manifest_history *history);
     const void *bounds;
+    /* The same for the start offset.  It is called only for histories with files to look up. */
+    int64_t (*from_in)(void *starts, const struct krc_manifest_history *history);
+    void *starts;
     bool
         /* With journals, a topic without selected partitions may be omitted entirely. */
         omits_topics;

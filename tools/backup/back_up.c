@@ -319,6 +319,15 @@ static void warn_of_point(void *arg, const krc_error *what)
 
 /* ---- When to save ---------------------------------------------------------------------------- */
 
+/* In a bucket, each topic whose groups have moved costs requests.  A backup is restored from its points,
+ * which have their own offsets, so it saves the topics' files no more often than their records. */
+static int64_t saving_period_ms(const struct backing_up *b)
+{
+    if (b->round == NULL || !krc_location_has(b->options->to, KRC_HAS_SERVER))
+        return EVERY_MS;
+    return krc_greatest(EVERY_MS, krc_file_commit_delay_ms(b->config, b->options->to, 0) * 4 / 5);
+}
+
 /* A point is of little use without the settings of its topics, so it waits until they are saved.  Older
  * ones will do: a cluster that has just died gives no others. */
 static void *keep_saving(void *arg)
@@ -345,7 +354,7 @@ static void *keep_saving(void *arg)
                 warn_ms = now_ms + EVERY_MS;
             }
             allowed_ms = krc_monotonic_ms() + FIRST_MS;
-            due_ms = krc_monotonic_ms() + EVERY_MS;
+            due_ms = krc_monotonic_ms() + (rc >= 0 ? saving_period_ms(b) : EVERY_MS);
         }
         if (b->round != NULL)
             b->round->is_refused(b->options->arg, krc_schedule_refusal(&b->points));
@@ -372,7 +381,7 @@ static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
     if (omissions < 0) {
         /* The cluster may be gone, and the points that were taken of it are all that is left. */
         if (krc_recorder_topic_changes(b->points.recorder) == b->saved_changes)
-            krc_schedule_publish_last(&b->points);
+            krc_schedule_publish_now(&b->points);
         if (omissions != KRC_E_MISMATCH || !b->options->follow)
             krc_schedule_give_up(&b->points, error);
         return omissions;

@@ -22,22 +22,28 @@
 #include "store/filtered.h"
 #include "store/snapshot.h"
 
+int64_t krc_file_commit_delay_ms(const krc_config *config, const char *to, int64_t period_ms)
+{
+    enum { FILE_MS = 10 * 60 * 1000, LOCAL_BACKUP_MS = 60 * 1000 };
+    if (krc_config_given(config, "commit.max.delay.ms") != NULL)
+        return config->commit_max_delay_ms;
+    bool has_free_requests =
+        krc_policy_of(config)->commits_often_on_disk && !krc_location_has(to, KRC_HAS_SERVER);
+    int64_t file_ms = has_free_requests ? LOCAL_BACKUP_MS : FILE_MS;
+    return period_ms > 0 ? krc_least(period_ms, file_ms) : file_ms;
+}
+
 /* If each commit ends files, the defaults that suit growing files would leave them tiny. */
 static void choose_commits(struct krc_output *out)
 {
-    enum { FILE_BYTES = 128 << 20, FILE_MS = 10 * 60 * 1000, LOCAL_BACKUP_MS = 60 * 1000 };
+    enum { FILE_BYTES = 128 << 20 };
     const krc_config *config = out->config;
-    bool has_free_requests = krc_policy_of(config)->commits_often_on_disk &&
-                             !krc_location_has(out->options.to, KRC_HAS_SERVER);
-    int64_t file_ms = has_free_requests ? LOCAL_BACKUP_MS : FILE_MS;
     int64_t rotate = out->options.rotate_bytes, bytes = config->commit_interval_bytes;
     out->commit_delay_ms = config->commit_max_delay_ms;
     if (out->kind.sink->commit_ends_files) {
         if (krc_config_given(config, "commit.interval.bytes") == NULL)
             bytes = rotate > 0 ? rotate : FILE_BYTES;
-        if (krc_config_given(config, "commit.max.delay.ms") == NULL)
-            out->commit_delay_ms =
-                out->period_ms > 0 ? krc_least(out->period_ms, file_ms) : file_ms;
+        out->commit_delay_ms = krc_file_commit_delay_ms(config, out->options.to, out->period_ms);
         if (out->kind.encoder->file_bytes > 0)
             bytes = krc_least(bytes, out->kind.encoder->file_bytes);
     }

@@ -32,6 +32,8 @@ struct krc_replay_policy {
 
     /* A partition is committed at once when it first reaches its end. */
     bool commits_when_caught_up;
+    /* When one partition has waited long enough for its commit, all partitions commit. */
+    bool commits_together;
     /* After a stop, uploads finish, and a follower commits all that it has read, however long it takes. */
     bool finishes_after_stop;
     /* A deleted topic is given up soon, and is incomplete only if it had unread records. */
@@ -52,5 +54,11 @@ static inline const struct krc_replay_policy *krc_policy_of(const krc_config *co
     static const struct krc_replay_policy plain;
     return config->policy != NULL ? config->policy : &plain;
 }
+
+/*
+ * Returns the commit.max.delay.ms of an output at `to` whose commits end files.  `period_ms` is the
+ * period of its rotation, or 0.
+ */
+int64_t krc_file_commit_delay_ms(const krc_config *config, const char *to, int64_t period_ms);
 
 #endif

@@ -210,7 +210,23 @@ static bool is_commit_denied(const struct krc_partition_writer *writer)
            writer->health->setback.reported_code == KRC_E_REFUSED;
 }
 
-/* A fifth of the delay is left for the commit itself.  A pause is no reason to end a file. */
+/* A fifth of the delay is left for the commit itself. */
+static bool has_waited_enough(const struct krc_partition_writer *writer, int64_t now_ms)
+{
+    return writer->taken.first_ms != 0 &&
+           now_ms - writer->taken.first_ms >= writer->run->output.commit_delay_ms * 4 / 5;
+}
+
+/* A restore point needs all partitions, so it is only as new as the one that has committed longest ago. */
+static void align_commits(struct krc_replay_job *job, int64_t now_ms)
+{
+    for (size_t i = 0; i < job->count; i++)
+        if (job->writers[i]->taken.first_ms >= job->run->all_due_ms &&
+            has_waited_enough(job->writers[i], now_ms))
+            job->run->all_due_ms = now_ms;
+}
+
+/* A pause is no reason to end a file. */
 static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
 {
     const struct krc_output *out = &writer->run->output;
@@ -220,7 +236,7 @@ static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
                             writer->is_caught_up && !writer->durability.has_reached_end;
     return writer->taken.first_ms != 0 && !is_commit_denied(writer) &&
            ((is_quiet && !ends_files) || owes_first_point || tries_bucket(writer) ||
-            now_ms - writer->taken.first_ms >= out->commit_delay_ms * 4 / 5);
+            has_waited_enough(writer, now_ms) || writer->taken.first_ms < writer->run->all_due_ms);
 }
 
 static void commit_due_together(struct krc_replay_job *job, int64_t now_ms)
@@ -247,6 +263,8 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
 {
     if (!job->run->options->follow && !job->run->options->join)
         return;
+    if (krc_policy_of(job->run->config)->commits_together)
+        align_commits(job, now_ms);
     commit_due_together(job, now_ms);
     for (size_t i = 0; i < job->count; i++) {
         struct krc_partition_writer *writer = job->writers[i];

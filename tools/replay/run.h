@@ -57,6 +57,8 @@ struct krc_replay_run {
     atomic_bool group_unreachable;
     atomic_int notes; /* a bit for each note that was reported and must not be repeated */
     atomic_size_t caught_up_jobs;
+    _Atomic int64_t
+        all_due_ms;       /* whatever any job has read before this time is due for its commit */
     int64_t records_left; /* how many more records the output may take; KRC_NO_END: no limit */
     int unanswered;       /* how many consecutive commits of a group member got no response */
     char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/group/lineage.h) */

@@ -15,6 +15,7 @@ const struct krc_replay_policy krc_backup_policy = {
     .moves_each_partition = true,
     .advises_restore = true,
     .commits_when_caught_up = true,
+    .commits_together = true,
     .finishes_after_stop = true,
     .expects_deleted_topics = true,
     .gives_up_stalled = true,

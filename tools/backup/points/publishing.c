@@ -312,8 +312,7 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
     return KRC_POINT_PROVEN;
 }
 
-/* Of the first so many points, how many end with the newest that can be published. */
-static size_t count_up_to_publishable(struct krc_recorder *r, size_t count)
+size_t krc_recorder_count_publishable(struct krc_recorder *r, size_t count)
 {
     while (count > 0 && !is_publishable(r, &r->waiting[count - 1]))
         count--;
@@ -323,11 +322,11 @@ static size_t count_up_to_publishable(struct krc_recorder *r, size_t count)
 /* The same for all points, but it passes no deleted topic whose records are saved, or soon will be. */
 static size_t count_up_to_next(struct krc_recorder *r)
 {
-    size_t durable = count_up_to_publishable(r, r->count);
+    size_t durable = krc_recorder_count_publishable(r, r->count);
     for (size_t i = 1; i < durable; i++) {
         if (!krc_recorder_loses_logs_at(r, i))
             continue;
-        size_t earlier = count_up_to_publishable(r, i);
+        size_t earlier = krc_recorder_count_publishable(r, i);
         if (earlier > 0 || krc_recorder_awaits_deleted(r, &r->waiting[i - 1].point, &r->waiting[i]))
             durable = earlier;
     }

@@ -93,6 +93,9 @@ enum krc_point_outcome {
 /* Writes the newest point that is durable, unless the archive has it, and drops those before it. */
 int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
+/* Whether a follower should wait for a later point, because its last one is recent. */
+bool krc_recorder_is_early(struct krc_recorder *recorder);
+
 bool krc_recorder_has_waiting(const struct krc_recorder *recorder);
 
 /* Whether the oldest waiting point lacks nothing but records that the replay has yet to read. */

@@ -52,11 +52,14 @@ void krc_loss_tally_free(struct krc_loss_tally *t)
 
 /* ---- Fields ---------------------------------------------------------------------------------- */
 
-#define NUMBER_FIELD(name, member) {name, offsetof(struct krc_run_record, member)}
+#define NUMBER_FIELD(name, member) {name, offsetof(struct krc_run_record, member), FIELD_REQUIRED}
+#define LATER_FIELD(name, member, presence) \
+    {name, offsetof(struct krc_run_record, member), presence}
 
 static const struct {
     const char *name;
     size_t at;
+    enum { FIELD_REQUIRED, FIELD_OPTIONAL, FIELD_UNLESS_ZERO } presence;
 } number_fields[] = {
     NUMBER_FIELD("written", written_ms),
     NUMBER_FIELD("begun", begun_ms),
@@ -68,6 +71,17 @@ static const struct {
     NUMBER_FIELD("files", size.files),
     NUMBER_FIELD("bytes", size.bytes),
     NUMBER_FIELD("measured", size.measured_ms),
+    LATER_FIELD("checked", checked_ms, FIELD_OPTIONAL),
+    LATER_FIELD("lossTime", loss_ms, FIELD_OPTIONAL),
+    LATER_FIELD("lastingBytes", size.lasting_bytes, FIELD_OPTIONAL),
+    LATER_FIELD("mended", mended_ms, FIELD_UNLESS_ZERO),
+    LATER_FIELD("passBegun", pass.begun_ms, FIELD_UNLESS_ZERO),
+    LATER_FIELD("passPosition", pass.position, FIELD_UNLESS_ZERO),
+    LATER_FIELD("baseFiles", growth.base.files, FIELD_UNLESS_ZERO),
+    LATER_FIELD("baseBytes", growth.base.bytes, FIELD_UNLESS_ZERO),
+    LATER_FIELD("baseMeasured", growth.base.measured_ms, FIELD_UNLESS_ZERO),
+    LATER_FIELD("mature", growth.is_mature, FIELD_UNLESS_ZERO),
+    LATER_FIELD("diskFull", growth.full_ms, FIELD_UNLESS_ZERO),
 };
 enum { NUMBER_FIELDS = sizeof number_fields / sizeof *number_fields };
 
@@ -100,20 +114,15 @@ static void print_damage(const struct krc_damage_list *damage, struct krc_strbuf
 static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
 {
     for (size_t i = 0; i < NUMBER_FIELDS; i++)
-        krc_build(head, "\"%s\":%lld,", number_fields[i].name, (long long)*number_field(r, i));
+        if (number_fields[i].presence != FIELD_UNLESS_ZERO || *number_field(r, i) != 0)
+            krc_build(head, "\"%s\":%lld,", number_fields[i].name, (long long)*number_field(r, i));
     krc_build(head, "\"machine\":");
     krc_build_json(head, r->machine);
     krc_build(head, ",\"failure\":");
     krc_build_json(head, r->failure);
-    krc_build(head, ",\"cause\":\"%s\",\"checked\":%lld,\"lossTime\":%lld,\"loss\":",
-              failure_causes[r->cause], (long long)r->checked_ms, (long long)r->loss_ms);
+    krc_build(head, ",\"cause\":\"%s\",\"loss\":", failure_causes[r->cause]);
     krc_build_json(head, r->loss);
-    if (r->pass.position > 0)
-        krc_build(head, ",\"passBegun\":%lld,\"passPosition\":%lld", (long long)r->pass.begun_ms,
-                  (long long)r->pass.position);
-    if (r->mended_ms > 0)
-        krc_build(head, ",\"mended\":%lld", (long long)r->mended_ms);
-    krc_build(head, ",\"lastingBytes\":%lld,\"damage\":[", (long long)r->size.lasting_bytes);
+    krc_build(head, ",\"damage\":[");
     print_damage(&r->damage, head);
     krc_build(head, "],\"losses\":[");
     for (size_t i = 0; i < r->reported.count; i++) {
@@ -158,12 +167,8 @@ static void parse_optional_fields(struct krc_run_record *r, const struct krc_jso
         if (strcmp(cause, failure_causes[i]) == 0)
             r->cause = i;
     snprintf(r->loss, sizeof r->loss, "%s", loss != NULL ? loss : "");
-    r->loss_ms = krc_greatest(krc_json_natural_of(head, "lossTime", INT64_MAX), 0);
-    r->size.lasting_bytes = krc_greatest(krc_json_natural_of(head, "lastingBytes", INT64_MAX), 0);
-    r->mended_ms = krc_greatest(krc_json_natural_of(head, "mended", INT64_MAX), 0);
-    r->pass.begun_ms = krc_greatest(krc_json_natural_of(head, "passBegun", INT64_MAX), 0);
-    r->pass.position = krc_greatest(krc_json_natural_of(head, "passPosition", UINT16_MAX), 0);
-    r->checked_ms = krc_greatest(krc_json_natural_of(head, "checked", INT64_MAX), 0);
+    if (r->pass.position > UINT16_MAX)
+        r->pass.position = 0;
 }
 
 /* 0: it is not valid. */
@@ -175,9 +180,12 @@ static int parse_run_record(struct krc_run_record *r, const struct krc_json *hea
         return 0;
     snprintf(r->machine, sizeof r->machine, "%s", machine);
     snprintf(r->failure, sizeof r->failure, "%s", failure);
-    for (size_t i = 0; i < NUMBER_FIELDS; i++)
-        if ((*number_field(r, i) = krc_json_natural_of(head, number_fields[i].name, INT64_MAX)) < 0)
+    for (size_t i = 0; i < NUMBER_FIELDS; i++) {
+        int64_t number = krc_json_natural_of(head, number_fields[i].name, INT64_MAX);
+        if (number < 0 && number_fields[i].presence == FIELD_REQUIRED)
             return 0;
+        *number_field(r, i) = krc_greatest(number, 0);
+    }
     for (const struct krc_json *one = krc_json_items(krc_json_member(head, "losses")); one != NULL;
          one = one->next) {
         const struct krc_tallied_loss loss = {

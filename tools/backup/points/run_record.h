@@ -34,6 +34,13 @@ struct krc_archive_size {
     int64_t lasting_bytes; /* like `bytes`, but without the run records; 0: unknown */
 };
 
+/* What backup/run/disk_room.h remembers between its predictions.  All zero: nothing. */
+struct krc_growth {
+    struct krc_archive_size base; /* the earlier size with which the present one is compared */
+    int64_t is_mature;            /* 1: the backup has been watched for a day, or has been pruned */
+    int64_t full_ms;              /* when the disk will be full; 0: not within a week */
+};
+
 /* Why a run has failed, which determines the cure. */
 enum krc_failure_cause {
     KRC_FAILED_RUN,     /* cured only by another run */
@@ -56,6 +63,7 @@ struct krc_run_record {
         confirmed_ms;
     int64_t oldest_point;
     struct krc_archive_size size;
+    struct krc_growth growth;
     struct krc_loss_tally reported; /* the losses for which a run has failed already */
     char loss[1024];                /* the last loss that a run or a repair has found; "": none */
     int64_t loss_ms;

@@ -91,16 +91,25 @@ void krc_schedule_take(struct krc_point_schedule *s)
     s->take_ms = begun_ms + (period_ms > KRC_POINT_EVERY_MS ? period_ms : KRC_POINT_EVERY_MS);
 }
 
-void krc_schedule_publish(struct krc_point_schedule *s)
+void krc_schedule_publish_now(struct krc_point_schedule *s)
 {
     krc_error error;
     int64_t read_ms = krc_recorder_read_ms(s->recorder);
-    if (!s->options.follows || krc_monotonic_ms() < s->publish_ms)
+    if (!s->options.follows)
         return;
     int rc = publish_and_tell(s, &error);
     note_attempt(s, &s->publishing, read_ms, rc < 0 ? &error : NULL);
     note_point_trouble(s, rc, &error);
     s->publish_ms = krc_monotonic_ms() + (rc < 0 ? KRC_POINT_EVERY_MS : PUBLISH_EVERY_MS);
+}
+
+void krc_schedule_publish(struct krc_point_schedule *s)
+{
+    if (krc_monotonic_ms() < s->publish_ms)
+        return;
+    s->publish_ms = krc_monotonic_ms() + PUBLISH_EVERY_MS;
+    if (!krc_recorder_is_early(s->recorder))
+        krc_schedule_publish_now(s);
 }
 
 void krc_schedule_hold_back(struct krc_point_schedule *s, int64_t read_before_ms,
@@ -120,12 +129,6 @@ const krc_error *krc_schedule_refusal(const struct krc_point_schedule *s)
     return is_being_refused(s) && krc_monotonic_ms() - s->taking.since_ms >= KRC_UNPROVEN_AFTER_MS
                ? &s->trouble
                : NULL;
-}
-
-void krc_schedule_publish_last(struct krc_point_schedule *s)
-{
-    s->publish_ms = 0;
-    krc_schedule_publish(s);
 }
 
 /* If the applications stand still by now, the end of the replay is a point, too.  Returns the outcome

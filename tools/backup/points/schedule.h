@@ -50,7 +50,7 @@ int krc_schedule_end(struct krc_point_schedule *schedule, int replayed,
  * Publishes what the last commits have made durable.  Call it instead of krc_schedule_end if the
  * cluster is gone.
  */
-void krc_schedule_publish_last(struct krc_point_schedule *schedule);
+void krc_schedule_publish_now(struct krc_point_schedule *schedule);
 
 /* Replaces krc_schedule_end if the settings could not be saved. */
 void krc_schedule_give_up(struct krc_point_schedule *schedule, const krc_error *why);

@@ -91,6 +91,9 @@ bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
                                                      const struct krc_saved_point *point);
 
+/* Of the first `count` waiting points, counts those up to the newest that can be published. */
+size_t krc_recorder_count_publishable(struct krc_recorder *r, size_t count);
+
 /* ---- compacted_logs.c ------------------------------------------------------------------------ */
 
 /* Whether only this round can tell that a log may lack tombstones, because no point has counted its gaps. */

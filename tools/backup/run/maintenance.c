@@ -12,6 +12,7 @@
 #include "archive/commit.h"
 #include "backup/points/catalog.h"
 #include "backup/prune/request.h"
+#include "backup/run/disk_room.h"
 #include "backup/run/file_check.h"
 #include "base/bytes.h"
 #include "base/clock.h"
@@ -21,6 +22,7 @@
 
 enum {
     MAINTENANCE_NAP_MS = 20,
+    DISK_LOOK_MS = 10000,
     MINUTE_IN_MS = 60 * 1000,
     HOUR_IN_MS = 60 * MINUTE_IN_MS,
     DAY_IN_MS = 24 * HOUR_IN_MS,
@@ -153,6 +155,7 @@ static int prune_with(struct krc_maintenance *s, krc_config *config, krc_options
         krc_tell(s->outcome->findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "expired %zu restore points, and %lld files with %lld bytes",
                  krc_pruning_points(pruning), files, bytes);
+    s->record.growth.is_mature |= files > 0;
     krc_pruning_free(pruning);
     return KRC_OK;
 }
@@ -289,6 +292,32 @@ static int take_stock(struct krc_maintenance *s, krc_error *error)
                : krc_points_span(s->storage, &newest, &s->record.oldest_point, error);
 }
 
+/* A follower gives this at most 1 % of its time, and warns once a day.  Other chores report a failure to
+ * list the files. */
+static void watch_disk(struct krc_maintenance *s)
+{
+    int64_t now_ms = krc_monotonic_ms();
+    struct krc_archive_size size;
+    struct statvfs disk;
+    krc_error ignored;
+    if (s->newest_point == 0 || now_ms < s->disk_look_ms ||
+        !krc_location_has(s->archive, KRC_HAS_PATHS))
+        return;
+    int rc = measure_whole_archive(s, &size, &ignored);
+    s->disk_look_ms = now_ms + krc_greatest(DISK_LOOK_MS, 100 * (krc_monotonic_ms() - now_ms));
+    if (rc < 0 || statvfs(s->archive, &disk) != 0)
+        return;
+    struct krc_shortage shortage = krc_predict_shortage(&s->record.growth, &size, &disk);
+    if (shortage.of == NULL || now_ms < s->disk_warning_ms)
+        return;
+    s->disk_warning_ms = now_ms + DAY_IN_MS;
+    krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+             "at the backup's present rate of growth, the disk of %s will run out of %s within "
+             "%lld h: enlarge the disk, shorten --keep, or write fewer files by %s",
+             s->archive, shortage.of, (long long)shortage.in_ms / HOUR_IN_MS + 1,
+             s->follows ? "raising commit.max.delay.ms" : "backing up less often");
+}
+
 /* Returns whether that is news. */
 static bool note_verdict(struct krc_maintenance *s, int64_t memory_ms)
 {
@@ -354,6 +383,7 @@ static void do_chores_of_follower(struct krc_maintenance *s, int64_t *due_ms)
             krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", error.message);
         *due_ms = s->pruned_ms = krc_monotonic_ms();
     }
+    watch_disk(s);
     if (note_verdict(s, DAY_IN_MS))
         *due_ms = now_ms;
 }
@@ -438,6 +468,7 @@ static void do_last_chores(struct krc_maintenance *s)
     if (s->has_thread && !krc_is_interrupted(&s->given->interrupt)) {
         report_chore(s, look_after_points(s, INT64_MAX, &error), &error);
         report_chore(s, take_stock(s, &error), &error);
+        watch_disk(s);
     } else if (s->newest_point > 0) {
         report_chore(s, judge_point_at_stop(s, &error), &error);
     }

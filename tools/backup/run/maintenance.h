@@ -28,8 +28,9 @@ struct krc_maintenance {
     int64_t mended_ms;  /* as in the record of the previous run */
     pthread_t thread;
     atomic_bool is_archive, is_ending;
-    _Atomic int64_t newest_point;        /* of this run; 0: none yet */
-    _Atomic int64_t point, confirmed_ms; /* this run's last proven point; 0: none yet */
+    _Atomic int64_t newest_point;          /* of this run; 0: none yet */
+    _Atomic int64_t point, confirmed_ms;   /* this run's last proven point; 0: none yet */
+    int64_t disk_look_ms, disk_warning_ms; /* the earliest times for the next ones; monotonic */
     int64_t pruned_ms, look_ms; /* the last prune, and the next look at the files; monotonic */
     int64_t
         shared_loss_ms; /* when another running member has found the record's loss; 0: none has */
