@@ -9,10 +9,11 @@
 struct krc_arena {
     struct krc_arena_block *blocks; /* newest first */
     size_t used;                    /* bytes used in the newest block */
-    size_t limit;                   /* maximum of `total`; 0: none */
+    size_t limit;                   /* the limit for `total`, or 0 for no limit */
     size_t total;                   /* bytes allocated since the last reset */
     bool is_over;                   /* since the last reset, an allocation has exceeded the limit */
-    bool grows_slowly; /* for an arena that is never reset: wastes less of the last block */
+    /* Blocks grow in smaller steps, so that an arena that is never reset wastes less memory. */
+    bool grows_slowly;
 };
 
 /* Allocates zeroed memory, aligned for any type.  NULL: out of memory, or over the limit. */

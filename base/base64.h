@@ -15,8 +15,8 @@ static inline size_t krc_base64_size(size_t len)
 /* Writes krc_base64_size(in.len) characters and returns a pointer to their end. */
 uint8_t *krc_base64_encode(uint8_t *out, struct krc_bytes in);
 
-/* Writes up to in.len / 4 * 3 bytes.  Accepts only what encoding produces: false for spaces,
- * missing padding, and unused bits that are not zero. */
+/* Decodes base64, and writes up to in.len / 4 * 3 bytes.  Returns false for any text that the
+ * encoder would not produce: spaces, missing padding, or unused bits that are not zero. */
 bool krc_base64_decode(uint8_t *out, size_t *len, struct krc_bytes in);
 
 #endif

@@ -20,8 +20,8 @@ int krc_buffer_reserve_within(struct krc_buffer *buffer, size_t capacity, size_t
                               krc_error *error) KRC_MUST_USE;
 
 /*
- * Like krc_buffer_reserve_within, for a caller that has checked its own limit.  Inline, because a
- * line of JSON is made of many short pieces.
+ * Like krc_buffer_reserve_within, but without a limit, which the caller must have checked.  It is
+ * inline because it is called for each short piece of a JSON line.
  */
 KRC_MUST_USE static inline int krc_buffer_reserve(struct krc_buffer *buffer, size_t capacity,
                                                   krc_error *error)
@@ -48,7 +48,7 @@ void krc_buffer_trim(struct krc_buffer *buffer, size_t keep);
 
 void krc_buffer_swap(struct krc_buffer *a, struct krc_buffer *b);
 
-/* Frees the unused part. */
+/* Reduces the buffer's capacity to the bytes in use. */
 void krc_buffer_shrink(struct krc_buffer *buffer);
 
 void krc_buffer_free(struct krc_buffer *buffer);

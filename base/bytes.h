@@ -94,7 +94,7 @@ struct krc_cursor {
     bool failed;
 };
 
-/* `data` may be NULL if `len` is 0. */
+/* Returns a cursor at the start of the bytes.  `data` may be NULL if `len` is 0. */
 static inline struct krc_cursor krc_cursor(const void *data, size_t len)
 {
     return (struct krc_cursor){.p = data, .end = len > 0 ? (const uint8_t *)data + len : data};

@@ -4,11 +4,11 @@
 #ifndef KRC_BASE_CALENDAR_H
 #define KRC_BASE_CALENDAR_H
 
-/* Days since 1970: 0001-01-01 and 9999-12-31. */
+/* The dates 0001-01-01 and 9999-12-31, as numbers of days since 1970-01-01. */
 enum { KRC_FIRST_DAY = -719162, KRC_LAST_DAY = 2932896 };
 
 struct krc_date {
-    int year, month, day; /* each from 1 */
+    int year, month, day; /* all three are counted from 1 */
 };
 
 struct krc_date krc_date_of(int day);

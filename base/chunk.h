@@ -14,7 +14,7 @@ struct krc_chunk {
     void (*gone)(struct krc_chunk *chunk); /* called when the last reference is dropped */
 };
 
-/* Starts with one reference.  NULL: out of memory. */
+/* Allocates a chunk with a reference count of 1.  Returns NULL if out of memory. */
 struct krc_chunk *krc_chunk_new(size_t capacity, krc_error *error);
 
 static inline void krc_chunk_hold(struct krc_chunk *chunk)
@@ -22,7 +22,7 @@ static inline void krc_chunk_hold(struct krc_chunk *chunk)
     chunk->holders++;
 }
 
-/* `chunk` may be NULL. */
+/* Drops one reference to the chunk, which may be NULL. */
 static inline void krc_chunk_drop(struct krc_chunk *chunk)
 {
     if (chunk != NULL && --chunk->holders == 0)

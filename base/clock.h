@@ -7,7 +7,7 @@
 /* Milliseconds since 1970-01-01 UTC. */
 int64_t krc_now_ms(void);
 
-/* For durations: it never goes back. */
+/* Returns the time of a clock that never goes back, for measuring durations. */
 int64_t krc_monotonic_ms(void);
 
 #endif

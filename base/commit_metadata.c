@@ -36,7 +36,7 @@ char *krc_commit_metadata_text(struct krc_arena *arena, struct krc_bytes bytes)
 
 struct krc_bytes krc_commit_metadata_bytes(struct krc_arena *arena, const char *text)
 {
-    uint8_t *bytes = krc_arena_take(arena, strlen(text) + 1); /* all zero */
+    uint8_t *bytes = krc_arena_take(arena, strlen(text) + 1); /* the arena zeroes the memory */
     size_t len = 0;
     while (bytes != NULL && text != NULL) {
         struct krc_bytes piece = take_piece(&text);

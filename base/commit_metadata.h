@@ -10,7 +10,8 @@
 
 #include "base/arena.h"
 
-/* These convert from and to Kafka's bytes.  A NULL result or NULL `data` means out of memory. */
+/* These functions convert a commit's metadata from Kafka's bytes to a C string, and back.  A NULL
+ * result or NULL `data` means out of memory. */
 char *krc_commit_metadata_text(struct krc_arena *arena, struct krc_bytes bytes);
 struct krc_bytes krc_commit_metadata_bytes(struct krc_arena *arena, const char *text);
 

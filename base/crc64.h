@@ -9,16 +9,16 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Starts at 0; pass the previous result to continue. */
+/* Computes a CRC-64.  Pass 0 as the initial value, or the previous result to continue. */
 uint64_t krc_crc64(uint64_t crc, const void *data, size_t len);
 
-/* All zero: there is none. */
+/* An optional checksum.  A zeroed struct means that there is no checksum. */
 struct krc_checksum {
     bool is_known;
     uint64_t value;
 };
 
-/* As it is stored: 16 hexadecimal digits in lower case; "" for none. */
+/* A checksum in its stored form: 16 hexadecimal digits in lower case, or "" for no checksum. */
 struct krc_checksum_text {
     char text[17];
 };

@@ -15,7 +15,9 @@ static inline int krc_count_digits(uint64_t number)
     return count + (number >= 10) + (number >= 100) + (number >= 1000);
 }
 
-/* Writes from the last digit to the first, in place: a copy would wait for these stores. */
+/* Writes a number in decimal, and returns the end of the text.  The digits are written backwards
+ * into their final place, because copying them from a temporary buffer would stall the
+ * processor. */
 static inline uint8_t *krc_put_decimal(uint8_t *out, int64_t number)
 {
     static const char pairs[] = "00010203040506070809101112131415161718192021222324"

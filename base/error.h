@@ -26,7 +26,7 @@
  * characters are escaped (base/printable.h). */
 int krc_fail(krc_error *error, int code, const char *format, ...) KRC_PRINTF(3, 4);
 
-/* The same for a failed system call: appends errno's text.  ENOSPC and EDQUOT become
+/* Like krc_fail, for a failed system call: appends errno's text.  ENOSPC and EDQUOT become
  * KRC_E_NO_SPACE, ENOENT KRC_E_NOT_FOUND, ENOMEM KRC_E_NOMEM, all others KRC_E_IO. */
 int krc_fail_errno(krc_error *error, const char *format, ...) KRC_PRINTF(2, 3);
 
@@ -54,7 +54,7 @@ static inline int krc_return(int rc, const krc_error *why, krc_error *error)
 /* Puts "where: " before the message.  The code, the kind and the location stay. */
 void krc_error_in(krc_error *error, const char *format, ...) KRC_PRINTF(2, 3);
 
-/* Sets those parts of the location that are not set yet. */
+/* Adds a location to the error, without overwriting the fields that are already set. */
 void krc_error_at(krc_error *error, const char *topic, int32_t partition, int64_t offset,
                   int64_t file_position);
 

@@ -48,7 +48,9 @@ int krc_flush_parent(const char *path, krc_error *error)
     snprintf(copy, sizeof copy, "%s", path);
     const char *parent = dirname(copy);
     int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (fd < 0) /* EACCES: the parent belongs to another user, who has also made the entry */
+    /* EACCES is not an error: the parent directory then belongs to another user, who has also
+     * created the entry. */
+    if (fd < 0)
         return errno == EACCES ? KRC_OK : krc_fail_errno(error, "cannot open %s", parent);
     int rc = krc_flush_directory(fd, parent, error);
     close(fd);

@@ -261,7 +261,7 @@ void krc_http_block_sigpipe(sigset_t *before)
 
 void krc_http_unblock_sigpipe(const sigset_t *before)
 {
-#ifndef __APPLE__ /* there libcurl sets SO_NOSIGPIPE */
+#ifndef __APPLE__ /* on macOS, libcurl sets SO_NOSIGPIPE instead */
     sigset_t set = only_sigpipe();
     sigtimedwait(&set, NULL, &(struct timespec){0});
 #endif

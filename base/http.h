@@ -17,7 +17,7 @@
 
 enum { KRC_ANSWER_MAX = 1 << 20 }; /* max bytes of a response */
 
-/* All zero: libcurl's defaults. */
+/* The TLS settings of a request.  A zeroed struct selects libcurl's defaults. */
 struct krc_http_tls {
     /*
      * Changes the SSL_CTX of each connection, including connections to a proxy; see
@@ -28,24 +28,28 @@ struct krc_http_tls {
     bool adds_authorities; /* `prepare` adds CAs, and the system's CAs are not trusted */
     bool accepts_any_host;
 
-    /* For any TLS library; NULL or "": none. */
+    /* The following settings work with any TLS library.  NULL or "" means that a setting is
+     * unset. */
     const char *authorities;             /* a PEM file of CAs, instead of the system's */
     const char *keystore, *key_password; /* a PEM file with the client's certificate and key */
 };
 
 struct krc_http_request {
-    const char *url;              /* http:, https: */
+    const char *url;              /* an http: or https: URL */
     const char *subject, *server; /* for errors: "cannot get SUBJECT from SERVER" */
-    char *authorization;          /* the header, with its name; NULL: none */
-    char *headers[2];             /* additional headers; NULL: none */
-    const char *form;             /* to POST; NULL: GET */
+    char *authorization;          /* the whole Authorization header, or NULL */
+    char *headers[2];             /* additional headers; unused entries are NULL */
+    const char *form;             /* the form data to POST, or NULL to send a GET */
     struct krc_http_tls tls;
-    const char *proxy;           /* a host or a URL; NULL: as the environment says */
-    int64_t proxy_port;          /* 0: the port in `proxy` */
-    size_t response_max;         /* 0: KRC_ANSWER_MAX */
-    struct krc_buffer *location; /* gets the URL of a redirect, and a NUL; NULL: not wanted */
+    /* The proxy's host or URL.  If it is NULL, the environment variables choose the proxy. */
+    const char *proxy;
+    int64_t proxy_port;  /* 0 selects the port that `proxy` names */
+    size_t response_max; /* the size limit of the response; 0 selects KRC_ANSWER_MAX */
+    /* If not NULL, this buffer receives the target URL of a redirect, followed by a NUL. */
+    struct krc_buffer *location;
     int64_t connect_ms, answer_ms;
-    struct krc_interrupt interrupt; /* ends the call within a second */
+    /* Lets the application abort the request, which takes at most a second. */
+    struct krc_interrupt interrupt;
 };
 
 /* Writes a request's `authorization`: "Basic" with USER:PASSWORD, or else "Bearer" with a token.
@@ -53,19 +57,19 @@ struct krc_http_request {
 int krc_http_authorization(struct krc_buffer *header, struct krc_bytes user_info, const char *token,
                            krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_UNSUPPORTED: the build or the machine has no libcurl. */
+/* Returns KRC_E_UNSUPPORTED if krc was built without libcurl, or libcurl is not installed. */
 int krc_http_check(krc_error *error) KRC_MUST_USE;
 
 /*
- * Whether libcurl's TLS library is the OpenSSL that has this SSL_CTX_new.  Call krc_http_check
- * first.
+ * Returns whether libcurl uses the same copy of OpenSSL as krc, which is identified by the address
+ * of its SSL_CTX_new.  Call krc_http_check first.
  */
 bool krc_http_uses_openssl(void (*ssl_ctx_new)(void));
 
-/* Waits for the response, and returns its status, such as 200.  Does not follow redirections.
- * KRC_E_TIMEOUT, KRC_E_IO: no response.  KRC_E_REFUSED: the server's certificate is not
- * trusted.  KRC_E_INVALID: the URL, or a PEM file.  KRC_E_TOO_LARGE, KRC_E_UNSUPPORTED.
- * Wipe `answer` also after an error. */
+/* Sends a request, waits for the response, and returns its HTTP status.  It does not follow
+ * redirects.  Returns KRC_E_TIMEOUT or KRC_E_IO if no response arrives, KRC_E_REFUSED if the
+ * server's certificate is not trusted, and KRC_E_INVALID for an invalid URL or PEM file.  It may
+ * also return KRC_E_TOO_LARGE or KRC_E_UNSUPPORTED.  Wipe `answer` even after an error. */
 int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
                   krc_error *error) KRC_MUST_USE;
 

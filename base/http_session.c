@@ -40,7 +40,7 @@ struct http_transfer {
     struct krc_http_response *response;
     struct krc_strbuf lines;
     struct curl_slist headers[CALL_HEADERS_MAX];
-    int rc; /* of reading the body */
+    int rc; /* the result of reading the request's body */
     krc_error *error;
     char why[CURL_ERROR_SIZE];
 };
@@ -117,7 +117,7 @@ static bool set_up(CURL *curl, struct http_transfer *t)
     const struct krc_http_call *call = t->call;
     long seconds = (long)((call->silence_ms + 999) / 1000);
     if (call->authorities != NULL)
-        (void)CURL_SET(CAPATH, NULL); /* not every TLS library has it */
+        (void)CURL_SET(CAPATH, NULL); /* some TLS libraries lack this option */
     return CURL_SET(ERRORBUFFER, t->why) && CURL_SET(NOSIGNAL, 1L) && CURL_SET(URL, call->url) &&
            CURL_SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && set_method(curl, t) &&
            set_headers(curl, t) && (!call->avoids_proxy || CURL_SET(PROXY, "")) &&

@@ -9,7 +9,9 @@
 #include "base/interrupt.h"
 
 struct krc_http_body {
-    struct krc_bytes bytes; /* with `read`, only the length counts */
+    /* The body.  If the `read` callback is set, it supplies the data, and only the length is
+     * used. */
+    struct krc_bytes bytes;
     /* Copies up to `len` bytes from position `at`, and returns how many. */
     int (*read)(void *arg, size_t at, uint8_t *to, size_t len, krc_error *error);
     void *arg;
@@ -17,20 +19,21 @@ struct krc_http_body {
 
 struct krc_http_call {
     const char *method, *url;
-    const char *headers; /* "name:value\n" for each */
+    const char *headers; /* one line "name:value\n" for each header */
     struct krc_http_body body;
-    const char *authorities; /* a PEM file of CAs; NULL: the system's */
+    const char *authorities; /* a PEM file of CAs, or NULL to trust the system's CAs */
     bool avoids_proxy;
-    int64_t silence_ms; /* the longest time without progress */
+    int64_t silence_ms; /* the request fails after this long without progress */
     struct krc_interrupt interrupt;
-    size_t expected_bytes; /* of the response, so that it is not copied as it grows; 0: unknown */
+    /* The expected size of the response, or 0 if unknown.  It saves reallocations of the buffer. */
+    size_t expected_bytes;
 };
 
 struct krc_http_response {
     struct krc_strbuf headers, body;
     size_t sent;     /* how many bytes of the request's body have been passed to the connection */
     bool is_late;    /* the server has got the request, but not responded in time */
-    int64_t date_ms; /* the server's clock; 0: unknown */
+    int64_t date_ms; /* the time on the server's clock, or 0 if unknown */
 };
 
 /*

@@ -97,7 +97,8 @@ bool krc_index_next(const struct krc_index *index, size_t *at, int64_t *key, int
     return false;
 }
 
-/* Moves later entries into the gap if a lookup would otherwise stop there. */
+/* After removing the key, moves later entries into the free slot if their lookup would otherwise
+ * stop at this slot. */
 void krc_index_remove(struct krc_index *index, uint64_t key)
 {
     struct krc_index_slot *gap = index->capacity == 0 ? NULL : slot_of(index, key);

@@ -6,12 +6,12 @@
 
 #include "base/error.h"
 
-/* All zero: empty.  For keys from outside, set `salt` to a secret random number before the first
- * insertion: otherwise somebody could choose keys that all collide. */
+/* A zeroed struct is an empty table.  For keys from outside, set `salt` to a secret random number
+ * before the first insertion: otherwise somebody could choose keys that all collide. */
 struct krc_index {
     uint64_t salt;
     struct krc_index_slot *entries;
-    size_t count, capacity; /* a power of two, or 0 */
+    size_t count, capacity; /* `capacity` is a power of two, or 0 */
 };
 
 /* Returns the key's value, or NULL if the key is not found. */
@@ -21,12 +21,14 @@ void *krc_index_find(const struct krc_index *index, uint64_t key);
 int krc_index_put(struct krc_index *index, uint64_t key, void *value,
                   krc_error *error) KRC_MUST_USE;
 
-/* Find and put for a table of numbers.  The pointer is valid until the next put or remove. */
+/* These functions look up and insert a key in a table whose values are numbers.  The returned
+ * pointer is valid until the next insertion or removal. */
 int64_t *krc_index_number(const struct krc_index *index, uint64_t key);
 int krc_index_put_number(struct krc_index *index, uint64_t key, int64_t value,
                          krc_error *error) KRC_MUST_USE;
 
-/* Returns the entries of a table of numbers, in any order.  `*at` is 0 at first.  False: no more. */
+/* Gets the next entry of a table whose values are numbers, in no particular order.  Set `*at` to 0
+ * before the first call.  Returns false after the last entry. */
 bool krc_index_next(const struct krc_index *index, size_t *at, int64_t *key, int64_t *number);
 
 void krc_index_remove(struct krc_index *index, uint64_t key);

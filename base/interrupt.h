@@ -7,7 +7,7 @@
 #include "base/error.h"
 
 struct krc_interrupt {
-    krc_interrupt_fn *is_asked; /* NULL: never */
+    krc_interrupt_fn *is_asked; /* returns true to interrupt; may be NULL */
     void *arg;
 };
 
@@ -16,7 +16,8 @@ static inline bool krc_is_interrupted(const struct krc_interrupt *interrupt)
     return interrupt != NULL && interrupt->is_asked != NULL && interrupt->is_asked(interrupt->arg);
 }
 
-/* KRC_E_INTERRUPTED if the application asked for it; `doing` says what was interrupted. */
+/* Returns KRC_E_INTERRUPTED if the application wants to stop.  `doing` names the interrupted
+ * work. */
 static inline int krc_check_interrupt(const struct krc_interrupt *interrupt, const char *doing,
                                       krc_error *error)
 {

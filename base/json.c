@@ -19,7 +19,7 @@ struct reader {
     bool is_lenient;
     const char *fault; /* what is wrong at `at` */
 
-    uint8_t *copy;           /* where the next tokens go; NULL: they are not copied */
+    uint8_t *copy;           /* where to copy the next tokens, or NULL to copy nothing */
     const uint8_t *uncopied; /* the first token that is not copied yet */
 
     size_t count, names;     /* how many values and member names were read */
@@ -27,7 +27,8 @@ struct reader {
     char *strings;           /* where the tree's next text goes */
 };
 
-/* The values in the order of the text, and then their strings. */
+/* The memory of a parsed document: its values in the order of the text, followed by their
+ * strings. */
 struct tree {
     size_t size;
     struct krc_json values[];
@@ -70,7 +71,8 @@ static void copy_tokens(struct reader *r)
     r->copy += r->at - r->uncopied;
 }
 
-/* Where the blank or the comment at the reader's position ends; NULL: there is none. */
+/* Returns the end of the white space or comment at the reader's position, or NULL if neither begins
+ * at this position. */
 static const uint8_t *end_of_blank(const struct reader *r)
 {
     size_t left = (size_t)(r->end - r->at);

@@ -33,18 +33,20 @@ enum krc_json_type {
  * beginning for the whole.
  */
 struct krc_json {
-    unsigned type : 3;                   /* enum krc_json_type */
-    unsigned line : 29;                  /* where the value begins, from 1... */
-    uint32_t column;                     /* ...in bytes */
-    uint32_t at;                         /* its byte offset, not counting a byte order mark */
-    uint32_t count;                      /* of items or members; of a string's bytes */
-    const char *name;                    /* of a member of an object */
-    const char *text;                    /* of a string, unescaped; of a number, as it is written */
+    unsigned type : 3;  /* enum krc_json_type */
+    unsigned line : 29; /* the line in which the value begins, counted from 1 */
+    uint32_t column;    /* the column at which the value begins, in bytes */
+    /* The value's byte offset in the text, not counting a byte order mark. */
+    uint32_t at;
+    /* The number of an array's items, an object's members, or a string's bytes. */
+    uint32_t count;
+    const char *name; /* the name, if the value is a member of an object */
+    const char *text; /* a string's unescaped content, or a number as it was written */
     const struct krc_json *first, *next; /* its first item or member; its next sibling */
 };
 
-/* Appends a text without the blanks between its tokens.  1: done; 0: it is not valid JSON, and
- * nothing was appended. */
+/* Appends a JSON text without the white space between its tokens, and returns 1.  Returns 0, and
+ * appends nothing, if the text is not valid JSON. */
 int krc_json_copy(struct krc_buffer *out, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -54,7 +56,8 @@ int krc_json_copy(struct krc_buffer *out, struct krc_bytes text, krc_error *erro
  */
 int krc_json_parse(struct krc_json **root, struct krc_bytes text, krc_error *error) KRC_MUST_USE;
 
-/* The same for any number of values, such as JSON lines.  `*root` is an array of them. */
+/* Like krc_json_parse, for any number of consecutive values, such as JSON lines.  `*root` becomes
+ * an array of the values. */
 int krc_json_parse_sequence(struct krc_json **root, struct krc_bytes text,
                             krc_error *error) KRC_MUST_USE;
 

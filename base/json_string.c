@@ -155,7 +155,8 @@ static uint8_t *put_characters(uint8_t *out, const uint8_t *p, const uint8_t *en
     return out;
 }
 
-/* A long text is split, so that the room for its worst case is never needed at once. */
+/* A long text is escaped in pieces, so that worst-case space is reserved for only one piece at a
+ * time. */
 int krc_json_quote(struct krc_buffer *buffer, struct krc_bytes text, krc_error *error)
 {
     enum { PIECE = 64 << 10 };
@@ -165,7 +166,7 @@ int krc_json_quote(struct krc_buffer *buffer, struct krc_bytes text, krc_error *
     while (p < end) {
         const uint8_t *stop = end - p > PIECE ? p + PIECE : end;
         while (stop < end && stop > p && (*stop & 0xc0) == 0x80)
-            stop--; /* not inside a character */
+            stop--; /* do not split a UTF-8 character */
         if (stop == p)
             break; /* continuation bytes only: not UTF-8 */
         size_t room = (size_t)(stop - p) * ESCAPED_MAX + SLACK;

@@ -18,7 +18,8 @@ void krc_base64_print(FILE *out, struct krc_bytes bytes);
 
 /* Writes a UTF-8 text as a JSON string with quotes; invisible characters are escaped. */
 void krc_write_json_string(const char *text, FILE *out);
-void krc_write_json_characters(struct krc_bytes text, FILE *out); /* without the quotes */
+/* Like krc_write_json_string, but without the quotes. */
+void krc_write_json_characters(struct krc_bytes text, FILE *out);
 
 /* Writes "name":"text", or "name":null for NULL; or "nameBase64":"..." if the text is not UTF-8,
  * as in the JSON lines of records. */

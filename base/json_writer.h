@@ -1,6 +1,6 @@
 /*
- * Writes a line of JSON to a stream, which may be a terminal.  A name needs no escapes, and is NULL for
- * an item of an array.
+ * Writes a line of JSON to a stream, which may be a terminal.  Member names are not escaped, so
+ * they must not contain special characters.  Pass NULL as the name of an array item.
  */
 #ifndef KRC_BASE_JSON_WRITER_H
 #define KRC_BASE_JSON_WRITER_H

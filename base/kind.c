@@ -37,7 +37,8 @@ enum krc_kind krc_event_kind(const struct krc_event *event)
     return (enum krc_kind)event->message[sizeof event->message - 1];
 }
 
-/* The layout of the last bytes of a message with a path.  A text beyond SPAN_NUL has no span. */
+/* The last bytes of an event's message buffer say where a file path is in the message.  A message
+ * that extends beyond SPAN_NUL has no room for this information. */
 enum {
     SPAN_NUL = sizeof((struct krc_event *)NULL)->message - 5,
     SPAN_START,
@@ -86,7 +87,8 @@ struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const cha
 
 void krc_event_make_printable(struct krc_event *event)
 {
-    struct krc_path_span path = krc_event_path(event); /* only krc's own words precede it */
+    /* Escaping cannot move the start of the path, because only krc's own words precede it. */
+    struct krc_path_span path = krc_event_path(event);
     path.length = krc_printable((char[1]){0}, 1, event->message + path.start, path.length);
     event->message[sizeof event->message - 2] = '\0';
     krc_make_printable(event->message, sizeof event->message - 1);

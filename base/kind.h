@@ -22,13 +22,14 @@ struct krc_path_span {
 enum { KRC_EVENT_PATH_MAX = 350 }; /* a path of this length may be truncated in a message */
 
 /*
- * Sets KRC_KIND_FILE_MISSING, and keeps the span in the three bytes before the kind, unless the
- * path may be truncated.  Call it after the message is written.
+ * Gives the event the kind KRC_KIND_FILE_MISSING.  Unless the file's path may be truncated, also
+ * stores where the path is in the message, using the three bytes before the kind.  Call it after
+ * the message is written.
  */
 void krc_event_misses_file(struct krc_path_span path, struct krc_event *event);
 struct krc_path_span krc_event_path(const struct krc_event *event);
 
-/* Receives a note about a topic ("": none). */
+/* A callback that receives a note.  The topic is "" if the note is not about a topic. */
 typedef void krc_noted_fn(void *arg, enum krc_kind kind, const char *topic, const char *text);
 
 struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const char *text);

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-/* What to do about a library that the build has left out. */
+/* The advice that an error message gives if krc was built without a library. */
 #ifdef KRC_STATIC
 #define KRC_BUILD_WITH(package) "use the ordinary build instead of the static one"
 #else
@@ -17,9 +17,11 @@
 
 struct krc_library {
     const char *file;
-    const char *purpose, *cure;  /* for the error message */
-    const char *names;           /* the functions' names, each with a NUL; then an empty name */
-    void *pointers;              /* a struct that begins with a pointer for each, in that order */
+    /* What the library is needed for, and how to get it.  Error messages quote both texts. */
+    const char *purpose, *cure;
+    const char *names; /* the functions' names, each with a NUL; then an empty name */
+    /* A struct that begins with one function pointer for each of `names`, in the same order. */
+    void *pointers;
     void (*const *linked)(void); /* the functions, if the program is linked with them; else NULL */
     atomic_bool is_loaded;
 };

@@ -20,7 +20,7 @@
         *(at) = (member);                           \
     } while (0)
 
-/* Sets `back` to NULL: the member is in no list. */
+/* Removes a member, and sets its `back` pointer to NULL to show that it is in no list. */
 #define KRC_LIST_REMOVE(member, next, back)        \
     do {                                           \
         *(member)->back = (member)->next;          \

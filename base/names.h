@@ -14,7 +14,8 @@
 
 enum { KRC_TOPIC_NAME_MAX = 249, KRC_HOST_NAME_MAX = 255, KRC_PORT_MAX = 65535 };
 
-/* Kafka's rule: 1 to 249 of these characters, but not "." or "..". */
+/* Returns whether a topic name is valid in Kafka: it has 1 to 249 of KRC_NAME_LETTERS, and is not
+ * "." or "..". */
 bool krc_is_topic_name(const void *name, size_t len);
 
 /*

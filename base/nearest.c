@@ -17,7 +17,8 @@ static size_t least(size_t a, size_t b)
  * distance, with at most one edit per character).  0 if `b`, of `len` bytes, starts with `a`. */
 static size_t distance(const char *a, const char *b, size_t len)
 {
-    size_t rows[3][LETTERS + 1]; /* for the last three characters of `a` */
+    /* Rows of the distance matrix for the last three characters of `a`. */
+    size_t rows[3][LETTERS + 1];
     size_t i = 0;
     if (strlen(a) <= len && memcmp(a, b, strlen(a)) == 0)
         return 0;

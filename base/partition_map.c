@@ -12,7 +12,7 @@
 #include "base/system.h"
 
 struct mapping {
-    const char *topic; /* in the tree, it is stored after the struct */
+    const char *topic; /* in a tree node, the name is stored right after this struct */
     int32_t partition;
     size_t value;
 };

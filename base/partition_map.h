@@ -6,7 +6,7 @@
 
 #include <krc.h>
 
-/* All zero: empty. */
+/* A zeroed struct is an empty map. */
 struct krc_partition_map {
     void *tree;
 };

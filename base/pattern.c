@@ -20,7 +20,7 @@ enum step_type {
 
 struct step {
     uint8_t type;
-    char edge; /* '^' '$': name's start, end; '<' '>': word's; 'b' 'B': word boundary, or not */
+    char edge; /* '^' '$': start, end of name; '<' '>': of a word; 'b' 'B': at a word edge or not */
     int32_t to, other;
 };
 
@@ -33,7 +33,7 @@ struct krc_pattern {
     size_t count, capacity;
     struct set *sets;
     size_t set_count;
-    uint32_t *lists;              /* for a match, with room for all steps each: */
+    uint32_t *lists;              /* the memory of the four arrays below */
     uint32_t *now, *next, *stack; /* current steps, next steps, steps to follow */
     uint32_t *seen;               /* the last round in which each step was reached */
     uint32_t round;
@@ -118,7 +118,7 @@ static int repeat(struct reader *r, size_t from, int least, int most)
     if (least == 0)
         KRC_TRY(put_fork(r, from, 1, (int32_t)(p->count - from) + 1));
     int optional = most < 0 ? 0 : most - (least > 0 ? least : 1);
-    for (; optional > 0; optional--) { /* each can fork to the end */
+    for (; optional > 0; optional--) { /* a fork lets each optional copy skip to the end */
         KRC_TRY(put_fork(r, p->count, 1, optional * (len + 1)));
         KRC_TRY(copy(r, from + (least == 0), (size_t)len));
     }
@@ -485,7 +485,7 @@ static int finish(struct reader *r)
     p->now = p->lists;
     p->next = p->now + p->count;
     p->seen = p->next + p->count;
-    p->stack = p->seen + p->count; /* each step adds up to two */
+    p->stack = p->seen + p->count; /* each step pushes up to two entries */
     return KRC_OK;
 }
 

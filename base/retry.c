@@ -5,7 +5,7 @@
 
 int64_t krc_retry_wait_ms(int64_t first, int64_t most, int failures, uint64_t random)
 {
-    int64_t wait = first > 0 ? first : 1; /* must be positive to grow */
+    int64_t wait = first > 0 ? first : 1; /* a wait of 0 could not grow by doubling */
     if (most < wait)
         most = wait;
     while (failures-- > 0 && wait < most)

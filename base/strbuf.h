@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 
-/* All zero: empty. */
+/* A zeroed struct is an empty text. */
 struct krc_strbuf {
     struct krc_buffer buffer;
     bool has_failed;
@@ -26,7 +26,7 @@ void krc_build_json(struct krc_strbuf *b, const char *text);
 void krc_build_comma(struct krc_strbuf *b);
 
 int krc_strbuf_check(const struct krc_strbuf *b, krc_error *error) KRC_MUST_USE;
-void krc_strbuf_free(struct krc_strbuf *b); /* it can be used again */
+void krc_strbuf_free(struct krc_strbuf *b); /* the struct can be used again afterwards */
 
 static inline const char *krc_built(const struct krc_strbuf *b)
 {

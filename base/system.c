@@ -13,7 +13,8 @@ _Static_assert(sizeof(off_t) == 8, "files exceed 2 GiB: compile with -D_FILE_OFF
 
 #ifdef __APPLE__
 
-/* On macOS, fsync leaves the data in the drive's cache.  Some file systems have nothing better. */
+/* On macOS, fsync leaves the data in the drive's cache, so it is only the fallback for file systems
+ * that do not support F_FULLFSYNC. */
 int krc_sync_file(int fd)
 {
     if (fcntl(fd, F_FULLFSYNC) != -1)

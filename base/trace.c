@@ -16,7 +16,7 @@ void krc_trace_print(const struct krc_tracer *tracer, unsigned categories, const
     enum { DAY_MS = 24 * 3600 * 1000 };
     static const char omission[] = "...";
     char text[KRC_TRACE_LINE_MAX], line[KRC_TRACE_LINE_MAX];
-    int saved_errno = errno; /* the caller may be about to report it */
+    int saved_errno = errno; /* the caller may be about to report errno */
     int ms = (int)(krc_now_ms() % DAY_MS);
     int len = snprintf(text, sizeof text, "%02d:%02d:%02d.%03d %s: ", ms / 3600000, ms / 60000 % 60,
                        ms / 1000 % 60, ms % 1000,

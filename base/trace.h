@@ -27,10 +27,10 @@ static inline const char *krc_trace_category_name(int index)
     return names[index];
 }
 
-/* Where the lines go.  If it is all zero, nothing is traced. */
+/* The destination of trace lines.  If the struct is zeroed, nothing is traced. */
 struct krc_tracer {
-    unsigned categories; /* those that the user has chosen */
-    /* krc_trace_print.  It is a pointer, so that only programs that trace link that function. */
+    unsigned categories; /* a bit mask of the categories that the user has enabled */
+    /* Points to krc_trace_print, so that only programs that enable tracing link this function. */
     void (*print)(const struct krc_tracer *tracer, unsigned categories, const char *format, ...)
         KRC_PRINTF(3, 4);
     krc_trace_fn *write; /* NULL: the program has no callback */

@@ -36,8 +36,9 @@ static inline uint32_t krc_utf8_decode(const uint8_t *p, size_t len)
 /* Writes a code point, and returns the length of its sequence. */
 size_t krc_utf8_encode(char *out, uint32_t character);
 
-/* Reads \uXXXX, as JSON and Java write it, or two of them that are a surrogate pair.  Returns their
- * length; 0: the text does not begin with one.  A lone surrogate is returned as it is. */
+/* Parses a \uXXXX escape of JSON or Java, or two such escapes that form a surrogate pair.  Returns
+ * the number of bytes parsed, or 0 if the text does not begin with such an escape.  A lone
+ * surrogate is returned unchanged. */
 size_t krc_utf16_unescape(const char *text, size_t len, uint32_t *character);
 
 /* The length of the byte order mark at the beginning of the text; 0 if it has none. */

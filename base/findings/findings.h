@@ -15,7 +15,8 @@
 #include "base/findings/table.h"
 #include "base/index.h"
 
-enum { KRC_FINDINGS_KEPT = 10000 }; /* of each kind; further ones are only counted */
+/* The list stores this many findings of each kind, and only counts any further findings. */
+enum { KRC_FINDINGS_KEPT = 10000 };
 
 struct krc_kept_finding {
     struct krc_finding finding;
@@ -23,19 +24,22 @@ struct krc_kept_finding {
     struct krc_restore_finding released;
 };
 
-/* All zero: an empty list for one thread. */
+/* A list of findings.  A zeroed struct is an empty list, which only one thread may use. */
 struct krc_findings {
-    krc_findings *parent; /* NULL: none */
-    bool is_strict;       /* in `released`, an unproven finding counts as incomplete */
+    krc_findings *parent; /* the list that each finding is forwarded to, or NULL */
+    /* In a finding's `released` form, a finding of the severity "unproven" counts as incomplete. */
+    bool is_strict;
     bool only_counts;
-    pthread_mutex_t *mutex; /* NULL: not shared */
+    pthread_mutex_t *mutex; /* NULL unless threads share the list */
     krc_finding_fn *listener;
     void *listener_arg;
 
     struct krc_kept_finding **list;
     size_t count;
     struct krc_index by_message;
-    atomic_llong counts[KRC_FOUND_KINDS]; /* read without the mutex, which a listener may hold */
+    /* The number of findings of each kind.  The counts are read without the mutex, because the
+     * application's listener may be running with the mutex held. */
+    atomic_llong counts[KRC_FOUND_KINDS];
 };
 
 /* Where a finding applies.  Fields that do not apply are NULL or -1. */
@@ -67,7 +71,8 @@ int krc_report(krc_findings *findings, enum krc_found kind, struct krc_spot spot
 void krc_tell(krc_findings *findings, enum krc_found kind, struct krc_spot spot, const char *format,
               ...) KRC_PRINTF(4, 5);
 
-/* As krc_tell.  The name and the severity come from `kind`. */
+/* Like krc_tell, for a finding that the caller has filled in.  `kind` determines its name and
+ * severity. */
 void krc_findings_add(krc_findings *findings, enum krc_found kind, struct krc_finding finding);
 
 /* Returns the kind with this name, or KRC_FOUND_KINDS if the name is unknown. */

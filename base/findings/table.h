@@ -1,7 +1,7 @@
 /*
  * The kinds of findings: symbol, name, severity, cause and cure.  Scripts test the names, so a name
  * and its severity never change.  krc help and docs/reference/findings.md print this table, and
- * tests/findings/ makes each kind.
+ * tests/findings/ provokes each kind of finding.
  */
 #ifndef KRC_BASE_FINDINGS_TABLE_H
 #define KRC_BASE_FINDINGS_TABLE_H

@@ -16,7 +16,7 @@ const enum krc_stat_kind krc_stat_kinds[] = {KRC_TOTAL_METRICS(KIND) KRC_PARTITI
 struct all_rows {
     krc_stats totals;
     pthread_mutex_t mutex; /* held while a row is added */
-    void *tree;            /* of the partitions' rows */
+    void *tree;            /* a search tree of the partitions' rows */
     krc_stats *last;
     const krc_findings *findings;
 };

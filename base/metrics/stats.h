@@ -15,9 +15,9 @@
 
 struct krc_stats {
     krc_stats *_Atomic next;
-    const char *topic; /* a valid name; NULL: the totals */
+    const char *topic; /* a valid topic name, or NULL in the row of totals */
     int32_t partition;
-    atomic_llong values[KRC_STAT_COUNT]; /* below 0: no sample */
+    atomic_llong values[KRC_STAT_COUNT]; /* negative if the metric has no sample */
     atomic_llong visible_end;            /* the offset that lag is measured to; -1: unknown */
 };
 
@@ -57,10 +57,11 @@ static inline void krc_stats_set_point(krc_stats *stats, int64_t time_ms)
 /* Returns the findings that are attached to the row of totals, or NULL. */
 const krc_findings *krc_stats_findings(const krc_stats *stats);
 
-/* Resets an age to 0. */
+/* Resets an age metric, which shows the time since an event, to 0. */
 void krc_stats_restart(krc_stats *row, enum krc_stat age);
 
-/* The value as it is shown, but in milliseconds instead of seconds; below 0: no sample. */
+/* Returns a metric's value, with times in milliseconds instead of seconds.  A negative result means
+ * that the metric has no sample. */
 int64_t krc_stats_value(const krc_stats *row, enum krc_stat stat);
 
 /* ---- Rows of partitions: base/metrics/partition.c ------------------------------------------------- */
@@ -68,11 +69,12 @@ int64_t krc_stats_value(const krc_stats *row, enum krc_stat stat);
 void krc_stats_set_position(krc_stats *row, int64_t position);
 void krc_stats_set_log(krc_stats *row, const struct krc_log_offsets *log, bool read_committed);
 
-/* Adds the growth of an account to the counters.  An account that has restarted adds nothing. */
+/* Adds to the counters what a partition's account (its counts of delivered, aborted, lost and other
+ * offsets) has gained.  An account that has restarted adds nothing. */
 void krc_stats_add_account(krc_stats *row, const struct krc_account *before,
                            const struct krc_account *after);
 
-/* Removes a partition's ages, when reading has ended. */
+/* Removes the samples of a partition's age metrics, after reading has ended. */
 void krc_stats_end(krc_stats *row);
 
 /*

@@ -14,7 +14,7 @@ struct exposition {
     char *text;
     size_t size, len; /* `len` also counts what does not fit */
     bool is_open_metrics;
-    char reader[2 * 256]; /* escaped; "": no such label */
+    char reader[2 * 256]; /* the escaped value of the label "reader", or "" to omit the label */
 };
 
 KRC_PRINTF(2, 3)
