@@ -58,7 +58,8 @@ void krc_cluster_close(struct krc_cluster *cluster)
         krc_fetch_close(cluster->fetching.list);
     krc_nodes_close(&cluster->nodes);
     krc_fetching_close(&cluster->fetching);
-    /* Only now, because requests in flight referred to the coordinators. */
+    /* Free the coordinators only after the connections, because requests in flight refer to
+     * them. */
     krc_coordinators_free(&cluster->coordinators);
     krc_topics_free(&cluster->metadata);
     krc_link_close(&cluster->link);

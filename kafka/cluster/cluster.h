@@ -2,8 +2,9 @@
  * A Kafka cluster as a consumer sees it, without sockets, clocks or threads.  A driver passes bytes
  * and time to it (struct krc_io_ops, kafka/cluster/broker/link.h); tests do so in virtual time.
  *
- *   broker/      brokers and the connections to them: up to three each, for fetching and for group
- *                membership, whose requests may wait long at the broker, and for everything else
+ *   broker/      brokers and the connections to them.  Fetches and group requests may wait long at
+ *                a broker, so each kind has its own connection, and a third serves all other
+ *                requests.  A distant broker may get additional fetch connections (fetch/spread.h)
  *   metadata/    topics and partitions, and requests to the broker in charge
  *   fetch/       the partitions that are read
  *   membership/  our membership in a consumer group, and its commits
@@ -40,9 +41,11 @@ struct krc_cluster {
     struct krc_fetching fetching;
     struct krc_membership *member; /* our group membership; NULL: none */
     struct krc_stalls stalls;
-    int64_t alarm_ms;       /* when the owner needs to run, which limits every wait; 0: no alarm */
+    /* The time at which the cluster's owner must run, which limits every wait, or 0 for no
+     * limit. */
+    int64_t alarm_ms;
     int64_t retry_alarm_ms; /* a second alarm, for when the owner retries what has failed */
-    krc_stats *stats;       /* NULL: none */
+    krc_stats *stats;       /* receives the metrics; may be NULL */
     int64_t counted[KRC_STAT_COUNT]; /* how much this cluster has added to `stats` */
 };
 

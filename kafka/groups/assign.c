@@ -84,8 +84,8 @@ int krc_assignor_user_data(const struct krc_assignor *assignor, struct krc_claim
 /* The assignment of a member while it is filled. */
 struct share {
     struct krc_assignment *assignment;
-    const struct krc_plan_topic *topic; /* of the last partition */
-    int32_t *partitions;                /* of all topics, one topic after the other */
+    const struct krc_plan_topic *topic; /* the topic of the partition that was added last */
+    int32_t *partitions;                /* the member's partitions, grouped by topic */
     int32_t partition_count;
 };
 

@@ -24,8 +24,8 @@ struct krc_assignor {
     const char *name;
     bool cooperative; /* members keep their partitions during a rebalance (KIP-429) */
 
-    /* Writes the user data of a subscription, and reads from subscriptions which partitions their
-     * members owned.  NULL: the assignor does not use that. */
+    /* These operations write a subscription's user data, and read from a subscription which
+     * partitions its member owned.  They are NULL if the assignor ignores previous assignments. */
     int (*user_data)(struct krc_buffer *out, struct krc_claims *owned, krc_error *error);
     int (*claims)(const struct krc_subscription *subscription, struct krc_claims *claims,
                   struct krc_arena *arena, krc_error *error);
@@ -38,9 +38,9 @@ enum { KRC_NOBODY = -1 };
 
 struct krc_plan_topic {
     struct krc_bytes name;
-    int32_t first; /* the number of its partition 0 */
+    int32_t first; /* the number that the topic's partition 0 has in the plan */
     int32_t partition_count;
-    int32_t *subscribers; /* numbers of members, ascending */
+    int32_t *subscribers; /* the indexes of the subscribed members, in ascending order */
     int32_t subscriber_count;
 };
 
@@ -51,7 +51,7 @@ struct krc_assign_plan {
     struct krc_plan_topic *topics; /* sorted by name; only those with partitions and subscribers */
     int32_t topic_count;
     int32_t partition_count;
-    int32_t *owner; /* of each partition: a member, or KRC_NOBODY */
+    int32_t *owner; /* for each partition, the index of its member, or KRC_NOBODY */
     struct krc_arena *arena;
 };
 
@@ -69,7 +69,7 @@ struct krc_plan_topic *krc_plan_find_topic(const struct krc_assign_plan *plan,
 int krc_plan_take(const struct krc_assign_plan *plan, void *list, int32_t count, size_t size,
                   krc_error *error) KRC_MUST_USE;
 
-/* The assignors, each in its file. */
+/* The assignors, which assign_even.c and assign_sticky.c implement. */
 int krc_assign_range(struct krc_assign_plan *plan, krc_error *error);
 int krc_assign_round_robin(struct krc_assign_plan *plan, krc_error *error);
 int krc_assign_sticky(struct krc_assign_plan *plan, krc_error *error);

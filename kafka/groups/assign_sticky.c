@@ -6,7 +6,7 @@
 
 #include "kafka/groups/assign_plan.h"
 
-enum { KRC_DISPUTED = KRC_NOBODY - 1 }; /* two members claim it */
+enum { KRC_DISPUTED = KRC_NOBODY - 1 }; /* two members claim the same partition */
 
 struct sticky {
     struct krc_assign_plan *plan;
@@ -81,7 +81,7 @@ static bool subscriptions_are_equal(const struct krc_assign_plan *plan)
 
 struct place {
     int32_t in_topic;  /* the partition's number within its topic */
-    int32_t partition; /* in the plan, where topics are in the order of their names */
+    int32_t partition; /* the partition's number in the plan, whose topics are sorted by name */
 };
 
 static int by_number(const void *a, const void *b)
@@ -187,7 +187,7 @@ static int by_subscribers(const void *a, const void *b)
     const struct krc_plan_topic *const *x = a, *const *y = b;
     if ((*x)->subscriber_count != (*y)->subscriber_count)
         return (*x)->subscriber_count < (*y)->subscriber_count ? -1 : 1;
-    return *x < *y ? -1 : 1; /* by name */
+    return *x < *y ? -1 : 1; /* the array is sorted by name, so ties are broken by name */
 }
 
 static bool subscribes(const struct krc_plan_topic *topic, int32_t member)

@@ -13,7 +13,7 @@ static const struct move {
 #undef MOVE
 };
 
-/* A second row for the same state and event would define the same name twice. */
+/* This enum makes a duplicate row for the same state and event a compile error. */
 enum {
 #define ROW(in, on, to, doing) ROW_OF_##in##_ON_##on,
     KRC_MEMBER_TABLE(ROW)

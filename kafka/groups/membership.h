@@ -37,7 +37,8 @@ enum krc_member_doing {
     KRC_MEMBER_DO_leave, /* leave the group, and drop all partitions */
 };
 
-/* Changes the state, and returns what to do.  KRC_MEMBER_DO_nothing: the state is unchanged. */
+/* Applies an event, and returns what the caller must do.  For an illegal transition, returns
+ * KRC_MEMBER_DO_nothing and leaves the state unchanged. */
 enum krc_member_doing krc_membership_step(enum krc_member_state *state,
                                           enum krc_member_event event);
 

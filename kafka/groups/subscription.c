@@ -97,7 +97,7 @@ static void assignment(struct krc_wire *w, void *message)
 
 typedef void describe_fn(struct krc_wire *w, void *message);
 
-/* Reads null as empty. */
+/* Returns a reader for the bytes, which treats null bytes as empty. */
 static struct krc_wire reader(struct krc_bytes bytes, struct krc_arena *arena)
 {
     const void *data = bytes.data != NULL ? bytes.data : (const uint8_t *)"";

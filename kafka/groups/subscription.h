@@ -22,10 +22,10 @@ struct krc_topic_partitions {
 struct krc_subscription {
     struct krc_bytes *topics;
     int32_t topic_count;
-    struct krc_bytes user_data;         /* the assignor's, nullable */
+    struct krc_bytes user_data;         /* defined by the assignor; nullable */
     struct krc_topic_partitions *owned; /* v1+ */
     int32_t owned_count;
-    int32_t generation;    /* v2+; of `owned`, or KRC_NO_GENERATION */
+    int32_t generation;    /* v2+; the generation of `owned`, or KRC_NO_GENERATION */
     struct krc_bytes rack; /* v3+, nullable */
 };
 
@@ -39,7 +39,7 @@ struct krc_assignment {
 struct krc_claims {
     struct krc_topic_partitions *topics;
     int32_t topic_count;
-    int32_t generation; /* or KRC_NO_GENERATION */
+    int32_t generation; /* may be KRC_NO_GENERATION */
 };
 
 /* Decode a subscription or an assignment.  Names and user data are views into `bytes`; arrays are

@@ -40,7 +40,7 @@
     X(LEAVE, "the application leaves the group")
 
 /* clang-format off */
-/* T(IN,       ON,               TO,        DOING)                                            */
+/* Each row is T(current state, event, next state, action). */
 #define KRC_MEMBER_TABLE(T)                                                                     \
   T(OUT,       JOIN,             JOINING,   join)                                               \
                                                                                                 \
@@ -84,7 +84,8 @@
   KRC_MEMBER_TABLE_OF_MEMBERS(T, YIELDING)                                                      \
   KRC_MEMBER_TABLE_OF_MEMBERS(T, RETURNING)
 
-/* A member can be fenced, be late or leave in each of these states. */
+/* The transitions that all states of an active member share: it can be fenced, poll too late, or
+ * leave. */
 #define KRC_MEMBER_TABLE_OF_MEMBERS(T, STATE)                                                   \
   T(STATE,     FENCED,           DROPPING,  drop_all)                                           \
   T(STATE,     EXPIRED,          DROPPING,  drop_all)                                           \

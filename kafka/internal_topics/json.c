@@ -16,7 +16,7 @@
 
 struct reader {
     struct krc_wire wire;
-    FILE *out;     /* NULL: only checks */
+    FILE *out;     /* NULL to validate the message without printing it */
     bool consumer; /* the group's protocol type is "consumer" */
 };
 
@@ -273,12 +273,13 @@ static const struct krc_field *find_tag(const struct krc_field *fields, int16_t 
     return NULL;
 }
 
-/* One struct that is being read.  The wire of a tagged field is that of `reader`. */
+/* A struct that is being read.  Its tagged fields are read through `reader`, too. */
 struct object {
     struct reader *reader;
     const struct krc_field *fields;
-    const struct krc_field *wanted; /* the tagged field to print; NULL: all unknown ones */
-    char before;                    /* what precedes the next member */
+    /* The tagged field to print, or NULL to print all unknown tagged fields. */
+    const struct krc_field *wanted;
+    char before; /* the character to print before the next JSON member */
 };
 
 static void print_name(struct object *object, FILE *out, const char *name)

@@ -31,15 +31,17 @@ struct krc_field {
     enum krc_field_type type;
     bool array, nullable, tagged;
     uint32_t tag;
-    int16_t since, until;           /* the versions that have the field; until 0: all later ones */
-    const struct krc_field *fields; /* of a struct, or of the message in bytes */
+    /* The first and last version with this field.  `until` is 0 if all later versions have it. */
+    int16_t since, until;
+    /* The nested fields, if this field is a struct or has an embedded message. */
+    const struct krc_field *fields;
 };
 
 /* A type of record.  Keys have one version, which is not flexible. */
 struct krc_schema {
     const char *name;
-    const struct krc_field *key, *value; /* value NULL: no such type */
-    int16_t newest, flexible_since;      /* versions of the value */
+    const struct krc_field *key, *value; /* `value` is NULL if this record type does not exist */
+    int16_t newest, flexible_since; /* the value's newest version, and its first flexible version */
 };
 
 /* The record types of a topic; their ids are the indexes. */
@@ -47,7 +49,7 @@ struct krc_schemas {
     const char *topic;
     const struct krc_schema *list;
     size_t count;
-    bool keyed; /* the type is in the key, not in the value */
+    bool keyed; /* the record type is encoded in the key, not in the value */
 };
 
 extern const struct krc_schemas krc_topic_schemas[4];

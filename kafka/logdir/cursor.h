@@ -50,8 +50,8 @@ int krc_reader_seek(struct krc_reader *reader, int64_t offset, krc_error *error)
 int krc_reader_next(struct krc_reader *reader, struct krc_log_batch *batch,
                     krc_error *error) KRC_MUST_USE;
 
-/* Reads headers.  Also checks the CRC of small batches (up to KRC_SMALL_BATCH bytes), of control
- * batches, and of batches that are not followed by the next offset. */
+/* A scanner reads only batch headers.  It checks the CRC of small batches (up to KRC_SMALL_BATCH
+ * bytes), of control batches, and of batches that are not followed by the next offset. */
 enum { KRC_SMALL_BATCH = 128 };
 struct krc_scanner;
 int krc_scanner_open(struct krc_scanner **scanner, const struct krc_log *log,
@@ -65,14 +65,14 @@ int krc_scanner_next(struct krc_scanner *scanner, struct krc_log_batch *batch,
 
 /* An unreadable part of a log. */
 struct krc_damage {
-    int64_t from;    /* first offset concerned: the one after the last valid batch */
+    int64_t from;    /* the first affected offset, which follows the last valid batch */
     int64_t to;      /* base offset of the next valid batch, or the log end offset */
     int64_t skip_to; /* last offset of the corrupt batch + 1 if its header is plausible, else
                         `to` */
     int64_t file_position;
-    int64_t bytes; /* up to the next valid batch, or to the end of the file */
+    int64_t bytes; /* the size up to the next valid batch, or to the end of the file */
     size_t segment;
-    bool maybe_marker; /* it may have contained a transaction marker */
+    bool maybe_marker; /* the unreadable bytes may have contained a transaction marker */
 };
 
 /* After KRC_E_CORRUPT: finds the next valid batch and moves the cursor there.  Tries the corrupt
@@ -82,8 +82,8 @@ int krc_reader_resync(struct krc_reader *reader, struct krc_damage *damage,
 int krc_scanner_resync(struct krc_scanner *scanner, struct krc_damage *damage,
                        krc_error *error) KRC_MUST_USE;
 
-/* Describes the bytes after the last complete batch; "": there are none.  Only valid after a cursor
- * has returned 0. */
+/* Describes the bytes after the last complete batch, or returns "" if the log ends with this batch.
+ * Call it only after a cursor has returned 0. */
 const char *krc_reader_tail(const struct krc_reader *reader);
 
 /* Returns whether the bytes after the last complete batch are part of a batch, not just padding. */

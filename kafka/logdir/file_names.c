@@ -20,7 +20,7 @@ int krc_log_path(const struct krc_log *log, size_t segment, const char *suffix, 
         suffix = ".kafka";
     int n = snprintf(path, size, "%s/%020" PRId64 "%s%s", log->place->folder, s->base_offset,
                      suffix, s->is_swap ? ".swap" : "");
-    if (s->is_swap && stat(path, &st) < 0) /* it was renamed in the meantime */
+    if (s->is_swap && stat(path, &st) < 0) /* the broker has renamed the .swap file */
         path[n -= (int)strlen(".swap")] = '\0';
     return n;
 }

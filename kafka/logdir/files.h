@@ -8,8 +8,9 @@
 enum { KRC_INDEX_ENTRY = 8, KRC_TIMEINDEX_ENTRY = 12, KRC_TXNINDEX_ENTRY = 34 };
 
 struct krc_index_entry {
-    int64_t offset; /* last offset of the batch at `position`; from older brokers, of all batches
-                       appended together */
+    /* The last offset of the batch at `position`.  Older brokers store the last offset of all
+     * batches that were appended together. */
+    int64_t offset;
     int64_t position;
 };
 struct krc_timeindex_entry {

@@ -142,7 +142,7 @@ static int by_name(const void *a, const void *b)
     return compare_names(place->topic, strlen(place->topic), place->partition, b);
 }
 
-/* Binary search; NULL: not found. */
+/* Finds a partition by binary search.  Returns NULL if it is not in the list. */
 static struct krc_log_place *find(struct krc_log_place *list, size_t count, const char *topic,
                                   size_t topic_len, int32_t partition)
 {
@@ -225,7 +225,8 @@ static int read_cluster(const char *folder, struct family *family, krc_error *er
     return KRC_OK;
 }
 
-/* Reads the log directory's checkpoints and metadata into the places from index `first` on. */
+/* Reads the log directory's checkpoints and metadata into the list's partitions from index `first`
+ * on. */
 static int read_broker_files(struct krc_log_places *places, const char *folder, size_t first,
                              krc_error *error)
 {

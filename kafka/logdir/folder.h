@@ -13,36 +13,37 @@
 #include "kafka/logdir/lost_folders.h"
 
 struct krc_log_place {
-    const struct krc_interrupt *interrupt; /* stops reading; NULL: none */
+    const struct krc_interrupt *interrupt; /* lets the application stop reading; may be NULL */
     char *topic;
     int32_t partition;
     char *folder;
     char *data_folder;        /* the broker's log directory; NULL: unknown */
     char *file;               /* name of the segment if a single file was given, else NULL */
-    struct krc_uuid topic_id; /* partition.metadata; all zero: unknown */
-    char cluster_id[64];      /* meta.properties; "" unknown */
-    int64_t log_start_offset; /* log-start-offset-checkpoint; -1: not listed there */
-    int64_t high_watermark;   /* replication-offset-checkpoint; -1: not listed */
-    int64_t cleaned_to;       /* cleaner-offset-checkpoint; -1: not listed there */
-    int64_t recovery_point;   /* recovery-point-offset-checkpoint; -1: not listed */
+    struct krc_uuid topic_id; /* from partition.metadata; all zero if unknown */
+    char cluster_id[64];      /* from meta.properties; "" if unknown */
+    int64_t log_start_offset; /* from log-start-offset-checkpoint; -1 if not listed */
+    int64_t high_watermark;   /* from replication-offset-checkpoint; -1 if not listed */
+    int64_t cleaned_to;       /* from cleaner-offset-checkpoint; -1 if not listed */
+    int64_t recovery_point;   /* from recovery-point-offset-checkpoint; -1 if not listed */
     bool stopped_cleanly;     /* .kafka_cleanshutdown exists */
     bool has_remote_storage;  /* the broker tiers some topics */
-    bool lacks_manifest;      /* a replay wrote it, but nothing lists its segments */
+    bool lacks_manifest;      /* a replay wrote this log, but no manifest lists its segments */
     bool is_unproven;         /* like lacks_manifest, but with no sign that a manifest was lost */
-    /* Reads an archive; NULL: the files are read as a broker's. */
+    /* The operations that read an archive, or NULL to read the files as a broker's log. */
     const struct krc_log_provider *provider;
 };
 
 struct krc_log_places {
-    const struct krc_interrupt *interrupt; /* NULL: none; must outlive everything that reads these
-                                              logs */
-    struct krc_log_place *list;            /* sorted by topic and partition */
+    /* Lets the application stop reading, or is NULL.  It must outlive all readers of these logs. */
+    const struct krc_interrupt *interrupt;
+    struct krc_log_place *list; /* sorted by topic and partition */
     size_t count;
-    char cluster_id[64];     /* of the first partition that has one; "": unknown */
+    char cluster_id[64];     /* the first cluster id found among the partitions, or "" */
     bool has_remote_storage; /* one of the directories shows signs of tiered storage */
     struct krc_lost_folders lost;
-    struct krc_archive_view *archives; /* of the keepers (consumer/source/places.h); NULL: none */
-    /* The first directory TOPIC-PARTITION whose topic name is invalid, printable; "": none. */
+    /* The open archives that provide some of the partitions (consumer/source/places.h), or NULL. */
+    struct krc_archive_view *archives;
+    /* The escaped name of the first partition directory with an invalid topic name, or "". */
     char left_out[300];
 };
 
@@ -54,10 +55,12 @@ int krc_log_places_find(struct krc_log_places *places, const char *const *paths,
                         bool format_07, const struct krc_interrupt *interrupt,
                         krc_error *error) KRC_MUST_USE;
 
-/* Sorts the list after places were added.  KRC_E_AMBIGUOUS: a partition exists twice. */
+/* Sorts the list after partitions were added.  Returns KRC_E_AMBIGUOUS if a partition exists
+ * twice. */
 int krc_log_places_sort(struct krc_log_places *places, krc_error *error) KRC_MUST_USE;
 
-/* Reports `left_out`, unless it is empty. */
+/* Reports the first directory that was skipped because of an invalid topic name, if there is
+ * one. */
 void krc_log_places_report(const struct krc_log_places *places,
                            void (*note)(void *arg, const char *topic, const char *text), void *arg);
 
@@ -66,7 +69,8 @@ void krc_log_places_report(const struct krc_log_places *places,
 int krc_log_place_cleaned_to(const struct krc_log_place *place, int64_t *cleaned_to,
                              krc_error *error) KRC_MUST_USE;
 
-/* Returns the place of a partition, or NULL if it was not found. */
+/* Returns the entry that says where a partition's files are, or NULL if the partition was not
+ * found. */
 const struct krc_log_place *krc_log_places_get(const struct krc_log_places *places,
                                                const char *topic, int32_t partition);
 

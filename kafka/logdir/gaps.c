@@ -10,7 +10,7 @@ static int is_trace(struct krc_scanner *scanner, const struct krc_log_batch *bat
 {
     if (!krc_batch_shows_compaction(&batch->header))
         return 0;
-    if (batch->bytes != NULL) /* its checksum was checked */
+    if (batch->bytes != NULL) /* the batch's checksum was already verified */
         return 1;
     return krc_log_position_check_crc(&scanner->at, batch->file_position, &batch->header, error);
 }

@@ -30,7 +30,7 @@ void krc_scanner_close(struct krc_scanner *scanner)
     free(scanner);
 }
 
-/* Returns how much to read for `want` bytes at `position`.  Normally this is the whole window,
+/* Returns how much to read for `want` bytes at `position`.  Normally this is the whole buffer,
  * because small batches follow each other.  After skipping a large batch it is only what is needed,
  * because the next batch is probably large too. */
 static size_t worth_reading(const struct krc_scanner *scanner, int64_t position, size_t want)
@@ -43,7 +43,8 @@ static size_t worth_reading(const struct krc_scanner *scanner, int64_t position,
     return sizeof scanner->window;
 }
 
-/* Reads `want` bytes at `position` into the window.  `*len` is less only at the end of the file. */
+/* Reads `want` bytes at `position` into the scanner's buffer.  `*len` is less only at the end of
+ * the file. */
 static int look(struct krc_scanner *scanner, int64_t position, size_t want, const uint8_t **bytes,
                 size_t *len, krc_error *error)
 {
@@ -74,7 +75,7 @@ static bool is_read_whole(const struct krc_batch_header *header)
     return header->size <= (header->control ? CONTROL_MAX : KRC_SMALL_BATCH);
 }
 
-/* Reads and checks the header at the position. */
+/* Reads and validates the batch header at the scanner's current file position. */
 static int look_here(struct krc_scanner *scanner, struct krc_batch_header *header,
                      const uint8_t **bytes, size_t *len, krc_error *error)
 {

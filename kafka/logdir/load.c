@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-/* enough for a checkpoint of a million partitions with the longest names */
+/* MOST is enough for a checkpoint file of a million partitions with the longest names. */
 enum { MOST = 256 << 20, PIECE = 16 << 10 };
 
 int krc_open_file(const char *path, int64_t *size, krc_error *error)

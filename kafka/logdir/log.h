@@ -11,7 +11,7 @@
 
 struct krc_segment {
     int64_t base_offset;
-    int64_t size; /* of the file when the log was opened */
+    int64_t size; /* the size of the file when the log was opened */
     bool is_swap; /* its files are named .swap: the broker was killed during compaction */
 };
 
@@ -23,7 +23,7 @@ struct krc_log_provider {
     bool (*explains_gap)(const struct krc_log_place *place, int64_t from, int64_t to);
 };
 
-/* The segments of a log that a provider has opened.  They have no indexes. */
+/* The segments of an archive's log.  They have no index files. */
 struct krc_log_files {
     int (*read)(struct krc_log_files *files, size_t segment, int64_t at, void *to, size_t len,
                 krc_error *error);
@@ -35,17 +35,17 @@ struct krc_log {
     const struct krc_log_place *place;
     struct krc_log_files *files; /* NULL: the segments are files in place->folder */
     bool format_07;
-    struct krc_segment *segments; /* sorted by base offset; none if the log has no files */
+    struct krc_segment *segments; /* sorted by base offset; empty if the log has no files */
     size_t segment_count;
     int64_t *orphans; /* sorted base offsets of segments that are missing although their indexes
                          exist, after a clean shutdown */
     size_t orphan_count;
-    struct krc_epoch_start *epochs; /* leader-epoch-checkpoint, sorted */
+    struct krc_epoch_start *epochs; /* the sorted entries of leader-epoch-checkpoint */
     size_t epoch_count;
     enum { KRC_UNEXAMINED, KRC_NOT_COMPACTED, KRC_COMPACTED } compaction;
     enum krc_gap_setting gaps;
-    /* The larger of the checkpoint and the first segment's base offset; with remote storage, the
-     * checkpoint. */
+    /* The larger of the checkpointed log start offset and the first segment's base offset.  With
+     * remote storage, it is the checkpointed offset. */
     int64_t log_start_offset;
 };
 

@@ -54,7 +54,7 @@ void krc_log_position_move(struct krc_log_position *at, size_t segment, int64_t 
     if (segment != at->segment)
         krc_log_position_close(at);
     if (position < at->position)
-        at->claimed = 0; /* the same batches will be counted again */
+        at->claimed = 0; /* after moving back, the same corrupt batches are counted again */
     at->segment = segment;
     at->position = position;
     at->last_offset = last_offset;
@@ -103,7 +103,8 @@ static int io_error(const struct krc_log_position *at, krc_error *error)
     krc_error_at(error, at->log->place->topic, at->log->place->partition, at->last_offset + 1,
                  at->position);
     if (error != NULL)
-        error->code = KRC_E_IO; /* also for a deleted segment, because it existed before */
+        /* Even a deleted segment is an I/O error, because it existed when the log was opened. */
+        error->code = KRC_E_IO;
     return KRC_E_IO;
 }
 

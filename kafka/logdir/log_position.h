@@ -9,10 +9,11 @@
 struct krc_log_position {
     const struct krc_log *log;
     size_t segment;
-    int64_t position;    /* in the segment's file */
-    int64_t last_offset; /* of the previous batch; at first one less than the lowest possible
-                            offset */
-    int fd;              /* the segment's file; -1: not open */
+    int64_t position; /* the byte position in the segment's file */
+    /* The last offset of the previous batch.  Initially it is one less than the lowest possible
+     * offset. */
+    int64_t last_offset;
+    int fd; /* the segment's file; -1: not open */
     /* The file's size when the log was opened; less if it is the last segment and was truncated
      * since. */
     int64_t end;
@@ -53,8 +54,8 @@ int krc_log_position_parse(const struct krc_log_position *at, int64_t position,
                            const uint8_t *bytes, size_t len, struct krc_batch_header *header,
                            krc_error *error) KRC_MUST_USE;
 
-/* Returns whether a batch's offsets are possible after the previous batch, and whether it ends
- * inside the file. */
+/* These functions return whether a batch's offsets can follow the previous batch, and whether the
+ * batch ends inside the file. */
 bool krc_log_position_in_order(const struct krc_log_position *at,
                                const struct krc_batch_header *header);
 bool krc_log_position_fits(const struct krc_log_position *at, int64_t position,
@@ -95,11 +96,11 @@ int krc_log_position_changed(const struct krc_log_position *at, krc_error *error
 int krc_log_position_resync(struct krc_log_position *at, struct krc_damage *damage,
                             krc_error *error) KRC_MUST_USE;
 
-/* A scanner's buffer. */
+/* The size of a scanner's read buffer. */
 enum { KRC_SCANNER_WINDOW = 4096 };
 struct krc_scanner {
     struct krc_log_position at;
-    size_t segment; /* segment of the bytes in the window */
+    size_t segment; /* the index of the segment whose bytes are in the buffer */
     int64_t position;
     size_t len;
     uint8_t window[KRC_SCANNER_WINDOW];

@@ -16,7 +16,7 @@ struct krc_lost_folder {
     char *topic;
     int32_t partition;
     int64_t start, end; /* offsets according to the checkpoints; 0: not listed */
-    bool is_certain;    /* the broker has stopped cleanly */
+    bool is_certain;    /* the broker has shut down cleanly, so its checkpoints are exact */
 };
 
 struct krc_lost_folders {

@@ -13,11 +13,12 @@
 enum { CHUNK = 256 << 10 };
 
 struct krc_reader {
-    struct krc_scanner scanner; /* has the reader's position; its window serves seeks */
+    struct krc_scanner scanner; /* holds the reader's position, and reads headers for seeks */
     int64_t max_batch_bytes;
     size_t read_size;
-    struct krc_chunk *chunk; /* NULL at first */
-    size_t segment;          /* position of the chunk */
+    struct krc_chunk *chunk; /* the bytes that were read last; NULL before the first read */
+    /* The segment and the file position that `chunk` was read from. */
+    size_t segment;
     int64_t position;
 };
 
@@ -106,7 +107,7 @@ static int check_against_next_batch(struct krc_reader *reader,
 {
     struct krc_log_position *at = &reader->scanner.at;
     size_t size = (size_t)header->size, len = at_hand(reader) - size;
-    if (len < KRC_BATCH_LOOK) /* at the chunk's end */
+    if (len < KRC_BATCH_LOOK) /* the next header is not wholly in the chunk */
         return krc_log_position_check_base_offset(at, header, error);
     return !krc_log_position_base_offset_wrong(at, header, here(reader) + size, len);
 }

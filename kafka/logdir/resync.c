@@ -6,8 +6,8 @@
 /* The header of a corrupt batch. */
 struct broken {
     struct krc_batch_header header;
-    bool sized;     /* its length is possible here */
-    bool plausible; /* its offsets are possible, too */
+    bool sized;     /* the batch's length is possible at this file position */
+    bool plausible; /* both the batch's length and its offsets are possible */
 };
 
 static int read_broken(struct krc_log_position *at, struct broken *broken, krc_error *error)
@@ -91,7 +91,8 @@ static void describe(const struct krc_log_position *at, const struct broken *bro
                                   .file_position = at->position,
                                   .bytes = found - at->position,
                                   .segment = at->segment};
-    if (next != NULL && next->count >= 0) /* a wrapper does not say where it begins */
+    /* The header of a compressed magic 0 or 1 message has no base offset. */
+    if (next != NULL && next->count >= 0)
         damage->to = next->base_offset;
     else if (next == NULL && bounded)
         damage->to = at->log->segments[at->segment + 1].base_offset;

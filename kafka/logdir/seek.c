@@ -43,7 +43,7 @@ static bool index_read(const struct index *index, int64_t i, uint8_t *entry)
     return pread(index->fd, entry, n, i * (int64_t)n) == (ssize_t)n && memcmp(entry, zeros, n) != 0;
 }
 
-/* The last entry for which `below` is true; -1: none. */
+/* The search returns the last index entry for which `below` is true, or -1. */
 typedef bool below_fn(const uint8_t *entry, int64_t base, int64_t key);
 static int64_t index_find(const struct index *index, below_fn *below, int64_t key)
 {

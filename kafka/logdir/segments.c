@@ -28,7 +28,7 @@ struct found {
     bool is_swapped;   /* there is a .swap segment */
     bool other_format; /* there is a segment of the format that is not wanted (0.7, or 0.8 and
                           later) */
-    bool is_packed;    /* there is a compressed segment, as a backup has them */
+    bool is_packed;    /* there is a compressed segment file, such as a backup writes */
 };
 
 /* Gets the size of a segment file.  1: found; 0: a running broker has just deleted it.  A dangling
@@ -175,7 +175,8 @@ static int complete_swap(struct found *f, krc_error *error)
     if (swapped.segment_count == 0)
         return KRC_OK;
     KRC_TRY(krc_log_find_batch_end(&swapped, &end, error));
-    int64_t last = log->segments[swapped.segment_count - 1].base_offset; /* may be empty */
+    /* The last .swap segment may be empty, and still replaces the segment with its base offset. */
+    int64_t last = log->segments[swapped.segment_count - 1].base_offset;
     drop(log, false, log->segments[0].base_offset, end > last ? end : last + 1);
     return KRC_OK;
 }

@@ -10,8 +10,8 @@
 
 struct krc_snapshot {
     int64_t offset;
-    int32_t count;          /* of producers: krc_snapshot_producer(file.data, i) */
-    struct krc_buffer file; /* to be freed */
+    int32_t count; /* the number of producers, which krc_snapshot_producer reads from `file` */
+    struct krc_buffer file; /* the snapshot's bytes, which the caller frees */
 };
 
 /* Loads the newest snapshot.  Returns 1 on success, and 0 if there is no snapshot or the newest is

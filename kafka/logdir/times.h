@@ -17,10 +17,13 @@ struct krc_log_lookup {
 };
 
 struct krc_log_match {
-    int64_t offset;     /* of the record, or of the lost offsets right before it; -1: none */
-    bool begins_batch;  /* the record is the first of its batch */
-    bool may_be_hidden; /* readers may not see it: it is a control record, or in a transaction */
-    bool lacks_times;   /* nothing matched because the records have no timestamps */
+    /* The matching record's offset, or the start of any lost offsets right before it.  It is -1 if
+     * nothing matches. */
+    int64_t offset;
+    bool begins_batch; /* the record is the first of its batch */
+    /* Consumers may not see the record, because it is a control record or part of a transaction. */
+    bool may_be_hidden;
+    bool lacks_times; /* nothing matched because the records have no timestamps */
 };
 
 /* Finds the first record with this timestamp or a later one. */

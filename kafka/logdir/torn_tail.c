@@ -11,16 +11,17 @@
 #include <stdio.h>
 
 enum {
-    ZERO_RUN = 64,   /* this many zeros at the end of the file are padding */
-    NATURAL_END = 8, /* a batch can end with fewer zeros: a commit marker ends with 7 */
+    ZERO_RUN = 64, /* this many zeros at the end of the file are padding */
+    /* A valid batch can end with fewer zero bytes than this; a commit marker ends with 7. */
+    NATURAL_END = 8,
 };
 
-/* The bytes at the position. */
+/* What is known about the invalid bytes at the current position. */
 struct finding {
     struct krc_batch_header header;
     int parsed;        /* what krc_batch_parse returned */
-    bool in_order;     /* its offsets are possible here */
-    bool whole;        /* and the file has all bytes of the batch */
+    bool in_order;     /* the batch's offsets can follow the previous batch */
+    bool whole;        /* `in_order` is true, and the file has all bytes of the batch */
     bool contradicted; /* the next batch, or the high watermark, contradicts its base offset */
     krc_error why;
 };
@@ -96,7 +97,8 @@ static int corrupt(const struct krc_log_position *at, const struct finding *foun
     krc_log_path(log, at->segment, ".log", path, sizeof path);
     int64_t first = at->last_offset + 1;
     if (found->whole && !found->contradicted) {
-        if (found->header.count >= 0) /* a wrapper does not say where it begins */
+        /* The header of a compressed magic 0 or 1 message has no base offset. */
+        if (found->header.count >= 0)
             first = found->header.base_offset;
         snprintf(offsets, sizeof offsets, "at offsets %lld to %lld", (long long)first,
                  (long long)found->header.last_offset);

@@ -99,10 +99,10 @@ enum krc_api_name {
 
 struct krc_api {
     enum krc_api_name id;
-    const char *name; /* "Fetch" */
+    const char *name; /* such as "Fetch" */
     int16_t key, lowest, highest, first_flexible;
     krc_wire_fn *request, *response;
-    size_t request_size, response_size; /* of their structs */
+    size_t request_size, response_size; /* the sizes of the API's request and response structs */
 };
 
 /* clang-format off */

@@ -14,8 +14,9 @@ struct krc_api_range {
 };
 
 struct krc_api_versions_response {
-    int16_t error_code; /* UNSUPPORTED_VERSION: the body has version 0, and may have the range of
-                           ApiVersions */
+    /* With UNSUPPORTED_VERSION, the response has version 0, and may list the supported versions of
+     * ApiVersions. */
+    int16_t error_code;
     struct krc_api_range *ranges;
     int32_t range_count;
     int32_t throttle_time_ms; /* v1+ */

@@ -3,8 +3,8 @@
  */
 #include "kafka/protocol/consumer_group_describe.h"
 
-/* Minimum sizes on the wire, in any version. */
-enum { TOPIC_MIN = 19, MEMBER_MIN = 12 /* of a share group */, GROUP_MIN = 20 };
+/* Minimum sizes on the wire, in any version.  MEMBER_MIN is for a member of a share group. */
+enum { TOPIC_MIN = 19, MEMBER_MIN = 12, GROUP_MIN = 20 };
 
 /*
  * ConsumerGroupDescribe request:

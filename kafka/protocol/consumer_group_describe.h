@@ -4,12 +4,13 @@
 
 #include "kafka/protocol/wire.h"
 
-enum { KRC_OPERATIONS_NOT_REQUESTED = INT32_MIN }; /* in place of authorized operations */
+/* The value of the field "authorized operations" if they were not requested. */
+enum { KRC_OPERATIONS_NOT_REQUESTED = INT32_MIN };
 
 struct krc_consumer_group_describe_request {
     struct krc_bytes *groups;
     int32_t group_count;
-    /* include authorized operations: always false */
+    /* krc never requests the authorized operations. */
 };
 
 struct krc_consumer_group_topic {
@@ -58,7 +59,7 @@ struct krc_consumer_group_describe_response {
 void krc_consumer_group_describe_request(struct krc_wire *w, void *request);
 void krc_consumer_group_describe_response(struct krc_wire *w, void *response);
 
-/* The parts that ShareGroupDescribe has, too. */
+/* These functions read and write the parts that ShareGroupDescribe has, too. */
 void krc_consumer_group_assignment(struct krc_wire *w, struct krc_consumer_group_assignment *a);
 void krc_consumer_group(struct krc_wire *w, struct krc_consumer_group *g, krc_wire_fn *each_member);
 

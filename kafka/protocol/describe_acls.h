@@ -8,7 +8,7 @@ enum { KRC_ACL_TRANSACTIONAL_ID = 5 };              /* a type of resource */
 enum { KRC_ACL_LITERAL = 3, KRC_ACL_PREFIXED = 4 }; /* types of patterns */
 
 struct krc_describe_acls_request {
-    int8_t resource_type; /* the other filters match everything */
+    int8_t resource_type; /* the only filter that krc sets; the others match everything */
 };
 
 struct krc_acl_resource {

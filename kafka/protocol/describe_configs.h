@@ -5,26 +5,27 @@
 #include "kafka/protocol/wire.h"
 
 enum { KRC_RESOURCE_TOPIC = 2, KRC_RESOURCE_BROKER = 4 };
-enum { KRC_SOURCE_TOPIC = 1 }; /* the topic overrides the brokers' default */
+/* This config source means that the topic overrides the brokers' default. */
+enum { KRC_SOURCE_TOPIC = 1 };
 
 struct krc_describe_configs_resource {
     int8_t type;
     struct krc_bytes name;
     struct krc_bytes *keys; /* names of properties */
-    int32_t key_count;      /* -1: all */
+    int32_t key_count;      /* -1 requests all properties */
 };
 
 struct krc_describe_configs_request {
     struct krc_describe_configs_resource *resources;
     int32_t resource_count;
-    /* v1+ include synonyms, v3+ include documentation: always false */
+    /* krc never requests synonyms (v1+) or documentation (v3+). */
 };
 
 struct krc_config_entry {
     struct krc_bytes name;
     struct krc_bytes value; /* nullable */
-    int8_t source;          /* v0: whether it is the default */
-    /* read only, sensitive, synonyms, type, documentation: ignored */
+    int8_t source;          /* where the value is set; in v0, whether the value is the default */
+    /* krc ignores the fields read-only, sensitive, synonyms, type and documentation. */
 };
 
 struct krc_config_result {

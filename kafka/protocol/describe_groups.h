@@ -7,7 +7,7 @@
 struct krc_describe_groups_request {
     struct krc_bytes *groups;
     int32_t group_count;
-    /* include authorized operations: always false */
+    /* krc never requests the authorized operations. */
 };
 
 struct krc_described_member {
@@ -23,7 +23,7 @@ struct krc_described_group {
     struct krc_bytes error_message; /* v6+, nullable */
     struct krc_bytes group;
     struct krc_bytes state;         /* "Dead" (until v5): the group does not exist */
-    struct krc_bytes protocol_type; /* "consumer" */
+    struct krc_bytes protocol_type; /* such as "consumer" */
     struct krc_bytes protocol_name; /* "" unless the group is stable */
     struct krc_described_member *members;
     int32_t member_count;

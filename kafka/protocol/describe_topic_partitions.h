@@ -38,7 +38,7 @@ struct krc_describe_topic_partitions_response {
     int32_t throttle_time_ms;
     struct krc_described_topic *topics;
     int32_t topic_count;
-    struct krc_topic_cursor next; /* data NULL: there is no more */
+    struct krc_topic_cursor next; /* the next page; its topic is null after the last page */
 };
 
 void krc_describe_topic_partitions_request(struct krc_wire *w, void *request);

@@ -18,7 +18,7 @@ struct krc_described_transaction_topic {
 struct krc_described_transaction {
     int16_t error_code;
     struct krc_bytes transactional_id;
-    struct krc_bytes state; /* "Ongoing" */
+    struct krc_bytes state; /* such as "Ongoing" */
     int32_t timeout_ms;
     int64_t start_time_ms; /* -1: no transaction is open */
     int64_t producer_id;

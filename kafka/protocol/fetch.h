@@ -15,7 +15,7 @@ struct krc_fetch_request_partition {
     int32_t current_leader_epoch; /* v9+; -1: unknown */
     int64_t fetch_offset;
     int32_t last_fetched_epoch; /* v12+; -1: unknown */
-    int64_t log_start_offset;   /* v5+; consumers: -1 */
+    int64_t log_start_offset;   /* v5+; consumers send -1 */
     int32_t max_bytes;
 };
 
@@ -34,7 +34,7 @@ struct krc_fetch_forgotten_topic {
 };
 
 struct krc_fetch_request {
-    /* replica id: always -1, a consumer (v4-14) */
+    /* The replica id (v4-14) has no field, because a consumer always sends -1. */
     int32_t max_wait_ms, min_bytes, max_bytes;
     int8_t isolation_level;            /* 1: read_committed */
     int32_t session_id, session_epoch; /* v7+ */
@@ -56,10 +56,10 @@ struct krc_fetch_partition {
     int64_t last_stable_offset;
     int64_t log_start_offset; /* v5+, else -1 */
     struct krc_fetch_aborted *aborted;
-    int32_t aborted_count;          /* -1: null */
+    int32_t aborted_count;          /* -1 for a null array */
     int32_t preferred_read_replica; /* v11+, else -1 */
     struct krc_bytes records;
-    /* v12+, tagged; -1: absent */
+    /* The remaining fields are tagged (v12+), and are -1 if absent. */
     int32_t diverging_epoch;
     int64_t diverging_end_offset;
     int32_t leader_id, leader_epoch; /* the new leader, after NOT_LEADER_OR_FOLLOWER and alike */

@@ -7,7 +7,7 @@
 /* krc sends one member at a time. */
 struct krc_leave_group_request {
     struct krc_bytes group;
-    struct krc_bytes member_id;   /* "": the member with this instance id (v3+) */
+    struct krc_bytes member_id;   /* in v3+, "" identifies the member by `instance_id` */
     struct krc_bytes instance_id; /* v3+, nullable */
     struct krc_bytes reason;      /* v5+, nullable */
 };
@@ -21,7 +21,7 @@ struct krc_leave_group_member {
 struct krc_leave_group_response {
     int32_t throttle_time_ms;
     int16_t error_code;
-    struct krc_leave_group_member *members; /* v3+; none if the error concerns the group */
+    struct krc_leave_group_member *members; /* v3+; empty after an error of the whole group */
     int32_t member_count;
 };
 

@@ -25,7 +25,7 @@ struct krc_list_offsets_request_topic {
 };
 
 struct krc_list_offsets_request {
-    /* replica id: always -1 */
+    /* The replica id has no field, because a consumer always sends -1. */
     int8_t isolation_level; /* v2+ */
     struct krc_list_offsets_request_topic *topics;
     int32_t topic_count;
@@ -35,8 +35,8 @@ struct krc_list_offsets_request {
 struct krc_list_offsets_partition {
     int32_t index;
     int16_t error_code;
-    int64_t timestamp;    /* -1: none */
-    int64_t offset;       /* -1: none */
+    int64_t timestamp;    /* -1 if the offset has no timestamp */
+    int64_t offset;       /* -1 if no offset was found */
     int32_t leader_epoch; /* v4+, else -1 */
 };
 

@@ -9,7 +9,7 @@ struct krc_list_transactions_request {
     int32_t state_count;
     int64_t *producer_ids; /* empty: all producers */
     int32_t producer_id_count;
-    /* min duration: always -1, any (v1+); transactional id pattern: always null (v2+) */
+    /* krc never filters by duration (v1+) or by a pattern of transactional ids (v2+). */
 };
 
 struct krc_listed_transaction {

@@ -11,7 +11,7 @@ struct krc_metadata_request_topic {
 
 struct krc_metadata_request {
     struct krc_metadata_request_topic *topics;
-    int32_t topic_count; /* -1: all */
+    int32_t topic_count; /* -1 requests all topics */
     bool allow_auto_topic_creation;
     bool include_cluster_authorized_operations; /* v8-10 */
     bool include_topic_authorized_operations;   /* v8+ */
@@ -27,7 +27,7 @@ struct krc_metadata_broker {
 struct krc_metadata_partition {
     int16_t error_code;
     int32_t index;
-    int32_t leader_id;                     /* -1: none */
+    int32_t leader_id;                     /* -1 if the partition has no leader */
     int32_t leader_epoch;                  /* v7+, else -1 */
     int32_t *replicas, *in_sync, *offline; /* offline: v5+ */
     int32_t replica_count, in_sync_count, offline_count;
@@ -38,22 +38,22 @@ struct krc_metadata_topic {
     struct krc_bytes name; /* nullable v12+ */
     struct krc_uuid id;    /* v10+, else zero */
     bool is_internal;
-    struct krc_metadata_partition *partitions; /* writing */
+    struct krc_metadata_partition *partitions; /* used only to write a response */
     int32_t partition_count;
-    struct krc_wire_rows rows;     /* reading: the partitions */
+    struct krc_wire_rows rows;     /* iterates over the partitions of a response that was read */
     int32_t authorized_operations; /* v8+ */
 };
 
 struct krc_metadata_response {
     int32_t throttle_time_ms;
-    struct krc_metadata_broker *brokers; /* writing */
+    struct krc_metadata_broker *brokers; /* used only to write a response */
     int32_t broker_count;
-    struct krc_wire_rows broker_rows; /* reading */
+    struct krc_wire_rows broker_rows; /* iterates over the brokers of a response that was read */
     struct krc_bytes cluster_id;      /* nullable */
     int32_t controller_id;
-    struct krc_metadata_topic *topics; /* writing */
+    struct krc_metadata_topic *topics; /* used only to write a response */
     int32_t topic_count;
-    struct krc_wire_rows rows;             /* reading: the topics */
+    struct krc_wire_rows rows; /* iterates over the topics of a response that was read */
     int32_t cluster_authorized_operations; /* v8-10 */
     int16_t error_code;                    /* v13+ */
 };

@@ -6,16 +6,19 @@
 #define FAULT(api, at, sent, meant) \
     {KRC_API_##api, at, sizeof(sent) - 1, sizeof(meant) - 1, sent, meant}
 
-/* Each fault is matched against the end of a frame.  The first match is used. */
+/* The mock's malformed byte sequences, with their corrections.  Each is compared with the end of a
+ * response, and the first match is used. */
 static const struct mock_fault {
     uint8_t api;
-    uint8_t at; /* where it begins; 0: anywhere */
+    uint8_t at; /* the position of the malformed bytes in the response, or 0 for any */
     uint8_t sent_len, meant_len;
     char sent[14], meant[14];
 } mock_faults[] = {
-    /* UNSUPPORTED_VERSION, with a count of one byte and a throttle time */
+    /* The mock's UNSUPPORTED_VERSION response wrongly has a one-byte array length and a throttle
+     * time. */
     FAULT(API_VERSIONS, 4, "\0\x23\1\0\x12\0\0\0\2\0\0\0\0", "\0\x23\0\0\0\1\0\x12\0\0\0\2"),
-    /* INVALID_REQUEST for a member that syncs after the leader, and so has to join again */
+    /* The mock sends INVALID_REQUEST to a member that syncs after the leader.  The code is replaced
+     * with REBALANCE_IN_PROGRESS, so that the member joins again. */
     FAULT(SYNC_GROUP, 8, "\0\x2a\xff\xff\xff\xff", "\0\x1b\0\0\0\0"),
     /* After an error, the mock sends null instead of an empty value for SyncGroup's assignment,
      * three strings of JoinGroup, and FindCoordinator's host. */
@@ -70,7 +73,9 @@ static int16_t highest_implemented(const struct krc_api *api)
         return 3;
     case KRC_API_LEAVE_GROUP: /* the mock does not support a list of members */
         return 2;
-    default: /* Metadata ends with two counts of tags; JoinGroup and SyncGroup are not compact */
+    /* Avoid flexible versions, in which the mock ends Metadata with two counts of tags, and does
+     * not use the compact encoding for JoinGroup and SyncGroup. */
+    default:
         return (int16_t)(api->first_flexible - 1);
     }
 }
@@ -78,7 +83,9 @@ static int16_t highest_implemented(const struct krc_api *api)
 int16_t krc_mock_version(const struct krc_api *api, int16_t mock_lowest, int16_t mock_highest)
 {
     if (api->id == KRC_API_METADATA && mock_highest == 2)
-        return mock_highest; /* librdkafka 2.0; a real broker would create the topics */
+        /* The mock of librdkafka 2.0 has no newer version.  With a real broker, version 2 would
+         * create missing topics. */
+        return mock_highest;
     int16_t highest = highest_implemented(api);
     return krc_api_version(api, mock_lowest, highest < mock_highest ? highest : mock_highest);
 }

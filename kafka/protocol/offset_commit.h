@@ -20,10 +20,10 @@ struct krc_offset_commit_request_topic {
 
 struct krc_offset_commit_request {
     struct krc_bytes group;
-    int32_t member_epoch;         /* or generation of a classic group; -1: not a member */
+    int32_t member_epoch;         /* the generation in a classic group; -1 for a non-member */
     struct krc_bytes member_id;   /* "": not a member */
     struct krc_bytes instance_id; /* v7+, nullable */
-    /* retention time: always -1, the broker's default (v3-4) */
+    /* The retention time (v3-4) has no field, because krc always sends -1, the broker's default. */
     struct krc_offset_commit_request_topic *topics;
     int32_t topic_count;
 };

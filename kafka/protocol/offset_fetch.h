@@ -15,15 +15,15 @@ struct krc_offset_fetch_request_topic {
 struct krc_offset_fetch_request {
     struct krc_bytes group;
     struct krc_offset_fetch_request_topic *topics;
-    int32_t topic_count;        /* -1: all (v2+) */
+    int32_t topic_count;        /* -1 requests all topics (v2+) */
     bool require_stable;        /* v7+ */
-    struct krc_bytes member_id; /* v9+, nullable: not a member of a consumer group */
+    struct krc_bytes member_id; /* v9+; null unless the client is in a KIP-848 group */
     int32_t member_epoch;       /* v9+; sent as -1 if the member id is null */
 };
 
 struct krc_offset_fetch_partition {
     int32_t index;
-    int64_t committed_offset;       /* -1: none */
+    int64_t committed_offset;       /* -1 if no offset is committed */
     int32_t committed_leader_epoch; /* v5+, else -1 */
     struct krc_bytes metadata;      /* nullable */
     int16_t error_code;

@@ -17,7 +17,7 @@ struct krc_epoch_request_topic {
 };
 
 struct krc_offset_for_leader_epoch_request {
-    /* replica id: always -1 */
+    /* The replica id has no field, because a consumer always sends -1. */
     struct krc_epoch_request_topic *topics;
     int32_t topic_count;
 };

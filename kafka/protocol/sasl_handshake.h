@@ -10,7 +10,7 @@ struct krc_sasl_handshake_request {
 };
 
 struct krc_sasl_handshake_response {
-    int16_t error_code;           /* UNSUPPORTED_SASL_MECHANISM: not one of `mechanisms` */
+    int16_t error_code; /* UNSUPPORTED_SASL_MECHANISM if `mechanisms` lacks the requested one */
     struct krc_bytes *mechanisms; /* supported by the listener */
     int32_t mechanism_count;
 };

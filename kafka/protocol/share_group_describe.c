@@ -3,7 +3,7 @@
  */
 #include "kafka/protocol/share_group_describe.h"
 
-enum { GROUP_MIN = 20 }; /* its minimum size on the wire */
+enum { GROUP_MIN = 20 }; /* the minimum size of a group on the wire */
 
 /*
  * A member:
@@ -28,7 +28,7 @@ static void member(struct krc_wire *w, void *element)
     krc_wire_tags(w);
 }
 
-/* A group is as in ConsumerGroupDescribe, with these members. */
+/* A group has the same layout as in ConsumerGroupDescribe, except for its members. */
 static void group(struct krc_wire *w, void *element)
 {
     krc_consumer_group(w, element, member);

@@ -4,10 +4,11 @@
 
 #include "kafka/protocol/consumer_group_describe.h"
 
-/* The request, both struct and function, is ConsumerGroupDescribe's. */
+/* The request is the same as ConsumerGroupDescribe's, so it shares the struct and the function. */
 #define krc_share_group_describe_request krc_consumer_group_describe_request
 
-/* Members have no instance id, regular expression, target or type. */
+/* Unlike in a consumer group, members have no instance id, regular expression, target assignment or
+ * type. */
 struct krc_share_group_describe_response {
     int32_t throttle_time_ms;
     struct krc_consumer_group *groups;

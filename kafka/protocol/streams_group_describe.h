@@ -4,7 +4,7 @@
 
 #include "kafka/protocol/consumer_group_describe.h"
 
-/* The request, both struct and function, is ConsumerGroupDescribe's. */
+/* The request is the same as ConsumerGroupDescribe's, so it shares the struct and the function. */
 #define krc_streams_group_describe_request krc_consumer_group_describe_request
 
 struct krc_streams_topic {
@@ -67,8 +67,8 @@ struct krc_streams_group_describe_response {
 
 void krc_streams_group_describe_response(struct krc_wire *w, void *response);
 
-/* The parts that the records of __consumer_offsets have, too: arrays of tasks, and of internal
- * topics. */
+/* These functions handle arrays of tasks and of internal topics, which also occur in the records of
+ * __consumer_offsets. */
 void krc_streams_active_tasks(struct krc_wire *w, struct krc_streams_assignment *assignment);
 void krc_streams_repartition_topics(struct krc_wire *w, struct krc_subtopology *subtopology);
 void krc_streams_skip_topics(struct krc_wire *w);

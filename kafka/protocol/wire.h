@@ -31,11 +31,11 @@ struct krc_wire {
     int16_t version;
     int rc; /* KRC_OK, KRC_E_CORRUPT (reading), KRC_E_INVALID (writing: this version does not
                support a value), KRC_E_NOMEM */
-    struct krc_cursor in;    /* reading */
-    struct krc_arena *arena; /* reading */
-    int32_t throttle_ms;     /* reading: see krc_wire_throttle */
-    int16_t error_code;      /* reading: see krc_wire_error */
-    struct krc_buffer *out;  /* writing */
+    struct krc_cursor in;    /* the input, when reading */
+    struct krc_arena *arena; /* holds the decoded arrays, when reading */
+    int32_t throttle_ms;     /* the throttle time that krc_wire_throttle has read */
+    int16_t error_code;      /* the first error that krc_wire_error has read */
+    struct krc_buffer *out;  /* the output, when writing */
 };
 
 void krc_wire_bool(struct krc_wire *w, bool *v);

@@ -13,7 +13,7 @@ struct krc_txn_marker_request_topic {
 struct krc_txn_marker {
     int64_t producer_id;
     int16_t producer_epoch;
-    bool commits; /* false: aborts */
+    bool commits; /* true for a commit marker, false for an abort marker */
     struct krc_txn_marker_request_topic *topics;
     int32_t topic_count;
     int32_t coordinator_epoch;

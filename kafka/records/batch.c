@@ -44,9 +44,9 @@ enum {
     MAGIC_AT = 16,
     CRC_FROM_V01 = 16,
     CRC_FROM_V2 = 21,
-    HEADER_V0 = 18, /* up to here the same for a wrapper and a plain message */
+    HEADER_V0 = 18, /* the header size of magic 0, for wrappers and plain messages */
     HEADER_V1 = 26,
-    MIN_V0 = HEADER_V0 + 8, /* with the lengths of key and value */
+    MIN_V0 = HEADER_V0 + 8, /* the header plus the lengths of key and value */
     MIN_V1 = HEADER_V1 + 8,
     CODEC_MASK = 0x07,
     LOG_APPEND_TIME_BIT = 0x08,
@@ -60,7 +60,8 @@ KRC_COLD int krc_batch_fail(const struct krc_batch_header *header, krc_error *er
 {
     char text[512];
     va_list args;
-    if (error == NULL) /* a search calls this for nearly every byte */
+    /* Skip the message, because a search for a valid batch fails here at nearly every byte. */
+    if (error == NULL)
         return code;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);

@@ -29,7 +29,7 @@ struct krc_batch_header {
     int64_t base_offset;    /* for a compressed magic 0 or 1 wrapper: same as last_offset */
     int64_t last_offset;    /* base offset + lastOffsetDelta; after compaction the last record can
                                be earlier */
-    int32_t size;           /* of the whole batch in bytes */
+    int32_t size;           /* the size of the whole batch in bytes */
     int8_t magic;           /* 0, 1, 2 or KRC_MAGIC_07 */
     uint8_t codec;          /* enum krc_codec */
     uint8_t timestamp_type; /* enum krc_timestamp_type */
@@ -37,14 +37,15 @@ struct krc_batch_header {
     bool control;
     bool has_delete_horizon; /* base_timestamp is the delete horizon, not a record's time */
     uint32_t crc;            /* stored checksum */
-    int32_t leader_epoch;    /* -1: none */
-    int32_t base_sequence;   /* -1: none */
-    int64_t producer_id;     /* -1: none */
-    int16_t producer_epoch;  /* -1: none */
+    int32_t leader_epoch;    /* -1 if the batch has no leader epoch */
+    int32_t base_sequence;   /* -1 if the batch has no sequence number */
+    int64_t producer_id;     /* -1 if the batch has no producer id */
+    int16_t producer_epoch;  /* -1 if the batch has no producer epoch */
     int64_t base_timestamp;
     int64_t max_timestamp; /* magic 0 and 1: the message's timestamp */
-    int32_t count;         /* records.  Magic 0 and 1: 1 for a plain message, -1 (unknown) for a
-                              wrapper */
+    /* The number of records.  With magic 0 and 1, it is 1 for a plain message, and -1 (unknown) for
+     * a compressed wrapper. */
+    int32_t count;
 };
 
 /*

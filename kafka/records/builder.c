@@ -21,7 +21,8 @@ enum {
     AT_SEQUENCE = 53,
     AT_COUNT = 57,
 };
-enum { CODEC_BITS = 0x07, TRANSACTIONAL_BIT = 0x10, NUMBERS_MAX = 36 /* bytes, in a record */ };
+/* NUMBERS_MAX bounds the bytes that a record's lengths, deltas and attributes take. */
+enum { CODEC_BITS = 0x07, TRANSACTIONAL_BIT = 0x10, NUMBERS_MAX = 36 };
 
 static uint8_t *put_varint(uint8_t *out, int64_t number)
 {
@@ -137,7 +138,7 @@ int krc_builder_finish(struct krc_builder *b, struct krc_codecs *codecs, int cod
     krc_put_be64(out + AT_MAX_TIMESTAMP, (uint64_t)b->max_timestamp);
     krc_put_be32(out + AT_COUNT, (uint32_t)b->count);
     krc_batch_stamp(out, batch->len, &(struct krc_batch_stamp){-1, -1, -1, false});
-    krc_put_be64(out, (uint64_t)b->base_offset); /* the CRC does not cover it */
+    krc_put_be64(out, (uint64_t)b->base_offset); /* the CRC does not cover the base offset */
     b->count = 0;
     return KRC_OK;
 }

@@ -68,7 +68,8 @@ int krc_decompress(struct krc_codecs *codecs, int codec, int magic, struct krc_b
     KRC_TRY(krc_codec_room(&job, limit < room ? limit : room));
     int rc = table[codec].decompress(&codecs->context[codec], &job);
     if (rc < 0) {
-        free_context(codecs, codec); /* liblz4 would reject valid frames after this one */
+        /* After an error, liblz4's context would reject valid frames. */
+        free_context(codecs, codec);
         return rc;
     }
     if (trailing != NULL)

@@ -24,7 +24,8 @@ struct krc_codec_job {
 KRC_CODECS(KRC_CODEC_FUNCTIONS)
 #undef KRC_CODEC_FUNCTIONS
 
-/* Compress `in` to the empty buffer `out`; the context is kept in the same way. */
+/* Compress `in` into the empty buffer `out`.  `*context` is NULL at the first call, and is kept
+ * between calls. */
 int krc_zstd_compress(void **context, struct krc_bytes in, int level, struct krc_buffer *out,
                       krc_error *error) KRC_MUST_USE;
 void krc_zstd_compress_free(void *context);

@@ -9,7 +9,7 @@
 
 struct krc_compression {
     int codec; /* KRC_GZIP, KRC_ZSTD; KRC_NONE: the compressor is not used */
-    int level; /* from 1 */
+    int level; /* the compression level, at least 1 */
     struct krc_worker worker;
 };
 
@@ -17,7 +17,8 @@ struct krc_compression {
 struct krc_compressor {
     struct krc_compression how;
     bool is_dense; /* the next piece is compressed already, so no time is spent on it; zstd only */
-    struct krc_piece *first, *last; /* submitted, and not taken */
+    /* The queue of submitted pieces whose results were not taken yet. */
+    struct krc_piece *first, *last;
     size_t count;
     struct krc_piece *taken; /* the piece that was taken last; its memory is reused */
 };

@@ -9,12 +9,14 @@
 struct krc_finder_candidate {
     int64_t position;
     int64_t end;
-    int64_t from;             /* where the bytes begin that its checksum covers */
-    uint32_t before;          /* checksum of all bytes before `from` */
-    uint32_t crc;             /* checksum in the batch's header */
-    bool has_ended;           /* its end was passed */
-    bool is_discarded;        /* it lies inside or after a valid batch... */
-    uint64_t discarded_after; /* ...as do all candidates between this number and it */
+    int64_t from;      /* the position of the first byte that the batch's checksum covers */
+    uint32_t before;   /* checksum of all bytes before `from` */
+    uint32_t crc;      /* checksum in the batch's header */
+    bool has_ended;    /* the search has passed the candidate's end */
+    bool is_discarded; /* the candidate lies inside or after a valid batch */
+    /* If this candidate is discarded, so are all candidates between this sequence number and its
+     * own. */
+    uint64_t discarded_after;
 };
 
 enum { CRC_32C, CRC_32 };
@@ -113,7 +115,7 @@ static int grow_heap(struct krc_finder_sum *sum, krc_error *error)
 /* The input: bytes from a position on, or zeros. */
 struct input {
     int64_t position;
-    const uint8_t *bytes; /* NULL: zeros */
+    const uint8_t *bytes; /* NULL if the input is a run of zeros */
 };
 
 static void add(struct krc_finder *s, struct krc_finder_sum *sum, const struct input *at,
@@ -155,7 +157,8 @@ static int check_candidate(struct krc_finder *s, struct krc_finder_sum *sum, uin
         return KRC_OK;
     int rc = s->ops->accept(s->arg, p->position, p->end, error);
     KRC_TRY(rc);
-    s->found = rc == 1 ? p->position : -1; /* a batch found inside this one was content */
+    /* Any batch that was found inside this batch was only record data. */
+    s->found = rc == 1 ? p->position : -1;
     s->none_before = p->end;
     discard_after(s, number);
     return KRC_OK;

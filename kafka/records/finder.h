@@ -29,8 +29,8 @@ struct krc_finder_sum {
     void (*fill)(struct krc_crc_powers *powers);
     uint32_t (*add)(uint32_t crc, const void *data, size_t len);
     uint32_t crc;
-    int64_t position; /* the sum covers the bytes before it */
-    uint64_t *ends;   /* heap of candidates, first end first */
+    int64_t position; /* the checksum covers the bytes before this position */
+    uint64_t *ends;   /* a heap of candidate batches, ordered by where they end */
     size_t count, capacity;
 };
 
@@ -43,7 +43,8 @@ struct krc_finder {
     struct krc_finder_sum sums[KRC_FINDER_SUMS];
     struct krc_finder_candidate *candidates; /* ring buffer of candidates */
     size_t capacity;
-    uint64_t first, end;  /* numbers of its first candidate, and of the next new one */
+    /* The sequence numbers of the ring's first candidate, and of the next candidate to be added. */
+    uint64_t first, end;
     size_t open;          /* candidates whose checksum is still needed */
     uint64_t checksummed; /* bytes checksummed so far */
 };

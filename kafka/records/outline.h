@@ -14,7 +14,7 @@ enum {
 };
 
 struct krc_batch_outline {
-    size_t size; /* 0: ask krc_batch_parse */
+    size_t size; /* the batch's size, or 0 if the caller must use krc_batch_parse */
     int64_t last_offset;
     bool control;
 };

@@ -202,8 +202,8 @@ static int fail_record(const struct krc_batch_header *header, int32_t index, int
  * This fast path never rejects a record; it leaves whatever it cannot accept to read_record.
  */
 enum {
-    SMALL_MASK = 0x3ffe, /* the bits that such a number may have */
-    SMALL_PREFIX = 9,    /* the most bytes before the key */
+    SMALL_MASK = 0x3ffe, /* the bits that a non-negative varint of up to two bytes may have */
+    SMALL_PREFIX = 9,    /* the maximum number of bytes before a small record's key */
 };
 
 /* Reads a varint of one or two bytes.  Two bytes must be readable.  A longer number sets a bit
@@ -258,8 +258,8 @@ static inline const uint8_t *read_small(const struct base *base, const uint8_t *
     return p == end ? end : NULL;
 }
 
-/* Makes views of the small records at the start of a batch, and returns their number.  Not inline:
- * the loop needs all registers. */
+/* Parses the small records at the start of a batch, and returns their number.  It is not inlined,
+ * because the loop needs all registers. */
 __attribute__((noinline)) static int32_t view_small(struct krc_records *records,
                                                     struct krc_record *views, int32_t most)
 {
@@ -318,8 +318,8 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
     return KRC_OK;
 }
 
-/* Makes room for views in the scratch buffer, after the decompressed data, which may move as a
- * result. */
+/* Makes room for the parsed records in the scratch buffer, after the decompressed data, which may
+ * move as a result. */
 static int make_room(struct krc_records *records, int32_t kept, struct krc_buffer *scratch,
                      struct krc_record **views, krc_error *error)
 {

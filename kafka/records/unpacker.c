@@ -1,5 +1,6 @@
 /*
- * A ring of batches of one chunk that are opened in advance, in the order of their addresses.
+ * Keeps a ring of the batches that other threads decompress and validate in advance.  All are in
+ * one chunk of memory, in the order of their addresses.
  */
 #include "kafka/records/unpacker.h"
 
@@ -7,8 +8,10 @@
 
 enum {
     SLOTS = 64,
-    SMALLEST_BATCH = 512,       /* opening a smaller batch is faster than handing it to a thread */
-    BYTES_PER_HELPER = 1 << 20, /* decompressed in advance; more would not fit CPU caches */
+    SMALLEST_BATCH = 512, /* opening a smaller batch is faster than handing it to a thread */
+    /* How much each helper thread decompresses in advance.  More would not fit into the CPU
+     * caches. */
+    BYTES_PER_HELPER = 1 << 20,
 };
 
 struct slot {
@@ -24,11 +27,13 @@ struct slot {
 struct krc_unpacker {
     struct krc_worker self;
     size_t limit;
-    size_t last_size;        /* of the last batch, decompressed */
-    struct krc_chunk *chunk; /* each slot in use holds it */
+    size_t last_size;        /* the decompressed size of the last batch */
+    struct krc_chunk *chunk; /* the batches' memory; each slot in use has a reference */
     struct slot slots[SLOTS];
     size_t first, count;
-    struct krc_buffer spare[SLOTS]; /* from `count` on: a stack, so that few buffers are in use */
+    /* The entries from index `count` on are free buffers.  They form a stack, so that the same few
+     * buffers are reused. */
+    struct krc_buffer spare[SLOTS];
 };
 
 struct krc_unpacker *krc_unpacker_new(const struct krc_worker *self, size_t limit)
@@ -84,7 +89,8 @@ static void submit(struct krc_unpacker *u, const uint8_t *bytes,
                    const struct krc_batch_header *header)
 {
     struct slot *slot = slot_at(u, u->count);
-    size_t expected = BYTES_PER_HELPER / 4 + 4 * u->last_size; /* at most */
+    /* A generous estimate of the batch's decompressed size. */
+    size_t expected = BYTES_PER_HELPER / 4 + 4 * u->last_size;
     *slot = (struct slot){.task.run = open_slot,
                           .bytes = bytes,
                           .header = *header,

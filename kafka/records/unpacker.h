@@ -15,9 +15,11 @@
 /* A batch as it is stored. */
 struct krc_batch_view {
     struct krc_batch_header header;
-    const uint8_t *bytes;    /* belongs to `chunk` */
-    const uint8_t *end;      /* of the bytes in `chunk` that are this log's; later batches follow */
-    struct krc_chunk *chunk; /* the source holds it until its next fetch */
+    const uint8_t *bytes; /* belongs to `chunk` */
+    /* The end of this log's bytes in `chunk`, which may include later batches. */
+    const uint8_t *end;
+    /* The memory with the batch.  The source keeps a reference until its next fetch. */
+    struct krc_chunk *chunk;
 };
 
 /* Takes the first batch from `rest`, and sets the `header` and `bytes` of `batch`.  Returns false

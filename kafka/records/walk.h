@@ -9,19 +9,21 @@
 enum { KRC_VIEWS = 4096 };
 
 struct krc_records {
-    int64_t first_offset;  /* of the first record; undefined if count is 0 */
-    int64_t last_offset;   /* of the last record, at or below the batch's last offset */
+    int64_t first_offset;  /* the first record's offset; undefined if `count` is 0 */
+    int64_t last_offset;   /* the last record's offset, at most the batch's last offset */
     int64_t max_timestamp; /* highest timestamp of the records; -1: none */
     int32_t count;
     uint8_t timestamp_type; /* enum krc_timestamp_type */
     size_t trailing;        /* bytes after a gzip stream, ignored */
-    /* private to kafka/records/ */
+    /* The remaining fields are private to kafka/records/. */
     struct krc_batch_header header;
-    const struct krc_record *views; /* the first `viewed` records, in the scratch buffer */
+    /* The first `viewed` records, already parsed, in the scratch buffer. */
+    const struct krc_record *views;
     int32_t viewed;
     int32_t left;
-    const uint8_t *start, *p, *end; /* of the records that follow the views */
-    int64_t offset_shift;           /* added to the offsets in a magic 1 wrapper */
+    /* The start, current position and end of the encoded records that follow `views`. */
+    const uint8_t *start, *p, *end;
+    int64_t offset_shift; /* added to the offsets in a magic 1 wrapper */
 };
 
 /* Arguments of krc_records_open for decompression. */

@@ -15,8 +15,9 @@
 /* The first member of a struct with the task's input and result.  Its owner does not touch the
  * input or the result between krc_task_submit and krc_task_wait or krc_task_cancel. */
 struct krc_task {
-    void (*run)(struct krc_task *task, struct krc_codecs *codecs); /* the running thread's codecs */
-    /* private */
+    /* Runs the task.  `codecs` belongs to the thread that runs it. */
+    void (*run)(struct krc_task *task, struct krc_codecs *codecs);
+    /* The remaining fields are private to workers.c. */
     enum { KRC_TASK_IDLE, KRC_TASK_QUEUED, KRC_TASK_RUNNING } state;
     struct krc_task *next, **back;
 };

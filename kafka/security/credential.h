@@ -8,11 +8,15 @@
 
 /* The credential for one authentication. */
 struct krc_credential {
-    char *token;                /* OAUTHBEARER */
+    char *token;                /* the token for OAUTHBEARER */
     struct krc_gssapi *context; /* GSSAPI: a security context that was started for one broker */
-    uint64_t id;                /* its id in the cache that it came from; 0: not cached */
-    bool is_reused;   /* it was already cached, so a fresh credential may succeed if it fails */
-    int64_t renew_ms; /* the wall-clock time to renew it; INT64_MAX: only on demand */
+    uint64_t id;                /* the credential's id in its cache, or 0 if it is not cached */
+    /* The credential came from a cache, so if a broker refuses it, a fresh credential may
+     * succeed. */
+    bool is_reused;
+    /* The wall-clock time at which to renew the credential, or INT64_MAX to renew it only on
+     * demand. */
+    int64_t renew_ms;
 };
 
 /* Returned with a credential that is still valid but could not be renewed.  The error says why. */
@@ -20,7 +24,7 @@ enum { KRC_NOT_RENEWED = 1 };
 
 /* Kafka's sasl.login.refresh.* and sasl.kerberos.ticket.renew.*. */
 struct krc_renewal {
-    int64_t factor, jitter; /* thousandths of the lifetime */
+    int64_t factor, jitter; /* in thousandths of the credential's lifetime */
     /* Renew at least min_period_ms from now, and at least buffer_ms before the expiry. */
     int64_t min_period_ms, buffer_ms;
 };

@@ -13,7 +13,7 @@ enum { KRC_DIGEST_MAX = 64 };
  * themselves; call this to fail early. */
 int krc_digest_load(krc_error *error) KRC_MUST_USE;
 
-size_t krc_digest_size(enum krc_digest digest); /* 32, 64 */
+size_t krc_digest_size(enum krc_digest digest); /* returns 32 or 64 bytes */
 
 /* Each writes krc_digest_size bytes.  KRC_E_NOMEM; KRC_E_UNSUPPORTED: OpenSSL lacks the digest. */
 int krc_digest(enum krc_digest digest, struct krc_bytes data, uint8_t *out,

@@ -70,8 +70,8 @@ struct krc_kerberos {
     const struct krc_kerberos_settings *settings;
     krb5_context context;
     krb5_principal client; /* NULL: not known yet */
-    krb5_creds tgt;        /* all zero: none */
-    krb5_ccache memory;    /* `tgt`, and the tickets for brokers */
+    krb5_creds tgt;        /* the ticket-granting ticket; all zero until there is one */
+    krb5_ccache memory;    /* an in-memory cache with `tgt` and the tickets for brokers */
     uint64_t id;           /* identifies the current content of `memory` */
     bool is_used;          /* these tickets have been handed to a caller */
     int64_t renew_ms;

@@ -10,8 +10,10 @@
 
 struct krc_kerberos_settings {
     const char *service;
-    const char *principal;      /* "": the principal of the ticket cache */
-    const char *cache, *keytab; /* tried in this order; NULL: not used; "": the default one */
+    const char *principal; /* "": the principal of the ticket cache */
+    /* The ticket cache and the keytab, which are tried in this order.  NULL disables either, and ""
+     * selects the default. */
+    const char *cache, *keytab;
     struct krc_renewal renewal;
 };
 

@@ -8,7 +8,7 @@ enum { KRC_KEYFILE_MAX = 4 << 20 };
 
 struct krc_keyfile {
     const char *property; /* the property that names the file, or has the text */
-    char name[320];       /* for messages */
+    char name[320];       /* describes the file or text in error messages */
     struct krc_buffer bytes;
     enum { KRC_FILE_PEM, KRC_FILE_PKCS12, KRC_FILE_JKS } format;
 };

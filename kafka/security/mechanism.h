@@ -14,20 +14,23 @@
 /* The arguments of `begin`.  Only `settings` stays valid after that call. */
 struct krc_sasl_login {
     const struct krc_sasl_settings *settings;
-    const char *host;            /* the broker's, as it is advertised: Kerberos and AWS sign it */
-    const char *token;           /* OAUTHBEARER, AWS_MSK_IAM; else NULL */
+    const char *host;  /* the broker's advertised host name, which Kerberos and AWS sign */
+    const char *token; /* the token for OAUTHBEARER or AWS_MSK_IAM, otherwise NULL */
     struct krc_gssapi **context; /* GSSAPI only; `begin` takes ownership and sets it to NULL */
 };
 
 /* `begin` and `step` return as krc_sasl_step does. */
 struct krc_sasl_ops {
-    const char *credential; /* for messages, such as "token"; NULL: the settings are enough */
-    size_t state_size;      /* the state is zeroed before `begin`, and overwritten after `end` */
+    /* What the driver must get first, such as "token", as messages name it.  It is NULL if the
+     * settings are enough. */
+    const char *credential;
+    size_t state_size; /* the state is zeroed before `begin`, and overwritten after `end` */
     int (*begin)(void *state, const struct krc_sasl_login *login, struct krc_buffer *out,
                  krc_error *error);
+    /* Handles a message of the broker.  It is NULL if the mechanism sends only one message. */
     int (*step)(void *state, struct krc_bytes from_broker, struct krc_buffer *out,
-                krc_error *error); /* NULL: there is only the first message */
-    void (*end)(void *state);      /* may be NULL */
+                krc_error *error);
+    void (*end)(void *state); /* may be NULL */
 };
 
 extern const struct krc_sasl_ops krc_scram_ops, krc_oauthbearer_ops;

@@ -18,7 +18,7 @@ bool krc_next_name(const char **list, char *name, size_t size)
 
 static const struct version {
     const char *name;
-    int number; /* 0: not secure */
+    int number; /* the version's number on the wire, or 0 for an insecure version */
 } all[] = {
     {"TLSv1.2", KRC_TLS_VERSION_1_2},
     {"TLSv1.3", KRC_TLS_VERSION_1_3},

@@ -10,7 +10,7 @@
  * the end of the list.  A name that does not fit is truncated, and so matches no known name. */
 bool krc_next_name(const char **list, char *name, size_t size);
 
-/* As in a ClientHello (RFC 8446, 4.1.2). */
+/* The version numbers as they appear in a ClientHello (RFC 8446, 4.1.2). */
 enum { KRC_TLS_VERSION_1_2 = 0x0303, KRC_TLS_VERSION_1_3 = 0x0304 };
 
 struct krc_tls_versions {

@@ -71,7 +71,8 @@ static int begin(void *state, const struct krc_sasl_login *login, struct krc_buf
     KRC_TRY(krc_buffer_reserve(out, out->len + most, error));
     char *to = (char *)out->data + out->len;
     int len = snprintf(to, most, "%s%s\1%s%s", start, login->token, extensions, end);
-    for (char *c = to + 3; (c = strchr(c, ',')) != NULL;) /* only between extensions */
+    /* Replace the commas, which occur only between extensions. */
+    for (char *c = to + 3; (c = strchr(c, ',')) != NULL;)
         *c = '\1';
     out->len += (size_t)len;
     return 1;

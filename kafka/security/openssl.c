@@ -12,7 +12,8 @@
 #include "kafka/security/openssl_store.h"
 #include "kafka/security/tls_errors.h"
 
-enum { APP_DATA = 0 }; /* the index of a connection's extra data that is free for applications */
+/* The index in an SSL object's extra data that OpenSSL reserves for applications. */
+enum { APP_DATA = 0 };
 
 static bool failed_for(int why)
 {
@@ -122,7 +123,8 @@ int krc_openssl_identify(struct krc_tls_context *context, const struct krc_keyfi
 
 static const struct {
     enum krc_certificate_fault fault;
-    int results[7]; /* ends with 0 */
+    /* OpenSSL's verification results, terminated by 0. */
+    int results[7];
 } faults[] = {
     {KRC_CERTIFICATE_UNTRUSTED,
      {X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT, X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN,
@@ -298,13 +300,15 @@ void krc_openssl_end(struct krc_tls_context *context)
 /* Tries each suite by itself, because OpenSSL ignores unknown names in a list. */
 const char *krc_openssl_suite(struct krc_tls_context *context, const char *name, bool *is_newer)
 {
-    const char *own = openssl.OPENSSL_cipher_name(name); /* it also knows Java's names */
+    /* OPENSSL_cipher_name also accepts Java's names of suites. */
+    const char *own = openssl.OPENSSL_cipher_name(name);
     if (strcmp(own, "(NONE)") == 0)
         own = name;
     *is_newer = false;
     if (strstr(name, "_SCSV") != NULL) /* OpenSSL would mistake this signaling value for a suite */
         return NULL;
-    if (strchr("!-+@", name[0]) != NULL) /* changes the list so far, in OpenSSL's syntax */
+    /* In OpenSSL's syntax, these prefixes modify the preceding list instead of naming a suite. */
+    if (strchr("!-+@", name[0]) != NULL)
         return name;
     *is_newer = openssl.SSL_CTX_set_ciphersuites(context->ssl, own) == 1;
     return *is_newer || openssl.SSL_CTX_set_cipher_list(context->ssl, own) == 1 ? own : NULL;

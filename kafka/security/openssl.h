@@ -37,11 +37,11 @@ struct krc_tls_session {
 struct krc_tls {
     struct krc_tls_context *context;
     struct ssl_st *ssl;
-    struct krc_bytes in; /* borrowed: received, and not read yet */
+    struct krc_bytes in; /* received bytes that OpenSSL has not read yet; the caller owns them */
     struct krc_buffer out;
     bool is_refused;  /* the broker's certificate was rejected; `error` has the reason */
     bool lacks_ours;  /* the broker requested a client certificate, and none is configured */
-    krc_error *error; /* of the current call */
+    krc_error *error; /* receives the error of the current call */
     int32_t port;
     char host[];
 };

@@ -23,13 +23,13 @@ struct krc_store_reader {
     const struct krc_keyfile *file;
     struct krc_password *password;
     struct krc_password *key_password; /* NULL: keys are not read */
-    bool has_locked_key;               /* no password fits one of its keys */
-    int64_t iterations_left;           /* for deriving keys from passwords */
+    bool has_locked_key;     /* the store has a key that no configured password decrypts */
+    int64_t iterations_left; /* the remaining budget for deriving keys from passwords */
     krc_error *error;
 };
 
-/* Both take ownership of what they add, also if they fail.  The new identity is the last one, and
- * has no certificate yet. */
+/* Both functions take ownership of what they add, even if they fail.  A new identity is appended to
+ * the store, and has no certificate yet. */
 int krc_store_push(OPENSSL_STACK *to, X509 *certificate, krc_error *error) KRC_MUST_USE;
 int krc_store_add_key(struct krc_store_reader *r, EVP_PKEY *key) KRC_MUST_USE;
 

@@ -9,14 +9,14 @@
 
 #include "base/library.h"
 
-/* The version of the headers is the one to load. */
+/* Load the version of OpenSSL whose headers krc was compiled with. */
 #define KRC_OPENSSL_ABI OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
 #define KRC_OPENSSL_CURE "install OpenSSL " KRC_OPENSSL_ABI " (Debian: libssl" KRC_OPENSSL_ABI ")"
 
 /* A struct member with the name and the type of a function. */
 #define KRC_OPENSSL_POINTER(function) __typeof__(function) *(function);
 
-/* The fields `names` and `linked` of a struct krc_library. */
+/* These macros build the fields `names` and `linked` of a struct krc_library. */
 #define KRC_OPENSSL_NAME(function) #function "\0"
 #ifdef KRC_LOAD_OPENSSL
 #define KRC_OPENSSL_LINKED(FUNCTIONS) NULL
@@ -25,7 +25,7 @@
 #define KRC_OPENSSL_LINKED(FUNCTIONS) ((void (*const[])(void)){FUNCTIONS(KRC_OPENSSL_ADDRESS)})
 #endif
 
-/* For digest.c, from libcrypto. */
+/* The functions of libcrypto that digest.c calls. */
 #define KRC_DIGEST_FUNCTIONS(X) \
     X(CRYPTO_memcmp)            \
     X(ERR_peek_last_error)      \
@@ -37,7 +37,7 @@
     X(PKCS5_PBKDF2_HMAC)        \
     X(RAND_bytes)
 
-/* For openssl.c, from libssl, which loads libcrypto. */
+/* The functions that openssl.c calls.  They are looked up in libssl, which loads libcrypto. */
 #define KRC_TLS_FUNCTIONS(X)              \
     X(ASN1_INTEGER_get)                   \
     X(ASN1_TIME_print)                    \

@@ -9,7 +9,7 @@ enum { CHAIN_MAX = 16 };
 
 struct reading {
     struct krc_store_reader *r;
-    const char *password; /* the store's; NULL: none, which differs from an empty one */
+    const char *password; /* the store's password, or NULL, which differs from an empty password */
     OSSL_LIB_CTX *legacy; /* has old ciphers, such as RC2; NULL: not needed so far */
     OSSL_PROVIDER *providers[2];
 };

@@ -24,7 +24,9 @@ enum krc_sasl_mechanism {
 struct krc_sasl_settings {
     enum krc_sasl_mechanism mechanism;
     const char *username, *password;
-    bool is_token;          /* SCRAM: id and HMAC of a delegation token (tokenauth) */
+    /* For SCRAM, the user name and password are the id and HMAC of a delegation token
+     * (tokenauth). */
+    bool is_token;
     const char *extensions; /* OAUTHBEARER: NAME=VALUE, separated by commas */
 };
 

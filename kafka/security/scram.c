@@ -141,7 +141,7 @@ static int read_iterations(struct krc_bytes digits)
 }
 
 struct challenge {
-    struct krc_bytes nonce; /* of client and broker */
+    struct krc_bytes nonce; /* the client's nonce, extended by the broker */
     uint8_t salt[DECODED_MAX];
     size_t salt_len;
     int iterations;
@@ -215,7 +215,8 @@ static int complete_auth(struct krc_scram *scram, struct krc_bytes server_first,
     KRC_TRY(krc_buffer_append(auth, server_first.data, server_first.len, error));
     KRC_TRY(append_text(auth, ",", error));
     *final_at = auth->len;
-    KRC_TRY(append_text(auth, "c=biws,r=", error)); /* "n,,": no channel binding */
+    /* "biws" is "n,," in base64, which means no channel binding. */
+    KRC_TRY(append_text(auth, "c=biws,r=", error));
     return krc_buffer_append(auth, nonce.data, nonce.len, error);
 }
 

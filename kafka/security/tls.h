@@ -27,7 +27,8 @@ static inline bool krc_tls_has_truststore(const struct krc_tls_settings *setting
     return *settings->truststore_location != '\0' || *settings->truststore_certificates != '\0';
 }
 
-/* Fails with `code` and the message of `why`, in which each property gets the prefix. */
+/* Fails with `code` and the message of `why`, after adding the settings' prefix to each property
+ * name in the message. */
 int krc_tls_blame(const struct krc_tls_settings *settings, int code, const krc_error *why,
                   krc_error *error);
 
@@ -56,8 +57,8 @@ void krc_tls_received(struct krc_tls *tls, const uint8_t *bytes, size_t len);
  */
 int krc_tls_handshake(struct krc_tls *tls, krc_error *error) KRC_MUST_USE;
 
-/* Returns how many bytes of plain text were written to `to`; 0: more bytes are needed.  Errors as
- * above. */
+/* Returns how many bytes of plain text were written to `to`; 0: more bytes are needed.  The errors
+ * are those of krc_tls_handshake. */
 int krc_tls_read(struct krc_tls *tls, uint8_t *to, size_t len, krc_error *error) KRC_MUST_USE;
 
 /* Encrypts all `len` bytes. */

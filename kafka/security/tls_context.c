@@ -46,7 +46,7 @@ static bool keep_session(struct krc_tls *tls, struct ssl_session_st *ticket)
 /* ---- Properties ----------------------------------------------------------------------------- */
 
 struct suites {
-    struct krc_buffer older, newer; /* up to TLS 1.2, and TLS 1.3: strings */
+    struct krc_buffer older, newer; /* the lists of cipher suites for TLS 1.2 and for TLS 1.3 */
 };
 
 /* Returns whether to ignore a suite name.  Java's lists contain suites that OpenSSL has dropped,

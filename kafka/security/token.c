@@ -45,7 +45,8 @@ static int from_callback(const struct krc_token_source *source, struct krc_token
     out->len = strlen(text);
     KRC_TRY(krc_token_of_text(token, out, "the application", error));
     if (expires_ms > 0)
-        token->expires_ms = krc_least(expires_ms, INT64_C(1) << 50); /* see krc_renewal_ms */
+        /* krc_renewal_ms accepts times up to 2^50. */
+        token->expires_ms = krc_least(expires_ms, INT64_C(1) << 50);
     return KRC_OK;
 }
 
@@ -53,7 +54,7 @@ static int from_callback(const struct krc_token_source *source, struct krc_token
 
 struct request {
     struct krc_buffer authorization, text;
-    const char *secret, *form; /* in `text`, as they are sent */
+    const char *secret, *form; /* the encoded secret and form, which point into `text` */
 };
 
 /* Appends a text without the blanks around it, as the value of a form field if `encodes`.  The

@@ -16,15 +16,15 @@ struct krc_token_source {
     void *callback_arg;
     struct krc_interrupt interrupt;
 
-    /* for the URL: */
-    const char *url_property; /* for errors */
+    /* The following fields apply only if `url` is set. */
+    const char *url_property; /* the name of the URL's property, for error messages */
     const char *client_id, *client_secret;
-    const char *scope;             /* NULL or "": the server's choice */
-    struct krc_tls_settings tls;   /* for https: */
-    bool encodes;                  /* encode id and secret (sasl.oauthbearer.header.urlencode) */
-    int64_t connect_ms, answer_ms; /* timeouts */
+    const char *scope;           /* NULL or "": the server's choice */
+    struct krc_tls_settings tls; /* used for an https: URL */
+    bool encodes; /* URL-encode the client id and secret (sasl.oauthbearer.header.urlencode) */
+    int64_t connect_ms, answer_ms; /* the timeouts for connecting and for the response */
 
-    /* for token_cache.h: */
+    /* The following fields are used by the token cache (token_cache.h). */
     struct krc_token_cache *cache;
     struct krc_renewal renewal;
     int64_t backoff_ms, backoff_max_ms;

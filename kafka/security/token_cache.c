@@ -17,12 +17,12 @@ enum { POLL_MS = 5 };
 /* A cached token.  Its times are wall-clock times, like the times inside tokens. */
 struct entry {
     struct entry *next;
-    struct krc_token token; /* all zero: none */
+    struct krc_token token; /* all zero if no token is cached */
     uint64_t id;
     int64_t due_ms; /* when to get a new token: at renewal time, or after the backoff */
     bool is_fetching;
-    int failures;      /* in a row */
-    krc_error failure; /* of the last attempt */
+    int failures;      /* the number of consecutive failures to get a token */
+    krc_error failure; /* the error of the last failed attempt */
     char *key;
 };
 
@@ -55,7 +55,7 @@ void krc_token_cache_free(struct krc_token_cache *cache)
     for (struct entry *entry; (entry = cache->entries) != NULL;) {
         cache->entries = entry->next;
         krc_token_free(entry->token.text);
-        krc_token_free(entry->key); /* it has the client's secret */
+        krc_token_free(entry->key); /* wipe the key, which contains the client's secret */
         free(entry);
     }
     pthread_mutex_destroy(&cache->lock);
@@ -131,7 +131,7 @@ static void back_off(struct entry *entry, const struct krc_token_source *source,
     entry->due_ms = now_ms;
     if (first > 0)
         entry->due_ms += krc_retry_wait_ms(first, most, entry->failures++, (uint64_t)now_ms);
-    if (entry->token.expires_ms == INT64_MAX) /* it may have expired */
+    if (entry->token.expires_ms == INT64_MAX) /* a token with an unknown expiry may have expired */
         entry->token.expires_ms = 0;
 }
 

@@ -9,7 +9,8 @@
 
 struct krc_token_cache *krc_token_cache_new(void); /* NULL: out of memory */
 struct krc_token_cache *krc_token_cache_share(struct krc_token_cache *cache);
-void krc_token_cache_free(struct krc_token_cache *cache); /* once for each share; NULL is fine */
+/* Drops one reference to the cache, which may be NULL. */
+void krc_token_cache_free(struct krc_token_cache *cache);
 
 /*
  * Provides the token from the source's cache.  If it is due for renewal, blocks to get a new token.

@@ -8,7 +8,7 @@
 
 struct krc_token {
     char *text;
-    int64_t issued_ms, expires_ms; /* times of day; an expiry of INT64_MAX is unknown */
+    int64_t issued_ms, expires_ms; /* wall-clock times; an unknown expiry is INT64_MAX */
 };
 
 /*
@@ -24,7 +24,7 @@ int krc_token_of_text(struct krc_token *token, struct krc_buffer *text, const ch
 int krc_token_of_response(struct krc_token *token, const struct krc_json *response,
                           const char *origin, krc_error *error) KRC_MUST_USE;
 
-void krc_token_free(char *text); /* overwrites it; NULL is fine */
+void krc_token_free(char *text); /* overwrites and frees the text, which may be NULL */
 
 /* Returns the length of the token (RFC 6750's b64token) that `text` begins with; 0: none. */
 size_t krc_token_length(const char *text);

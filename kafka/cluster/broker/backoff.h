@@ -4,9 +4,9 @@
 
 #include "kafka/cluster/broker/link.h"
 
-/* All zero: no backoff. */
+/* The state of a backoff.  A zeroed struct allows an immediate attempt. */
 struct krc_backoff {
-    int64_t not_before_ms; /* by the link's clock */
+    int64_t not_before_ms; /* the earliest time for the next attempt, compared with link->now_ms */
     int failures;          /* failures and repetitions since the last progress */
 };
 

@@ -86,7 +86,8 @@ void krc_conn_close(struct krc_conn *conn, const char *why)
 
 static void keep_error(struct krc_conn *conn, const char *why)
 {
-    krc_printable(conn->error, sizeof conn->error, why, strlen(why)); /* it may quote the broker */
+    /* The reason is escaped, because it may quote the broker. */
+    krc_printable(conn->error, sizeof conn->error, why, strlen(why));
 }
 
 /* Ends this attempt with the error in conn->error.  `rc` is the error for requests in flight. */
@@ -206,7 +207,7 @@ void krc_conn_want(struct krc_conn *conn)
         return;
     }
     conn->state = KRC_CONN_RESOLVING;
-    conn->used_at_ms = INT64_MAX; /* until it is ready */
+    conn->used_at_ms = INT64_MAX; /* the idle timeout starts only when the connection is ready */
     conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
     conn->traffic.connects++;
     conn->link->io->resolve(conn->link->io_arg, conn);
@@ -375,7 +376,7 @@ static void begin_sasl(struct krc_conn *conn, struct krc_credential *credential)
 static void authenticate(struct krc_conn *conn)
 {
     struct krc_link *link = conn->link;
-    if (conn->state == KRC_CONN_READY) /* its SASL session is about to expire */
+    if (conn->state == KRC_CONN_READY) /* the connection's SASL session is about to expire */
         conn->overdue_ms = now(conn) + KRC_CONN_PATIENCE_MS;
     conn->state = KRC_CONN_AUTHENTICATING;
     end_sasl(conn);

@@ -46,19 +46,21 @@ enum {
     KRC_CONN_PATIENCE_MS = 2000 /* how long to wait before also trying another broker */
 };
 
-/* The response to a request, or why there is none. */
+/* The response to a request, or the reason why no response has arrived. */
 struct krc_response {
     int rc; /* KRC_OK, or an error that `why` explains */
     const char *why;
-    int32_t size; /* KRC_E_TOO_LARGE: the size of the response */
-    size_t came;  /* KRC_E_IO: how many bytes of the response arrived */
+    int32_t size; /* with KRC_E_TOO_LARGE, the size of the response */
+    size_t came;  /* with KRC_E_IO, how many bytes of the response arrived */
     int16_t version;
-    bool is_mock;            /* KRC_OK: as in struct krc_conn */
-    int64_t sent_at_ms;      /* KRC_OK: when the request was sent... */
-    struct krc_node *node;   /* ...and to whom */
-    int64_t began_ms;        /* KRC_OK: when the response began to arrive */
-    void *response;          /* the API's struct; valid during the call; it points into... */
-    struct krc_frame *frame; /* ...this frame, which may be kept */
+    bool is_mock;          /* on success, whether the broker is librdkafka's mock */
+    int64_t sent_at_ms;    /* on success, when the request was sent */
+    struct krc_node *node; /* on success, the broker that has responded */
+    int64_t began_ms;      /* on success, when the response began to arrive */
+    /* The API's decoded response struct, which points into `frame`.  It is valid during the
+     * callback. */
+    void *response;
+    struct krc_frame *frame; /* the received bytes; the callback may keep a reference */
 };
 typedef void krc_response_fn(void *arg, const struct krc_response *answer);
 
@@ -84,24 +86,25 @@ struct krc_conn {
     struct krc_node *node;
     bool is_server; /* the node is a bootstrap server */
     int purpose;    /* the index in node->conns: an enum krc_purpose, or higher if is_extra */
-    bool is_extra;  /* see krc_node_extra_conn */
+    bool is_extra;  /* an additional fetch connection (krc_node_extra_conn) */
     struct krc_conn *next, **back; /* in the list of all connections */
-    const char *host;              /* of the node */
+    const char *host;              /* the node's host name */
     int32_t port;
     bool has_address; /* host and port are valid */
     enum krc_conn_state state;
     void *io; /* the driver's state for this connection; NULL while closed */
 
-    struct krc_address *addresses; /* CONNECTING and GREETING; else NULL */
+    /* The host's resolved addresses in the states CONNECTING and GREETING, and otherwise NULL. */
+    struct krc_address *addresses;
     size_t address_count, address_at;
-    /* Whether an earlier entry of `addresses` failed in GREETING.  If so, `error` describes the
-     * failure. */
+    /* Whether an earlier entry of `addresses` failed during the ApiVersions exchange.  If so,
+     * `error` describes the failure. */
     enum { KRC_NONE_GREETED, KRC_GREETING_FAILED, KRC_GREETING_REFUSED } earlier_address;
     uint64_t attempt;   /* the number of this connection in the trace */
     int64_t attempt_ms; /* when this connection attempt began */
-    struct krc_api_range
-        versions[KRC_API_COUNT]; /* supported by the broker; lowest -1: not supported */
-    bool is_mock;                /* see kafka/protocol/mock_cluster.h */
+    /* The versions that the broker supports of each API.  `lowest` is -1 for an unsupported API. */
+    struct krc_api_range versions[KRC_API_COUNT];
+    bool is_mock; /* the broker is librdkafka's mock (kafka/protocol/mock_cluster.h) */
 
     struct krc_inflight *first, **last; /* requests without a response, oldest first */
     int in_flight;
@@ -110,33 +113,34 @@ struct krc_conn {
     uint8_t prefix[4]; /* the size of the response being received */
     size_t prefix_len;
     struct krc_frame *frame; /* the response being received; NULL until its size is known */
-    size_t frame_len;        /* how many of its bytes arrived */
-    int64_t began_ms;        /* when its first byte arrived */
+    size_t frame_len;        /* how many bytes of `frame` have arrived */
+    int64_t began_ms;        /* when the first byte of `frame` arrived */
     int64_t heard_ms;        /* when bytes last arrived */
     int64_t uploaded_ms;     /* when a large request was last seen to advance */
     int64_t round_trip_ms;   /* the shortest wait for a response to begin; INT64_MAX: unknown */
 
-    struct krc_sasl_exchange sasl; /* AUTHENTICATING */
-    uint64_t credential_id;        /* AUTHENTICATING: as in struct krc_credential */
+    struct krc_sasl_exchange sasl; /* used in the state AUTHENTICATING */
+    uint64_t credential_id; /* the id of the krc_credential that is being used to authenticate */
     bool is_credential_reused;
     int64_t session_ends_ms; /* when to authenticate again; INT64_MAX: never */
     int unanswered;          /* consecutive connections that ended before a response began */
 
     int64_t overdue_ms;     /* the time from which the connection attempt counts as slow */
-    int64_t deadline_ms;    /* for connecting, or for obtaining a token */
-    int64_t retry_at_ms;    /* CLOSED: reconnect no sooner */
-    int failures;           /* since the last answered request */
+    int64_t deadline_ms;    /* the deadline for connecting, or for obtaining a token */
+    int64_t retry_at_ms;    /* the earliest time at which a closed connection reconnects */
+    int failures;           /* the number of failures since the last response */
     uint64_t link_failures; /* link->failures when this connection last became ready */
     int32_t refused_size;   /* the size of a response that exceeded the limit */
     size_t cut_at;          /* how many bytes of a truncated response had arrived */
     bool refused; /* the last failure will repeat: connection refused, or not a Kafka broker */
-    bool failed_in_use;         /* failed while not idle; cleared when the node has noticed */
-    bool auth_failed;           /* authentication failed, ours or the broker's... */
-    bool auth_failure_reported; /* ...and krc_cluster_auth_failed has returned it */
+    /* The connection failed while it was not idle.  node.c clears the flag when it has noticed. */
+    bool failed_in_use;
+    bool auth_failed;           /* the authentication of the client or of the broker has failed */
+    bool auth_failure_reported; /* krc_cluster_auth_failed has returned this failure */
     int64_t throttled_to_ms;
     int64_t used_at_ms, wanted_ms;
     struct krc_conn_traffic traffic;
-    bool was_reached; /* the address was reached once */
+    bool was_reached; /* a connection to this address has succeeded at least once */
     char error[400];  /* describes the last failure; "" after an answered request */
 };
 

@@ -10,8 +10,8 @@ enum {
     LEAST = 1024,
     IDLE_MAX = 2,         /* how many frames are kept for reuse */
     IDLE_BYTES = 8 << 20, /* larger frames are only kept while such responses are expected */
-    LARGE = 2 << 20,      /* larger frames are kept only... */
-    LARGE_PATIENCE = 8,   /* ...until this many responses have not needed them */
+    LARGE = 2 << 20,      /* idle frames above this size are kept only for a while */
+    LARGE_PATIENCE = 8,   /* a large idle frame is freed after this many responses without use */
 };
 
 static void free_frame(struct krc_frame *frame)
@@ -123,7 +123,8 @@ static struct krc_frame *make(struct krc_frames *frames, size_t len)
         frame = calloc(1, sizeof *frame);
     if (frame == NULL)
         return NULL;
-    uint8_t *data = realloc(frame->chunk.data, capacity); /* new pages would each cost a fault */
+    /* Resizing keeps the old pages, whereas each new page would cost a page fault. */
+    uint8_t *data = realloc(frame->chunk.data, capacity);
     if (data == NULL) {
         free_frame(frame);
         return NULL;

@@ -9,25 +9,29 @@
 #include "base/chunk.h"
 
 struct krc_frames {
-    struct krc_frame *idle; /* for reuse */
+    struct krc_frame *idle; /* a list of unused frames that are kept for reuse */
     int idle_count;
     size_t held;     /* bytes of all frames in use */
     size_t expected; /* the size limit of the latest fetch */
     unsigned used;   /* frames in use */
-    bool closed;     /* frames are freed when released */
+    bool closed;     /* the pool is closed, so released frames are freed */
 };
 
 struct krc_frame {
-    struct krc_chunk chunk; /* first member: holding the chunk holds the frame */
+    /* Must be the first member, because a reference to the chunk keeps the whole frame alive. */
+    struct krc_chunk chunk;
     struct krc_arena arena; /* holds the decoded arrays */
     struct krc_frames *frames;
-    struct krc_frame *next; /* while idle */
+    struct krc_frame *next; /* the next frame in the pool's `idle` list */
     unsigned passed_over;   /* how many responses have not used this frame while it was idle */
-    unsigned readers;       /* partitions with unread records in it, except paused ones */
-    unsigned *undrained;    /* the counter of frames with readers */
+    /* The number of unpaused partitions that have unread records in this frame. */
+    unsigned readers;
+    /* Points to the fetch session's count of responses with unread records, or is NULL. */
+    unsigned *undrained;
 };
 
-/* Returns a frame with room for `len` bytes and one holder; NULL: out of memory. */
+/* Returns a response buffer with room for `len` bytes and one reference, or NULL if out of
+ * memory. */
 struct krc_frame *krc_frame_take(struct krc_frames *frames, size_t len);
 
 /* Create and close a pool.  A closed pool is freed when its last frame is released. */

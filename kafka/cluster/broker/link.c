@@ -22,7 +22,7 @@ void krc_link_close(struct krc_link *link)
     link->frames = NULL;
 }
 
-/* xorshift64 */
+/* The generator is xorshift64. */
 uint64_t krc_random(struct krc_link *link)
 {
     uint64_t x = link->random;

@@ -33,7 +33,8 @@ struct krc_cluster_settings {
     int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
     int64_t retry_backoff_ms, retry_backoff_max_ms;
     int64_t metadata_max_age_ms, rebootstrap_trigger_ms, idle_close_ms;
-    /* Not a property: see fetch_wait_ms() in kafka/cluster/fetch/request.c. */
+    /* With this many partitions, idle fetches wait longer (fetch_wait_ms in
+     * kafka/cluster/fetch/request.c).  No property sets this field. */
     size_t many_partitions;
     /* Not a property: how far fetch_max_bytes may grow for many partitions; 0: it never grows. */
     int32_t fetch_grown_bytes;
@@ -42,7 +43,7 @@ struct krc_cluster_settings {
     /* Not a property: how many partitions to request in addition to the number that fills a
      * response; at least 1. */
     size_t spare_partitions;
-    const struct krc_sasl_settings *sasl; /* NULL: none */
+    const struct krc_sasl_settings *sasl; /* NULL if SASL is not used */
 };
 
 /* The I/O operations that the driver implements.  `resolve` and `connect` may report their result
@@ -51,7 +52,7 @@ struct krc_io_ops {
     /* Reports its result with krc_conn_resolved or krc_conn_failed. */
     void (*resolve)(void *io, struct krc_conn *conn);
     void (*connect)(void *io, struct krc_conn *conn, const struct krc_address *address);
-    /* Copies the bytes. */
+    /* Sends bytes.  The driver copies them, so the caller may reuse its buffer. */
     void (*send)(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len);
     /* After this call, the driver must report no more events of the connection. */
     void (*close)(void *io, struct krc_conn *conn);
@@ -65,7 +66,7 @@ struct krc_link {
     struct krc_cluster_settings settings;
     const struct krc_io_ops *io;
     void *io_arg;
-    krc_noted_fn *note; /* see krc_note; may be NULL */
+    krc_noted_fn *note; /* receives the messages of krc_note; may be NULL */
     void *note_arg;
     struct krc_tracer tracer;
     const struct krc_conn_trace_ops *trace_ops; /* NULL: nothing is traced */
@@ -78,11 +79,12 @@ struct krc_link {
     struct krc_arena arena; /* the arrays of a request while it is built */
     struct krc_buffer out;  /* a request while it is written */
 
-    uint64_t answers;     /* counts responses to requests other than ApiVersions and SASL */
-    uint64_t attempts;    /* counts connection attempts */
-    uint64_t failures;    /* counts connections that failed */
-    uint64_t assignments; /* counts partitions that groups have assigned */
-    char lost[500];       /* the last errors of removed brokers; "" once a broker responds */
+    uint64_t answers;  /* counts responses to requests other than ApiVersions and SASL */
+    uint64_t attempts; /* counts connection attempts */
+    uint64_t failures; /* counts connections that failed */
+    /* The total number of partitions that a group has assigned to this client, for the metrics. */
+    uint64_t assignments;
+    char lost[500]; /* the last errors of removed brokers; "" once a broker responds */
 };
 
 int krc_link_open(struct krc_link *link, const struct krc_cluster_settings *settings,

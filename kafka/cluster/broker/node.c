@@ -131,7 +131,7 @@ static struct krc_node *new_node(struct krc_nodes *nodes, int32_t id, char *host
     return node;
 }
 
-/* Takes ownership of `node`; false: out of memory, and it is freed. */
+/* Adds a node, and takes ownership of it.  If out of memory, frees the node and returns false. */
 static bool add_node(struct krc_nodes *nodes, struct krc_node *node)
 {
     if (krc_index_put(&nodes->by_id, key_of(node->id), node, NULL) >= 0) {
@@ -145,7 +145,7 @@ static bool add_node(struct krc_nodes *nodes, struct krc_node *node)
     return false;
 }
 
-/* Takes ownership of `host`, which the connections use as well. */
+/* Gives the node and its connections a new address.  Takes ownership of `host`. */
 static void move(struct krc_node *node, char *host, int32_t port)
 {
     close_conns(node, "the address of the broker changed");
@@ -317,7 +317,9 @@ static bool try_another(struct krc_nodes *nodes, struct krc_node *const *list, s
         struct krc_node *node = list[(first + i) % count];
         const struct krc_conn *conn = node->conns[KRC_FOR_REQUESTS];
         bool is_overdue = conn != NULL && conn->state != KRC_CONN_CLOSED;
-        conn = want_conn(node, KRC_FOR_REQUESTS); /* only wanted connections are reported */
+        /* Ask for the connection even if it is slow, because errors are reported only for
+         * connections that were asked for recently. */
+        conn = want_conn(node, KRC_FOR_REQUESTS);
         if (!is_overdue && conn != NULL && conn->state != KRC_CONN_CLOSED)
             return true;
     }

@@ -11,7 +11,8 @@
 enum krc_purpose {
     KRC_FOR_REQUESTS,
     KRC_FOR_FETCHING,
-    KRC_FOR_GROUP, /* a broker may delay the response to JoinGroup for minutes */
+    /* Group requests have their own connection, because a JoinGroup response may take minutes. */
+    KRC_FOR_GROUP,
     KRC_PURPOSES
 };
 
@@ -22,16 +23,19 @@ struct krc_nodes;
 struct krc_node {
     struct krc_nodes *nodes;
     int32_t id; /* -1: a bootstrap server */
-    char *host; /* printable; krc never connects to an invalid host */
+    char *host; /* escaped for a terminal; krc never connects to an invalid host */
     int32_t port;
-    char *rack;                             /* NULL: none */
-    bool known;                             /* listed in the newest metadata */
-    struct krc_conn *conns[KRC_NODE_CONNS]; /* by purpose, then the extra ones; NULL: never used */
-    bool is_server;                         /* a bootstrap server */
-    struct krc_stall stall;                 /* for errors of its connections */
-    int64_t metadata_ms;                    /* when its newest metadata was requested; 0: never */
-    int refusals;                           /* how often it has refused extra connections */
-    int64_t refuses_to_ms;                  /* no extra connection is opened before this time */
+    char *rack; /* NULL if the broker has no rack */
+    bool known; /* listed in the newest metadata */
+    /* The connections, indexed by enum krc_purpose and followed by the additional fetch
+     * connections.  An entry is NULL until its first use. */
+    struct krc_conn *conns[KRC_NODE_CONNS];
+    bool is_server;         /* the node is a bootstrap server, not a broker */
+    struct krc_stall stall; /* when to report the errors of the node's connections */
+    /* When the newest metadata from this node was requested, or 0 if never. */
+    int64_t metadata_ms;
+    int refusals;          /* how often the broker has refused additional fetch connections */
+    int64_t refuses_to_ms; /* no extra connection is opened before this time */
 };
 
 /* All brokers and bootstrap servers.  Large clusters have many brokers that we never use, so hot
@@ -43,10 +47,11 @@ struct krc_nodes {
     struct krc_index by_id;
     struct krc_node **servers; /* bootstrap servers */
     size_t server_count;
-    struct krc_conn *conns, **last_conn; /* of brokers and servers, oldest first */
-    int64_t wake_ms;                     /* when to retry after running out of memory */
-    struct krc_stall stall;              /* for the errors in link->lost */
-    bool noted_bad_address;              /* reported an invalid broker address */
+    /* The connections of all brokers and bootstrap servers, oldest first. */
+    struct krc_conn *conns, **last_conn;
+    int64_t wake_ms;        /* when to retry after running out of memory */
+    struct krc_stall stall; /* when to report the errors in link->lost */
+    bool noted_bad_address; /* an invalid broker address was already reported */
 };
 
 void krc_nodes_init(struct krc_nodes *nodes, struct krc_link *link);
@@ -103,8 +108,8 @@ static inline bool krc_node_refuses_extras(const struct krc_node *node)
     return node->nodes->link->now_ms < node->refuses_to_ms;
 }
 
-/* Returns whether a connection is overdue, ignoring connections that transfer records.
- * krc_node_close_overdue closes the overdue connections. */
+/* Returns whether a connection is overdue (slow, but not timed out yet), ignoring connections that
+ * transfer records.  krc_node_close_overdue closes the overdue connections. */
 bool krc_node_is_overdue(const struct krc_node *node);
 void krc_node_close_overdue(struct krc_node *node, const char *why);
 

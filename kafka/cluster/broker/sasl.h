@@ -8,7 +8,7 @@
 #include "kafka/protocol/api.h"
 #include "kafka/security/sasl.h"
 
-/* All zero: no exchange. */
+/* The state of a SASL exchange.  A zeroed struct means that no exchange is in progress. */
 struct krc_sasl_exchange {
     const struct krc_sasl_settings *settings;
     struct krc_sasl *sasl;     /* the mechanism's state */

@@ -95,8 +95,8 @@ void krc_fetch_close(struct krc_partition_fetch *fetch)
     krc_fetch_discard(fetch);
     if (fetch->session != NULL)
         krc_session_leave(fetch->session, fetch);
-    if (krc_fetch_find(fetching, fetch->topic, fetch->index) ==
-        fetch) { /* unless it was opened again */
+    /* If the partition was opened again, the index has the newer state, which must stay. */
+    if (krc_fetch_find(fetching, fetch->topic, fetch->index) == fetch) {
         krc_index_remove(&fetching->by_partition, krc_partition_key(fetch->topic, fetch->index));
         p->is_read = false;
     }

@@ -1,5 +1,5 @@
 /*
- * Counts and creates the lanes of a broker.
+ * Counts and creates a broker's lanes, which let several fetches be in flight to it (lanes.h).
  */
 #include "kafka/cluster/fetch/lanes.h"
 

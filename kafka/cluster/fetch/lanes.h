@@ -32,25 +32,26 @@ static inline bool krc_lanes_are_spread(const struct krc_session *session)
     return session->first_lane->sizing.spread.state >= KRC_SPREAD_TRYING;
 }
 
-/* Returns whether a request in any lane of this session's broker has the partition. */
+/* Returns whether any fetch request in flight to this session's broker includes the partition. */
 static inline bool krc_lanes_have(const struct krc_session *session,
                                   const struct krc_partition_fetch *fetch)
 {
     return fetch->in_flight && fetch->session->first_lane == session->first_lane;
 }
 
-/* Totals over all lanes of a broker. */
+/* Totals over all of a broker's lanes, which are its concurrent streams of fetch requests. */
 struct krc_lane_totals {
-    int in_flight;      /* requests */
+    int in_flight;      /* the number of requests in flight */
     unsigned undrained; /* responses that are not completely read */
 };
 struct krc_lane_totals krc_lanes_total(const struct krc_session *session);
 
-/* Returns the sum of the size limits of all requests, to any broker, that are in flight together
- * with other lanes. */
+/* Returns the sum of the size limits of all fetch requests, to any broker, that are in flight
+ * together with other fetches to the same broker. */
 int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching);
 
-/* Returns the next lane after this one that may send now; NULL: none, or out of memory. */
+/* Returns the broker's next lane that may send a fetch now.  Returns NULL if there is no such lane,
+ * or if out of memory. */
 struct krc_session *krc_lanes_next_idle(struct krc_session *lane);
 
 /* Returns the connection for the lane's next request; NULL: it is not usable yet. */

@@ -20,7 +20,7 @@ struct krc_session;
 /* The records that one fetch returned.  Its first batch may start before `begin`. */
 struct krc_completed_fetch {
     struct krc_frame *frame;
-    struct krc_bytes records; /* not read yet */
+    struct krc_bytes records; /* the batches that were not read yet */
     struct krc_fetch_aborted *aborted;
     int32_t aborted_count;
     int64_t begin, end;                         /* offsets [begin, end) are in whole batches */
@@ -29,7 +29,8 @@ struct krc_completed_fetch {
 
 enum { KRC_COMPLETED_MAX = 2, KRC_COMPLETED_AHEAD = 256 };
 
-/* Where the reader stops: nowhere, at an offset that it was given, or at one from the leader. */
+/* Whether the reader has no end offset, an end offset from the application, or an end offset that
+ * the leader has reported. */
 enum krc_end_kind { KRC_END_NONE, KRC_END_GIVEN, KRC_END_REPORTED };
 
 struct krc_partition_fetch {
@@ -38,33 +39,39 @@ struct krc_partition_fetch {
     int32_t index;
     void *owner;
     krc_stats *stats;                      /* the partition's metrics; NULL: none */
-    struct krc_partition_query query;      /* its open query */
-    struct krc_partition_query high_query; /* see krc_fetch_ask_high_watermark */
+    struct krc_partition_query query;      /* the partition's current query, such as ListOffsets */
+    struct krc_partition_query high_query; /* the query of krc_fetch_ask_high_watermark */
 
     int64_t wanted; /* the next offset to read; -1: fetch nothing */
     int64_t until;  /* fetch nothing from this offset on */
     enum krc_end_kind end_kind;
     bool paused;
-    uint32_t fetch_generation; /* counts discards: responses to older requests are dropped */
+    /* Incremented whenever fetched records are discarded, so that responses to older requests are
+     * dropped. */
+    uint32_t fetch_generation;
 
-    struct krc_completed_fetch *completed; /* the oldest first */
+    struct krc_completed_fetch *completed; /* the fetched records, oldest response first */
     int completed_count, completed_capacity;
     struct krc_completed_fetch
         first_completed[KRC_COMPLETED_MAX]; /* the initial storage of `completed` */
 
     struct krc_session *session; /* the session that includes the partition, or NULL */
     size_t member_at;            /* the partition's index in session->members */
-    bool in_flight;              /* part of the request that the session waits for */
-    bool in_answer;              /* the response includes it */
-    bool awaited;                /* its reader waits for that response */
+    bool in_flight;              /* the session's request in flight includes the partition */
+    bool in_answer;              /* the current response includes the partition */
+    bool awaited;                /* the partition's reader is waiting for the next response */
     uint32_t sent_generation;
     int64_t sent_offset;
     int32_t sent_epoch, sent_max_bytes;
     struct krc_uuid sent_topic_id;
     uint32_t mark;
-    uint64_t queued_at; /* queue position: if not all partitions fit, the lowest goes first */
-    bool is_selected;   /* chosen for the last request, while other partitions had to wait */
-    bool is_stuck;      /* was chosen but got no records; always requested until it gets some */
+    /* The partition's position in the queue.  If a request cannot include all partitions, those
+     * with the lowest positions go first. */
+    uint64_t queued_at;
+    bool is_selected; /* chosen for the last request, while other partitions had to wait */
+    /* The partition was selected but got no records, so every request includes it until it gets
+     * records. */
+    bool is_stuck;
 
     int32_t preferred; /* a replica to fetch from instead of the leader; -1: none */
     int64_t preferred_to_ms;
@@ -79,18 +86,21 @@ struct krc_partition_fetch {
      * discarded response; -1: unknown. */
     int64_t reported_stable, reported_high;
     struct krc_probe probe;
-    const char *tail_advice; /* what would explain the empty responses; NULL: nothing */
-    bool out_of_range;       /* the leader says that `wanted` is out of range */
-    int rc; /* why the partition cannot be fetched at `failed_at` (krc_fetch_explain) */
+    /* Advice for the user about empty responses at the log's end, or NULL. */
+    const char *tail_advice;
+    bool out_of_range; /* the leader says that `wanted` is out of range */
+    int rc;            /* why the partition cannot be fetched at `failed_at` (krc_fetch_explain) */
     int64_t failed_at;
-    int64_t failed_size;           /* the size in bytes that caused the failure, or... */
-    int16_t failed_code;           /* ...the Kafka error code that caused it */
+    int64_t failed_size;           /* the size in bytes that caused the failure, if any */
+    int16_t failed_code;           /* the Kafka error code that caused the failure, if any */
     bool new_epoch;                /* set when a new leader epoch starts */
     struct krc_uuid seen_topic_id; /* the topic's id when the reader last checked it */
 
-    struct krc_partition_fetch *next_ready, **back_ready; /* NULL: not ready */
-    const struct krc_chunk *chunk;                        /* the chunk that the reader is reading */
-    struct krc_partition_fetch *next, **back;             /* in the list of all partitions */
+    /* The links in the list of ready partitions.  `back_ready` is NULL if the partition is not
+     * ready. */
+    struct krc_partition_fetch *next_ready, **back_ready;
+    const struct krc_chunk *chunk;            /* the chunk that the reader is reading */
+    struct krc_partition_fetch *next, **back; /* in the list of all partitions */
 };
 
 struct krc_fetching {
@@ -99,23 +109,25 @@ struct krc_fetching {
     struct krc_metadata *metadata;
     struct krc_queries *queries;
 
-    struct krc_partition_fetch *list,
-        **last; /* in opening order, so partitions of a topic are adjacent */
+    /* All fetched partitions, in the order of opening, so that the partitions of a topic are
+     * adjacent. */
+    struct krc_partition_fetch *list, **last;
     size_t count;
-    struct krc_index by_partition; /* keys: krc_partition_key */
-    struct krc_partition_fetch
-        *rotation;      /* the next request starts with this partition; NULL: the first */
-    bool unplaced;      /* some partitions may need brokers that are not connected yet... */
-    uint64_t placed_at; /* ...as of this metadata generation */
+    struct krc_index by_partition; /* finds partitions by krc_partition_key */
+    /* The partition that the next request starts with, or NULL for the first partition in the
+     * list. */
+    struct krc_partition_fetch *rotation;
+    bool unplaced;      /* some partitions may need brokers that are not connected yet */
+    uint64_t placed_at; /* the metadata generation for which `unplaced` was computed */
     uint32_t mark;
     uint64_t queue_end;    /* the highest queued_at */
     int64_t dropped_bytes; /* counts records that were received, but not read */
     int64_t wake_ms;       /* when the first partition in backoff may be fetched */
-    struct krc_partition_fetch *ready,
-        **last_ready; /* partitions that have news for their reader */
+    /* The list of partitions with new records, results or errors for their reader. */
+    struct krc_partition_fetch *ready, **last_ready;
     struct krc_session *sessions, **last_session;
-    struct krc_index sessions_by_id; /* keys: node ids */
-    struct krc_stall full;           /* for fetches that buffered.max.bytes blocks */
+    struct krc_index sessions_by_id; /* finds sessions by broker id */
+    struct krc_stall full;           /* when to report that buffered.max.bytes blocks fetching */
     bool noted_small_buffer;         /* a small send buffer was reported, for any broker */
     char text[300];                  /* the buffer that krc_fetch_broker returns */
 };
@@ -169,8 +181,10 @@ static inline struct krc_partition_fetch *krc_fetch_first_ready(const struct krc
     return fetching->ready;
 }
 
-void krc_fetch_ready(struct krc_partition_fetch *fetch);     /* appends it to the ready list */
-void krc_fetch_not_ready(struct krc_partition_fetch *fetch); /* removes it from the ready list */
+/* Appends the partition to the list of partitions that their reader should look at. */
+void krc_fetch_ready(struct krc_partition_fetch *fetch);
+/* Removes the partition from the list of ready partitions. */
+void krc_fetch_not_ready(struct krc_partition_fetch *fetch);
 
 /* Lets ready partitions take turns: a reader takes all that one fetch returned before it moves to
  * another partition.  `chunk` holds the batch that the reader took last.  If the previous batch was

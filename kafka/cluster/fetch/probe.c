@@ -1,5 +1,6 @@
 /*
- * The steps of a probe, and how much of a broker's time probes may take.
+ * Advances the probes that find out why a partition gets empty responses, and limits their share of
+ * a broker's time.
  */
 #include "kafka/cluster/fetch/probe.h"
 
@@ -101,8 +102,8 @@ bool krc_probe_may(const struct krc_probe_turns *turns, enum krc_fetch_purpose p
     return turns->row_ends_ms == 0 || now_ms < turns->row_ends_ms;
 }
 
-/* Kafka 3.6 and 3.7 give remote storage no more time than the request's wait, so AGAIN uses the
- * usual wait.  AGAIN requests that return nothing take a tenth of the time at most. */
+/* Kafka 3.6 and 3.7 give remote storage no more time than the request's wait, so KRC_FETCH_AGAIN
+ * uses the usual wait.  If such requests return nothing, they take at most a tenth of the time. */
 int32_t krc_probe_send(struct krc_probe_turns *turns, enum krc_fetch_purpose purpose,
                        int32_t usual_wait_ms, int64_t now_ms)
 {

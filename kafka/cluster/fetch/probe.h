@@ -12,36 +12,38 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* From BEHIND on, each state leads to the next one, and the last one to itself. */
+/* The stages of finding out why a partition gets empty responses.  From BEHIND on, each state leads
+ * to the next, and the last state repeats. */
 enum krc_probe_state {
     KRC_PROBE_NONE,      /* the last response was not empty */
     KRC_PROBE_AT_END,    /* the last response was empty because the log has no more records */
     KRC_PROBE_THROTTLED, /* the last response was throttled, so the probe starts over */
-    KRC_PROBE_BEHIND,    /* other partitions had records */
+    KRC_PROBE_BEHIND,    /* the response had records only for other partitions */
     /* No partition had records, or this one has been empty for long, so it is requested alone. */
     KRC_PROBE_SUSPECT,
-    KRC_PROBE_FIRST_WAIT,  /* the broker gets a full-length wait... */
-    KRC_PROBE_SECOND_WAIT, /* ...and another */
+    KRC_PROBE_FIRST_WAIT,  /* the broker may wait KRC_FULL_WAIT_MS, for the first time */
+    KRC_PROBE_SECOND_WAIT, /* the broker may wait KRC_FULL_WAIT_MS, for the second time */
     KRC_PROBE_SILENT,      /* both waits ended with empty responses */
     KRC_PROBE_LAST_WAIT,   /* one more full-length wait, some seconds later */
     KRC_PROBE_LASTING,     /* still empty; the partition is requested alone now and then */
 };
 
-/* What a Fetch request is for, the most urgent last. */
+/* The purposes of a Fetch request, in order of increasing urgency. */
 enum krc_fetch_purpose {
     KRC_FETCH_USUAL,
-    KRC_FETCH_AGAIN,     /* one LASTING partition, with the usual wait */
-    KRC_FETCH_FULL_WAIT, /* only the partitions that need a full-length wait */
-    KRC_FETCH_ALONE,     /* one SUSPECT partition, with a short wait */
+    KRC_FETCH_AGAIN,     /* retries one partition in KRC_PROBE_LASTING, with the usual wait */
+    KRC_FETCH_FULL_WAIT, /* requests only the partitions that need KRC_FULL_WAIT_MS */
+    KRC_FETCH_ALONE,     /* requests one partition in KRC_PROBE_SUSPECT, with a short wait */
 };
 
 enum { KRC_FULL_WAIT_MS = 500, KRC_PROBE_INTERVAL_MS = 5000 };
 
 struct krc_probe {
     enum krc_probe_state state;
-    int32_t node;   /* the broker that returns nothing... */
-    int64_t offset; /* ...at this offset */
-    /* The lowest visible end since SUSPECT (in earlier states, the latest); -1: unknown. */
+    int32_t node;   /* the id of the broker that returns no records */
+    int64_t offset; /* the offset at which the broker returns no records */
+    /* The log's end offset at the isolation level, or -1 if unknown.  From the state SUSPECT on, it
+     * is the lowest value reported; before that, the latest. */
     int64_t end;
     int64_t due_ms; /* when the state has lasted long enough */
     uint32_t stage; /* counts the states that were entered */
@@ -53,7 +55,7 @@ struct krc_empty_response {
     int64_t offset, end;
     int64_t now_ms;
     bool is_throttled;
-    bool is_crowded;   /* it has records of other partitions */
+    bool is_crowded;   /* the response has records of other partitions */
     bool is_alone;     /* the request had no other partition */
     bool is_full_wait; /* the request let the broker wait for KRC_FULL_WAIT_MS or longer */
 };
@@ -66,7 +68,7 @@ bool krc_probe_step(struct krc_probe *probe, const struct krc_empty_response *re
  * either. */
 void krc_probe_throttled(struct krc_probe *probe, int64_t now_ms);
 
-/* Returns the state, if the probe is about this offset; else NONE. */
+/* Returns the probe's state if it concerns this offset, and otherwise KRC_PROBE_NONE. */
 static inline enum krc_probe_state krc_probe_at(const struct krc_probe *probe, int64_t offset)
 {
     return probe->offset == offset ? probe->state : KRC_PROBE_NONE;

@@ -93,7 +93,7 @@ static size_t gather(struct krc_session *session, const struct krc_node *node,
         if (count == 0 || purpose != KRC_FETCH_AGAIN)
             list[count++] = r;
         else if (r->probe.due_ms < list[0]->probe.due_ms)
-            list[0] = r; /* it has waited longer */
+            list[0] = r; /* this partition has waited longer */
         if (purpose == KRC_FETCH_ALONE)
             break;
     }
@@ -123,7 +123,8 @@ static size_t choose(struct krc_session *session, const struct krc_node *node,
 /* ---- The request ---------------------------------------------------------------------------- */
 
 /* Returns whether the partition's fetch parameters are unchanged since they were sent.  A change of
- * the window alone is ignored, because the request would then list every idle partition again. */
+ * the adaptive size limit (window.h) alone is ignored, because the request would then list every
+ * idle partition again. */
 static bool is_as_sent(const struct krc_partition_fetch *r)
 {
     return r->sent_offset == krc_fetch_next_offset(r) && r->sent_epoch == leader_epoch(r) &&
@@ -468,7 +469,9 @@ static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
         note_miss(lane->first_lane);
         return false;
     }
-    if (!has_memory(lane)) /* with fewer lanes, the limit has grown */
+    /* Check again, because choose() may have reduced the number of concurrent fetches, which raises
+     * the size limit of each. */
+    if (!has_memory(lane))
         return false;
     struct krc_conn *conn = krc_lanes_conn(lane, node);
     if (conn == NULL && krc_lanes_are_spread(lane)) {

@@ -11,7 +11,7 @@
 
 /* The outcome of a response, or of one partition in it. */
 enum use {
-    USELESS, /* nothing new; the same may come again and again */
+    USELESS, /* nothing new has arrived, and the same response may repeat forever */
     PUT_OFF, /* the partition is in backoff, or stopped */
     PROGRESS,
 };
@@ -49,7 +49,7 @@ static void reset(struct krc_partition_fetch *r)
         return;
     }
     if (r->completed_count > 0) {
-        krc_fetch_back_off(r); /* retried when the reader reaches that offset */
+        krc_fetch_back_off(r); /* the fetch is retried when the reader reaches its offset */
         return;
     }
     r->out_of_range = true;
@@ -167,7 +167,8 @@ static bool long_poll_elapsed(const struct krc_session *session)
     return session->wait_ms > 0 && waited_ms >= session->wait_ms / 2;
 }
 
-enum { PREFERRED_LEAST_MS = 5000 }; /* until the leader is asked again which replica to read */
+/* The minimum time before the leader is asked again which replica to read from. */
+enum { PREFERRED_LEAST_MS = 5000 };
 
 /* Handles a partition that has no records at the requested offset yet. */
 static void note_empty(struct krc_session *session, struct krc_partition_fetch *r,
@@ -177,7 +178,8 @@ static void note_empty(struct krc_session *session, struct krc_partition_fetch *
         krc_backoff_clear(&r->backoff);
     int64_t end = krc_fetch_visible_end(r);
     r->is_misdirected = false;
-    if (r->end_kind != KRC_END_NONE && end <= r->sent_offset) /* a follower may have stopped */
+    /* Return to the leader soon, because the follower may have stopped replicating. */
+    if (r->end_kind != KRC_END_NONE && end <= r->sent_offset)
         r->preferred_to_ms =
             krc_sooner(r->preferred_to_ms, session->fetching->link->now_ms + PREFERRED_LEAST_MS);
     empty.offset = r->sent_offset;
@@ -244,7 +246,7 @@ static enum use take_partition(struct krc_session *session, struct krc_partition
 {
     bool diverged = p->diverging_epoch >= 0 || p->diverging_end_offset >= 0;
     if (r->session != session || r->in_answer)
-        return USELESS; /* not requested, or answered twice */
+        return USELESS; /* the partition was not requested, or is in the response twice */
     r->reported_stable = p->error_code == 0 ? p->last_stable_offset : -1;
     r->reported_high = p->error_code == 0 ? p->high_watermark : -1;
     if (r->sent_generation != r->fetch_generation) { /* requested before a seek */
@@ -419,7 +421,7 @@ static void advance_session_epoch(struct krc_session *session, int32_t id)
     if (session->epoch == 0 || id == 0)
         session->id = id;
     if (session->id == 0)
-        session->forgotten_count = 0; /* there is no session to remove them from */
+        session->forgotten_count = 0; /* the broker has no session to remove partitions from */
     session->epoch = session->id == 0 ? 0 : session->epoch == INT32_MAX ? 1 : session->epoch + 1;
 }
 

@@ -114,8 +114,9 @@ int krc_session_forget(struct krc_session *session, const struct krc_partition_f
     return KRC_OK;
 }
 
-/* Returns whether the request with this mark includes the forgotten partition again.  With a new
- * topic id it is a different partition, and the old one stays forgotten. */
+/* Returns whether the request that `mark` identifies includes a partition that is waiting to be
+ * removed from the session.  With a new topic id it is a different partition, and the old one is
+ * still removed. */
 static bool is_named(const struct krc_session *session, const struct krc_forgotten *f,
                      uint32_t mark)
 {

@@ -20,7 +20,8 @@ struct krc_forgotten {
     int32_t index;
 };
 
-/* The state of sizing.h.  The first lane keeps it for all lanes of the broker. */
+/* The state that decides the size of fetches (sizing.h).  All lanes of a broker share the state in
+ * its first lane. */
 struct krc_sizing {
     int32_t most_bytes;     /* the limit of a request after a response was truncated; 0: none */
     int32_t grown_bytes;    /* the limit that the number of partitions calls for */
@@ -28,31 +29,35 @@ struct krc_sizing {
     size_t fetchable_count; /* how many partitions the last request could have asked for */
     struct krc_fetch_window window;
     int64_t dropped_bytes; /* krc_fetching.dropped_bytes at the last response */
-    int64_t lane_bytes;    /* record bytes that other lanes have received since that response */
-    int lanes;             /* how many requests may be in flight */
+    /* The record bytes that the broker's other lanes have received since the first lane's last
+     * response. */
+    int64_t lane_bytes;
+    int lanes; /* how many requests may be in flight */
     struct krc_spread spread;
     int64_t batch_bytes; /* roughly the largest first batch of a partition in recent responses */
-    size_t behind;       /* while spread: how many of the broker's partitions have more records */
+    /* While several connections are used, how many of the broker's partitions have more records. */
+    size_t behind;
 };
 
 struct krc_session {
     struct krc_session *next;
     struct krc_session *first_lane, *next_lane;
-    int lane_number; /* 0: the first */
+    int lane_number; /* the index among the broker's lanes (lanes.h), from 0 */
     struct krc_fetching *fetching;
-    int32_t node_id; /* of the broker */
+    int32_t node_id; /* the broker's id */
     int32_t id, epoch;
     bool by_id; /* topics are named by id */
     bool in_flight;
-    bool is_shared;         /* the last request may have been in flight with those of other lanes */
-    int32_t sent_max_bytes; /* its size limit */
-    int64_t sent_at_ms;     /* when the last request was sent... */
-    int32_t wait_ms;        /* ...and how long the broker may delay its response */
-    enum krc_fetch_purpose purpose; /* of the last request */
+    /* The last request may have been in flight together with other fetches to the same broker. */
+    bool is_shared;
+    int32_t sent_max_bytes; /* the size limit of the last request */
+    int64_t sent_at_ms;     /* when the last request was sent */
+    int32_t wait_ms;        /* how long the broker may delay its response to the last request */
+    enum krc_fetch_purpose purpose; /* the purpose of the last request */
     struct krc_probe_turns probes;
     bool nothing_came;  /* the last response had neither records nor errors */
     bool is_throttled;  /* the last response was empty because of a quota */
-    bool is_cut;        /* we are closing its connection */
+    bool is_cut;        /* krc is closing the session's connection on purpose */
     unsigned undrained; /* responses that are not read completely */
     struct krc_backoff backoff;
     int16_t error_code; /* the top-level error of the last response; 0: none */
@@ -60,7 +65,7 @@ struct krc_session {
     /* How many more requests ask for one partition each, after a response was too large. */
     int alone;
     struct krc_sizing sizing;
-    struct krc_partition_fetch **members; /* the partitions in the session; NULL: removed */
+    struct krc_partition_fetch **members; /* the session's partitions; removed entries are NULL */
     size_t count, capacity;
     size_t sent_count; /* how many partitions the last request asked for */
     struct krc_forgotten *forgotten;
@@ -82,13 +87,13 @@ void krc_sessions_sweep(struct krc_fetching *fetching);
 /* Removes a partition, also from the broker's session. */
 void krc_session_leave(struct krc_session *session, struct krc_partition_fetch *fetch);
 
-/* Removes all partitions, when the state of the broker's session is unknown.  `id`: the session to
- * close; 0: none. */
+/* Removes all partitions, because the state of the broker's session is unknown.  `id` is the
+ * session that the next request closes, or 0. */
 void krc_session_reset(struct krc_session *session, int32_t id);
 
-/* Starts a new session if a partition with this mark is added again before the broker has removed
- * it.  Otherwise the broker would omit the partition from its response, and we no longer know which
- * end offsets it last reported. */
+/* Starts a new session if the request that `mark` identifies adds a partition again before the
+ * broker has removed it.  Otherwise the broker would omit the partition from its response, and we
+ * no longer know which end offsets it last reported. */
 void krc_session_check_returned(struct krc_session *session, uint32_t mark);
 
 /* Makes the next request remove the partition from the broker's session.  May return

@@ -69,7 +69,7 @@ int64_t krc_sizing_most_connections(const struct krc_session *session)
 
 static int64_t spread_bytes(const struct krc_session *session)
 {
-    enum { SPARE = 2 }; /* for frames that are kept for reuse */
+    enum { SPARE = 2 }; /* leaves memory for the response buffers that are kept for reuse */
     const struct krc_spread *spread = &session->first_lane->sizing.spread;
     int64_t most = krc_least(spread_budget(session) / (spread->connections + SPARE), room(session));
     return krc_greatest(krc_sizing_least_bytes(session), krc_least(spread->fetch_bytes, most));
@@ -84,7 +84,7 @@ static int64_t window_bytes(const struct krc_session *session)
 }
 
 /* If the user has set fetch.max.bytes, it also limits the total in flight.  With fetch.min.bytes, a
- * broker may delay any request.  Both cases get a single lane. */
+ * broker may delay any request.  In both cases, only one fetch is in flight. */
 void krc_sizing_count_lanes(struct krc_session *session, size_t flowing)
 {
     const struct krc_cluster_settings *s = settings_of(session);
@@ -119,8 +119,8 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
                                      krc_sooner(sizing->grown_bytes, room(session)));
     if (krc_sizing_partition_bytes(session) == s->partition_max_bytes)
         return s->fetch_max_bytes;
-    /* The user has set fetch.max.bytes, perhaps far too high now that each partition may return a
-     * whole window. */
+    /* The user has set fetch.max.bytes, which may be far too high now that the limit of each
+     * partition has grown (window.h). */
     int64_t usual = (int64_t)sizing->fetchable_count * s->partition_max_bytes;
     return (int32_t)krc_sooner(s->fetch_max_bytes, krc_greatest(window, usual));
 }
@@ -204,8 +204,8 @@ size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch
     return kept;
 }
 
-/* Stuck partitions do not move to the end of the queue: a large batch is only returned when its
- * partition has become the first one of the broker's session. */
+/* A partition that got no records keeps its place in the queue, because the broker returns an
+ * oversized batch only once its partition has become the first in the session. */
 void krc_sizing_find_stuck(struct krc_session *session, uint64_t queue_end)
 {
     struct krc_partition_fetch **members = session->members;
@@ -222,7 +222,8 @@ void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t fille
 {
     const struct krc_fetching *fetching = session->fetching;
     struct krc_sizing *sizing = &session->first_lane->sizing;
-    /* The window applies to one connection, and is measured once per round of its lanes. */
+    /* The adaptive fetch size applies to a whole connection, so it is measured once per round of
+     * the connection's concurrent fetches. */
     if (session != session->first_lane) {
         sizing->lane_bytes += krc_lanes_are_spread(session) ? 0 : (int64_t)bytes;
         return;

@@ -15,10 +15,12 @@
 int32_t krc_sizing_max_bytes(const struct krc_session *session);
 int32_t krc_sizing_partition_bytes(const struct krc_session *session);
 
-/* Decides how many lanes share the connection, given the number of flowing partitions (lanes.h). */
+/* Decides how many fetches may be in flight on the connection, given the number of partitions for
+ * which the broker has records ready (lanes.h). */
 void krc_sizing_count_lanes(struct krc_session *session, size_t flowing);
 
-/* For spread.h: how many connections are allowed now, and the smallest limit of each. */
+/* These functions return how many connections may fetch from the broker now, and the smallest size
+ * limit of a request on each (spread.h). */
 int64_t krc_sizing_most_connections(const struct krc_session *session);
 int64_t krc_sizing_least_bytes(const struct krc_session *session);
 

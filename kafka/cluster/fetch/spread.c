@@ -5,9 +5,14 @@
 #include "kafka/cluster/fetch/window.h"
 
 enum {
-    BACKLOG_TRIPS = 32,   /* opening and ramping up new connections takes a third of this */
-    NARROW_TRIPS = 64,    /* no send buffer is so small that the smallest fetch takes so long */
-    FETCH_TRIPS = 4,      /* larger fetches would leave connections idle at the end of a backlog */
+    /* More connections are tried only if the backlog would take this many round trips.  Opening
+     * them and ramping them up takes a third as long. */
+    BACKLOG_TRIPS = 32,
+    /* If the smallest fetch takes this many round trips, the cause is not the send buffer. */
+    NARROW_TRIPS = 64,
+    /* A fetch is sized to take this many round trips.  Larger fetches would leave connections idle
+     * at the end of a backlog. */
+    FETCH_TRIPS = 4,
     BUSY_BROKER_MS = 500, /* a busy broker nearby may seem distant and slow for this long */
     RECENT_MS = 4000,
     READER_PAUSE_MS = 1000,

@@ -24,13 +24,15 @@
 
 enum krc_spread_state { KRC_SPREAD_SINGLE, KRC_SPREAD_UNSURE, KRC_SPREAD_TRYING, KRC_SPREAD_KEPT };
 
-/* All zero at first. */
+/* Initialize this struct to zero. */
 struct krc_spread {
     enum krc_spread_state state;
-    int connections;     /* the output while TRYING or KEPT: how many connections to use... */
-    int64_t fetch_bytes; /* ...and how much to request on each */
+    int connections;     /* in TRYING and KEPT, how many connections to use */
+    int64_t fetch_bytes; /* in TRYING and KEPT, how much to request on each connection */
 
-    int64_t single_bytes, single_ms; /* recent slow responses on one connection, without a gap */
+    /* The total size and duration of the recent consecutive slow responses on a single
+     * connection. */
+    int64_t single_bytes, single_ms;
     int64_t period_bytes, period_began_ms;
     int64_t answered_ms; /* when the last response arrived */
     int64_t no_trial_before_ms;
@@ -39,10 +41,10 @@ struct krc_spread {
 
 struct krc_spread_response {
     int64_t now_ms;
-    int64_t bytes;         /* the size of its records */
-    int64_t took_ms;       /* since its request */
-    int64_t waited_ms;     /* how long the reader was idle while it arrived */
-    int64_t round_trip_ms; /* the shortest that was measured */
+    int64_t bytes;         /* the size of the response's records */
+    int64_t took_ms;       /* the time from the request to the end of the response */
+    int64_t waited_ms;     /* how long the reader was idle while the response arrived */
+    int64_t round_trip_ms; /* the shortest round trip measured so far */
     bool is_throttled;
 
     /* How many of the broker's partitions have more records, and the estimated size of those

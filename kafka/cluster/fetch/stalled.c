@@ -77,7 +77,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
     asks &= r->query.last_error != 0 || r->last_error != KRC_KAFKA_OFFSET_OUT_OF_RANGE;
     *code = asks ? r->query.last_error : r->last_error;
     if (*code == KRC_KAFKA_UNSTABLE_OFFSET_COMMIT)
-        return NOTHING; /* noted by committed_query.c */
+        return NOTHING; /* committed_query.c reports this case */
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
     if (asks && r->query.had_response)
@@ -97,7 +97,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
 struct partitions {
     char text[80];
     int count;
-    const char *advice; /* for one of them; NULL: none */
+    const char *advice; /* advice that applies to one of the partitions, or NULL */
 };
 
 static void add_partition(struct partitions *list, int32_t index)

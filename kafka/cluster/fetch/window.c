@@ -1,13 +1,19 @@
-/* Computes the window of a fetch session from the throughput of the network and of the reader. */
+/* Computes how many bytes a fetch session requests at a time, from the throughput of the network
+ * and of the reader. */
 #include "kafka/cluster/fetch/window.h"
 
 #include "base/bytes.h"
 
 enum {
-    IDLE_MIN_MS = 5,   /* a fetch also waits for the broker, unlike the shortest round trip */
-    PATH_TRIPS = 8,    /* the link is idle for one of these round trips */
-    READER_TRIPS = 3,  /* reading hides the round trip, so the reader needs fewer */
-    TIMEOUT_PARTS = 4, /* a response should take at most this fraction of the timeout */
+    /* The minimum idle time of a fetch, which includes the broker's work besides the round trip. */
+    IDLE_MIN_MS = 5,
+    /* A fetch is sized to what the network carries in this many round trips, and leaves the network
+     * idle for one round trip. */
+    PATH_TRIPS = 8,
+    /* A fetch is limited to what the reader consumes in this many round trips.  Few are enough,
+     * because reading overlaps the next request. */
+    READER_TRIPS = 3,
+    TIMEOUT_PARTS = 4, /* a response should take at most the timeout divided by this number */
 };
 
 /* Returns how many bytes are transferred in `span_ms` at a measured rate.  `took_ms` may be up to a

@@ -14,23 +14,23 @@
 
 /* Thresholds for the round-trip time. */
 enum {
-    KRC_NEAR_MS = 1, /* a clock of milliseconds may measure this on loopback */
+    KRC_NEAR_MS = 1, /* even loopback can show this round trip on a millisecond clock */
     /* Below this, the broker may be nearby but busy, until more round trips are measured. */
     KRC_FAR_MS = 16,
 };
 
-/* All zero at first. */
+/* Initialize this struct to zero. */
 struct krc_fetch_window {
-    int64_t bytes;               /* the size of the window */
+    int64_t bytes;               /* how many bytes to request at a time */
     int64_t came_ms, came_bytes; /* the arrival time and size of the last response */
-    int64_t read_ms;             /* when the reader had finished it; INT64_MAX: not yet */
+    int64_t read_ms; /* when the reader finished the last response, or INT64_MAX if it has not */
 };
 
 struct krc_window_response {
     int64_t now_ms;
-    int64_t bytes;         /* the size of its records */
+    int64_t bytes;         /* the size of the response's records */
     int64_t dropped_bytes; /* discarded since the last response, because of a seek or a pause */
-    int64_t round_trip_ms; /* the shortest that was measured */
+    int64_t round_trip_ms; /* the shortest round trip measured so far */
     int64_t timeout_ms;    /* request.timeout.ms */
 };
 

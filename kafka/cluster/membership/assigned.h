@@ -12,26 +12,29 @@
 #include "kafka/groups/assign.h"
 #include "kafka/groups/membership.h"
 
-/* The properties of the same names (docs/reference/properties.md); "" for none. */
+/* The properties of the same names (docs/reference/properties.md).  An unset text is "". */
 struct krc_member_settings {
     const char *group, *instance_id, *rack, *server_assignor;
     bool is_classic;
-    bool exclude_internal_topics; /* classic only; else the brokers exclude them */
-    const struct krc_assignor *assignors[KRC_ASSIGNORS_MAX]; /* classic only; preferred first */
+    /* Used only in the classic protocol.  Under KIP-848, the brokers exclude internal topics. */
+    bool exclude_internal_topics;
+    /* The assignors for the classic protocol, in order of preference. */
+    const struct krc_assignor *assignors[KRC_ASSIGNORS_MAX];
     int assignor_count;
     int64_t session_timeout_ms;
-    int64_t heartbeat_interval_ms; /* classic only; else the coordinator decides */
-    int64_t max_poll_interval_ms;  /* also the rebalance timeout */
+    /* Used only in the classic protocol.  Under KIP-848, the coordinator sets the interval. */
+    int64_t heartbeat_interval_ms;
+    int64_t max_poll_interval_ms; /* also the rebalance timeout */
     /* Returns whether to subscribe to a topic that a pattern matches; NULL: always. */
     bool (*accepts)(void *arg, const char *topic, bool is_internal);
     void *accepts_arg;
 };
 
 enum krc_owned_phase {
-    KRC_PARTITION_ASSIGNED, /* to be confirmed */
+    KRC_PARTITION_ASSIGNED, /* the reader has yet to call krc_member_confirm */
     KRC_PARTITION_OWNED,
-    KRC_PARTITION_REVOKING, /* to be committed and released */
-    KRC_PARTITION_LOST,     /* to be released; can no longer be committed */
+    KRC_PARTITION_REVOKING, /* the reader must commit the partition, and then release it */
+    KRC_PARTITION_LOST,     /* the reader must release the partition without committing */
 };
 
 struct krc_owned_partition {
@@ -39,23 +42,23 @@ struct krc_owned_partition {
     int32_t partition;
     enum krc_owned_phase phase;
     bool is_assigned; /* included in the newest assignment */
-    bool is_released; /* the next sweep removes it */
+    bool is_released; /* the next krc_member_sweep removes the partition */
     uint64_t number;  /* unique for each time that a partition is assigned */
 };
 
 /* A partition in an assignment. */
 struct krc_assigned {
-    char *name;              /* classic only; else NULL */
-    struct krc_uuid id;      /* KIP-848 only */
+    char *name;              /* the topic's name in the classic protocol, otherwise NULL */
+    struct krc_uuid id;      /* the topic's id under KIP-848 */
     struct krc_topic *topic; /* NULL: not in our metadata yet */
     int32_t partition;
 };
 
-/* See unassigned.h. */
+/* The state of the check for partitions that the group has assigned to nobody (unassigned.h). */
 struct krc_unassigned {
     bool is_possible, is_found;
-    uint64_t generation; /* of the metadata, when `partitions` were counted */
-    int64_t partitions;  /* of the subscribed topics */
+    uint64_t generation; /* the metadata generation in which `partitions` was counted */
+    int64_t partitions;  /* the number of partitions in the subscribed topics */
     struct krc_bytes group;
     struct krc_describe_groups_request body;
     struct krc_request request;
@@ -65,8 +68,8 @@ struct krc_unassigned {
  * programs that join a group. */
 struct krc_membership;
 struct krc_member_ops {
-    int64_t (*tick)(
-        struct krc_membership *member); /* does what is due; returns when to call again */
+    /* Does the work that is due, and returns when to call it again. */
+    int64_t (*tick)(struct krc_membership *member);
     /* Reports what the member is waiting for. */
     void (*look)(struct krc_membership *member, struct krc_stall_scan *look);
     void (*close)(struct krc_membership **member);
@@ -90,26 +93,28 @@ struct krc_membership {
 
     struct krc_owned_partition *owned; /* sorted by topic and partition */
     size_t owned_count;
-    uint64_t given;                /* partitions ever assigned */
-    uint64_t changes;              /* counts changes that the reader must notice */
-    uint64_t losses;               /* counts times when all partitions were lost */
-    uint64_t resignations;         /* counts times when all partitions were lost or revoked */
-    bool has_new_assignment;       /* a rebalance has ended; a reader that reports it clears this */
+    uint64_t given;        /* the total number of partitions ever assigned to the member */
+    uint64_t changes;      /* counts changes that the reader must notice */
+    uint64_t losses;       /* counts times when all partitions were lost */
+    uint64_t resignations; /* counts times when all partitions were lost or revoked */
+    /* A rebalance has ended; the reader clears the flag when it reports this. */
+    bool has_new_assignment;
     struct krc_assigned *assigned; /* the newest assignment */
     size_t assigned_count, unresolved;
     uint64_t resolved_at; /* the metadata generation when `assigned` was last resolved */
 
-    struct krc_request request;  /* the request in flight */
-    enum krc_member_event event; /* raised when the request is done; _EVENT_COUNT: none */
-    struct krc_arena arena;      /* the arrays of the request */
+    struct krc_request request; /* the request in flight */
+    /* The event to raise when the request is done, or KRC_MEMBER_EVENT_COUNT for no event. */
+    enum krc_member_event event;
+    struct krc_arena arena; /* the arrays of the request */
     union {
         struct krc_consumer_group_heartbeat_request consumer;
         struct krc_join_group_request join;
         struct krc_sync_group_request sync;
         struct krc_heartbeat_request heartbeat;
     } body;
-    struct krc_leave_group leaving; /* the request to leave... */
-    char *leaving_id;               /* ...and the member id in it */
+    struct krc_leave_group leaving; /* the request to leave the group */
+    char *leaving_id;               /* the member id that `leaving` sends */
 
     int64_t next_heartbeat_ms; /* when to send the next heartbeat or retry */
     int64_t interval_ms;       /* the time between heartbeats */
@@ -119,20 +124,21 @@ struct krc_membership {
     int64_t polled_ms;  /* when the application last polled */
     bool reports_all;   /* KIP-848: the next heartbeat includes all fields */
     bool reports_owned; /* the next heartbeat includes the owned partitions */
-    bool noted_waiting; /* reported that the old static member is still in the group */
-    bool noted_late;    /* reported that the application polled too late */
+    bool noted_waiting; /* krc has reported that the old static member is still in the group */
+    bool noted_late;    /* krc has reported that the application polled too late */
 
     /* For the classic protocol only: */
     const struct krc_assignor *assignor; /* chosen by the group; NULL: none yet */
-    struct krc_leader_plan *leader_plan; /* NULL: we are not the leader */
-    bool skips_assignment;               /* the leader came back: the group keeps its assignment */
-    struct krc_buffer bytes;             /* the subscriptions or assignments in the request */
+    struct krc_leader_plan *leader_plan; /* the assignment that we make as leader, or NULL */
+    /* We have returned as the static leader, and must not change the group's assignment. */
+    bool skips_assignment;
+    struct krc_buffer bytes; /* the subscriptions or assignments in the request */
     struct krc_unassigned unassigned;
 
-    int16_t last_error; /* of the last response */
+    int16_t last_error; /* the error code of the last response */
     struct krc_stall stall;
-    int16_t error_code; /* REFUSED: the coordinator's error... */
-    char why[300];      /* ...and its message */
+    int16_t error_code; /* in the state REFUSED, the coordinator's error code */
+    char why[300];      /* in the state REFUSED, the coordinator's error message */
 };
 
 struct krc_owned_partition *krc_member_find(const struct krc_membership *member,
@@ -149,7 +155,7 @@ void krc_member_remove_released(struct krc_membership *member);
 void krc_member_send(struct krc_membership *member, const struct krc_api *api, const void *body,
                      int64_t wait_ms, krc_response_handler *take);
 
-/* Copies the id; false: out of memory. */
+/* Sets the member id to a copy of the argument.  Returns false if out of memory. */
 bool krc_member_set_id(struct krc_membership *member, struct krc_bytes member_id);
 
 /* Clears the member id, so that the next join gets a new one. */

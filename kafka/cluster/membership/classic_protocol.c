@@ -34,11 +34,13 @@ static enum krc_response_action action_for(struct krc_membership *member, int16_
     case KRC_KAFKA_REBALANCE_IN_PROGRESS:
         member->event = krc_member_rebalance_event(member);
         return KRC_RESPONSE_FINAL;
-    case KRC_KAFKA_UNKNOWN_MEMBER_ID: /* join with a new id */
+    /* The coordinator does not know our member id, so rejoin as a new member. */
+    case KRC_KAFKA_UNKNOWN_MEMBER_ID:
         krc_member_forget_id(member);
         member->event = KRC_MEMBER_ON_FENCED;
         return KRC_RESPONSE_FINAL;
-    case KRC_KAFKA_ILLEGAL_GENERATION: /* keep the id, else we would be in the group twice */
+    /* Rejoin with the same member id, or we would be in the group twice. */
+    case KRC_KAFKA_ILLEGAL_GENERATION:
         member->event = KRC_MEMBER_ON_FENCED;
         return KRC_RESPONSE_FINAL;
     default:
@@ -81,7 +83,9 @@ static enum krc_response_action accept(struct krc_membership *member,
     }
     if (is_us(member, r->leader)) {
         if (member->link->now_ms - member->metadata->asked_at_ms > FRESH_MS)
-            krc_metadata_refresh(member->metadata); /* new members often come for new partitions */
+            /* Refresh the metadata before assigning, because members often join to read new
+             * partitions. */
+            krc_metadata_refresh(member->metadata);
         int rc = krc_leader_plan_new(&leader_plan, member->metadata, r, &error);
         if (rc == KRC_E_NOMEM)
             return KRC_RESPONSE_RETRY;
@@ -118,7 +122,7 @@ static enum krc_response_action joined(struct krc_request *request,
         if (member->member_id != NULL) /* the member already had an id */
             krc_backoff_repeat(member->link, &member->backoff);
         else
-            *code = 0; /* the first step of joining (KIP-394) */
+            *code = 0; /* not an error: the coordinator has given us a member id (KIP-394) */
         member->event = KRC_MEMBER_ON_NAMED;
         return krc_member_set_id(member, r->member_id) ? KRC_RESPONSE_FINAL : KRC_RESPONSE_RETRY;
     default:
@@ -211,7 +215,7 @@ static bool put_protocols(struct krc_membership *member, struct krc_join_group_r
             .name = krc_bytes_of(member->settings.assignors[i]->name),
             .metadata = {NULL, member->bytes.len - before}};
     }
-    const uint8_t *at = member->bytes.data; /* the buffer does not move any more */
+    const uint8_t *at = member->bytes.data; /* the buffer is complete, so pointers stay valid */
     for (int i = 0; i < count; i++) {
         r->protocols[i].metadata.data = at;
         at += r->protocols[i].metadata.len;
@@ -258,7 +262,7 @@ static bool keep_assignment(struct krc_membership *member, const struct krc_assi
     for (int32_t t = 0; t < from->topic_count; t++) {
         const struct krc_topic_partitions *topic = &from->topics[t];
         if (!krc_topic_name_is_valid(member->metadata, topic->topic))
-            continue; /* the leader may send anything */
+            continue; /* the group leader is another client, and may send invalid names */
         if (krc_member_rejects_topic(member, topic->topic))
             continue;
         for (int32_t i = 0; i < topic->partition_count; i++)

@@ -13,7 +13,8 @@ enum { INTERVAL_LEAST_MS = 100 }; /* minimum between heartbeats, whatever the co
 static bool keep_assignment(struct krc_membership *member,
                             const struct krc_consumer_group_heartbeat_response *r)
 {
-    /* an unresolved partition may be revoked, and then the coordinator waits for our list */
+    /* The new assignment may revoke a partition whose topic is not in our metadata yet.  The
+     * coordinator then waits for our list of owned partitions. */
     member->reports_owned |= member->unresolved > 0;
     krc_member_forget_assignment(member);
     for (int32_t t = 0; t < r->assignment_count; t++)
@@ -178,7 +179,7 @@ void krc_member_heartbeat_consumer(struct krc_membership *member)
         ok = put_owned(member, r);
     member->next_heartbeat_ms = member->link->now_ms + member->link->settings.retry_backoff_ms;
     if (!ok)
-        return; /* out of memory, or no topics yet: retried */
+        return; /* memory ran out, or there are no topics yet; a later tick retries */
     r->member_id = krc_bytes_of(member->member_id);
     member->reports_all = false;
     member->reports_owned = false;

@@ -110,7 +110,8 @@ static int16_t take_entries(struct krc_group_commit *commit, const struct krc_me
                             const struct krc_offset_commit_response *r, int16_t version)
 {
     struct krc_index index = index_entries(commit);
-    for (size_t i = 0; i < commit->count; i++) /* for entries that the response lacks */
+    /* Preset the error code, for the entries that the response omits. */
+    for (size_t i = 0; i < commit->count; i++)
         if (!commit->entries[i].is_dropped)
             commit->entries[i].error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     for (int32_t t = 0; t < r->topic_count; t++) {

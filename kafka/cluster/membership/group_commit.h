@@ -12,22 +12,23 @@ struct krc_commit_entry {
     int32_t partition;
     int64_t offset;
     int32_t epoch;             /* leader epoch of the previous record; -1: unknown */
-    struct krc_bytes metadata; /* all zero: "" */
+    struct krc_bytes metadata; /* a zeroed value is sent as "" */
     bool is_unowned;           /* commit the partition although the member does not own it */
-    int16_t error_code;        /* in the response */
+    int16_t error_code;        /* the partition's error code in the response */
     bool is_dropped;           /* its topic was deleted, so it is no longer sent */
-    bool may_arrive;           /* krc_client_commit_one: the request was sent */
+    /* Set by krc_client_commit_one if the request was sent, so that it may still take effect. */
+    bool may_arrive;
 };
 
 struct krc_group_commit {
-    struct krc_membership *member; /* NULL: no membership */
+    struct krc_membership *member; /* NULL to commit without being a member */
     struct krc_coordinator *coordinator;
     struct krc_commit_entry *entries; /* grouped by topic; must stay valid */
     size_t count;
     bool once; /* send at most once: a delayed duplicate could overwrite a later commit */
 
     struct krc_requests *requests;
-    struct krc_request request; /* DONE: see krc_group_commit_begin */
+    struct krc_request request; /* has the result once it is DONE (krc_group_commit_begin) */
     struct krc_offset_commit_request body;
     struct krc_arena arena;
     uint64_t losses;  /* member->losses when the commit started */

@@ -7,9 +7,8 @@
 
 #include "base/names.h"
 
-enum {
-    ASSIGNMENT_VERSION = 0
-}; /* all clients support it; later versions add nothing that we use */
+/* All clients support version 0 of the assignment, and later versions add nothing that krc uses. */
+enum { ASSIGNMENT_VERSION = 0 };
 
 /* ---- Members -------------------------------------------------------------------------------- */
 
@@ -151,7 +150,7 @@ static int write(const struct krc_leader_plan *leader_plan, struct krc_assignmen
         list[m] = (struct krc_sync_group_assignment){.member_id = leader_plan->members[m].id,
                                                      .assignment = {NULL, bytes->len - before}};
     }
-    const uint8_t *at = bytes->data + begin; /* the buffer does not move any more */
+    const uint8_t *at = bytes->data + begin; /* the buffer is complete, so pointers stay valid */
     for (int32_t m = 0; m < leader_plan->member_count; m++) {
         list[m].assignment.data = at;
         at += list[m].assignment.len;

@@ -18,7 +18,7 @@ struct krc_leader_plan {
     /* The partition counts are set.  A repeated SyncGroup keeps them, because the group may already
      * have the first plan. */
     bool has_counts;
-    int64_t held_to_ms; /* SyncGroup is sent no sooner */
+    int64_t held_to_ms; /* the earliest time at which SyncGroup is sent */
 };
 
 /* Creates a plan from a JoinGroup response, and requests metadata for its topics.  KRC_E_CORRUPT: a

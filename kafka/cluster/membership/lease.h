@@ -16,7 +16,9 @@
 struct krc_lease {
     int64_t session_ms;
     int64_t renewed_ms;
-    int64_t asked_ms; /* when the first request after the renewal began; INT64_MAX: none */
+    /* When the first request since the lease's renewal began, or INT64_MAX if there was no
+     * request. */
+    int64_t asked_ms;
 };
 
 static inline void krc_lease_renew(struct krc_lease *lease, int64_t from_ms)

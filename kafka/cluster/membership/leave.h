@@ -8,13 +8,13 @@
 #include "kafka/cluster/metadata/request.h"
 
 struct krc_leave_group {
-    struct krc_coordinator *coordinator; /* of the group */
+    struct krc_coordinator *coordinator; /* the group's coordinator */
     bool is_classic;
     const char *member_id; /* must stay valid */
-    const char
-        *instance_id; /* KIP-848: keep the partitions reserved for this static member; NULL: do
-                                not */
-    /* set by krc_leave_group_put */
+    /* Under KIP-848, the static member for which the partitions stay reserved, or NULL to free
+     * them. */
+    const char *instance_id;
+    /* krc_leave_group_put sets the remaining fields. */
     struct krc_request request; /* DONE with KRC_OK: the member is no longer in the group */
     union {
         struct krc_consumer_group_heartbeat_request consumer;

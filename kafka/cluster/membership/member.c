@@ -140,7 +140,8 @@ static void leave_group(struct krc_membership *member)
                                  .member_id = member->leaving_id,
                                  .instance_id = is_static ? settings->instance_id : NULL};
     krc_leave_group_put(&member->leaving);
-    member->leaving.request.resend = KRC_RESEND_NEVER; /* if it is lost, the session times out */
+    /* If the request is lost, the member's session times out instead. */
+    member->leaving.request.resend = KRC_RESEND_NEVER;
     /* Use the heartbeats' connection: a heartbeat that arrived later would make us join again. */
     if (!settings->is_classic)
         member->leaving.request.purpose = KRC_FOR_GROUP;
@@ -213,7 +214,8 @@ static void step(struct krc_membership *member, enum krc_member_event event)
     member->has_new_assignment |= doing == KRC_MEMBER_DO_reconcile && member->state != before;
 }
 
-/* Returns the event that follows when all partitions are released; _EVENT_COUNT: none. */
+/* Returns the event to raise once all partitions are released, or KRC_MEMBER_EVENT_COUNT for no
+ * event. */
 static enum krc_member_event what_follows(const struct krc_membership *member)
 {
     switch (member->state) {
@@ -296,7 +298,7 @@ static void take_answer(struct krc_membership *member)
     member->next_heartbeat_ms = member->backoff.not_before_ms;
 }
 
-/* Sends the request of this state. */
+/* Sends the request that the member's current state calls for. */
 static void make_request(struct krc_membership *member)
 {
     switch (member->state) {

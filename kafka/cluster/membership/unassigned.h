@@ -24,7 +24,8 @@ bool krc_member_rejects_topic(struct krc_membership *member, struct krc_bytes to
  * needs a rebalance. */
 bool krc_member_finds_unassigned(struct krc_membership *member);
 
-/* Returns whether the response is still to come, or has not led to the rebalance yet. */
+/* Returns whether the check for unassigned partitions is in progress: DescribeGroups has not
+ * responded, or its result has not caused the rebalance yet. */
 bool krc_member_checks_unassigned(const struct krc_membership *member);
 
 #endif

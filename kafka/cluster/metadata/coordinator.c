@@ -83,7 +83,7 @@ static void found(void *arg, const struct krc_response *answer)
     struct krc_bytes none = {NULL, 0};
     c->asking--;
     if (c->node_id >= 0 || (c->asking > 0 && answer->rc < 0))
-        return; /* another broker answered, or may still */
+        return; /* another broker has responded, or may still respond */
     c->error_code = 0;
     if (answer->rc >= 0 && r->error_code == 0 &&
         krc_node_learn(c->all->nodes, r->node_id, r->host, r->port, none) != NULL) {
@@ -109,7 +109,8 @@ static void find(struct krc_coordinator *c, struct krc_conn *conn)
     c->asking++;
     c->again_ms = c->all->link->now_ms + KRC_CONN_PATIENCE_MS;
     int16_t version = krc_conn_version(conn, &krc_find_coordinator_api);
-    c->error_code = version < 0 ? KRC_KAFKA_UNSUPPORTED_VERSION : 0; /* an old error may be gone */
+    /* Clear the error of an earlier lookup, which may no longer apply. */
+    c->error_code = version < 0 ? KRC_KAFKA_UNSUPPORTED_VERSION : 0;
     if (krc_conn_send(conn, &krc_find_coordinator_api, version, &request, 0, found, c, &error) <
         0) {
         c->asking--;
@@ -117,7 +118,7 @@ static void find(struct krc_coordinator *c, struct krc_conn *conn)
     }
 }
 
-/* Asks any broker, and another one if that is slow. */
+/* Sends FindCoordinator to any broker, and to a second broker if the first is slow. */
 static void look_for(struct krc_coordinator *c, int64_t *next_ms)
 {
     struct krc_coordinators *all = c->all;
@@ -147,7 +148,7 @@ struct krc_conn *krc_coordinator_conn(struct krc_coordinator *c, enum krc_purpos
     const struct krc_conn *its = node->conns[purpose];
     if (its != NULL && its->state != KRC_CONN_READY && its->failures > 0) {
         krc_coordinator_lost(c, its->error);
-        krc_backoff_fail(all->link, &c->backoff); /* it may have moved */
+        krc_backoff_fail(all->link, &c->backoff); /* the coordinator may have moved */
         *next_ms = krc_sooner(*next_ms, c->backoff.not_before_ms);
     }
     return conn;

@@ -16,11 +16,11 @@ struct krc_coordinator {
     const char *key;
     int32_t node_id;   /* -1: unknown */
     int32_t silent_id; /* the previous coordinator if it stopped responding; else -1 */
-    int asking;        /* requests in flight... */
-    int64_t again_ms;  /* ...and when to ask another broker as well */
+    int asking;        /* the number of FindCoordinator requests in flight */
+    int64_t again_ms;  /* when to send FindCoordinator to another broker as well */
     struct krc_backoff backoff;
-    int16_t error_code;     /* a final error; 0: none */
-    struct krc_stall stall; /* since the first request without a response */
+    int16_t error_code;     /* an error that retrying cannot fix, or 0 */
+    struct krc_stall stall; /* when to report that requests get no response */
     struct krc_coordinator *next;
 };
 

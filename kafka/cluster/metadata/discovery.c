@@ -61,7 +61,8 @@ int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg, k
 {
     const struct krc_metadata *metadata = d->metadata;
     uint64_t generation = metadata->generation;
-    /* Check this first, because `found` may wait and receive newer metadata. */
+    /* Check for completeness first, because the `found` callback may wait and receive newer
+     * metadata. */
     bool is_complete = is_answered(d);
     if (generation < d->unseen)
         return KRC_OK;

@@ -18,9 +18,9 @@ struct krc_discovery {
     struct krc_metadata *metadata;
     struct krc_topic *topic; /* the named topic; NULL: all topics that match `pattern` */
     krc_pattern *pattern;    /* NULL matches all topics */
-    bool skips_internal;     /* skip internal topics, unless `topic` is one */
+    bool skips_internal;     /* skip internal topics, unless `topic` names an internal topic */
     struct krc_index found;  /* for each topic, how many of its partitions were reported */
-    uint64_t unseen;         /* the first generation of the metadata that no run has seen */
+    uint64_t unseen;         /* the first metadata generation that krc_discovery_run has not seen */
     uint64_t awaited;        /* the first generation that can satisfy the latest refresh */
     bool is_current;         /* all partitions that existed at the latest refresh were reported */
     bool was_current;        /* is_current has been true, so partitions found now are new */

@@ -270,7 +270,7 @@ static void take_cluster_id(struct krc_metadata *metadata, struct krc_bytes id)
     const char *only = metadata->link->settings.only_cluster;
     if (id.data == NULL || metadata->is_other_cluster ||
         krc_bytes_compare(id, krc_bytes_of(metadata->cluster_id)) == 0)
-        return; /* the application may be reading cluster_id (krc_cluster_name) */
+        return; /* avoid a write, because the application may be reading cluster_id */
     snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s", (int)id.len,
              (const char *)id.data);
     metadata->is_other_cluster =
@@ -296,8 +296,8 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     if (metadata->has_all && !metadata->is_partial && !pending)
         metadata->all_generation = metadata->generation;
     metadata->fresh_to_ms = metadata->link->now_ms + metadata->link->settings.metadata_max_age_ms;
-    krc_backoff_fail(metadata->link,
-                     &metadata->backoff); /* cleared when no request follows for a while */
+    /* Space out consecutive requests.  The backoff resets when no request follows for a while. */
+    krc_backoff_fail(metadata->link, &metadata->backoff);
     metadata->refresh |= waiting || metadata->is_partial;
 }
 
@@ -308,7 +308,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
     bool is_useless = answer->rc < 0 || answer->sent_at_ms < metadata->asked_at_ms;
     metadata->asking--;
     if (is_useless && (metadata->asking > 0 || metadata->unanswered_since_ms < 0))
-        return; /* another broker answered, or may still */
+        return; /* another broker has responded, or may still respond */
     if (is_useless) {
         metadata->refresh = true;
         krc_backoff_fail(metadata->link, &metadata->backoff);
@@ -338,7 +338,8 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
     metadata->asked_at_ms = answer->sent_at_ms;
-    int32_t node_id = answer->node->id; /* the response may remove the node */
+    /* Copy the id now, because handling the response may free the node. */
+    int32_t node_id = answer->node->id;
     take_metadata(metadata, response);
     struct krc_node *from = krc_node_find(metadata->nodes, node_id);
     if (from != NULL && !metadata->is_partial)
@@ -385,7 +386,8 @@ static void ask(struct krc_metadata *metadata, struct krc_conn *conn)
         request.topic_count = -1;
     else
         rc = fill_names(metadata, &request);
-    metadata->refresh = false; /* set again by whatever contradicts the response */
+    /* Any code that finds the new metadata outdated sets the flag again. */
+    metadata->refresh = false;
     metadata->failures = metadata->link->failures;
     metadata->asking++;
     metadata->again_ms = metadata->link->now_ms + KRC_CONN_PATIENCE_MS;

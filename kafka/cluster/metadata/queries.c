@@ -264,7 +264,7 @@ static void ask_together(struct krc_queries *queries, struct krc_partition_query
     else if (send(batch, conn))
         return;
     end_batch(batch);
-    *next_ms = queries->link->now_ms + 1; /* wake up whoever waits for it */
+    *next_ms = queries->link->now_ms + 1; /* wake the caller that waits for the query */
 }
 
 /* Queries for committed offsets all go to the group's coordinator. */

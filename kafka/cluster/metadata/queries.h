@@ -22,39 +22,44 @@ struct krc_records_examiner {
     /* Examines the partition's response, which is valid during the call.  Returns false if it
      * contained nothing useful. */
     bool (*examine)(const struct krc_partition_query *query, const struct krc_fetch_partition *p);
-    bool needs_more;       /* needs more than the few bytes that a first request asks for */
+    bool needs_more;       /* the examiner needs more than the small first Fetch returns */
     bool needs_no_records; /* needs only the list of aborted transactions */
-    bool is_batch_large;   /* output: a first request got no batch, because the batch did not fit */
+    bool is_batch_large; /* set by the query if the batch did not fit into the small first Fetch */
 };
 
 struct krc_partition_query {
     enum krc_query_type type;
     struct krc_topic *topic;
     int32_t partition;
-    int64_t timestamp;   /* OFFSET: KRC_TIMESTAMP_..., or milliseconds */
-    bool read_committed; /* OFFSET, RECORDS */
-    /* OFFSET: an offset that a leader has reported, or 0.  RECORDS: the offset to fetch from. */
+    int64_t timestamp;   /* for KRC_QUERY_OFFSET: milliseconds, or a KRC_TIMESTAMP_ constant */
+    bool read_committed; /* for KRC_QUERY_OFFSET and KRC_QUERY_RECORDS */
+    /* For KRC_QUERY_RECORDS, the offset to fetch from.  For KRC_QUERY_OFFSET, an offset that a
+     * leader has reported earlier, or 0. */
     int64_t position;
-    struct krc_records_examiner *examiner; /* RECORDS */
-    int32_t epoch;                         /* EPOCH_END */
-    bool stable; /* COMMITTED: fail with KRC_E_UNSUPPORTED if the broker cannot report pending
-                    commits */
+    struct krc_records_examiner *examiner; /* receives the batches of a KRC_QUERY_RECORDS */
+    int32_t epoch; /* the leader epoch whose end a KRC_QUERY_EPOCH_END asks for */
+    /* Makes a KRC_QUERY_COMMITTED fail with KRC_E_UNSUPPORTED if the broker cannot report commits
+     * that are pending in a transaction. */
+    bool stable;
 
     enum { KRC_QUERY_IDLE, KRC_QUERY_OPEN, KRC_QUERY_SENT, KRC_QUERY_DONE } state;
     struct krc_backoff backoff;
     int64_t asked_ms;
     bool is_put_off;
     bool is_doubted;    /* the last response may be from a broker that is no longer the leader */
-    int16_t last_error; /* of the last response */
+    int16_t last_error; /* the error code of the last response */
     bool had_response;  /* the retry is caused by a response, not by a lost request */
 
-    int rc;                  /* DONE: KRC_OK, or an error (krc_query_explain) */
-    int64_t offset;          /* -1: none */
-    int32_t found_epoch;     /* -1: unknown */
-    int64_t found_timestamp; /* OFFSET: the timestamp of the record at `offset`; -1: unknown */
-    struct krc_uuid
-        topic_id;    /* COMMITTED: the id used in the request; all zero: the name was used */
-    char **metadata; /* COMMITTED: receives the metadata text, to be freed; NULL: not needed */
+    int rc;         /* the result once the query is DONE; krc_query_explain describes an error */
+    int64_t offset; /* the offset in the response, or -1 if no offset was found */
+    int32_t found_epoch; /* -1: unknown */
+    /* For KRC_QUERY_OFFSET, the timestamp of the record at `offset`, or -1 if unknown. */
+    int64_t found_timestamp;
+    /* For KRC_QUERY_COMMITTED, the topic id in the request, or all zero if the name was sent. */
+    struct krc_uuid topic_id;
+    /* If not NULL, receives the commit metadata of a KRC_QUERY_COMMITTED, which the caller
+     * frees. */
+    char **metadata;
 
     void (*done)(void *owner); /* called when the query is done; may be NULL */
     void *owner;
@@ -67,19 +72,21 @@ struct krc_queries {
     struct krc_nodes *nodes;
     struct krc_metadata *metadata;
     struct krc_coordinators *coordinators;
-    const struct krc_query_kind *const *kinds; /* by type */
+    const struct krc_query_kind *const *kinds; /* indexed by the type of query */
 
     struct krc_partition_query *open;
     struct krc_query_batch *sent;
     struct krc_stall retry_stall;
-    char pending[400]; /* committed offsets in open transactions, as a sentence; "": none */
+    /* A sentence that describes the committed offsets that are pending in transactions, or "". */
+    char pending[400];
     struct krc_stall stall;
     int64_t search_note_ms; /* the earliest time for the next progress note of a timestamp search */
     /* The last topic for which a timestamp search reported a missing permission. */
     const struct krc_topic *unsearchable;
 };
 
-/* Starts a query, whose fields up to `stable` are set.  The newest one is sent first. */
+/* Starts a query.  The caller must have set its fields up to `stable`.  The newest query is sent
+ * first. */
 void krc_query_ask(struct krc_queries *queries, struct krc_partition_query *query);
 
 /* Delays a query that was not sent yet until `at_ms`. */
@@ -88,7 +95,7 @@ void krc_query_put_off(struct krc_partition_query *query, int64_t at_ms);
 /* Cancels the query, whatever its state. */
 void krc_query_drop(struct krc_partition_query *query);
 
-/* Explains `rc`, and returns it. */
+/* Writes the error message for a failed query, and returns the query's error code. */
 int krc_query_explain(const struct krc_partition_query *query, krc_error *error);
 
 /* Reports a query that is being retried after a response, if it has no owner to report it. */
@@ -103,7 +110,7 @@ int64_t krc_queries_tick(struct krc_queries *queries);
 struct krc_query_batch {
     struct krc_queries *queries;
     const struct krc_query_kind *kind;
-    struct krc_coordinator *coordinator; /* COMMITTED: the receiver */
+    struct krc_coordinator *coordinator; /* the destination of KRC_QUERY_COMMITTED */
     /* Queries without a response, sorted by topic and partition. */
     struct krc_partition_query *list;
     size_t count; /* the length of `list` when sent, and later when the response arrived */

@@ -10,12 +10,14 @@
 
 enum {
     LAST_VERSION_BY_NAME = 12,
-    FIRST_LOOK_BYTES = 64 << 10, /* the first batch is usually enough */
-    FIRST_LOOKS_BYTES = 1 << 20, /* for all partitions of a request together... */
-    FIRST_LOOK_MIN = 1 << 10,    /* ...but any transaction marker fits */
+    /* The first Fetch asks for at most this much of a partition, because its first batch is usually
+     * enough. */
+    FIRST_LOOK_BYTES = 64 << 10,
+    FIRST_LOOKS_BYTES = 1 << 20, /* the limit of the first Fetch for all partitions together */
+    FIRST_LOOK_MIN = 1 << 10, /* the smallest limit of a partition; any transaction marker fits */
     FETCH_OF_KAFKA_2 = 8,
     RECORDS_RESPONSE_MAX = 8 << 20,
-    RECORDS_WAIT_MS = 500,     /* for remote storage */
+    RECORDS_WAIT_MS = 500,     /* gives the broker time to read from remote storage */
     RECORDS_SILENCE_MS = 3000, /* the query fails after getting empty responses for this long */
 };
 

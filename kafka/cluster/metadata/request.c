@@ -240,7 +240,7 @@ int64_t krc_requests_tick(struct krc_requests *requests)
     for (struct krc_request *request = requests->open, *next; request != NULL; request = next) {
         next = request->next;
         try_to_send(requests, request, &next_ms);
-        if (request->state == KRC_REQUEST_DONE) /* wake up whoever waits for it */
+        if (request->state == KRC_REQUEST_DONE) /* wake the caller that waits for the request */
             next_ms = requests->link->now_ms + 1;
     }
     return next_ms;

@@ -29,7 +29,7 @@ struct krc_request {
     int32_t partition;
     int32_t node_id;
     enum krc_purpose purpose;
-    /* the request */
+    /* What to send. */
     const struct krc_api *api;
     int16_t highest;  /* API version to use at most; 0: no limit */
     const void *body; /* must stay valid until the request is done or dropped */
@@ -44,12 +44,12 @@ struct krc_request {
     void *arg;
 
     enum { KRC_REQUEST_IDLE, KRC_REQUEST_OPEN, KRC_REQUEST_SENT, KRC_REQUEST_DONE } state;
-    int rc;             /* DONE: KRC_OK, or an error (krc_request_explain) */
-    int16_t error_code; /* in the newest response; 0: none */
-    int16_t version;    /* of the last request sent */
+    int rc; /* the result once the request is DONE; krc_request_explain describes an error */
+    int16_t error_code; /* the error code of the newest response, or 0 */
+    int16_t version;    /* the API version with which the request was last sent */
     int64_t sent_ms;    /* when the last request was sent */
-    bool was_sent;      /* at least once */
-    char why[200];      /* any other reason why it was not answered */
+    bool was_sent;      /* the request was sent at least once */
+    char why[200];      /* why the request has failed, if `error_code` does not say */
     struct krc_backoff backoff;
     struct krc_request_sent *sent;
     struct krc_request *next, **back;
@@ -74,7 +74,7 @@ void krc_request_begin(struct krc_requests *requests, struct krc_request *reques
 /* Cancels the request, whatever its state. */
 void krc_request_drop(struct krc_request *request);
 
-/* Explains `rc`, and returns it. */
+/* Writes the error message for a failed request, and returns the request's error code. */
 int krc_request_explain(const struct krc_request *request, krc_error *error);
 
 /* Returns what to do about an error code of a coordinator.  After a final error `rc` is

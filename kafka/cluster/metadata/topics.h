@@ -14,39 +14,42 @@
 /* The metadata of a partition.  It is kept small, because a cluster may have millions of
  * partitions. */
 struct krc_partition_info {
-    int32_t leader_id;    /* -1: none, or unknown */
+    int32_t leader_id;    /* -1 if there is no leader, or it is unknown */
     int32_t leader_epoch; /* -1: unknown */
     uint32_t replicas;    /* index into the topic's replica lists */
     int16_t error_code;
-    bool is_read; /* a reader needs its leader */
+    bool is_read; /* the partition is being read, so its leader must be known */
 };
 
 enum krc_cleanup {
     KRC_CLEANUP_UNKNOWN,
     KRC_CLEANUP_DELETE,
     KRC_CLEANUP_COMPACT,
-    KRC_CLEANUP_REFUSED /* the broker refused to describe it */
+    KRC_CLEANUP_REFUSED /* the broker has refused to describe the topic's configuration */
 };
 
-enum { KRC_TOPIC_UNANSWERED = INT16_MIN }; /* not an error code of Kafka */
+/* A topic's `error_code` until metadata arrives for it.  Kafka has no such error code. */
+enum { KRC_TOPIC_UNANSWERED = INT16_MIN };
 
-/* The metadata of a topic.  A cluster may have millions of topics, too. */
+/* The metadata of a topic.  It is kept small, because a cluster may have millions of topics. */
 struct krc_topic {
     struct krc_uuid id; /* all zero: unknown */
     struct krc_partition_info *partitions;
     struct krc_replicas replicas;
     int32_t partition_count, read_count; /* read_count: partitions that are read */
-    struct krc_stall stall;              /* for errors of the partitions that are read */
-    struct krc_stall absence;            /* for the error that the topic is missing */
-    int16_t error_code;  /* in the newest metadata; KRC_TOPIC_UNANSWERED before any */
+    struct krc_stall stall;              /* when to report errors of the partitions that are read */
+    struct krc_stall absence;            /* when to report that the topic is missing */
+    /* The topic's error code in the newest metadata, or KRC_TOPIC_UNANSWERED before the first
+     * response. */
+    int16_t error_code;
     uint32_t number;     /* unique among topics */
     uint8_t cleanup;     /* enum krc_cleanup */
-    uint8_t recreations; /* wraps around */
-    bool is_known;       /* some metadata listed it */
+    uint8_t recreations; /* counts how often the topic was recreated, and wraps around */
+    bool is_known;       /* some Metadata response has listed the topic */
     bool is_internal;
-    bool is_wanted;   /* requested by name */
-    bool was_asked;   /* the newest request named it */
-    bool is_answered; /* in the response being handled */
+    bool is_wanted;   /* the topic is to be requested by name */
+    bool was_asked;   /* the newest Metadata request has named the topic */
+    bool is_answered; /* the response that is being handled includes the topic */
     bool is_omitted;  /* missing from the last response, which listed all topics */
     char name[];
 };
@@ -54,9 +57,8 @@ struct krc_topic {
 struct krc_metadata {
     struct krc_link *link;
     struct krc_nodes *nodes;
-    void (*leader_changed)(
-        void *arg, struct krc_topic *topic,
-        int32_t index); /* called when a partition that is read gets another leader */
+    /* Called when a partition that is being read gets a new leader. */
+    void (*leader_changed)(void *arg, struct krc_topic *topic, int32_t index);
     void *leader_changed_arg;
     char cluster_id[64]; /* "": unknown */
     /* The cluster id is not settings.only_cluster; all later metadata is ignored. */
@@ -65,16 +67,18 @@ struct krc_metadata {
     struct krc_topic **list;  /* sorted by name */
     struct krc_topic **by_id; /* topics that have an id, sorted by it */
     size_t count, capacity, id_count;
-    size_t sorted;     /* how many of `list` are sorted; the current response added the others */
-    bool all_wanted;   /* request all topics */
-    bool refresh;      /* request metadata as soon as backoff allows */
-    uint64_t failures; /* link->failures at the newest request: another failure also refreshes */
-    int asking;        /* requests in flight... */
-    int64_t again_ms;  /* ...and when to ask another broker as well */
-    int32_t witness;   /* the broker that gets the next request; -1: any */
-    bool has_all;      /* the response being handled has all topics */
-    bool is_partial;   /* memory ran out while reading the last response, so it does not count */
-    struct krc_backoff backoff; /* of consecutive requests */
+    size_t sorted;   /* how many of `list` are sorted; the current response added the others */
+    bool all_wanted; /* request all topics */
+    bool refresh;    /* request metadata as soon as backoff allows */
+    /* The value of link->failures at the newest request.  Any later connection failure causes a
+     * refresh. */
+    uint64_t failures;
+    int asking;       /* the number of Metadata requests in flight */
+    int64_t again_ms; /* when to send the request to another broker as well */
+    int32_t witness;  /* the broker that gets the next request; -1: any */
+    bool has_all;     /* the response being handled has all topics */
+    bool is_partial;  /* memory ran out while reading the last response, so it does not count */
+    struct krc_backoff backoff; /* spaces out consecutive Metadata requests */
     int64_t asked_at_ms;        /* when the metadata in use was requested */
     int64_t fresh_to_ms;
     int64_t unanswered_since_ms; /* -1: the last request was answered */
@@ -83,13 +87,13 @@ struct krc_metadata {
     const char *fault;           /* why the last response was unusable; NULL if it was usable */
     struct krc_stall stall;
     uint32_t numbers;    /* how many topic numbers have been used */
-    uint64_t generation; /* counts responses */
+    uint64_t generation; /* incremented for each complete Metadata response */
     /* The generation of the newest response that listed all topics and had no pending topic; 0:
      * none. */
     uint64_t all_generation;
     uint64_t changes;        /* counts responses that added topics or partitions */
-    bool noted_bad_name;     /* reported an invalid topic name */
-    bool noted_many_brokers; /* reported too many brokers */
+    bool noted_bad_name;     /* an invalid topic name was already reported */
+    bool noted_many_brokers; /* an excessive number of brokers was already reported */
 };
 
 /* Look up a topic by name or by id.  They return NULL if it is unknown; krc_topic_want adds a

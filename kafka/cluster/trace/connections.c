@@ -24,7 +24,7 @@ static void trace_failure(const struct krc_conn *conn, int rc, const char *why)
     bool is_about_security = rc == KRC_E_REFUSED || conn->state == KRC_CONN_AUTHENTICATING ||
                              (conn->was_reached && conn->state != KRC_CONN_READY);
     bool is_advertised = !conn->is_server && !conn->was_reached && conn->has_address;
-    /* A server's explanation might quote what we have sent. */
+    /* Hide the broker's reason for a SASL failure, because it might quote our credentials. */
     if (rc == KRC_E_REFUSED && conn->sasl.api != NULL &&
         conn->sasl.api->id == KRC_API_SASL_AUTHENTICATE)
         why = "SASL authentication has failed";

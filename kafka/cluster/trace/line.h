@@ -8,7 +8,8 @@
 
 struct krc_trace_line {
     const struct krc_conn *conn;
-    const struct krc_api *api; /* of the request or response; NULL: it is about neither */
+    /* The API of the request or response that the line is about, or NULL. */
+    const struct krc_api *api;
     unsigned categories;
     size_t len;
     char text[KRC_TRACE_LINE_MAX];

@@ -15,7 +15,8 @@ struct krc_aws_credentials {
     bool is_for_msk;
     const char *profile, *adds_defaults;
     struct krc_aws_texts given;
-    struct krc_aws_role role; /* assumed with `given`, or else with the keys that are found */
+    /* The role to assume, using the keys in `given`, or else the keys that a provider has. */
+    struct krc_aws_role role;
 
     pthread_mutex_t mutex;
     struct krc_aws_keys keys;

@@ -26,7 +26,8 @@ static struct krc_iam *create(bool is_bearer)
         iam->is_bearer = is_bearer;
         krc_aws_credentials_init(&iam->credentials);
         iam->credentials.is_for_msk = true;
-        iam->credentials.role.session = "aws-msk-iam-auth"; /* policies may name it */
+        /* IAM policies may refer to this default session name. */
+        iam->credentials.role.session = "aws-msk-iam-auth";
     }
     return iam;
 }
@@ -190,6 +191,6 @@ __attribute__((constructor)) static void announce(void)
 
 void krc_use_aws(void)
 {
-    if (krc_linked_iam == NULL) /* called by another constructor */
+    if (krc_linked_iam == NULL) /* another constructor has called this function before ours ran */
         announce();
 }

@@ -9,8 +9,10 @@
 
 struct krc_aws_profiles {
     const char *chosen;
-    struct krc_strbuf entries; /* section, name and value, each with a NUL; the last one counts */
-    size_t credentials_at;     /* where the entries of the credentials file begin */
+    /* Each entry is a section, a name and a value, each followed by a NUL.  Of duplicates, the last
+     * entry wins. */
+    struct krc_strbuf entries;
+    size_t credentials_at; /* where the entries of the credentials file begin */
 };
 
 /* Loads both files and chooses the profile `name`, or the environment's profile if `name` is NULL.
@@ -40,7 +42,7 @@ const char *krc_aws_region(const struct krc_aws_profiles *profiles);
 int krc_aws_check_region(const char *region, krc_error *error) KRC_MUST_USE;
 
 struct krc_aws_endpoint {
-    char scheme[8], host[320]; /* with a port */
+    char scheme[8], host[320]; /* `host` may include a port */
     char path[256];            /* without a slash at its end */
     bool is_custom;
 };

@@ -94,11 +94,11 @@ int krc_aws_from_process(struct krc_aws_search *s, const char *command, krc_erro
 
 struct aws_inquiry {
     struct krc_aws_search *search;
-    const char *server; /* for messages */
+    const char *server; /* the server's name in error messages */
     bool is_agent;      /* the server is on loopback or link-local */
     int64_t silence_ms;
     struct krc_strbuf url, headers, form;
-    struct krc_buffer token; /* from a file */
+    struct krc_buffer token; /* a token that was read from a file */
     struct krc_http_response response;
 };
 

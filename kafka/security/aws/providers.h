@@ -18,7 +18,9 @@ struct krc_aws_search {
 /* A role to assume.  All fields but `arn` may be NULL. */
 struct krc_aws_role {
     const char *arn, *session, *external_id, *seconds, *region;
-    const char *token_file; /* a web identity token; if NULL, the search's keys sign the request */
+    /* The file with a web identity token.  If it is NULL, the keys found so far sign the
+     * request. */
+    const char *token_file;
 };
 
 struct krc_aws_texts {

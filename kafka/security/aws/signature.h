@@ -12,14 +12,14 @@
 /* Secret keys.  Wipe every copy after use. */
 struct krc_aws_keys {
     char id[256], secret[256];
-    char token[16 << 10]; /* "": none */
+    char token[16 << 10]; /* the session token, or "" */
     int64_t expires_ms;   /* INT64_MAX: unknown */
 };
 
 struct krc_aws_scope {
     const struct krc_aws_keys *keys;
-    char time[24];  /* 20261227T043000Z */
-    char text[128]; /* 20261227/REGION/SERVICE/aws4_request */
+    char time[24];  /* such as 20261227T043000Z */
+    char text[128]; /* such as 20261227/REGION/SERVICE/aws4_request */
 };
 
 struct krc_aws_scope krc_aws_scope_of(const struct krc_aws_keys *keys, const char *region,
@@ -28,8 +28,8 @@ struct krc_aws_scope krc_aws_scope_of(const struct krc_aws_keys *keys, const cha
 struct krc_aws_request {
     const char *method, *host;
     const char *path, *query; /* encoded; the query is sorted, and each name has a "=" */
-    const char *headers;      /* "name:value\n" for each, with names in lower case */
-    struct krc_bytes body;    /* with a length but without data: it is not signed */
+    const char *headers;      /* one line "name:value\n" for each header, with lower-case names */
+    struct krc_bytes body;    /* a body with a length but NULL data is left unsigned */
 };
 
 /* Signs the request, and writes all headers to send in the format of krc_aws_request.headers. */
