@@ -51,14 +51,15 @@ int krc_ack(krc *handle, const char *topic, int32_t partition, int64_t next_offs
             krc_error *error)
 {
     KRC_HOLD(handle);
-    krc_error why; /* not cleared: this may be called for each record */
+    krc_error why; /* not initialised, because this function may run for each record */
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
     return krc_return(acknowledge(assigned, next_offset, &why), &why, error);
 }
 
-/* Whether the record before the offset is no longer in the log that is read. */
+/* Returns whether a log truncation or a recreation of the topic has removed the record before
+ * `next_offset`. */
 static bool is_replaced(const struct krc_assigned_partition *assigned, int64_t next_offset,
                         const struct krc_uuid *topic_id, int32_t leader_epoch)
 {

@@ -1,6 +1,7 @@
 /*
- * Counts which offsets of a batch have records, even after krc_drop_records has freed them.  The
- * account of an acknowledgement inside the batch needs this count.
+ * Counts which offsets of a batch have records, even after krc_drop_records has freed the records.
+ * When the application acknowledges part of a batch, krc needs this count to know how many records
+ * were delivered.
  */
 #include <stdlib.h>
 
@@ -8,7 +9,7 @@
 
 struct krc_dropped {
     size_t count;
-    int64_t offsets[]; /* ascending */
+    int64_t offsets[]; /* the offsets of the batch's records, in ascending order */
 };
 
 static size_t count_below(const struct krc_dropped *dropped, int64_t offset)

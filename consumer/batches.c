@@ -16,7 +16,7 @@
 
 enum {
     BATCHES_KEPT = 4,
-    SCRATCH_KEPT = 4 << 20, /* bytes that a kept batch may hold */
+    SCRATCH_KEPT = 4 << 20, /* the largest decompression buffer that is kept for reuse */
 };
 
 struct krc_batch *krc_batch_new(krc *handle)

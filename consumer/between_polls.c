@@ -16,7 +16,7 @@ struct between_polls {
     struct krc_keeper_task task;
     struct krc_event_keeper keeper;
     krc *handle;
-    struct krc_event *events; /* the application's thread raises them later */
+    struct krc_event *events; /* queued events, which the application's thread raises later */
     size_t event_count, events_dropped;
 };
 
@@ -153,7 +153,8 @@ static bool take_turn(struct krc_keeper_task *task)
     if (handle->store != NULL && is_callback_due(handle))
         return false;
     struct krc_tracer tracer = handle->config->tracer;
-    handle->config->tracer = handle->client->cluster.link.tracer; /* it buffers the trace lines */
+    /* The client's tracer buffers trace lines, so this thread does not call the application. */
+    handle->config->tracer = handle->client->cluster.link.tracer;
     handle->event_keeper = &b->keeper;
     krc_loop_wait(handle->client->loop, 0);
     if (!handle->close_asked) {

@@ -65,7 +65,8 @@ static int move(struct krc_store *store, const char *group, const char *cluster_
 
 struct comparison {
     const struct krc_cluster_here *here;
-    size_t same, other, unknown; /* numbers of partitions, by how their topic ids compare */
+    /* The numbers of partitions whose stored topic id matches, differs, or cannot be compared. */
+    size_t same, other, unknown;
 };
 
 static int compare(void *arg, const char *group, const char *topic, int32_t partition,

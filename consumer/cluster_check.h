@@ -11,15 +11,16 @@
 
 /* The cluster or the log directories that are read. */
 struct krc_cluster_here {
-    const struct krc_client *client; /* NULL: log directories */
+    const struct krc_client *client; /* NULL if log directories are read */
     const struct krc_log_places *places;
     bool moved; /* offset.store.moved.cluster */
 };
 
-/* The cluster id; "": unknown. */
+/* Returns the id of the cluster that is read, or "" if it is unknown. */
 const char *krc_cluster_id_here(const struct krc_cluster_here *here);
 
-/* The present id of a topic; all zero: none.  False: there is no such partition. */
+/* Gets the current id of a partition's topic, which is all zero if the topic has no id.  Returns
+ * false if the partition does not exist. */
 bool krc_topic_id_here(const struct krc_cluster_here *here, const char *topic, int32_t partition,
                        struct krc_uuid *id);
 
@@ -40,8 +41,8 @@ int krc_compare_topic_ids(struct krc_store *store, const char *group,
                           krc_error *error) KRC_MUST_USE;
 
 /*
- * Runs both checks above, before reading begins.  With here->moved, a mismatch is not an error: the
- * stored cluster id is replaced, in a transaction.
+ * Runs krc_check_cluster and krc_compare_topic_ids, before reading begins.  With here->moved, a
+ * mismatch is not an error: the stored cluster id is replaced, in a transaction.
  */
 int krc_take_cluster(struct krc_store *store, const char *group,
                      const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;

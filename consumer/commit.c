@@ -24,7 +24,8 @@ static int put_all(krc *handle, enum krc_commit_scope scope, krc_error *error)
 {
     const char *group = krc_store_group(handle->config);
     int64_t now_ms = krc_now_ms();
-    KRC_TRY(krc_refuse_sink(handle, error)); /* a replay may have begun since krc_open */
+    /* A replay may have taken over the offset store since krc_open. */
+    KRC_TRY(krc_refuse_sink(handle, error));
     if (handle->claims_cluster)
         KRC_TRY(krc_claim_cluster(handle->store, group, krc_cluster_name(handle), error));
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
@@ -78,7 +79,7 @@ static int await_earlier_commit(krc *handle, krc_error *error)
 int krc_await_commits(krc *handle, krc_error *error)
 {
     if (handle->is_attached)
-        return KRC_OK; /* only a copy for the group can be in progress */
+        return KRC_OK; /* an attached database has no background commits to wait for */
     krc_store_jobs_wait(handle);
     KRC_TRY(await_earlier_commit(handle, error));
     if (handle->commit_queue == NULL)

@@ -16,10 +16,11 @@ struct callers {
 };
 
 struct queue {
-    struct krc_commit_queue ops; /* first, for queue_of */
+    struct krc_commit_queue ops; /* must be the first member, because queue_of casts it */
     struct callers waiting, sent;
-    uint64_t losses;     /* the member's `losses` when the first caller began to wait */
-    int64_t deadline_ms; /* for finding the targets of seeks */
+    /* How often the member had lost its partitions when the first caller began to wait. */
+    uint64_t losses;
+    int64_t deadline_ms; /* when to give up looking up the target offsets of seeks */
 };
 
 static struct queue *queue_of(const krc *handle)
@@ -68,7 +69,8 @@ static void advance(krc *handle)
     if (queue->waiting.count == 0 || queue->sent.count > 0 || handle->close_asked ||
         (handle->store != NULL ? handle->store_jobs != NULL : handle->group_job != NULL))
         return;
-    bool is_done = handle->client == NULL; /* see commit_or_wait */
+    /* With log directories, commit_or_wait has already committed. */
+    bool is_done = handle->client == NULL;
     int rc = is_done ? 1 : check_waiting(handle, queue, &error);
     queue->ops.awaits_seeks = rc == 0;
     if (rc == 0)

@@ -1,7 +1,8 @@
 /*
  * Commits offsets to a group in the cluster, and records the result when the response has arrived.
- * The group is first asked for its present offsets if some are tentative (offsets/work.h), and
- * before it gets the first copy of a partition's offset from an offset store.
+ * In two cases, krc first fetches the group's current offsets: if an offset must not overwrite
+ * another client's commit (it is "tentative", see offsets/work.h), and before a partition's offset
+ * is copied from an offset store for the first time.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,14 +12,17 @@
 
 struct krc_group_job {
     krc *handle;
-    /* True: it copies the offset store's offsets; false: the group is the only store. */
+    /* True if the commit copies offsets from the offset store, false if only the group stores
+     * offsets. */
     bool mirrors;
     struct krc_group_commit commit;
-    krc_committed_fn *done; /* NULL: nobody waits for it */
+    krc_committed_fn *done; /* called with the commit's result; may be NULL */
     void *arg;
-    int64_t deadline_ms;             /* 0: there was no poll since it began */
-    struct krc_commit_stamp *stamps; /* for each entry */
-    /* One query for each entry, IDLE if the entry needs no check; NULL: no entry needs a check. */
+    int64_t deadline_ms; /* when the commit times out; 0 until the next poll sets it */
+    /* For each entry, the state of its partition when the commit began. */
+    struct krc_commit_stamp *stamps;
+    /* For each entry, a query for the group's current offset, which is IDLE if the entry needs no
+     * such check.  The array is NULL if no entry needs a check. */
     struct krc_partition_query *checks;
     struct krc_commit_entry entries[];
 };
@@ -210,8 +214,8 @@ static bool is_checked(const struct krc_group_job *job)
 }
 
 /*
- * Warns, once, if mirroring rewinds the group.  The offset store is authoritative, so its offset is
- * sent even if the group is ahead.
+ * Warns, once, if copying the store's offset rewinds the group.  The offset store is authoritative,
+ * so its offset is sent even if the group is ahead.
  */
 static void compare_with_group(const struct krc_group_job *job, size_t i)
 {
@@ -234,7 +238,8 @@ static void compare_with_group(const struct krc_group_job *job, size_t i)
     krc_note_kind(handle, KRC_KIND_OTHER_START, q->topic->name, text);
 }
 
-/* Evaluates the check of an entry.  Returns 1 to send the entry, 0 to drop it, or an error. */
+/* Decides, from the group's current offset, whether to commit an entry.  Returns 1 to send the
+ * entry, 0 to drop it, or an error. */
 static int judge_entry(struct krc_group_job *job, size_t i, krc_error *error)
 {
     const struct krc_partition_query *q = &job->checks[i];

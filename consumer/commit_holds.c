@@ -13,8 +13,8 @@ static struct krc_hold hold_of(const struct krc_assigned_partition *assigned)
 }
 
 /*
- * Reports a hold, once per offset.  Revoked partitions are exempt, because it is normal for a
- * worker pool to drop their queued batches.
+ * Reports, once per offset, what keeps a partition's commits from advancing.  Revoked partitions
+ * are exempt, because it is normal for a worker pool to drop their queued batches.
  */
 static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
 {
@@ -61,8 +61,8 @@ void krc_note_released(struct krc_assigned_partition *assigned)
 }
 
 /*
- * Returns how long a hold may last before it is reported, or INT64_MAX for no limit.  It is
- * legitimate for an application to acknowledge rarely, or never.
+ * Returns how long commits may be held back before krc reports it, or INT64_MAX for no limit.  It
+ * is legitimate for an application to acknowledge rarely, or never.
  */
 static int64_t patience_ms(const struct krc_assigned_partition *assigned, struct krc_hold hold)
 {

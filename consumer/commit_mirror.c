@@ -11,7 +11,7 @@ enum { CLOSE_WAIT_MS = 5000, REPEAT_MS = 10000 };
 
 struct krc_due_offsets {
     struct krc_mirror mirror;
-    struct krc_commit_entry *entries; /* they stay if their partition is unassigned */
+    struct krc_commit_entry *entries; /* an entry is kept even if its partition is unassigned */
     size_t count;
     struct krc_index keys; /* the krc_partition_key of each entry */
     int64_t repeat_ms;     /* when to retry a failed commit to the group; 0: no retry is due */

@@ -46,7 +46,8 @@ static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t
         KRC_TRY(krc_await_seeks(handle, error));
     int64_t finished = krc_work_finished(&assigned->work);
     const struct krc_offsets *offsets = &assigned->tracker.offsets;
-    /* the markers after the application's last offset are acknowledged with it */
+    /* The application may repeat its last offset, although krc has also acknowledged the
+     * transaction markers after this offset. */
     bool is_repeated = offset >= assigned->work.last_ack && offset >= offsets->start;
     if (offset > offsets->position || (offset < finished && !is_repeated))
         return krc_fail(
@@ -59,7 +60,8 @@ static int set_offset(krc *handle, const char *topic, int32_t partition, int64_t
         KRC_TRY(krc_ack(handle, topic, partition, offset, error));
     int rc = offset > offsets->acknowledged ? krc_work_ack_released(&assigned->work, offset, error)
                                             : KRC_OK;
-    return rc == 1 && handle->store == NULL ? KRC_OK : rc; /* a group keeps no account */
+    /* An unknown count of delivered records (rc 1) matters only to an offset store. */
+    return rc == 1 && handle->store == NULL ? KRC_OK : rc;
 }
 
 int krc_set_commit_offset(krc *handle, const char *topic, int32_t partition, int64_t offset,

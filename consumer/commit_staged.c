@@ -1,4 +1,5 @@
-/* Commits the application's staged offsets at intervals, and queues the results. */
+/* Commits at intervals the offsets that the application has set with krc_stage_offset, and queues
+ * the results. */
 #include "consumer/private.h"
 
 enum { RESULTS_MAX = 64 };
@@ -12,11 +13,11 @@ struct staged_result {
 };
 
 struct staging {
-    struct krc_staging ops; /* first, for staging_of */
+    struct krc_staging ops; /* must be the first member, because staging_of casts it */
     enum krc_staging_mode mode;
-    struct staged_result *sent;  /* of the commit in progress */
-    struct staged_result *ended; /* a list, the oldest first */
-    struct staged_result *shown; /* the application is reading it */
+    struct staged_result *sent;  /* receives the result of the commit in progress */
+    struct staged_result *ended; /* the results of finished commits, oldest first */
+    struct staged_result *shown; /* the result that the application is reading */
 };
 
 static struct staging *staging_of(const krc *handle)

@@ -13,25 +13,25 @@
 struct stored_partition {
     struct krc_assigned_partition *assigned;
     struct krc_topic_partition place;
-    struct krc_history history; /* a copy */
+    struct krc_history history; /* a copy of the partition's state, for the writing thread */
     struct krc_commit_position point;
     struct krc_commit_stamp stamp;
     bool settled;
 };
 
 struct krc_store_job {
-    struct krc_store_job *next; /* in handle->store_jobs */
-    krc *handle;                /* NULL: it was closed */
+    struct krc_store_job *next; /* the next commit in handle->store_jobs */
+    krc *handle;                /* NULL if the consumer was closed */
     struct krc_store *store;
     const char *group;
-    char cluster_id[64]; /* "": the store has the id already */
+    char cluster_id[64]; /* the cluster id to store, or "" if the store already has it */
     krc_committed_fn *done;
     void *arg;
     int64_t now_ms, took_ms;
     pthread_mutex_t mutex;
     pthread_cond_t over;
     bool is_over;
-    bool is_noted; /* the partitions know the result */
+    bool is_noted; /* the commit's result was recorded in the partitions */
     int rc;
     krc_error error;
     size_t count;

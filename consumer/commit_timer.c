@@ -50,8 +50,8 @@ static int commit_finished(krc *handle, krc_error *error)
     watch_finishing(handle);
     if (krc_choose_commits(handle, scope) == 0)
         return KRC_OK;
-    krc_committed_fn *done =
-        handle->store != NULL ? note_failure : NULL; /* a group's job notes it */
+    /* A commit to the group reports its own failure, so only an offset store needs the callback. */
+    krc_committed_fn *done = handle->store != NULL ? note_failure : NULL;
     return handle->client == NULL ? krc_commit_now(handle, scope, error)
                                   : krc_commit_begin(handle, scope, done, handle, error);
 }

@@ -15,7 +15,8 @@ static bool is_minor(const struct krc_event *event)
 static void drop_oldest(krc *handle)
 {
     handle->minor_events -= is_minor(&handle->events[handle->event_first]);
-    bool is_last = --handle->event_count == 0; /* then restart at index 0, which is cached */
+    /* An empty ring restarts at index 0, which is likely to be in the CPU cache. */
+    bool is_last = --handle->event_count == 0;
     handle->event_first = is_last ? 0 : (handle->event_first + 1) % handle->event_capacity;
 }
 

@@ -9,10 +9,12 @@
 #include "store/snapshot.h"
 
 struct krc_sole_member {
-    bool *is_wanted;   /* log directories: for each partition, whether it is still to be assigned */
+    /* With log directories, says for each partition whether it still has to be assigned. */
+    bool *is_wanted;
     bool has_assigned; /* log directories: all wanted partitions are assigned */
     size_t count;
-    struct krc_discovery discoveries[]; /* a cluster: for each topic */
+    /* With a cluster, one entry for each subscribed topic, which finds the topic's partitions. */
+    struct krc_discovery discoveries[];
 };
 
 static void free_sole_member(struct krc_sole_member *alone)

@@ -29,7 +29,7 @@ static int join_with(krc *handle, const char *const *topics, size_t count, krc_e
     if (handle->joining != KRC_UNSUBSCRIBING)
         KRC_TRY(check_join(handle, error));
     krc_wake_embedded(handle);
-    if (handle->assigner != NULL) { /* it has been a member before */
+    if (handle->assigner != NULL) { /* the consumer has been a member before */
         KRC_TRY(handle->assigner->set_topics(handle, topics, count, error));
         handle->joining = KRC_REJOINING;
         return KRC_OK;

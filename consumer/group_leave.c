@@ -162,7 +162,8 @@ int krc_leave_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *e
 
 /* ---- In krc_close --------------------------------------------------------------------------- */
 
-/* If the coordinator does not respond, the session times out. */
+/* Waits only briefly for the coordinator.  If it does not respond, the member's session times
+ * out. */
 void krc_leave_on_close(krc *handle)
 {
     struct krc_client *client = handle->client;

@@ -80,7 +80,8 @@ static int follow_in_order(krc *handle, struct krc_membership *member, krc_error
     rc = follow_all(handle, member, KRC_PARTITION_ASSIGNED, error);
     bool is_due = rc >= 0 && member->has_new_assignment && member->unresolved == 0;
     if (krc_report_set(handle, KRC_EVENT_ASSIGNED, is_due)) {
-        member->has_new_assignment = member->noted_late = false; /* note the next loss again */
+        /* Clearing `noted_late` lets krc report the next late poll again. */
+        member->has_new_assignment = member->noted_late = false;
         handle->set.resignations = member->resignations;
     }
     return rc;
@@ -199,8 +200,9 @@ static void heartbeat(krc *handle)
 static int follow_group(krc *handle, krc_error *error)
 {
     struct krc_membership *member = handle->client->cluster.member;
+    /* An embedded application that holds batches and makes no progress may be stuck. */
     bool is_alive = !handle->is_embedded || handle->out == NULL || handle->has_released ||
-                    member->polled_ms > handle->pace.polled_ms; /* else it may be stuck */
+                    member->polled_ms > handle->pace.polled_ms;
     if (is_alive)
         krc_member_polled(member);
     handle->has_released = false;
@@ -217,7 +219,7 @@ static int follow_group(krc *handle, krc_error *error)
 
 /* ---- Join ----------------------------------------------------------------------------------- */
 
-/* A group may always assign more. */
+/* A member's assignment is never final, because the group may assign more partitions. */
 static bool is_complete(const krc *handle)
 {
     return handle->joining == KRC_NOT_JOINED;
@@ -233,7 +235,8 @@ static int set_topics(krc *handle, const char *const *topics, size_t count, krc_
 {
     struct krc_membership *member = handle->client->cluster.member;
     KRC_TRY(krc_member_set_topics(member, topics, count, error));
-    member->has_new_topics = handle->joining == KRC_JOINED; /* otherwise the next join sends them */
+    /* A member that has not joined sends its topics when it joins. */
+    member->has_new_topics = handle->joining == KRC_JOINED;
     return KRC_OK;
 }
 

@@ -19,31 +19,36 @@ struct krc_assigned_partition {
     krc *krc;
     struct krc_assigned_partition *next, **back; /* in the handle's list */
     struct krc_topic_partition place;
-    const struct krc_log_place *log; /* its place in a log directory; NULL: it is in a cluster */
-    struct krc_topic *topic;         /* its topic in a cluster; NULL: it is in a log directory */
+    const struct krc_log_place *log; /* the partition's files, or NULL in a cluster */
+    struct krc_topic *topic;         /* the topic's metadata, or NULL in a log directory */
     enum {
-        KRC_ASSIGNED_WAITING, /* it has no source yet */
+        KRC_ASSIGNED_WAITING, /* the partition is not open for reading yet */
         KRC_ASSIGNED_OPEN,
         KRC_ASSIGNED_DONE,
     } state;
     bool paused;
-    bool is_new;     /* a subscription has found it after its first metadata */
+    bool is_new;     /* the partition appeared after the subscription's first metadata */
     bool is_deleted; /* the last commit to the group showed that its topic is deleted */
     uint32_t seeks;
-    bool has_target; /* its last jump was to an offset, or to an end of the log */
+    /* The last seek was to an offset or to an end of the log, not to the committed offset. */
+    bool has_target;
+    /* How far the revocation of the partition has progressed. */
     enum {
         KRC_REVOKE_NONE,
         KRC_REVOKE_REPORTED,
-        KRC_REVOKE_WILL_COMMIT, /* acknowledged offsets must be committed before it is removed */
+        /* Acknowledged offsets must be committed before the partition is removed. */
+        KRC_REVOKE_WILL_COMMIT,
         KRC_REVOKE_COMMITTING,
         KRC_REVOKE_TRIED,
-    } revocation;            /* while the group takes it away */
+    } revocation;
     int64_t mirrored_offset; /* the last offset copied to the group (commit.to.group); -1: none */
-    bool was_compared;       /* the group's offset was checked, before the first such copy */
-    bool loaded;             /* the stored offset was looked up */
+    /* The group's offset was checked, as it must be before the store's offset is first copied to
+     * the group. */
+    bool was_compared;
+    bool loaded; /* the stored offset was looked up */
     /*
-     * Identifies this opening of the tracker within the handle, because each opening restarts the
-     * tracker's generations.
+     * A number that is unique in the consumer for each time that a partition is opened.  The
+     * tracker's generations cannot serve for this, because each opening restarts them.
      */
     uint64_t opening;
     struct krc_tracker tracker;
@@ -55,30 +60,38 @@ struct krc_assigned_partition {
      * After a rollback, this function opens the partition, and `start` is unused.  Otherwise NULL.
      */
     int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
-    struct krc_assigned_partition *next_changed,
-        **back_changed; /* in handle->changed; NULL: it is not */
+    /* The links in handle->changed.  `back_changed` is NULL if the partition is not in this
+     * list. */
+    struct krc_assigned_partition *next_changed, **back_changed;
     struct krc_work work;
-    struct krc_choice committing; /* see krc_choose_commits */
+    struct krc_choice committing; /* the offset that krc_choose_commits has chosen to commit */
+    /* The offset that the application has passed to the running krc_commit_exactly. */
     struct {
-        struct krc_work_mark mark; /* offset -1: none */
+        struct krc_work_mark mark; /* its offset is -1 if no offset was given */
         const char *metadata;
         bool sends_nul;
         bool is_temporary; /* the partition is assigned only for this commit */
-    } named;               /* during krc_commit_exactly */
+    } named;
+    /* The offset that krc_stage_offset has set for the next timed commit. */
     struct krc_staged_offset {
         int64_t offset;
-        char *metadata;  /* NULL: none */
-        int32_t history; /* the offset is void once another history has begun */
+        char *metadata; /* the metadata to commit, or NULL */
+        /* The history that the offset belongs to.  The offset is not committed if the log was
+         * truncated or recreated since. */
+        int32_t history;
         bool is_set, sends_nul;
-    } staged;              /* by krc_stage_offset */
-    bool is_left_to_polls; /* the heartbeat thread has failed to start it */
-    int64_t divergence;    /* the lowest offset that a truncation has replaced; -1: none */
+    } staged;
+    /* The heartbeat thread has failed to start the partition, so only polls try again. */
+    bool is_left_to_polls;
+    int64_t divergence; /* the lowest offset that a truncation has replaced; -1: none */
+    /* The offset at which commits are held back, since when, and the last such offset that was
+     * reported.  An offset is -1 if it does not apply. */
     struct {
         int64_t offset, since_ms;
         int64_t noted;
-    } held; /* where commits are held back, and where that was last reported; -1: nowhere */
+    } held;
 
-    /* when it is DONE, for krc_position: */
+    /* These fields keep the results for krc_position after the partition is DONE. */
     struct krc_log_offsets log_offsets;
     int64_t undecided;
     bool settled;
@@ -93,14 +106,20 @@ struct krc_batch {
     struct krc_topic_partition place;
     struct krc_item item;
     struct krc_buffer scratch;
-    size_t counted;                /* bytes of `scratch` that count for buffered.max.bytes */
-    uint32_t seeks;                /* the partition's `seeks` when the batch was read */
-    struct krc_delivery *delivery; /* in assigned->work; NULL: the delivery was removed */
-    int64_t retried_from;        /* the lowest target of a retry since the delivery; or INT64_MAX */
-    struct krc_dropped *dropped; /* see krc_drop_records; NULL: it has its records, or no gaps */
+    size_t counted; /* bytes of `scratch` that count for buffered.max.bytes */
+    uint32_t seeks; /* the partition's `seeks` when the batch was read */
+    /* The batch's entry among the unacknowledged batches in assigned->work, or NULL if the entry
+     * was removed. */
+    struct krc_delivery *delivery;
+    /* The lowest offset that a krc_retry has rewound to since this batch was delivered, or
+     * INT64_MAX. */
+    int64_t retried_from;
+    /* The offsets of the records that krc_drop_records has freed.  It is NULL if the batch still
+     * has its records, or if its offsets have no gaps. */
+    struct krc_dropped *dropped;
     struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
 
-    /* After krc_done or krc_retry: */
+    /* The following fields are used after krc_done or krc_retry has returned the batch. */
     struct krc_batch *next_returned;
     void (*take_back)(struct krc_batch *batch);
     bool has_failed;
@@ -111,27 +130,34 @@ struct krc_batch {
  * which the first call of such a feature sets.  So a program links only the features that it calls.
  */
 
-/* What assigns partitions besides krc_assign: subscriptions, or a group. */
+/* The operations of a subscription or a group, which assign partitions without krc_assign. */
 struct krc_assigner {
-    int (*follow)(krc *handle, krc_error *error); /* in each poll: assigns and revokes */
-    void (*ended)(krc *handle);                   /* all partitions have ended; may be NULL */
-    bool (*is_complete)(const krc *handle);       /* it waits for no more partitions */
+    /* Called in each poll, to assign and revoke partitions. */
+    int (*follow)(krc *handle, krc_error *error);
+    /* Called when all partitions have reached their end.  It may be NULL. */
+    void (*ended)(krc *handle);
+    /* Returns whether no more partitions are expected. */
+    bool (*is_complete)(const krc *handle);
     void (*close)(krc *handle);
-    bool (*withholds)(const krc *handle); /* no batch may be delivered for now; may be NULL */
-    /* Only a member has set_topics, and only a member with a coordinator has the rest. */
+    /* Returns whether the delivery of batches must pause.  It may be NULL. */
+    bool (*withholds)(const krc *handle);
+    /* `set_topics` is set only for a group member.  The operations after it are set only if the
+     * group has a coordinator. */
     int (*set_topics)(krc *handle, const char *const *topics, size_t count, krc_error *error);
-    void (*progressed)(krc *handle);    /* the application has finished records */
-    void (*heartbeat)(krc *handle);     /* sends a heartbeat if one is due */
-    bool (*lingers)(const krc *handle); /* after `close`: the application's loop has to go on */
+    /* Called when the application has finished records. */
+    void (*progressed)(krc *handle);
+    void (*heartbeat)(krc *handle); /* sends a heartbeat if one is due */
+    /* Returns whether the application's event loop must keep running after `close`. */
+    bool (*lingers)(const krc *handle);
 };
 
-/* What the application wants of its group. */
+/* The state of group membership that the application has asked for. */
 enum krc_joining {
     KRC_NOT_JOINED,
     KRC_JOINED,
-    KRC_UNSUBSCRIBING, /* all partitions are revoked, and then it is NOT_JOINED */
-    KRC_REJOINING,     /* all partitions are revoked, and then it is JOINED */
-    KRC_LEFT,          /* for good */
+    KRC_UNSUBSCRIBING, /* all partitions are being revoked; the next state is NOT_JOINED */
+    KRC_REJOINING,     /* all partitions are being revoked; the next state is JOINED */
+    KRC_LEFT,          /* the consumer has left the group permanently */
 };
 
 enum krc_commit_scope {
@@ -147,14 +173,16 @@ static inline bool krc_is_asked_for(enum krc_commit_scope scope)
 }
 
 struct krc_commit_timer {
-    void (*tick)(krc *handle); /* in each poll; NULL: the timer is not started */
+    void (*tick)(krc *handle); /* called in each poll; NULL until the timer is started */
     void (*close)(krc *handle);
-    int64_t commit_ms, watch_ms; /* when the next commit and the next check of holds are due */
-    bool is_watching;            /* a hold may have to be reported later */
+    /* When the next commit is due, and when to check next whether commits are held back. */
+    int64_t commit_ms, watch_ms;
+    bool is_watching; /* commits are held back, which may have to be reported later */
     enum {
         KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
         KRC_FINISHING_AWAITED, /* a timed commit has seen a released, unfinished batch */
-        KRC_FINISHING_KNOWN,   /* the application finishes records, or was told that it does not */
+        /* The application has finished records, or krc has warned that it finishes no records. */
+        KRC_FINISHING_KNOWN,
     } finishing;
 };
 
@@ -162,10 +190,11 @@ struct krc_commit_timer {
     "enable.auto.commit commits only finished records, and the program has finished none: call " \
     "ack or done for each batch (in C, krc_ack or krc_done)"
 
-/* krc_commit_timer_start; NULL: the program has no code that acknowledges. */
+/* Points to krc_commit_timer_start, or is NULL if the program links no code that acknowledges. */
 extern void (*krc_linked_commit_timer)(krc *handle);
 
-/* Starts the thread of work.between.polls; NULL: the program has no code for it. */
+/* Starts the thread of work.between.polls.  It is NULL if the program does not link this
+ * feature. */
 extern int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
 /* Queues the events of the heartbeat thread, which must not call the application. */
@@ -186,7 +215,9 @@ struct krc_commit_queue {
 };
 
 struct krc_group_job_ops {
-    void (*advance)(krc *handle); /* in each poll: ends the commit, or begins the next copy */
+    /* Called in each poll.  It completes a commit to the group whose response has arrived, or
+     * starts copying newer offsets from the offset store to the group. */
+    void (*advance)(krc *handle);
     /*
      * Whether the commit in progress has an offset for the partition, and is not just a copy of the
      * offset store.
@@ -195,7 +226,8 @@ struct krc_group_job_ops {
     void (*forget)(krc *handle);
 };
 
-/* Both wait for the commits in progress.  Their callbacks come later, or, after `forget`, never. */
+/* Both operations wait for the background commits to the offset store.  After `wait`, the commits'
+ * callbacks are still called later; after `forget`, they are never called. */
 struct krc_store_job_ops {
     void (*wait)(krc *handle);
     void (*forget)(krc *handle);
@@ -203,100 +235,123 @@ struct krc_store_job_ops {
 
 /* Copies offsets from an attached database to the group. */
 struct krc_mirror {
-    void (*mark)(krc *handle); /* after each commit to the database */
+    /* Called after each commit to the database, to mark the offsets that must be copied. */
+    void (*mark)(krc *handle);
     void (*send)(krc *handle); /* begins a commit to the group, unless a transaction is open */
     void (*close)(krc *handle);
 };
 
 struct krc {
     krc_config *config;
-    struct krc_client *client;    /* the cluster; NULL: log directories */
+    struct krc_client *client;    /* NULL if the consumer reads log directories */
     struct krc_log_places places; /* the partitions in log directories */
     struct krc_codecs *codecs;
     krc_error error;
     atomic_bool woken;
-    atomic_bool is_stopped;              /* by krc_stop, or by leaving the group */
-    const struct krc_assigner *assigner; /* these three are NULL until they are needed */
+    atomic_bool is_stopped; /* set by krc_stop, and by leaving the group */
+    /* These three tables of operations are NULL until their feature is first used. */
+    const struct krc_assigner *assigner;
     const struct krc_group_job_ops *group_job_ops;
     const struct krc_store_job_ops *store_job_ops;
+    /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {
         int (*take)(void *scan, const struct krc_topic_partition *place,
                     const struct krc_item *item, krc_error *error);
         void *scan;
-    } passed; /* the receiver of items without records; NULL: no receiver */
+    } passed;
     struct krc_commit_timer timer;
-    struct krc_staging *staging;           /* NULL: the timer commits finished work */
-    struct krc_commit_queue *commit_queue; /* NULL: no commit has had to wait */
-    enum krc_commit_scope last_scope;      /* of the last commit that began in the background */
+    /* The state for krc_stage_offset.  If it is NULL, timed commits store the acknowledged
+     * offsets. */
+    struct krc_staging *staging;
+    struct krc_commit_queue *commit_queue; /* NULL until a commit has to wait */
+    enum krc_commit_scope last_scope;      /* the scope of the last background commit */
 
-    /* the offset store */
-    struct krc_store *store;          /* NULL: none */
-    bool is_attached;                 /* it is in the application's database */
-    bool cluster_checked;             /* as far as the source tells, its rows are of this cluster */
-    bool claims_cluster;              /* the next commit stores the cluster's id */
-    struct krc_store_job *store_jobs; /* commits whose callbacks are to come, the newest first */
-    int64_t store_backoff_ms;  /* the pause after the last failed read; 0: it has succeeded */
-    struct krc_mirror *mirror; /* NULL: not attached, or commit.to.group is off */
+    /* The offset store. */
+    struct krc_store *store; /* NULL if the consumer has no offset store */
+    bool is_attached;        /* the store is in the application's own database */
+    /* The store's offsets were checked, as far as possible, to belong to this cluster. */
+    bool cluster_checked;
+    bool claims_cluster; /* the next commit stores the cluster's id */
+    /* Background commits whose callbacks were not called yet, newest first. */
+    struct krc_store_job *store_jobs;
+    /* The backoff after the last failed read of the store, or 0 if the last read has succeeded. */
+    int64_t store_backoff_ms;
+    /* Copies offsets to the group.  It is NULL unless a database is attached and commit.to.group is
+     * set. */
+    struct krc_mirror *mirror;
 
-    /* partitions */
+    /* The assigned partitions. */
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
     size_t assigned_count, most_assigned;
     uint64_t openings;
-    size_t unfinished;       /* how many are not DONE */
-    struct krc_index by_key; /* by krc_partition_key, or by the address of their krc_log_place */
+    size_t unfinished; /* the number of assigned partitions that are not DONE */
+    /* Finds assigned partitions by krc_partition_key or, in log directories, by the address of
+     * their krc_log_place. */
+    struct krc_index by_key;
     struct krc_assigned_partition *last_found; /* krc_find_assigned tries this partition first */
-    /* Log directories: the partition being read; NULL: the first. */
+    /* With log directories, the partition that is being read, or NULL to begin with the first
+     * partition. */
     struct krc_assigned_partition *current;
     struct krc_assigned_partition *changed; /* partitions that may have something to commit */
 
-    /* batches and events */
+    /* Batches and events. */
     struct krc_batch *out, *reuse;
     int reuse_count;
-    _Atomic(struct krc_batch *) returned; /* by workers, the newest first */
-    atomic_int retries_due;               /* how many of `returned` came from krc_retry */
+    /* The batches that worker threads have returned, newest first. */
+    _Atomic(struct krc_batch *) returned;
+    atomic_int retries_due; /* how many of `returned` came from krc_retry */
     /* The polling thread will check `returned` before it waits, so workers need not wake it. */
     atomic_bool is_delivering;
     struct krc_pace pace;
     bool has_released; /* a batch was released since the last check that the member is alive */
-    struct krc_event *events; /* a ring */
+    struct krc_event *events; /* a ring buffer */
     size_t event_capacity, event_first, event_count, events_dropped;
-    const struct krc_event_keeper *event_keeper; /* NULL: the application has the client */
-    size_t minor_events;                         /* NOTE and CAUGHT_UP */
-    bool noted_unprotected, noted_lack_of_times, noted_rewind; /* each is reported once */
+    /* Queues events while the heartbeat thread holds the client, and is NULL at other times. */
+    const struct krc_event_keeper *event_keeper;
+    size_t minor_events; /* the number of queued NOTE and CAUGHT_UP events */
+    /* Each flag records a warning that is given only once. */
+    bool noted_unprotected, noted_lack_of_times, noted_rewind;
 
-    /* a member */
+    /* The state of a group member. */
     enum krc_joining joining;
-    struct krc_sole_member *alone; /* NULL: it has a coordinator */
+    struct krc_sole_member *alone; /* NULL unless krc_join_alone was called */
     struct {
         struct krc_assignment_entry *entries;
         size_t count;
         enum { KRC_SET_GIVEN_UP, KRC_SET_ASSIGNED, KRC_SET_GROWING } state;
-        uint64_t resignations; /* the member's `resignations` at the last assigned set */
+        /* The member's count of `resignations` when the last set of assigned partitions was
+         * reported. */
+        uint64_t resignations;
     } set; /* the newest set of partitions that was reported under rebalance.sets */
     struct krc_arena answers; /* holds the results of krc_list_committed */
 
-    /* a cluster */
+    /* The state for reading from a cluster. */
     struct krc_topic_subscription *subscriptions;
     /* The metadata generation that was last processed; 0: process the metadata again. */
     uint64_t seen_generation;
-    uint64_t followed_changes;       /* the member's `changes` when all of them were processed */
+    /* The member's count of assignment `changes` that polls have fully processed. */
+    uint64_t followed_changes;
     struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
     bool awaits_commit;              /* krc_commit is waiting for `group_job`, and commits next */
     bool must_mirror;                /* the store has newer offsets than `group_job` */
-    bool mirror_was_interrupted;     /* the last krc_commit has reported an interrupted copy */
-    bool has_group_events;           /* the assignment has changed: krc_poll returns at once */
-    struct krc_stall absence;        /* for reporting assigned partitions that do not exist */
-    struct krc_leaving *leaving;     /* krc_leave_async is in progress; NULL: it is not */
-    char *member_id;                 /* the copy that krc_group_metadata returns */
+    /* The last krc_commit has reported that copying its offsets to the group was interrupted. */
+    bool mirror_was_interrupted;
+    bool has_group_events;       /* the assignment has changed: krc_poll returns at once */
+    struct krc_stall absence;    /* for reporting assigned partitions that do not exist */
+    struct krc_leaving *leaving; /* the state of a running krc_leave_async, or NULL */
+    char *member_id;             /* the copy that krc_group_metadata returns */
 
-    /* in the application's event loop */
+    /* The state of a consumer that runs in the application's event loop. */
     bool is_embedded, in_callback, close_asked;
+    /* Which of krc_poll, krc_poll_events and krc_descriptor was called last. */
     enum {
         KRC_POLLED_FOR_RECORDS,
         KRC_POLLED_FOR_EVENTS,
         KRC_GAVE_DESCRIPTOR,
-    } last_call;    /* of krc_poll, krc_poll_events and krc_descriptor */
-    bool is_closed; /* only the client is left, until the group has heard that the member leaves */
+    } last_call;
+    /* The consumer is closed, but its client lives on until the coordinator knows that the member
+     * has left. */
+    bool is_closed;
     bool reported_refusal, reported_end;
     struct krc_callbacks callbacks;
 };

@@ -171,7 +171,7 @@ void krc_close(krc *handle)
     if (handle == NULL)
         return;
     if (!ask_to_close(handle))
-        return; /* it is called again, by consumer/embedded.c or the application */
+        return; /* consumer/embedded.c or the application calls krc_close again */
     bool is_first = !handle->is_closed;
     if (is_first)
         close_reading(handle);
@@ -179,9 +179,10 @@ void krc_close(krc *handle)
     if (assigner != NULL && assigner->lingers != NULL && assigner->lingers(handle)) {
         if (is_first)
             detach(handle);
-        return; /* consumer/embedded.c calls it after each iteration of the loop */
+        return; /* consumer/embedded.c calls krc_close again after each loop iteration */
     }
-    krc_client_close(handle->client); /* before the memory for its responses and notes is freed */
+    /* Close the client first, because its responses and notes use memory that is freed below. */
+    krc_client_close(handle->client);
     free(handle->events);
     free(handle->set.entries);
     free(handle->member_id);
@@ -254,7 +255,7 @@ static int assign(krc *handle, const char *topic, int32_t partition, int64_t sta
     else if ((known = krc_topic_want(&handle->client->cluster.metadata, topic)) == NULL)
         return krc_fail_nomem(error, strlen(topic));
     KRC_TRY(krc_add_assigned(handle, known, log, partition, start, until, &assigned, error));
-    handle->seen_generation = 0; /* metadata may have it already */
+    handle->seen_generation = 0; /* the current metadata may already have the partition */
     krc_wake_embedded(handle);
     if (known != NULL) {
         krc_topic_forget_refusal(&handle->client->cluster.metadata, known);

@@ -162,7 +162,7 @@ void krc_describe_brokers(const krc *handle, char *text, size_t size)
         krc_cluster_describe(&handle->client->cluster, text, size);
 }
 
-/* ---- Offsets of a folder -------------------------------------------------------------------- */
+/* ---- Offsets of a log directory ------------------------------------------------------------- */
 
 static int no_such(const char *where, const char *topic, int32_t partition, krc_error *error)
 {
@@ -212,7 +212,7 @@ static int look_into(struct krc_folder_source *source, struct krc_offset_query *
     case KRC_EARLIEST_LOCAL_OFFSET:
         q->offset = earliest_local(source->log);
         break;
-    case KRC_LATEST_TIERED_OFFSET: /* only the cluster knows */
+    case KRC_LATEST_TIERED_OFFSET: /* only a broker knows this offset */
         break;
     }
     return KRC_OK;

@@ -174,7 +174,7 @@ static int locate_position(krc *handle, const char *topic, int32_t partition, in
     krc_batches_take_back(handle);
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     if (assigned != NULL && assigned->tracker.offsets.position < 0) {
-        KRC_TRY(begin_lookup(handle, error)); /* a commit's callback may unassign it */
+        KRC_TRY(begin_lookup(handle, error)); /* a commit's callback may unassign the partition */
         if ((assigned = krc_find_assigned(handle, topic, partition)) != NULL)
             KRC_TRY(await_position(assigned, error));
     }

@@ -61,7 +61,8 @@ int krc_check_store(krc *handle, krc_error *error)
     if (handle->store == NULL || handle->cluster_checked)
         return KRC_OK;
     if (krc_cluster_id_here(&here)[0] == '\0') {
-        /* Log directories will not get an id later. */
+        /* Unlike a cluster, log directories cannot report their cluster id later, so the check is
+         * final. */
         handle->cluster_checked = handle->client == NULL;
         return KRC_OK;
     }

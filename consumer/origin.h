@@ -13,17 +13,20 @@
 
 /* Values of `rows_from_ms`. */
 #define KRC_ANY_ROW INT64_MIN /* the partition was told to start at its stored offset */
-#define KRC_NO_ROW INT64_MAX  /* it was given another start, and has not committed since */
+#define KRC_NO_ROW INT64_MAX  /* the partition has another start, and no commit since */
 
 /* The start of a partition's assignment, or the target of its last seek. */
 struct krc_reading_origin {
     int64_t start;            /* as the application gave it: an offset, KRC_LATEST and so on */
     int64_t offset;           /* the offset that `start` resolved to; -1: not known yet */
-    struct krc_uuid topic_id; /* of the topic that `offset` is in */
-    int64_t rows_from_ms;     /* a row with this commit time or a later one overrides the origin */
-    int64_t end;              /* the offset that `until` stood for; KRC_NO_END: not known */
-    struct krc_history *unsaved;   /* resets that were uncommitted at the seek; NULL: none */
-    struct krc_chosen_reset reset; /* where the resets since then have led */
+    struct krc_uuid topic_id; /* the id of the topic that `offset` belongs to */
+    /* After a rollback, a stored offset with this commit time or a later one is used instead of
+     * `offset`. */
+    int64_t rows_from_ms;
+    int64_t end;                 /* the offset that `until` resolved to, or KRC_NO_END if unknown */
+    struct krc_history *unsaved; /* resets that were uncommitted at the seek; NULL: none */
+    /* The offsets that auto.offset.reset has chosen since the assignment or seek. */
+    struct krc_chosen_reset reset;
 };
 
 static inline struct krc_reading_origin krc_origin_at(int64_t start)
@@ -43,9 +46,9 @@ static inline void krc_origin_free(struct krc_reading_origin *origin)
 }
 
 /*
- * Records the offset that the origin resolved to.  Call it before the position jumps, with the
- * point that the tracker has reached.  Only the first call counts.  A start at a stored offset
- * needs no origin, because that row is still there.
+ * Records the offset at which the partition's assignment or last seek began.  Call it before the
+ * position moves, with the point that the tracker has reached.  Only the first call counts.
+ * Nothing needs to be recorded for a start at a stored offset, because its row survives a rollback.
  */
 static inline void krc_origin_locate(struct krc_reading_origin *origin,
                                      const struct krc_tracker *tracker,

@@ -6,8 +6,10 @@
 #include "base/bytes.h"
 
 enum {
-    CALM_INTERVALS = 10, /* before batches grow again: the slow records are committed by then */
-    SHRINK_MAX = 16,     /* the largest divisor, so that a suspended process gets no tiny batches */
+    /* Batches grow again only after this many max.poll.interval.ms, so that the slow records are
+     * committed first. */
+    CALM_INTERVALS = 10,
+    SHRINK_MAX = 16, /* the largest divisor, so that a suspended process gets no tiny batches */
     STRIKES_MAX = 3,
 };
 

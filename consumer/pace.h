@@ -17,14 +17,17 @@ struct krc_paced_batch {
 };
 
 struct krc_pace {
-    int64_t records_max;           /* max.poll.records, or less */
+    int64_t records_max;           /* the current limit of a batch, at most max.poll.records */
     struct krc_paced_batch handed; /* the batch delivered since the last poll */
     struct krc_paced_batch slow;   /* the last batch, if it took too long */
     int64_t polled_ms, took_ms;
     int64_t shrunk_ms;
-    uint64_t losses;                /* the member's `losses` that were already handled */
-    struct krc_paced_batch suspect; /* a single record during which the partitions were lost */
-    /* How many losses `suspect` has caused, and how many other records have. */
+    uint64_t losses; /* how many of the member's losses of its partitions were already handled */
+    /* A batch of a single record that the application was processing when the member lost its
+     * partitions. */
+    struct krc_paced_batch suspect;
+    /* How often `suspect` has made the member lose its partitions, and how often other records
+     * have. */
     unsigned strikes, others;
 };
 
@@ -35,7 +38,7 @@ void krc_pace_poll(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms, in
 enum krc_pace_verdict {
     KRC_PACE_BLAMELESS,
     KRC_PACE_SHRUNK,
-    KRC_PACE_HOPELESS, /* `suspect` alone takes too long, again and again */
+    KRC_PACE_HOPELESS, /* processing a single record has repeatedly taken too long */
 };
 enum krc_pace_verdict krc_pace_lost(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms);
 

@@ -163,7 +163,7 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
     if (assigned->topic != NULL)
         krc_topic_forget_refusal(&handle->client->cluster.metadata, assigned->topic);
     if (assigned->opening == 0)
-        return KRC_OK; /* it has no position, and may not exist */
+        return KRC_OK; /* the partition was never opened, and may not exist */
     if (krc_cause_starts_history(assigned->tracker.offsets.cause))
         accept_divergence(assigned);
     return krc_assigned_open_or_end(assigned, error);
@@ -172,8 +172,9 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
 /* ---- Read ----------------------------------------------------------------------------------- */
 
 /*
- * Ensures that there is memory for the next delivery.  An offset store needs the account up to any
- * committed offset, so with a store more deliveries are kept before they are merged.
+ * Reserves the memory for tracking the next delivered batch.  An offset store needs exact record
+ * counts up to any committed offset, so with a store more batches are tracked separately before
+ * their entries are merged.
  */
 static int reserve_delivery(const krc *handle, struct krc_work *work, krc_error *error)
 {
@@ -193,7 +194,8 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
 {
     struct krc_item *item = &batch->item;
     krc_assigned_changed(assigned);
-    /* first: the position must not pass a batch that cannot be handed out */
+    /* Reserve memory before reading, because the position must not pass a batch that cannot be
+     * delivered. */
     KRC_TRY(reserve_delivery(assigned->krc, &assigned->work, error));
     do {
         const krc *handle = assigned->krc;

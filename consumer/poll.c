@@ -94,7 +94,7 @@ int krc_follow_metadata(krc *handle, krc_error *error)
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED &&
             handle->group_job != NULL && handle->group_job_ops->has(a))
-            generation = 0; /* its stored offset is about to change */
+            generation = 0; /* wait, because a commit is about to change the partition's offset */
         else
             KRC_TRY(open_known(a, error));
     handle->seen_generation = generation; /* not set after an error, so that the loop runs again */
@@ -129,7 +129,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
         if (rc < 0)
             return rc;
     }
-    handle->current = NULL; /* paused ones may have been resumed */
+    handle->current = NULL; /* paused partitions may have been resumed */
     return 0;
 }
 
@@ -183,7 +183,8 @@ int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
     return rc;
 }
 
-/* Without metadata, a subscription has found nothing yet; and a group may assign more. */
+/* Reading has not ended while a subscription waits for metadata, or a group may assign more
+ * partitions. */
 bool krc_ended(const krc *handle)
 {
     KRC_HOLD(handle);
@@ -221,11 +222,13 @@ static void wait_for_store(krc *handle, int timeout_ms)
  */
 static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
 {
-    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0; /* a batch that is ready needs no clock */
-    /* First, because returned batches show that the member is alive. */
+    /* The clock is read only later, because a batch that is ready needs no deadline. */
+    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
+    /* Collect the workers' batches first, because they show that the member is alive. */
     krc_batches_take_back(handle);
     if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
-        krc_loop_run(handle->client->loop, 0); /* the group may have news since the last batch */
+        /* The coordinator may have responded while the application processed the last batch. */
+        krc_loop_run(handle->client->loop, 0);
     else if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
         krc_loop_run(handle->client->loop, 0); /* otherwise the descriptor stays readable */
     handle->last_call = out != NULL ? KRC_POLLED_FOR_RECORDS : KRC_POLLED_FOR_EVENTS;
@@ -273,13 +276,14 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
         krc_arena_reset(&handle->client->copies);
         krc_keeper_owner_polls(handle->client->keeper);
     }
-    if (handle->error.code != KRC_OK || handle->error.partition != -1) /* clearing it is slow */
+    /* Clear the error only if it is set, because clearing the struct is slow. */
+    if (handle->error.code != KRC_OK || handle->error.partition != -1)
         handle->error =
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
     int rc = handle->is_embedded ? krc_fail(&error, KRC_E_STATE,
                                             "an embedded consumer cannot poll: it has callbacks")
                                  : poll_until(handle, timeout_ms, out, &error);
-    if (handle->close_asked) { /* in a callback */
+    if (handle->close_asked) { /* a callback has called krc_close */
         if (out != NULL) {
             krc_release(*out);
             *out = NULL;

@@ -39,7 +39,8 @@ void krc_push_event(krc *handle, const struct krc_event *event);
 
 /* Reports a note about a topic ("": no topic), to the configured callback or else as an event. */
 krc_noted_fn krc_note_kind;
-void krc_note_topic(void *handle, const char *topic, const char *text); /* KRC_KIND_OTHER */
+/* Like krc_note_kind, with the kind KRC_KIND_OTHER. */
+void krc_note_topic(void *handle, const char *topic, const char *text);
 
 /* Counts a poll's error in the metrics, and logs it. */
 void krc_count_error(krc *handle, const krc_error *error);
@@ -76,7 +77,7 @@ static inline bool krc_is_retry_due(const krc *handle)
 
 /* ---- batch_records.c ------------------------------------------------------------------------ */
 
-krc_count_fn krc_count_records; /* of a krc_batch */
+krc_count_fn krc_count_records; /* counts the records in an offset range of a krc_batch */
 
 /* ---- offset_store.c ------------------------------------------------------------------------- */
 
@@ -85,17 +86,18 @@ int krc_open_offset_store(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Tells the application if opening the store has upgraded it. */
 void krc_note_upgrade(krc *handle);
 
-/* KRC_E_STATE: the store belongs to a replay, whose offsets nobody else may move. */
+/* Returns KRC_E_STATE if the offset store belongs to a replay, whose offsets nobody else may
+ * change. */
 int krc_refuse_sink(const krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_MISMATCH: the store's rows are of another cluster.  Nothing happens until the cluster's id
- * is known. */
+/* Returns KRC_E_MISMATCH if the store's offsets belong to another cluster.  It does nothing until
+ * the cluster's id is known. */
 int krc_check_store(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* Schedules another attempt, with a backoff, after the store could not be read. */
 void krc_retry_store_later(krc *handle);
 
-/* The source that the handle reads. */
+/* Describes the cluster or the log directories that the consumer reads. */
 struct krc_cluster_here krc_handle_here(const krc *handle);
 
 /* ---- assignments.c -------------------------------------------------------------------------- */
@@ -115,7 +117,8 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
 void krc_free_assigned(krc *handle); /* frees all assigned partitions */
 
-/* KRC_E_STATE: the consumer is a member of a group, which assigns its partitions. */
+/* Returns KRC_E_STATE if the consumer is a group member, because then only the group assigns
+ * partitions. */
 int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
 
 /* Returns the membership, or NULL if the consumer is not joining or in a coordinator's group. */
@@ -152,11 +155,13 @@ void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
 /* ---- commit_holds.c ------------------------------------------------------------------------- */
 
-/* These report a hold at once: when a commit is asked for, and when a later batch is done. */
+/* These functions report at once that an unfinished batch holds commits back.  The first is called
+ * when the application asks for a commit, and the second when it finishes a later batch. */
 void krc_note_mistake(struct krc_assigned_partition *assigned);
 void krc_note_released(struct krc_assigned_partition *assigned);
 
-/* Reports holds that have lasted.  True: some may have to be reported later. */
+/* Reports partitions whose commits have been held back for too long.  Returns true if other
+ * partitions may have to be reported later. */
 bool krc_watch_holds(krc *handle, int64_t now_ms);
 
 /* ---- committable.c -------------------------------------------------------------------------- */
@@ -201,8 +206,9 @@ static inline bool krc_is_committing(const krc *handle)
 /* Returns whether offsets go to group.id in the cluster, directly or as a copy of the store. */
 bool krc_commits_to_group(const krc *handle);
 
-/* Begins to commit acknowledged offsets, or those of the offset store if there is one.
- * KRC_E_BUSY: a commit is in progress.  KRC_E_FENCED. */
+/* Begins to commit to the group: the offset store's offsets if there is a store, otherwise the
+ * acknowledged offsets.  Returns KRC_E_BUSY if a commit is in progress.  It may also return
+ * KRC_E_FENCED. */
 int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                         krc_error *error) KRC_MUST_USE;
 
@@ -220,7 +226,7 @@ bool krc_assigned_is_deleted(const struct krc_assigned_partition *assigned);
 
 /* ---- commit_mirror.c ------------------------------------------------------------------------ */
 
-/* Sets handle->mirror. */
+/* Creates handle->mirror, which copies offsets from an attached database to the group. */
 int krc_mirror_open(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- commit_store.c: commits to the offset store in the background -------------------------- */
@@ -243,8 +249,9 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
 int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
                          krc_error *error) KRC_MUST_USE;
 
-/* Loads and opens a partition that is WAITING; in a cluster, metadata has to have it.  After an error
- * it is DONE, but after an interruption, or a temporary failure of the store, it is still WAITING. */
+/* Loads and opens a WAITING partition, which in a cluster must be in the metadata.  After an error,
+ * the partition is DONE.  After an interruption or a temporary failure of the store, it is still
+ * WAITING. */
 int krc_assigned_open_or_end(struct krc_assigned_partition *assigned,
                              krc_error *error) KRC_MUST_USE;
 
@@ -274,7 +281,8 @@ void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
 /* ---- commit_seeks.c ------------------------------------------------------------------------- */
 
-/* Looks up the targets of seeks that no poll has followed yet.  1: all are known; 0: not yet. */
+/* Looks up the target offsets of seeks that no poll has resolved yet.  Returns 1 if all are known,
+ * and 0 if a lookup is still in progress. */
 int krc_locate_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
 int krc_await_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
 
@@ -283,7 +291,8 @@ int krc_await_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Waits for background and queued commits.  Their results go to their callbacks. */
 int krc_await_commits(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* With commit.to.group: copies the store's offsets to the group, and waits where that is allowed. */
+/* With commit.to.group, copies the store's offsets to the group.  It does not wait for the response
+ * inside the application's database transaction. */
 void krc_copy_to_group(krc *handle);
 
 /* These do the work of krc_commit and krc_commit_async. */
@@ -291,7 +300,8 @@ int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error) K
 int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                      krc_error *error) KRC_MUST_USE;
 
-/* Starts the timer with which polls watch for holds, and commit under enable.auto.commit. */
+/* Starts the timer with which polls commit under enable.auto.commit, and check whether commits are
+ * held back. */
 void krc_commit_timer_start(krc *handle);
 
 /* Between polls: begins a timed commit that is due.  It calls no callback of the application. */

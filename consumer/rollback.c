@@ -22,8 +22,8 @@ static int restore_unsaved(struct krc_assigned_partition *assigned, krc_error *e
 }
 
 /*
- * Opens the partition at its origin.  With the origin's topic id, the source notices if the topic
- * was recreated since.
+ * Opens the partition at the offset where its assignment or last seek began.  The topic id from
+ * that time is passed on, so that a recreated topic is detected.
  */
 static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *error)
 {
@@ -48,7 +48,8 @@ static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
                        : open_at_origin(assigned, error));
     krc_assigned_keep_end(assigned, origin->end);
     assigned->tracker.earlier_reset = origin->reset;
-    if (history->number >= origin->reset.history) /* the start of that history is durable */
+    /* The reset that began this history has survived the rollback, so it will not recur. */
+    if (history->number >= origin->reset.history)
         assigned->tracker.earlier_reset.start = -1;
     return KRC_OK;
 }
@@ -90,7 +91,8 @@ static int roll_back_partition(struct krc_assigned_partition *assigned, krc_erro
     krc_assigned_changed(assigned);
     assigned->seeks++;
     assigned->start = KRC_STORED;
-    assigned->has_target |= origin->offset >= 0; /* the next commit stores it, even before a poll */
+    /* The next commit stores the start offset, even if there is no poll before it. */
+    assigned->has_target |= origin->offset >= 0;
     return krc_assigned_reopen(assigned, error);
 }
 

@@ -43,7 +43,8 @@ struct krc_scan {
     krc *handle;
     const struct krc_scan_ops *ops;
     void *arg;
-    int64_t timeout_ms; /* for each batch; 0: "default.api.timeout.ms"; or KRC_SCAN_FOREVER */
+    /* The longest wait for a batch, or KRC_SCAN_FOREVER.  0 selects default.api.timeout.ms. */
+    int64_t timeout_ms;
 
     struct krc_scan_range *ranges;
     size_t count, assigned;

@@ -10,7 +10,9 @@ static int set_paused(krc *handle, const char *topic, int32_t partition, bool pa
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
     if (!paused && assigned->paused && assigned != handle->current)
-        handle->current = NULL; /* log directories: the partition may precede the current one */
+        /* Restart at the first partition of the log directories, because this partition may precede
+         * the one that is being read. */
+        handle->current = NULL;
     krc_assigned_pause(assigned, paused || assigned->revocation != KRC_REVOKE_NONE);
     krc_wake_embedded(handle);
     return KRC_OK;
@@ -41,15 +43,17 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, k
     assigned->start = offset;
     if (assigned->state == KRC_ASSIGNED_DONE)
         KRC_TRY(krc_assigned_reopen(assigned, error));
-    /* open it now: the target decides which earlier batches still hold commits back */
+    /* Open the partition now, because the seek's target decides which earlier batches still hold
+     * commits back. */
     bool is_urgent = assigned->work.has_delivered && assigned->has_target;
     int rc = is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
     bool is_locked = rc == KRC_E_BUSY && assigned->state == KRC_ASSIGNED_WAITING;
-    return is_locked ? KRC_OK : rc; /* a later poll opens it */
+    return is_locked ? KRC_OK : rc; /* a later poll opens the partition */
 }
 
-/* Whether a seek to KRC_STORED returns to the origin if the store has no row.  Applying
- * auto.offset.reset again could skip the records whose commit has failed or was rolled back. */
+/* Whether a seek to KRC_STORED returns to where the partition began, if the store has no row.
+ * Applying auto.offset.reset again could skip the records whose commit has failed or was rolled
+ * back. */
 static bool keeps_origin(const struct krc_assigned_partition *assigned)
 {
     bool is_by_policy = assigned->origin.start == KRC_STORED;

@@ -54,7 +54,7 @@ static void take_failed(krc_batch *batch)
     struct krc_assigned_partition *assigned = batch->assigned;
     krc_error error;
     if (krc_cause_starts_history(assigned->tracker.offsets.cause))
-        return; /* the offset has another record now; the reset in progress decides */
+        return; /* the log was truncated or recreated, so the reset chooses the position */
     int64_t offset = krc_work_retry(&assigned->work, batch->delivery);
     for (krc_batch *old = batch->krc->out; offset >= 0 && old != NULL; old = old->next)
         if (old->assigned == assigned)

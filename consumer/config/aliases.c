@@ -10,7 +10,7 @@
 
 /* clang-format off */
 
-/* One string, which needs no relocations. */
+/* All aliases are in one string, because a table of pointers would need relocations. */
 #define ALIAS(name, property) name "\0" property "\0"
 #define BEARER_ALIAS(name) ALIAS("schema.registry.bearer.auth." name, "bearer.auth." name)
 #define REGISTRY_ALIAS(name) ALIAS(name, "schema.registry." name)
@@ -95,7 +95,8 @@ const char *krc_alias_value(struct krc_alias alias, const char *value, char room
         return ""; /* the system's trust store */
     if (*value != '\0' &&
         (strcmp(name, "ssl.key.location") == 0 || strcmp(name, "ssl.certificate.location") == 0)) {
-        snprintf(room, KRC_ALIAS_ROOM, "file:%s", value); /* if truncated, it is too long to open */
+        /* If the path is truncated here, it is too long to open anyway. */
+        snprintf(room, KRC_ALIAS_ROOM, "file:%s", value);
         return room;
     }
     char *end;
@@ -105,9 +106,9 @@ const char *krc_alias_value(struct krc_alias alias, const char *value, char room
     if (strcmp(alias.property, "buffered.max.bytes") == 0 && n > 0)
         n *= 1024;
     else if (strstr(alias.property, ".buffer.bytes") != NULL && n == 0)
-        n = -1; /* the system's choice */
+        n = -1; /* use the system's default */
     else if (strcmp(alias.property, "metadata.max.age.ms") == 0 && n <= 0)
-        n = INT64_MAX; /* never */
+        n = INT64_MAX; /* no time limit */
     else
         return value;
     snprintf(room, KRC_ALIAS_ROOM, "%lld", n);

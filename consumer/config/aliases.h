@@ -7,7 +7,9 @@
 #include <stdbool.h>
 
 struct krc_alias {
-    const char *name, *property; /* static; `name` NULL: none */
+    /* An alias and the property that it stands for, as static strings.  `name` is NULL if there is
+     * no alias. */
+    const char *name, *property;
 };
 
 /* Advances to the next alias; start with a zeroed struct.  Returns false after the last alias. */
@@ -35,7 +37,7 @@ enum { KRC_ALIAS_ROOM = 4200 };
  */
 const char *krc_alias_value(struct krc_alias alias, const char *value, char room[KRC_ALIAS_ROOM]);
 
-/* "true" or "false" for librdkafka's t, f, 1 and 0; else the value. */
+/* Converts librdkafka's t, f, 1 and 0 to "true" or "false".  Returns any other value unchanged. */
 const char *krc_alias_flag(const char *value);
 
 #endif

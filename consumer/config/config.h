@@ -33,20 +33,21 @@ enum { KRC_TLS_1_2 = 1, KRC_TLS_1_3 = 2 };
 #define KRC_IN_ENVIRONMENT "env:"
 
 struct krc_setting {
-    char *text;                                           /* the value as it was set */
-    enum { KRC_BY_DEFAULT, KRC_BY_FILE, KRC_BY_CALL } by; /* krc_config_set overrides files */
-    const char *alias; /* the other name by which it was set; NULL: its own */
+    char *text; /* the value as it was set */
+    /* Where the value came from.  A value from krc_config_set overrides a value from a file. */
+    enum { KRC_BY_DEFAULT, KRC_BY_FILE, KRC_BY_CALL } by;
+    const char *alias; /* the alias by which the property was set, or NULL */
 };
 
 /* The application's log.  krc_config_set_log sets the functions, so other programs do not link them. */
 struct krc_logger {
     void (*event)(const struct krc_logger *logger, const struct krc_event *event);
     void (*error)(const struct krc_logger *logger, const krc_error *error);
-    krc_log_fn *write; /* NULL: none */
+    krc_log_fn *write; /* the application's log callback, or NULL */
     void *arg;
 };
 
-/* Limits on what a client reads, which no property can express.  All zero: there are none. */
+/* Limits on what a client reads, which no property can express.  A zeroed struct sets no limits. */
 struct krc_confinement {
     const char *cluster_id; /* any other cluster is refused; NULL or "": any cluster */
     /* Whether a group member subscribes to a topic.  It is called from any thread. */
@@ -59,50 +60,51 @@ struct krc_client;
 struct krc_config {
     char **log_dirs; /* paths, in the order given */
     size_t log_dir_count;
-    int64_t format_07;             /* log.format: 0 or 1 */
-    char *bootstrap_servers;       /* "": none; else valid for krc_parse_servers */
-    char *client_id, *client_rack; /* "": none */
-    char *group_id;                /* "": none */
-    char *store_file;              /* "": none */
+    int64_t format_07;       /* 1 if log.format is 0.7, otherwise 0 */
+    char *bootstrap_servers; /* "" if unset, otherwise a list that krc_parse_servers accepts */
+    char *client_id, *client_rack; /* "" if unset */
+    char *group_id;                /* "" if unset */
+    char *store_file;              /* offset.store.file, or "" if unset */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
     int64_t new_losses_only;  /* replay.new.losses.only: 0 or 1 */
-    int64_t read_uncommitted; /* isolation.level */
+    int64_t read_uncommitted; /* 1 if isolation.level is read_uncommitted */
     int64_t reset_policy;     /* auto.offset.reset: enum krc_reset_policy */
     int64_t reset_duration_ms;
     int64_t max_message_bytes;
     int64_t max_decompressed_bytes;
     int64_t skip_corrupt;
-    int64_t archive_history; /* 0: none was chosen */
+    int64_t archive_history; /* archive.history, or 0 if unset */
     int64_t archive_start_ms;
     int64_t log_gaps; /* enum krc_gap_setting */
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;
     int64_t commit_max_delay_ms;
-    int64_t rotate_interval_ms, rotate_idle_ms; /* 0: none */
+    int64_t rotate_interval_ms, rotate_idle_ms; /* 0 disables the rotation */
     int64_t partition_by;                       /* enum krc_partition_by */
     int64_t spool_memory_bytes;
     int64_t s3_addressing, s3_connections, s3_missing_files;
 
-    /* fetching */
+    /* The properties for fetching. */
     int64_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
     int64_t buffered_max_bytes, fetch_connections_max;
     int64_t auto_create_topics, exclude_internal_topics; /* 0 or 1 */
 
-    /* groups */
-    int64_t group_commit;                                   /* 0 or 1 */
-    int64_t auto_commit;                                    /* 0 or 1 */
-    int64_t queues_commits, commits_manually, reports_sets; /* 0 or 1 */
-    int64_t is_collected;                                   /* 0 or 1 */
+    /* The properties for groups and commits. */
+    int64_t group_commit; /* commit.to.group: 0 or 1 */
+    int64_t auto_commit;  /* enable.auto.commit: 0 or 1 */
+    /* The properties commit.async.queue, commit.manual and rebalance.sets, each 0 or 1. */
+    int64_t queues_commits, commits_manually, reports_sets;
+    int64_t is_collected; /* garbage.collected: 0 or 1 */
     int64_t max_poll_records;
-    int64_t works_between_polls; /* 0 or 1 */
+    int64_t works_between_polls; /* work.between.polls: 0 or 1 */
     int64_t heartbeat_thread;    /* enum krc_heartbeat_thread */
     int64_t group_protocol;      /* 0 classic, 1 consumer */
     int64_t heartbeat_interval_ms, session_timeout_ms, max_poll_interval_ms;
 
-    /* connections; no time is longer than KRC_LONGEST_MS */
+    /* The properties for connections.  No duration exceeds KRC_LONGEST_MS. */
     int64_t security_protocol; /* enum krc_security_protocol */
     int64_t address_family;    /* enum krc_address_family */
     int64_t dns_lookup;        /* client.dns.lookup: enum krc_dns_lookup */
@@ -113,37 +115,38 @@ struct krc_config {
     int64_t connect_timeout_ms, connect_timeout_max_ms;
     int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
     int64_t retry_backoff_ms, retry_backoff_max_ms;
-    int64_t idle_close_ms;                           /* -1: never */
-    int64_t send_buffer_bytes, receive_buffer_bytes; /* -1: the system's choice */
+    int64_t idle_close_ms;                           /* -1 keeps idle connections open */
+    int64_t send_buffer_bytes, receive_buffer_bytes; /* -1 selects the system's default */
 
-    /* TLS and SASL; krc_security_of reads their other properties */
+    /* Some properties for TLS and SASL.  krc_security_of reads the others from their texts. */
     int64_t signs_tokens;   /* sasl.oauthbearer.aws.msk.iam */
     int64_t sasl_mechanism; /* enum krc_sasl_mechanism */
     int64_t login_connect_ms, login_read_ms, login_backoff_ms, login_backoff_max_ms;
     struct krc_renewal login_refresh, ticket_renewal;
     int64_t bearer_source, bearer_buffer_ms; /* bearer.auth.* */
-    struct krc_token_cache *tokens;          /* shared with copies */
+    struct krc_token_cache *tokens;          /* copies of the configuration share this cache */
     int64_t encodes_header;                  /* sasl.oauthbearer.header.urlencode: 0 or 1 */
     int64_t tls_versions;                    /* ssl.enabled.protocols: KRC_TLS_1_2 | ... */
     int64_t tls_highest;                     /* ssl.protocol: 0 TLSv1.3, 1 TLSv1.2 */
-    int64_t checks_host;                     /* 0 or 1 */
-    int64_t keystore_type, truststore_type;  /* enum krc_store_type */
+    int64_t checks_host; /* 1 if ssl.endpoint.identification.algorithm is https */
+    int64_t keystore_type, truststore_type; /* enum krc_store_type */
 
-    /* decoding */
-    int64_t decode_frame;        /* the position of the value among the choices */
-    int64_t saves_schemas;       /* false, true or auto: 0 to 2 */
-    int64_t is_strict;           /* 0 or 1 */
+    /* The properties for decoding records. */
+    int64_t decode_frame;        /* decode.frame, as an index into its list of choices */
+    int64_t saves_schemas;       /* save.schemas: 0 for false, 1 for true, 2 for auto */
+    int64_t is_strict;           /* the property "strict": 0 or 1 */
     int64_t portable_columns;    /* columns.portable: 0 or 1 */
     int64_t reads_columns_ahead; /* columns.read.ahead: 0 or 1 */
     int64_t connect_types;       /* decode.connect.types: 0 or 1 */
     int64_t registry_connect_ms, registry_read_ms, registry_proxy_port;
 
-    /* The properties schema.registry.ssl.*, without "schema.registry."; NULL: none is set. */
+    /* The properties schema.registry.ssl.*, without the prefix "schema.registry.".  It is NULL if
+     * no such property is set. */
     krc_config *registry_tls;
 
     struct krc_setting *settings; /* one for each property, in the order of the table */
     struct krc_interrupt interrupt;
-    krc_note_fn *note; /* NULL: none */
+    krc_note_fn *note; /* the application's callback for notes, or NULL */
     void *note_arg;
     struct krc_logger logger;
     struct krc_tracer tracer;
@@ -151,23 +154,26 @@ struct krc_config {
     /* The tools work for as long as the cluster responds.  So for them, default.api.timeout.ms limits
      * the wait for each response instead of a whole call. */
     bool times_each_response;
-    krc_token_fn *token; /* NULL: none */
+    krc_token_fn *token; /* the application's callback for OAuth tokens, or NULL */
     void *token_arg;
-    void (*caught_up)(void *arg, bool is_caught_up); /* NULL: none */
+    void (*caught_up)(void *arg, bool is_caught_up); /* may be NULL */
     struct krc_confinement confinement;
     /* A consumer only copies these two pointers.  The tools define and use them. */
     const struct krc_replay_policy *policy;
     const struct krc_supervisor *supervisor;
+    /* Selects the partitions that krc_open loads from an archive. */
     struct {
-        bool (*selects)(const void *selection, const char *topic,
-                        int32_t partition); /* NULL: all */
+        /* Returns whether a partition is needed.  If it is NULL, all partitions are needed. */
+        bool (*selects)(const void *selection, const char *topic, int32_t partition);
         const void *selection;
-    } archived;          /* the only partitions that krc_open needs of an archive */
-    bool is_start_fixed; /* a replay gets the same start in each run, unlike with "an hour ago" */
-    krc_stats *stats;    /* NULL: none */
-    krc_findings *findings; /* NULL: none */
-    char ignored[480];      /* a note that names the properties without effect; "": none */
-    char *exposed;          /* a properties file with secrets that others can read; NULL: none */
+    } archived;
+    /* A replay's start position is the same in every run, unlike a start such as "an hour ago". */
+    bool is_start_fixed;
+    krc_stats *stats;       /* receives the metrics; may be NULL */
+    krc_findings *findings; /* receives the findings; may be NULL */
+    char ignored[480];      /* a note that names the properties without effect, or "" */
+    /* The path of a properties file that has secrets and that other users can read, or NULL. */
+    char *exposed;
 };
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
@@ -182,14 +188,15 @@ static inline void krc_log_error(const krc_config *config, const krc_error *erro
         config->logger.error(&config->logger, error);
 }
 
-/* The value of a property as it was set, even if it is a secret; "": none. */
+/* Returns the value of a property as it was set, even if it is a secret, or "" if it has no
+ * value. */
 const char *krc_config_text(const krc_config *config, const char *name);
 
 /* Finds the next secret that is set, from property *i on.  Returns false if there are no more. */
 bool krc_config_next_secret(const krc_config *config, size_t *i, const char **name,
                             const char **value);
 
-/* The first property with this prefix that was set; NULL: none. */
+/* Returns the first property with this prefix that was set, or NULL. */
 const char *krc_config_given(const krc_config *config, const char *prefix);
 
 /* Whether the value of this property, which exists, comes from a properties file. */
@@ -230,11 +237,13 @@ void krc_config_ignore(krc_config *config, const char *name);
 
 /* Properties of Kafka's clients that krc does not have. */
 struct krc_foreign {
-    const char *names; /* separated by blanks; a dot at the end: a prefix */
+    /* Property names, separated by blanks.  A name that ends with a dot is a prefix. */
+    const char *names;
     const char *why;
-    bool ignorable; /* it does not change what is read */
+    bool ignorable; /* ignoring these properties does not change which records are read */
 };
-const struct krc_foreign *krc_find_foreign(const char *name); /* NULL: unknown */
+/* Looks up a property of other Kafka clients.  Returns NULL if the name is unknown. */
+const struct krc_foreign *krc_find_foreign(const char *name);
 
 /* The error for a property that krc does not have: KRC_E_INVALID, or KRC_E_UNSUPPORTED if it must
  * not be ignored. */
@@ -248,8 +257,11 @@ bool krc_is_near_miss(const char *name);
 /* A parser for the text of a properties file.  It modifies the text in place. */
 struct krc_properties {
     char *at;
-    size_t line, next_line; /* of the last property, and of `at`; from 1 */
-    bool knows_kcat;        /* values of names that only librdkafka has are read as kcat does */
+    /* The line numbers of the last parsed property and of `at`, counted from 1. */
+    size_t line, next_line;
+    /* The values of properties that only librdkafka has are parsed with kcat's rules for
+     * escapes. */
+    bool knows_kcat;
 };
 
 static inline struct krc_properties krc_properties(char *text)

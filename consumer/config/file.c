@@ -42,7 +42,7 @@ static void skip_blanks(struct krc_properties *p)
     p->at += strspn(p->at, BLANKS);
 }
 
-/* Goes to the next line with a property; false: there is none. */
+/* Advances to the next line with a property.  Returns false at the end of the text. */
 static bool find_line(struct krc_properties *p)
 {
     for (skip_blanks(p); *p->at != '\0'; skip_newline(p), skip_blanks(p)) {

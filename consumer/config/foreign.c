@@ -7,7 +7,7 @@
 #include "consumer/config/aliases.h"
 #include "consumer/config/properties.h"
 
-/* librdkafka's own queues, threads, sockets and logs. */
+/* Properties that only tune librdkafka's own queues, threads, sockets and logs. */
 static const char harmless[] =
     "api.version. broker.address.ttl broker.version.fallback builtin.features client.software."
     " consume.callback.max.messages coordinator.query.interval.ms enable.random.seed"
@@ -123,7 +123,7 @@ static bool is_needless(const char *name, const char *value)
     return false;
 }
 
-/* An empty value asks for nothing. */
+/* A property with an empty value requests no behaviour, so it counts as needless. */
 const char *krc_config_needless(const char *name, const char *value)
 {
     const struct krc_foreign *known = krc_find_foreign(name);

@@ -164,7 +164,8 @@ static int parse(struct krc_jaas *jaas, struct scanner *s, krc_error *error)
 int krc_jaas_parse(struct krc_jaas *jaas, const char *text, krc_error *error)
 {
     *jaas = (struct krc_jaas){0};
-    /* Enough: each word needs a NUL, and has at least one letter or two quotes. */
+    /* Twice the text's length is enough, because each word adds one NUL and takes at least one
+     * character of the text. */
     KRC_TRY(krc_buffer_reserve(&jaas->text, 2 * strlen(text) + 1, error));
     struct scanner scanner = {.at = text, .to = (char *)jaas->text.data};
     int rc = parse(jaas, &scanner, error);

@@ -22,10 +22,12 @@ struct krc_jaas {
         const char *name, *value;
     } options[KRC_JAAS_MAX]; /* if a name is repeated, the last one applies */
     size_t count;
-    struct krc_buffer text; /* all strings are in it; free it with krc_buffer_wipe */
+    /* Holds all the parsed strings.  Free it with krc_buffer_wipe. */
+    struct krc_buffer text;
 };
 
-/* KRC_E_INVALID: a syntax error.  The message does not quote the text, which has a secret. */
+/* Parses sasl.jaas.config.  Returns KRC_E_INVALID for a syntax error.  The message does not quote
+ * the text, which contains a secret. */
 int krc_jaas_parse(struct krc_jaas *jaas, const char *text, krc_error *error) KRC_MUST_USE;
 
 #endif

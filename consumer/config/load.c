@@ -14,7 +14,7 @@
 struct listener {
     krc_ignored_fn *ignored;
     void *arg;
-    bool saw_secret;     /* in the file itself */
+    bool saw_secret;     /* the properties file itself contains a secret */
     bool follows_secret; /* the line before this one had a secret */
 };
 
@@ -85,7 +85,7 @@ static int set_line(krc_config *config, const char *name, const char *value,
         return refuse_name(error);
     listener->follows_secret = false;
     note_if_against_commits(config, name, value);
-    /* an odd name may be part of a secret */
+    /* An unusual name is not quoted, because it may be part of a secret. */
     listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
     return KRC_OK;
 }

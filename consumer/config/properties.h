@@ -9,7 +9,8 @@
 extern const struct krc_property_row krc_property_table[];
 extern const size_t krc_property_count;
 
-/* The index of a property in the table, also by an alias; krc_property_count: unknown. */
+/* Returns the table index of the property with this name or alias, or krc_property_count if the
+ * name is unknown. */
 size_t krc_property_find(const char *name);
 
 #endif

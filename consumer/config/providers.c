@@ -114,7 +114,8 @@ int krc_resolve_references(const char *value, struct krc_buffer *out, krc_error 
         krc_buffer_reserve(out, strlen(value) + (strstr(value, "${") != NULL ? MOST : 1), error));
     for (const char *next; (next = strstr(value, "${")) != NULL;) {
         int len = parse(next, &r);
-        if (!is_known(r.provider)) /* it may be part of a password */
+        /* Text that only looks like a reference may be part of a password. */
+        if (!is_known(r.provider))
             len = 0;
         size_t literal = (size_t)(next - value) + (len == 0 ? 2 : 0);
         KRC_TRY(krc_buffer_append(out, value, literal, error));

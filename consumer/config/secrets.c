@@ -48,8 +48,9 @@ static int take_file(struct krc_secrets *secrets, const char *property, const ch
         return krc_fail(error, rc, "%s: %s", property, failure.message);
     }
     krc_secret_keep(secrets, text, out);
-    secrets->stamp += krc_crc32c(0, text.data, text.len); /* st_ctime has only seconds */
-    size_t len = text.len - 1;                            /* without its NUL */
+    /* Include the content, because st_ctime has a resolution of only one second. */
+    secrets->stamp += krc_crc32c(0, text.data, text.len);
+    size_t len = text.len - 1; /* without its NUL */
     if (len > 0 && text.data[len - 1] == '\n')
         text.data[--len] = '\0';
     if (len > 0 && text.data[len - 1] == '\r')

@@ -15,7 +15,8 @@ struct krc_secrets {
     bool has_stream; /* some file, such as a pipe, cannot be read twice */
 };
 
-/* Adds a file or a directory to the stamp; call it before reading. */
+/* Includes the state of a file or directory in `stamp`, so that a later change is noticed.  Call it
+ * before reading the file. */
 void krc_secrets_watch(struct krc_secrets *secrets, const char *path);
 
 /*

@@ -220,7 +220,8 @@ static int check_user(struct krc_security *security, const krc_config *config, k
                     krc_sasl_name(sasl->mechanism));
 }
 
-/* For each mechanism: Kafka's login module and its options, and what completes the settings. */
+/* For each SASL mechanism: Kafka's login module, its options, and the function that completes the
+ * settings. */
 static const struct module {
     const char *name, *options;
     int (*complete)(struct krc_security *security, const krc_config *config, krc_error *error);

@@ -12,13 +12,13 @@
 #include "kafka/security/token.h"
 
 struct krc_security {
-    bool tls, sasl; /* which of the settings are used */
+    bool tls, sasl; /* whether the TLS settings and the SASL settings are in use */
     struct krc_tls_settings tls_settings;
     struct krc_sasl_settings sasl_settings;
-    struct krc_token_source token_source; /* OAUTHBEARER */
-    krc_config *token_tls;                /* ssl.* for its server; NULL: none is set */
+    struct krc_token_source token_source; /* where OAUTHBEARER gets its tokens */
+    krc_config *token_tls;                /* the ssl.* properties for the token server, or NULL */
     struct krc_kerberos_settings kerberos;
-    struct krc_iam *iam; /* NULL: not Amazon MSK's IAM */
+    struct krc_iam *iam; /* NULL unless Amazon MSK's IAM authentication is used */
     struct krc_secrets secrets;
 };
 
@@ -30,7 +30,7 @@ struct krc_security {
  */
 int krc_security_of(struct krc_security *security, const krc_config *config,
                     krc_error *error) KRC_MUST_USE;
-void krc_security_free(struct krc_security *security); /* and overwrites the secrets */
+void krc_security_free(struct krc_security *security); /* also overwrites the secrets */
 
 /*
  * These functions set up a token source for a schema registry, in the same way as for brokers.

@@ -20,7 +20,8 @@ static int refuse(const struct entry *entry, krc_error *error, const char *why)
                     (int)entry->len, entry->text, why);
 }
 
-/* Whether it is an IPv6 address without brackets, whose port cannot be found. */
+/* Returns whether the entry is an IPv6 address without brackets, in which a port cannot be told
+ * from the address. */
 static bool is_bare_address(const struct entry *entry)
 {
     const char *colon = memchr(entry->text, ':', entry->len);
@@ -83,7 +84,8 @@ int krc_parse_servers(const char *text, krc_server_fn *each, void *arg, krc_erro
     if (*text != '\0' && *entry.text == '\0')
         return krc_fail(error, KRC_E_INVALID, "bootstrap.servers: no broker in \"%s\"", text);
     for (; *entry.text != '\0'; entry.text += strspn(entry.text, between)) {
-        size_t listener = strspn(entry.text, KRC_NAME_LETTERS); /* Kafka's clients ignore it */
+        /* Skip the listener name, which Kafka's clients also ignore. */
+        size_t listener = strspn(entry.text, KRC_NAME_LETTERS);
         if (strncmp(entry.text + listener, "://", 3) == 0)
             entry.text += listener + 3;
         entry.len = strcspn(entry.text, between);

@@ -294,7 +294,8 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->token = config->token;
     copy->token_arg = config->token_arg;
     copy->caught_up = config->caught_up;
-    copy->reset_policy = config->reset_policy; /* KRC_RESET_WHOLE has no text */
+    /* Copy the value itself, because no property text stands for KRC_RESET_WHOLE. */
+    copy->reset_policy = config->reset_policy;
     copy->confinement = config->confinement;
     copy->policy = config->policy;
     copy->supervisor = config->supervisor;

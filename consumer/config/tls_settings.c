@@ -10,7 +10,7 @@ struct store {
     const char *kind; /* "keystore", "truststore" */
     int64_t type;     /* enum krc_store_type */
     const char *location, *password;
-    const char *text; /* PEM text instead of a file; "": none */
+    const char *text; /* PEM text to use instead of a file, or "" */
 };
 
 static int check_store(const struct store *store, krc_error *error)

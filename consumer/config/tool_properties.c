@@ -16,12 +16,12 @@ enum { HAS_TOOLS = true };
 static bool is_for_tools(const char *name)
 {
     static const char *const prefixes[] = {
-        /* archives */
+        /* Properties of archives. */
         "archive.", "s3.",
-        /* replays */
+        /* Properties of replays. */
         "commit.interval.bytes", "commit.max.delay.ms", "partition.by", "record.filter", "replay.",
         "rotate.", "spool.",
-        /* decoding, and the schema registry */
+        /* Properties of decoding and of the schema registry. */
         "basic.auth.", "bearer.auth.", "columns.", "decode.", "key.subject.", "save.schemas",
         "schema.registry.", "value.subject."};
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)

@@ -6,7 +6,8 @@
 
 #include "consumer/config/config.h"
 
-/* KRC_E_UNSUPPORTED: this is libkrc-core, and such a property does not have its default value. */
+/* In libkrc-core, returns KRC_E_UNSUPPORTED if a property that only the tools use differs from its
+ * default. */
 int krc_config_check_tools(const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 #endif

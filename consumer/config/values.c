@@ -63,7 +63,7 @@ int krc_value_secret(krc_config *config, const struct krc_property_row *row, con
     return KRC_OK;
 }
 
-/* ---- Log folders --------------------------------------------------------------------------- */
+/* ---- Log directories ----------------------------------------------------------------------- */
 
 void krc_log_dirs_free(krc_config *config)
 {

@@ -17,31 +17,40 @@ typedef int krc_value_fn(krc_config *config, const struct krc_property_row *row,
 /* A row of the table of properties (consumer/config/properties.h).  Its texts are one string,
  * because each pointer in a table costs a relocation. */
 struct krc_property_row {
-    const char *name;    /* after its NUL come the texts of enum krc_row_text, each with a NUL */
+    /* The property's name.  The texts of enum krc_row_text follow its NUL, each with a NUL of its
+     * own. */
+    const char *name;
     krc_value_fn *parse; /* NULL: any text is valid */
-    size_t field;        /* offset in krc_config, where `parse` needs one */
-    int64_t min, max;    /* of a number; `max` also: the longest text in bytes, 0 for no limit */
+    size_t field;        /* the offset of the krc_config field that `parse` writes, if any */
+    /* The range of a number.  For a text, `max` is the maximum length in bytes, or 0 for no
+     * limit. */
+    int64_t min, max;
 };
 
 enum krc_row_text {
     KRC_ROW_TYPE = 1, /* as in struct krc_property */
     KRC_ROW_DEFAULT,
-    KRC_ROW_CHOICES, /* in the order of their numbers, separated by blanks; "": it is no choice */
+    /* The allowed values, separated by blanks and in the order of their numbers.  It is "" if the
+     * property is not a choice. */
+    KRC_ROW_CHOICES,
 };
 
 const char *krc_row_text(const struct krc_property_row *row, enum krc_row_text which);
 
-krc_value_fn krc_value_text;                 /* into a char * */
-krc_value_fn krc_value_number, krc_value_ms; /* into an int64_t, as the choices are */
+krc_value_fn krc_value_text; /* stores the value in a char * field */
+/* These parsers store the value in an int64_t field, as the parsers of choices do. */
+krc_value_fn krc_value_number, krc_value_ms;
 krc_value_fn krc_value_choice;
 
-krc_value_fn krc_value_seconds, krc_value_fraction; /* as milliseconds; as thousandths */
+/* The first parser stores seconds as milliseconds, and the second a fraction as thousandths. */
+krc_value_fn krc_value_seconds, krc_value_fraction;
 
-/* These know their own fields. */
+/* Each of these parsers writes to a fixed field of krc_config. */
 krc_value_fn krc_value_log_dirs, krc_value_servers, krc_value_reset, krc_value_tls_versions;
 krc_value_fn krc_value_trace;
 
-/* These are only checked; krc_config_text has the value, and krc_config_get hides a secret. */
+/* These parsers only validate the value, which krc_config_text returns later.  krc_config_get hides
+ * the value of a secret. */
 krc_value_fn krc_value_secret, krc_value_token_url, krc_value_assignors;
 
 /* These functions manage config->log_dirs. */

@@ -8,12 +8,13 @@
 #include "consumer/driver/identity.h"
 #include "consumer/driver/keeper.h"
 
-/* See trace.c.  It is all zero if nothing is traced. */
+/* The client's state for tracing (trace.c).  It is all zero if nothing is traced. */
 struct krc_client_trace {
-    struct krc_tracer tracer;  /* the application's */
-    void *owner;               /* the argument of the owner's function for notes */
+    struct krc_tracer tracer; /* the application's tracer */
+    /* The argument of the note callback while the application's thread holds the client. */
+    void *owner;
     struct krc_buffer backlog; /* lines of the heartbeat thread, each with a NUL */
-    size_t dropped;            /* lines for which the backlog had no room */
+    size_t dropped;            /* the number of trace lines that did not fit into `backlog` */
     void (*flush)(struct krc_client *client);
 };
 
@@ -22,19 +23,24 @@ struct krc_client {
     struct krc_loop *loop;
     struct krc_keeper *keeper; /* NULL: there is no heartbeat thread */
     const krc_config *config;
-    krc_config *sasl_config; /* a copy for `identity`: a login's thread may outlive `config` */
+    /* A copy of the configuration for `identity`, because a login thread may outlive `config`. */
+    krc_config *sasl_config;
     struct krc_client_identity *identity;
-    bool is_identity_stale; /* reloading its files has failed, and this was reported */
+    /* Reloading the files with secrets and certificates has failed, and the failure was
+     * reported. */
+    bool is_identity_stale;
     struct krc_io_ops io;
-    struct krc_login *login; /* NULL: none */
+    struct krc_login *login; /* gets tokens or Kerberos tickets; NULL if not needed */
     struct krc_client_trace trace;
-    int64_t call_ends_ms; /* see KRC_TIME_CALL; INT64_MAX: no such call is running */
+    /* The deadline that KRC_TIME_CALL has set for the current call, or INT64_MAX. */
+    int64_t call_ends_ms;
     /* After an interrupt: when krc_client_finish gives up; INT64_MAX: not interrupted. */
     int64_t last_ms;
-    struct krc_listed {      /* the position of krc_source_partition in the list of topics: */
-        size_t topic, first; /* the topic, and the index of its first partition */
-        size_t topic_count;  /* valid while the metadata has this many topics, */
-        uint64_t changes;    /* and has not changed */
+    /* Where krc_source_partition last was in the list of topics. */
+    struct krc_listed {
+        size_t topic, first; /* the index of the topic, and of its first partition */
+        size_t topic_count;  /* the number of topics for which this position is valid */
+        uint64_t changes;    /* the metadata's `changes` for which this position is valid */
     } listed;
     /* Copies of data that the owner reads while the heartbeat thread may replace the originals. */
     struct krc_arena copies;
@@ -71,15 +77,15 @@ static inline void krc_client_let_go(struct krc_client *client)
 
 void krc_client_stop_keeper(struct krc_client *client);
 
-/* For a function that waits several times, and holds the client (which may be NULL).  Until the
- * function returns, all waits share one default.api.timeout.ms. */
+/* Makes all waits share one default.api.timeout.ms, until the calling function returns.  The caller
+ * must hold the client, which may be NULL. */
 #define KRC_TIME_CALL(client)                                                              \
     struct krc_client *const timed __attribute__((cleanup(krc_client_end_call), unused)) = \
         krc_client_begin_call(client)
 struct krc_client *krc_client_begin_call(struct krc_client *client);
 void krc_client_end_call(struct krc_client *const *client);
 
-/* KRC_E_REFUSED: authentication has failed; each failure is returned once. */
+/* Returns KRC_E_REFUSED if authentication has failed.  Each failure is returned only once. */
 int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 
 /* Requests metadata of these topics (`count` 0: of all) and waits for it.  It is kept up to date
@@ -87,7 +93,7 @@ int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 int krc_client_load_topics(struct krc_client *client, const char *const *names, size_t count,
                            krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_REFUSED, with the advice to grant the right that this API needs. */
+/* Fails with KRC_E_REFUSED, and a message that names the topic permission that this API needs. */
 int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error);
 
 /* Fills the public struct krc_partition from the metadata. */
@@ -123,7 +129,7 @@ int krc_client_check_interrupt(struct krc_client *client, const char *what,
 int krc_client_request(struct krc_client *client, struct krc_request *call,
                        krc_error *error) KRC_MUST_USE;
 
-/* The same, with a shorter timeout than default.api.timeout.ms. */
+/* Like krc_client_request, with a shorter timeout than default.api.timeout.ms. */
 int krc_client_request_within(struct krc_client *client, struct krc_request *call,
                               int64_t timeout_ms, krc_error *error) KRC_MUST_USE;
 
@@ -132,8 +138,9 @@ struct krc_group_commit;
 int krc_client_commit(struct krc_client *client, struct krc_group_commit *commit,
                       krc_error *error) KRC_MUST_USE;
 
-/* Commits one partition to group.id, as a member if the client has joined it.  Then KRC_E_IO means
- * that it is unknown whether the offset was, or will be, committed; see krc_client_expel. */
+/* Commits one partition to group.id, as a member if the client has joined the group.  For a member,
+ * KRC_E_IO means that it is unknown whether the offset was, or will be, committed; see
+ * krc_client_expel. */
 struct krc_commit_entry;
 int krc_client_commit_one(struct krc_client *client, struct krc_commit_entry *entry,
                           krc_error *error) KRC_MUST_USE;
@@ -162,14 +169,15 @@ int krc_client_expel(struct krc_client *client, const char *member_id, bool is_c
                      krc_error *error) KRC_MUST_USE;
 
 /* The offsets that group.id has committed, after the coordinator has finished commits in progress.
- * The topics have to be known.  KRC_E_UNSUPPORTED: the coordinator is too old for that. */
+ * The topics have to be known.  KRC_E_UNSUPPORTED: the coordinator is too old to wait for such
+ * commits. */
 struct krc_committed_offset {
     struct krc_topic *topic;
     int32_t partition;
-    int64_t offset;           /* -1: none */
+    int64_t offset;           /* -1 if the group has no committed offset */
     int32_t epoch;            /* -1: unknown */
-    struct krc_uuid topic_id; /* all zero: the response had only the name */
-    char *metadata;           /* to be freed; NULL: none */
+    struct krc_uuid topic_id; /* all zero if the response had only the topic's name */
+    char *metadata;           /* may be NULL; the caller frees it */
 };
 int krc_client_fetch_committed(struct krc_client *client, struct krc_committed_offset *list,
                                size_t count, krc_error *error) KRC_MUST_USE;

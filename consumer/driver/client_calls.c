@@ -25,7 +25,8 @@ int krc_client_request_within(struct krc_client *client, struct krc_request *cal
 
 /* ---- Topics --------------------------------------------------------------------------------- */
 
-enum { TRIES = 4 }; /* a new topic is not known to every broker at once */
+/* How often to request metadata, because not every broker knows a new topic at once. */
+enum { TRIES = 4 };
 
 int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error)
 {
@@ -36,7 +37,7 @@ int krc_refuse_topic(const char *topic, enum krc_api_name api, krc_error *error)
     return krc_error_set_kind(KRC_KIND_TOPIC_DENIED, rc, error);
 }
 
-/* 1: the topic exists; 0: ask again. */
+/* Returns 1 if the topic exists, or 0 if the metadata must be requested again. */
 static int check_topic(const struct krc_topic *topic, unsigned answers, krc_error *error)
 {
     switch (topic->error_code) {
@@ -58,7 +59,7 @@ static int check_topic(const struct krc_topic *topic, unsigned answers, krc_erro
     }
 }
 
-/* 1: all topics exist; 0: ask again. */
+/* Returns 1 if all topics exist, or 0 if the metadata must be requested again. */
 static int check_topics(struct krc_client *client, const char *const *names, size_t count,
                         unsigned answers, krc_error *error)
 {
@@ -149,7 +150,9 @@ static bool have_no_leader(const struct krc_client *client, uint64_t before,
     for (size_t i = 0; i < count; i++) {
         const struct krc_partition_info *p =
             krc_partition_info(queries[i].topic, queries[i].partition);
-        bool has_whom_to_ask = queries[i].type == KRC_QUERY_COMMITTED || /* the coordinator */
+        /* A query for a committed offset goes to the coordinator, so it needs no partition
+         * leader. */
+        bool has_whom_to_ask = queries[i].type == KRC_QUERY_COMMITTED ||
                                (p != NULL && p->leader_id >= 0 && !is_disowned(&queries[i], p));
         if (queries[i].state != KRC_QUERY_DONE && has_whom_to_ask)
             return false;
@@ -208,5 +211,6 @@ int krc_client_load_eligible(struct krc_client *client, krc_error *error)
                           "DescribeTopicPartitions has no last page within default.api.timeout.ms");
     }
     krc_eligible_leaders_end(&d);
-    return rc == KRC_E_UNSUPPORTED ? KRC_OK : rc; /* brokers before Kafka 3.7 */
+    /* Brokers before Kafka 3.7 do not support the request. */
+    return rc == KRC_E_UNSUPPORTED ? KRC_OK : rc;
 }

@@ -9,8 +9,10 @@
 
 struct krc_client_identity {
     struct krc_security security;
-    struct krc_tls_context *tls;         /* NULL: none */
-    struct krc_client_identity *earlier; /* a login that is under way may still use its secrets */
+    struct krc_tls_context *tls; /* NULL if TLS is not used */
+    /* The previous identity, which is kept because a login in progress may still use its
+     * secrets. */
+    struct krc_client_identity *earlier;
 };
 
 /*

@@ -9,17 +9,21 @@
 #include "base/thread.h"
 
 enum {
-    PATIENCE_MAX_MS = 750,  /* the longest time before the thread takes over the loop */
-    STEP_MAX_MS = 50,       /* after that, the longest time between iterations */
-    RACE_STEP_MS = 20,      /* see is_racing; the owner waits that long at most */
+    PATIENCE_MAX_MS = 750, /* the longest time before the thread takes over the loop */
+    STEP_MAX_MS = 50,      /* the longest time between the thread's iterations of the loop */
+    /* The time between iterations while joining a group in librdkafka's mock cluster (is_racing).
+     * The application waits for the thread at most this long. */
+    RACE_STEP_MS = 20,
     TASK_PATIENCE_MS = 2,   /* with a task, an owner counts as busy after this time */
-    TASK_LOOK_MIN_MS = 4,   /* the interval between checks of the owner doubles from this... */
-    TASK_LOOK_MAX_MS = 128, /* ...to this */
-    NOTES_MAX = 16,         /* the newest are kept; a lasting problem is reported repeatedly */
+    TASK_LOOK_MIN_MS = 4,   /* the first interval between checks whether the owner is busy */
+    TASK_LOOK_MAX_MS = 128, /* the interval between those checks doubles up to this limit */
+    /* Only this many of the newest notes are kept.  A lasting problem is reported repeatedly
+     * anyway. */
+    NOTES_MAX = 16,
 };
 
 #ifdef __APPLE__
-#define TIMEOUT_CLOCK CLOCK_REALTIME /* it has no pthread_condattr_setclock */
+#define TIMEOUT_CLOCK CLOCK_REALTIME /* this system lacks pthread_condattr_setclock */
 #else
 #define TIMEOUT_CLOCK CLOCK_MONOTONIC
 #endif
@@ -28,22 +32,25 @@ struct keeper {
     struct krc_keeper ops;
     struct krc_cluster *cluster;
     struct krc_loop *loop;
-    struct krc_keeper_task *task; /* NULL: none */
+    struct krc_keeper_task *task; /* additional work for the thread, or NULL */
     pthread_t thread;
 
     pthread_mutex_t mutex; /* recursive; it protects the client, and all fields below */
     /*
-     * The nesting depth of holds.  The thread's turn counts as a hold, because its task may hold
-     * the client too.
+     * How many times the client is locked.  The heartbeat thread's iteration counts as one, because
+     * its task may lock the client again.
      */
     int holds;
     pthread_cond_t stopped;
     bool is_stopped;
     int64_t turns_in_a_row; /* how many checks in a row have found the owner busy */
     int64_t own_turn_ms;    /* when the thread last ran the loop */
-    int64_t look_ms;        /* with a task: the interval between checks of an owner that polls */
-    int descriptor, due_ms; /* with a task: what to wait for after the last turn */
-    struct krc_event notes[NOTES_MAX]; /* a ring */
+    /* With a task, the current interval between checks whether the application is busy. */
+    int64_t look_ms;
+    /* With a task, the descriptor and the timeout that the thread waits for after running the
+     * loop. */
+    int descriptor, due_ms;
+    struct krc_event notes[NOTES_MAX]; /* a ring buffer */
     size_t notes_told, notes_kept;
 };
 
@@ -274,7 +281,7 @@ int krc_keeper_start_task(struct krc_keeper **keeper, struct krc_cluster *cluste
                          .own_turn_ms = -1,
                          .look_ms = TASK_LOOK_MIN_MS};
     init_locking(k);
-    *keeper = &k->ops; /* first, because the task may read it */
+    *keeper = &k->ops; /* set before the thread starts, because the task may read it */
     int rc = krc_thread_start(&k->thread, run, k, error);
     if (rc < 0) {
         *keeper = NULL;

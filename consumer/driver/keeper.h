@@ -14,18 +14,21 @@
 
 /* A table of functions, so that only programs that join a group link the thread's code. */
 struct krc_keeper {
-    void (*hold)(struct krc_keeper *keeper); /* may be nested */
+    void (*hold)(struct krc_keeper *keeper); /* locks the client; calls may be nested */
     void (*let_go)(struct krc_keeper *keeper);
-    /* Also frees the keeper; the client must not be held. */
+    /* Stops the heartbeat thread, and frees this struct.  The caller must not hold the client. */
     void (*stop)(struct krc_keeper *keeper);
-    /* What has happened since the owner's last poll.  Use it only while holding the client. */
+    /* What has happened since the application's last poll.  Use this field only while holding the
+     * client. */
     enum {
         KRC_OWNER_HAS_POLLED,
-        KRC_OWNER_HAS_NEWS, /* the thread has run the loop, and has not made its descriptor readable */
-        KRC_OWNER_WAITS,    /* the owner is waiting for the loop's descriptor */
+        /* The heartbeat thread has run the loop, but has not made the loop's descriptor
+         * readable. */
+        KRC_OWNER_HAS_NEWS,
+        KRC_OWNER_WAITS, /* the owner is waiting for the loop's descriptor */
     } owner;
-    atomic_bool
-        has_progress; /* any thread sets it when it has finished work, which counts as a poll */
+    /* Any thread sets this flag when it has finished records, which counts as a poll. */
+    atomic_bool has_progress;
 };
 
 /* The owner calls these while it holds the client.  `keeper` may be NULL. */
@@ -44,11 +47,13 @@ static inline void krc_keeper_owner_waits(struct krc_keeper *keeper, struct krc_
     keeper->owner = KRC_OWNER_WAITS;
 }
 
-/* More work for the thread.  With a task, the thread takes over as soon as the owner is busy, and it
- * handles each response when it arrives. */
+/* Additional work for the heartbeat thread.  With such a task, the thread takes over the loop as
+ * soon as the application is busy, and handles each response when it arrives. */
 struct krc_keeper_task {
-    bool (*turn)(struct krc_keeper_task *task); /* runs the loop once; false: it must not run now */
-    void (*resume)(struct krc_keeper_task *task); /* the owner holds the client again */
+    /* Runs the event loop once.  Returns false if the loop must not run now. */
+    bool (*turn)(struct krc_keeper_task *task);
+    /* Called when the application's thread holds the client again. */
+    void (*resume)(struct krc_keeper_task *task);
     void (*free)(struct krc_keeper_task *task);
 };
 

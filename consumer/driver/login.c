@@ -12,7 +12,8 @@ enum {
     TRIES = 2, /* a file or a command may fail for a moment */
     /* Allows for rounding in the two clocks, so that a renewal never comes before it is due. */
     ROUNDING_MS = 10,
-    RENEWALS_APART_MS = 1000 /* at least, also just before a credential expires */
+    /* The minimum time between renewals, even just before a credential expires. */
+    RENEWALS_APART_MS = 1000
 };
 
 enum state { IDLE, FOR_CONNECTION, RENEWING };
@@ -21,17 +22,21 @@ struct krc_login {
     struct krc_cluster *cluster;
     struct krc_client_identity *const *identity;
     struct krc_token_source tokens;
-    struct krc_kerberos *kerberos; /* NULL: it gets tokens */
-    struct krc_iam *iam;           /* NULL: it does not sign them itself */
-    uint64_t refused;              /* the id of Kerberos tickets or AWS keys; 0: none */
+    struct krc_kerberos *kerberos; /* NULL if the login gets tokens instead of tickets */
+    struct krc_iam *iam;           /* NULL unless krc signs tokens with AWS keys */
+    /* The id of the Kerberos tickets or AWS keys that a broker has refused, or 0. */
+    uint64_t refused;
     enum state state;
-    struct krc_conn *conn; /* FOR_CONNECTION; NULL once it has closed */
+    /* In state FOR_CONNECTION, the connection that waits for credentials, or NULL once it has
+     * closed. */
+    struct krc_conn *conn;
     atomic_bool is_cancelled;
-    int64_t renew_ms; /* on the loop's clock; INT64_MAX: never */
-    bool has_warned;  /* since renewal last succeeded */
+    /* When to renew the credential, on the loop's clock, or INT64_MAX for never. */
+    int64_t renew_ms;
+    bool has_warned; /* a failed renewal was reported since the last success */
 
     /* Unless the state is IDLE, these fields belong to the login thread. */
-    char host[256];     /* of `conn` */
+    char host[256];     /* a copy of the host name of `conn` */
     uint64_t to_forget; /* a copy of `refused` */
     struct krc_credential credential;
     int rc;

@@ -21,7 +21,9 @@ int64_t krc_loop_now_ms(void)
 bool krc_loop_is_overdue(const struct krc_loop *loop)
 {
     enum { LONGEST_PAUSE_MS = 100 };
-#ifdef __linux__ /* called in each poll; this clock is several times faster, but some ms behind */
+/* This function runs in each poll.  The coarse clock is several times faster, but lags by a few
+ * milliseconds. */
+#ifdef __linux__
     struct timespec coarse;
     if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0 &&
         (int64_t)coarse.tv_sec * 1000 + coarse.tv_nsec / 1000000 <
@@ -33,7 +35,7 @@ bool krc_loop_is_overdue(const struct krc_loop *loop)
 
 static void on_timer(uv_timer_t *timer)
 {
-    (void)timer; /* only ends a wait: the next tick does what is due */
+    (void)timer; /* the timer only wakes the loop; the next tick does the work */
 }
 
 /*

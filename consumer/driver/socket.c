@@ -13,11 +13,15 @@
 #include <unistd.h>
 
 enum {
-    LEAST_MARK = 64 << 10, /* a lower mark saves no wake-up */
+    LEAST_MARK = 64 << 10, /* a smaller SO_RCVLOWAT would save no wake-up */
     MARK_MAX = 1 << 20,
-    TLS_MARK_MAX = 256 << 10, /* lower, so that we decrypt while the broker encrypts */
-    TLS_RECORD = 17 << 10,    /* OpenSSL may have this much of the rest already */
-    PATIENCE_MS = 20, /* then we read what has arrived: a slow broker must not seem silent */
+    /* With TLS, SO_RCVLOWAT is smaller, so that krc decrypts while the broker encrypts. */
+    TLS_MARK_MAX = 256 << 10,
+    /* OpenSSL may already have buffered this much of the remaining response. */
+    TLS_RECORD = 17 << 10,
+    /* After this time, krc reads whatever has arrived, so that a slow broker does not seem
+     * silent. */
+    PATIENCE_MS = 20,
 };
 
 static int wanted_mark(const struct krc_conn *conn, bool has_tls)
@@ -36,7 +40,7 @@ static bool set_mark(int fd, int mark)
     if (setsockopt(fd, SOL_SOCKET, SO_RCVLOWAT, &bytes, sizeof bytes) != 0)
         return false;
 #ifdef TCP_QUICKACK
-    /* Otherwise the broker may wait for a delayed ACK, while we wait for its bytes. */
+    /* Acknowledge at once, or the broker may wait for a delayed ACK while we wait for its bytes. */
     if (mark > 0)
         (void)setsockopt(fd, IPPROTO_TCP, TCP_QUICKACK, &(int){1}, sizeof(int));
 #endif
@@ -105,12 +109,13 @@ void krc_winners_first(const struct krc_winners *winners, struct krc_lookup *loo
     list[0] = first;
 }
 
-/* Read-only, so that writing to a closed output still fails. */
+/* The placeholders are opened read-only, so that writing to a closed standard output still
+ * fails. */
 void krc_socket_reserve_standard(void)
 {
     for (int fd = 0; fd <= STDERR_FILENO; fd++)
         if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDONLY) < 0)
-            (void)open("/", O_RDONLY); /* a root without /dev */
+            (void)open("/", O_RDONLY); /* the fallback for a file system without /dev */
 }
 
 size_t krc_socket_send(int fd, const uint8_t *bytes, size_t len)

@@ -8,7 +8,7 @@ struct krc_lookup {
     char host[256];
     int32_t port;
     enum krc_address_family family;
-    struct krc_address addresses[KRC_ADDRESSES_MAX]; /* the first that were found */
+    struct krc_address addresses[KRC_ADDRESSES_MAX]; /* the first addresses that the lookup found */
     size_t count;
     const char *why; /* the reason, if no address was found */
 };
@@ -19,14 +19,15 @@ void krc_socket_look_up(struct krc_lookup *lookup);
 /* The most recent addresses that connected although they were not first in their host's list. */
 enum { KRC_WINNERS_KEPT = 16 };
 struct krc_winners {
-    struct krc_address list[KRC_WINNERS_KEPT]; /* a ring */
+    struct krc_address list[KRC_WINNERS_KEPT]; /* a ring buffer */
     size_t added;
 };
 void krc_winners_add(struct krc_winners *winners, const struct krc_address *address);
 
 /*
- * Moves the most recent winner to the front of the lookup's addresses.  If they include no winner,
- * moves the first address of the last winner's family instead.
+ * Reorders a lookup's addresses, so that the address that most recently won a connection race comes
+ * first.  If the lookup has no such address, the first address of the last winner's family comes
+ * first instead.
  */
 void krc_winners_first(const struct krc_winners *winners, struct krc_lookup *lookup);
 

@@ -29,10 +29,12 @@ struct tcp_link {
     struct krc_conn *conn; /* NULL: the connection is closed */
     struct krc_tls_link tls;
     struct tcp_link *rival; /* an earlier attempt to connect, which is still under way; or NULL */
-    const struct krc_address *address; /* the connection's, while it connects */
-    int64_t race_ms;        /* when the next address is tried, too; INT64_MAX: it has connected */
+    /* The address that is being connected to, which points into the connection's list. */
+    const struct krc_address *address;
+    /* When to try the next address in parallel, or INT64_MAX once this socket has connected. */
+    int64_t race_ms;
     size_t unacknowledged;  /* bytes sent, and not known to be acknowledged */
-    int64_t upload_look_ms; /* when to ask the socket about them */
+    int64_t upload_look_ms; /* when to ask the socket again for its unacknowledged bytes */
     int low_water;
     bool has_tcp, has_lookup;
 };
@@ -153,7 +155,8 @@ static void on_space(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
     } else if (link->conn != NULL && link->conn->frame != NULL) {
         krc_conn_space(link->conn, &bytes, &len);
     }
-    if (len < sizeof link->loop->head) { /* libuv would read again after filling a small rest */
+    /* Avoid a small buffer, because libuv makes another read call whenever a buffer is filled. */
+    if (len < sizeof link->loop->head) {
         bytes = link->loop->head;
         len = sizeof link->loop->head;
     }
@@ -249,7 +252,8 @@ static void win_race(struct krc_conn *conn, struct tcp_link *link)
     while (conn->io != link || link->rival != NULL)
         drop_link(conn, conn->io != link ? conn->io : link->rival);
     link->race_ms = INT64_MAX;
-    conn->address_at = (size_t)(link->address - conn->addresses); /* its handshake may still fail */
+    /* Remember the address, so that the next one is tried if the handshake fails. */
+    conn->address_at = (size_t)(link->address - conn->addresses);
     if (conn->address_at > 0)
         krc_winners_add(&link->loop->winners, link->address);
     uv_tcp_keepalive(&link->tcp, 1, KEEPALIVE_S);
@@ -318,7 +322,7 @@ static void on_written(uv_write_t *request, int status)
 {
     struct rest *rest = request->data;
     struct krc_conn *conn = rest->link->conn;
-    krc_wipe(rest->bytes, rest->len); /* it may hold a password */
+    krc_wipe(rest->bytes, rest->len); /* the sent bytes may contain a password */
     free(rest);
     if (status != 0 && conn != NULL)
         krc_conn_failed(conn, false, "connection lost: %s", uv_strerror(status));

@@ -15,17 +15,17 @@ struct krc_loop {
     uv_loop_t *uv; /* krc's own, or the application's */
     uv_timer_t timer;
     uv_async_t async;
-    uv_prepare_t prepare; /* the application's loop: runs before it waits, */
-    uv_check_t check;     /* and after */
-    uv_idle_t idle;       /* active: the loop does not wait */
+    uv_prepare_t prepare; /* runs before the application's loop waits */
+    uv_check_t check;     /* runs after the application's loop has waited */
+    uv_idle_t idle;       /* while this handle is active, the loop does not wait */
     struct krc_cluster *cluster;
     bool (*iterate)(void *arg);
     void *arg;
-    int send_bytes, receive_bytes; /* -1: the system's choice */
-    struct krc_tls_context *tls;   /* NULL: none */
-    struct krc_login *login;       /* NULL: none */
+    int send_bytes, receive_bytes; /* socket buffer sizes, or -1 for the system's default */
+    struct krc_tls_context *tls;   /* NULL if TLS is not used */
+    struct krc_login *login;       /* gets tokens or Kerberos tickets; NULL if not needed */
     uint8_t *cipher;               /* a receive buffer for encrypted bytes, shared by all sockets */
-    int links, logins;             /* not finished yet */
+    int links, logins;             /* the numbers of open sockets and of running logins */
     int handles;                   /* libuv handles of the loop that are open */
     struct krc_winners winners;
     bool closing;
@@ -50,13 +50,13 @@ static inline void end_if_over(struct krc_loop *loop)
     free(loop);
 }
 
-/* For struct krc_io_ops. */
+/* These functions implement struct krc_io_ops. */
 void krc_tcp_resolve(void *io, struct krc_conn *conn);
 void krc_tcp_connect(void *io, struct krc_conn *conn, const struct krc_address *address);
 void krc_tcp_send(void *io, struct krc_conn *conn, const uint8_t *bytes, size_t len);
 void krc_tcp_close(void *io, struct krc_conn *conn);
 
-/* Call it before each wait; it returns when that wait must end. */
+/* Prepares the sockets for a wait of the event loop.  Returns when the wait must end. */
 int64_t krc_tcp_prepare_wait(struct krc_conn *conn);
 
 #endif

@@ -8,11 +8,12 @@
 #include "kafka/security/tls.h"
 
 struct krc_tls_link {
-    struct krc_tls *tls;    /* NULL: plain text */
-    bool has_received;      /* the broker has sent some bytes */
-    bool is_connected;      /* the handshake is over */
-    struct krc_conn **conn; /* of the socket; NULL once it is closed */
-    void (*send)(void *arg, const uint8_t *bytes, size_t len); /* to the socket */
+    struct krc_tls *tls; /* NULL for a plaintext connection */
+    bool has_received;   /* the broker has sent some bytes */
+    bool is_connected;   /* the handshake is over */
+    /* Points to the socket's connection pointer, which is NULL once the connection is closed. */
+    struct krc_conn **conn;
+    void (*send)(void *arg, const uint8_t *bytes, size_t len); /* writes bytes to the socket */
     void *arg;
 };
 

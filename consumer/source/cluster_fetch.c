@@ -21,7 +21,7 @@ static void drop_frame(struct krc_cluster_source *s)
 void krc_cluster_source_pause(struct krc_source *source, bool paused)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    drop_frame(s); /* other partitions may need its memory */
+    drop_frame(s); /* other partitions may need the response's memory */
     krc_fetch_pause(s->fetch, paused);
 }
 
@@ -96,7 +96,7 @@ static int check_order(struct krc_cluster_source *s, struct krc_bytes records, i
     if (may_be_high ? next.base_offset > h->last_offset : next.base_offset - 1 <= h->last_offset)
         return KRC_OK;
     int rc = refuse_offsets(s, "the next batch begins at", next.base_offset, error);
-    h->last_offset = next.base_offset - 1; /* for skip_broken */
+    h->last_offset = next.base_offset - 1; /* tells skip_broken where the batch ends */
     return rc;
 }
 
@@ -149,7 +149,7 @@ void krc_cluster_source_explain(struct krc_source *source, krc_error *error)
 /* The search for the next batch after a corrupt one. */
 struct rest {
     const struct krc_completed_fetch *completed;
-    int64_t position; /* of the corrupt batch */
+    int64_t position; /* the reader's position at the corrupt batch */
 };
 
 static bool may_begin(void *arg, int64_t at, const uint8_t *bytes, size_t len,
@@ -333,7 +333,9 @@ static int await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_
     int64_t end;
     item->type = KRC_ITEM_WAIT;
     krc_fetch_want(r, item->from);
-    r->until = item->from < s->end ? s->end : item->from + 1; /* see is_at_end */
+    /* At or past the end offset, still allow one fetch, which shows whether the position is out of
+     * range (is_at_end). */
+    r->until = item->from < s->end ? s->end : item->from + 1;
     if (r->rc < 0)
         return krc_fetch_explain(r, error);
     if (r->out_of_range) {
@@ -375,7 +377,7 @@ KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *i
     s->repeats = is_repeated && skips_to_the_end(s, item->from) ? s->repeats + 1 : 0;
     if (s->repeats >= CLUSTER_FETCH_REPEATS_MAX) {
         int rc = refuse_offsets(s, "the high watermark is", end, error);
-        s->header.last_offset = -1; /* for skip_broken */
+        s->header.last_offset = -1; /* tells skip_broken that the batch's end is unknown */
         return skip_broken(s, item, rc, error);
     }
     krc_fetch_discard(s->fetch);
@@ -385,7 +387,7 @@ KRC_COLD static int fetch_again(struct krc_cluster_source *s, struct krc_item *i
     return await_batch(s, item, error);
 }
 
-/* Reports a marker to s->fates. */
+/* Passes a transaction marker to s->fates, which tracks the outcomes of transactions. */
 static void note_marker(struct krc_cluster_source *s, struct krc_item *item)
 {
     int type;
@@ -410,7 +412,9 @@ static int take(struct krc_cluster_source *s, struct krc_buffer *scratch, struct
         s->header.last_offset >= completed->high_watermark)
         s->crossed_to = s->header.last_offset + 1;
     if (s->has_new_leader && item->from <= s->fetch->log_start_offset)
-        s->fates.gap_end = item->from; /* earlier batches may be of a log that has diverged */
+        /* Markers may be missing before this offset, because earlier batches may have come from a
+         * log that has diverged. */
+        s->fates.gap_end = item->from;
     s->has_new_leader = false;
     bool awaits = false;
     if (s->header.transactional && krc_reads_committed(&s->base))
@@ -478,9 +482,9 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
                              struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    (void)settled; /* only for log directories */
-    volatile size_t size =
-        offsetof(struct krc_item, why); /* GCC's inline memset is slow to start */
+    (void)settled; /* only log directories need this argument */
+    /* The volatile size forces a call of memset, because GCC's inline version is slow to start. */
+    volatile size_t size = offsetof(struct krc_item, why);
     memset(item, 0, size);
     krc_item_begin(item, position);
     item->type = KRC_ITEM_WAIT;

@@ -60,7 +60,8 @@ void krc_source_note_compaction(struct krc_cluster_source *s, const struct krc_b
  */
 static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, krc_error *error)
 {
-    struct krc_batch_view batch = {0}, trace = {0}; /* the last trace of compaction */
+    /* `trace` is the last batch that shows signs of compaction. */
+    struct krc_batch_view batch = {0}, trace = {0};
     while (krc_split_off_batch(&left, &batch)) {
         if (krc_batch_shows_compaction(&batch.header))
             trace = batch;
@@ -110,7 +111,7 @@ int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int
         int rc = ask_policy(s, error);
         if (rc <= 0)
             return rc;
-        int64_t end = s->fetch->completed[0].end; /* before `to` if a batch was corrupt */
+        int64_t end = s->fetch->completed[0].end; /* may be below `to` after a corrupt batch */
         s->gaps.policy_to = end > to ? end : to;
     }
     if (rule->verdict != KRC_GAP_HIDDEN)
@@ -138,7 +139,7 @@ static int ask_about_tail(struct krc_cluster_source *s, krc_error *error)
 {
     struct krc_tail *tail = &s->gaps.tail;
     if (tail->step == KRC_TAIL_NONE) {
-        krc_query_drop(&s->fetch->query); /* it may have a stale result */
+        krc_query_drop(&s->fetch->query); /* the query may have a stale result */
         tail->step = KRC_TAIL_POLICY;
     }
     if (tail->step == KRC_TAIL_POLICY) {
@@ -228,7 +229,8 @@ static int stay_before_tail(struct krc_cluster_source *s, int64_t to,
     return rc;
 }
 
-/* The broker is asked again after each stage of the probe, so that the facts are never stale. */
+/* The facts about the missing offsets are requested again after each stage of the probe (probe.h),
+ * so that they are never stale. */
 int krc_cluster_source_tail(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     const struct krc_probe *probe = &s->fetch->probe;

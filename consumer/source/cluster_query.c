@@ -198,7 +198,8 @@ int krc_source_watch_time(struct krc_cluster_source *s, const struct krc_batch_v
     const struct krc_batch_header *h = &batch->header;
     struct krc_time_scan scan = {krc_until_time(s->base.until), .next = position};
     enum krc_txn_fate fate = KRC_TXN_COMMITTED;
-    uint64_t unlisted = s->fates.unlisted; /* the reader counts this batch */
+    /* Save the counter, because this batch is counted when it is read. */
+    uint64_t unlisted = s->fates.unlisted;
     if (h->control || h->max_timestamp < scan.time_ms ||
         (h->transactional && h->base_offset > position))
         return KRC_OK;
@@ -213,7 +214,7 @@ int krc_source_watch_time(struct krc_cluster_source *s, const struct krc_batch_v
         s->fetch->end_kind = KRC_END_REPORTED;
         s->present_end = -1;
         s->watches_time = false;
-        krc_query_drop(&s->fetch->query); /* it may be scheduled for that time */
+        krc_query_drop(&s->fetch->query); /* a query may be scheduled for the end time */
     }
     return rc == KRC_E_NOMEM ? rc : KRC_OK;
 }

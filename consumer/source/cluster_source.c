@@ -124,7 +124,8 @@ static enum krc_notice notice(struct krc_source *source)
     r->new_epoch = false;
     r->seen_topic_id = *id;
     if (new_epoch && r->completed_count > 0)
-        krc_fetch_discard(r); /* the position may be inside a batch that is finished here */
+        /* The position may be inside a batch that this source has already consumed. */
+        krc_fetch_discard(r);
     s->range_start = -1;
     s->has_new_leader = true;
     krc_source_forget_tail(s);
@@ -160,7 +161,8 @@ static int64_t undecided(const struct krc_source *source)
     return end > r->last_stable_offset ? end - r->last_stable_offset : 0;
 }
 
-/* No transaction is open before the last stable offset. */
+/* Under read_committed, the position is at most the last stable offset, so no transaction before it
+ * is open. */
 static bool settled(const struct krc_source *source)
 {
     return krc_reads_committed(source);

@@ -17,53 +17,66 @@
 struct krc_tail {
     enum krc_tail_step {
         KRC_TAIL_NONE,
-        KRC_TAIL_POLICY,      /* the partition's query is for cleanup.policy... */
-        KRC_TAIL_LOCAL_START, /* ...for the local log start... */
+        KRC_TAIL_POLICY,      /* cleanup.policy is being requested */
+        KRC_TAIL_LOCAL_START, /* the local log start offset is being requested */
         KRC_TAIL_KNOWN,
-        KRC_TAIL_EPOCH, /* ...for the leader epoch of its last offset */
+        KRC_TAIL_EPOCH, /* the leader epoch of the last missing offset is being requested */
     } step;
     uint32_t stage;      /* the probe's stage when the first query was sent */
-    unsigned policy;     /* a krc_gap_fact */
+    unsigned policy;     /* the topic's cleanup.policy, as an enum krc_gap_fact */
     int64_t local_start; /* earlier offsets are in remote storage; -1: unknown */
-    /* The epoch of the tail's last offset; a later epoch while the lookup continues. */
+    /* The leader epoch of the last offset for which the broker returns no records.  While the
+     * lookup continues, it is a later epoch. */
     int32_t epoch;
 };
 
 struct krc_gap_evidence {
     int64_t traces_to;          /* the end of the last batch that shows compaction; 0: none */
-    struct krc_index producers; /* Redpanda: the transactional producers */
-    int64_t examined_to;        /* the two fields above cover the responses up to this offset */
-    int64_t policy_to;          /* cleanup.policy is newer than the responses that end here */
+    struct krc_index producers; /* the transactional producers seen so far; only for Redpanda */
+    int64_t examined_to; /* `traces_to` and `producers` cover the responses up to this offset */
+    /* cleanup.policy was requested after all responses up to this offset had arrived. */
+    int64_t policy_to;
     struct krc_tail tail;
 };
 
 struct krc_cluster_source {
     struct krc_source base;
     struct krc_partition_fetch *fetch;
-    uint32_t fetch_generation; /* of `fetch`, when `completed` and `bytes` were set */
-    int64_t end;               /* the offset of `until`; -1: not known yet */
-    int64_t earlier_end;       /* the end before the leader changed; KRC_NO_END: none */
-    /* UNTIL_TIME: the end offset once the end time had passed; -1: it has not passed yet. */
+    /* The value of fetch->fetch_generation when `completed` and `bytes` were set. */
+    uint32_t fetch_generation;
+    int64_t end;         /* the offset at which reading stops, or -1 if not known yet */
+    int64_t earlier_end; /* the value of `end` before the leader changed, or KRC_NO_END */
+    /* With KRC_UNTIL_TIME, the log's end offset once the end time has passed, and -1 until then. */
     int64_t present_end;
-    /* UNTIL_TIME: the first record at the end time was not found yet, so any batch may have it. */
+    /* With KRC_UNTIL_TIME, the first record at or after the end time was not found yet, so each
+     * batch must be checked for it. */
     bool watches_time;
-    int64_t caught_up_at;           /* the offset for which CAUGHT_UP was returned; -1: none */
-    bool fetched;                   /* since the last seek, a fetch was answered */
-    bool has_new_leader;            /* since the last batch */
-    struct krc_time_search *search; /* for the start or the end; NULL: none is under way */
+    int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
+    bool fetched;         /* a fetch response has arrived since the last seek */
+    bool has_new_leader;  /* the leader has changed since the last batch was read */
+    /* The running search for the offset of the start time or the end time, or NULL. */
+    struct krc_time_search *search;
     struct krc_gap_evidence gaps;
-    int64_t crossed_to;       /* after the last batch that had the high watermark inside; 0: none */
-    int64_t unstable_at;      /* where a response last had records beyond its end; -1: nowhere */
-    int repeats;              /* how often in a row this recurred, with a gap before the records */
-    int64_t range_start;      /* the log start offset, while the end is requested; -1 */
-    struct krc_frame *frame;  /* of the last item; it is kept until the next fetch */
-    const uint8_t *completed; /* the batches to which fates.aborted belongs */
-    size_t completed_len;     /* their size */
-    int64_t previous_offset;  /* the last offset of the previous batch in the response; -1: none */
-    size_t claimed;           /* the sum of the sizes in the headers of corrupt batches */
+    /* The offset after the last batch that straddled the high watermark, or 0. */
+    int64_t crossed_to;
+    /* The position at which a response last had records beyond its own last stable offset or high
+     * watermark, or -1. */
+    int64_t unstable_at;
+    /* How often in a row the fetch at `unstable_at` has again returned a gap up to the high
+     * watermark, followed by records. */
+    int repeats;
+    /* Keeps the log start offset while the end offset is being requested, and is otherwise -1. */
+    int64_t range_start;
+    /* The response that holds the last item.  It is kept until the next fetch. */
+    struct krc_frame *frame;
+    /* The batches of the response whose list of aborted transactions is in fates.aborted. */
+    const uint8_t *completed;
+    size_t completed_len;    /* the size of `completed` in bytes */
+    int64_t previous_offset; /* the last offset of the previous batch in the response; -1: none */
+    size_t claimed;          /* the sum of the sizes in the headers of corrupt batches */
     struct krc_txn_fates fates;
-    struct krc_batch_header header; /* of the present batch */
-    const uint8_t *bytes;           /* the present batch; NULL: none */
+    struct krc_batch_header header; /* the header of the current batch */
+    const uint8_t *bytes;           /* the current batch, or NULL */
 };
 
 /*
@@ -97,11 +110,12 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused);
 int krc_source_ask(struct krc_cluster_source *source, struct krc_partition_query wanted,
                    krc_error *error) KRC_MUST_USE;
 
-/* The same for ListOffsets. */
+/* Like krc_source_ask, for a ListOffsets query. */
 int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, bool read_committed,
                           int64_t *offset, krc_error *error) KRC_MUST_USE;
 
-/* Discards the facts about an empty tail, which are stale after new records or a new leader. */
+/* Discards what is known about offsets at the log's end for which the broker returned no records.
+ * These facts are stale after new records or a new leader. */
 void krc_source_forget_tail(struct krc_cluster_source *source);
 
 /* Records whether a batch shows compaction.  Its checksum must have been verified. */
@@ -131,7 +145,7 @@ int krc_source_watch_time(struct krc_cluster_source *source, const struct krc_ba
 /* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
-/* Operations (source.h). */
+/* These functions implement struct krc_source_ops (source.h). */
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position);
 int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
                              struct krc_buffer *scratch, struct krc_item *item,

@@ -12,7 +12,8 @@
 static const struct krc_source_ops ops;
 static const struct krc_filter_ops filter_ops;
 
-/* Returns the end offset that the checkpoints show, or -1 for a single segment file. */
+/* Returns the offset that the log must reach according to the broker's checkpoint files, or -1 if a
+ * single segment file is read. */
 static int64_t kept_to(const struct krc_log_place *place, const krc_config *config)
 {
     if (place->file != NULL)
@@ -114,9 +115,9 @@ static int64_t until_of(const struct krc_source *source)
 }
 
 /*
- * Whether the end of the log is missing, by its checkpoints.  After a clean stop the end must
- * exist; otherwise the directory may be a copy whose checkpoints are newer, and only an explicit
- * `until` reports it.
+ * Returns whether the log ends before the offset in the broker's checkpoint files.  After a clean
+ * shutdown, this means that records are missing.  Otherwise the directory may be a copy with newer
+ * checkpoints, so the difference is reported only if the application has set an end offset.
  */
 static bool is_end_missing(const struct krc_folder_source *s, int64_t until)
 {
@@ -124,7 +125,7 @@ static bool is_end_missing(const struct krc_folder_source *s, int64_t until)
     return s->kept_to > s->log_end && (is_asked_for || s->log->place->stopped_cleanly);
 }
 
-/* The end that the log should have; -1: nothing is missing. */
+/* Returns the offset that the log should reach if its end is missing, and otherwise -1. */
 static int64_t missing_to(const struct krc_folder_source *s)
 {
     return is_end_missing(s, until_of(&s->base)) ? s->kept_to : -1;
@@ -182,7 +183,8 @@ KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, 
     return skip_unreadable(s, item, until, &cause, error);
 }
 
-/* Finds the fate of a batch's transaction.  An open transaction sets the last stable offset. */
+/* Finds out whether a batch's transaction was committed.  An open transaction sets the last stable
+ * offset. */
 static int fate(struct krc_source *source, const struct krc_batch_header *header,
                 enum krc_txn_fate *fate, krc_error *error)
 {
@@ -214,7 +216,7 @@ static int64_t known_end(const struct krc_folder_source *s)
     return to >= 0 ? to : s->log_end;
 }
 
-/* Makes an item of the present batch. */
+/* Fills `item` from the current batch. */
 static int take_batch(struct krc_folder_source *s, int64_t until, struct krc_buffer *scratch,
                       struct krc_item *item, krc_error *error)
 {

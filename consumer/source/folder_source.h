@@ -12,13 +12,15 @@ struct krc_folder_source {
     struct krc_lookahead ahead;
     int64_t log_end;
     int64_t batch_end; /* the end of the last batch; may be before the log start offset */
-    int64_t kept_to;   /* the end of the log by its checkpoints; -1: unknown */
-    int64_t expected;  /* the position of the reader; -1: it has to seek */
-    int64_t stable;    /* the last stable offset; INT64_MAX: not reached yet */
-    bool settled;      /* no transaction that began before the position is open */
-    bool has_batch;    /* `batch` was read and is not finished */
+    /* The offset that the log must reach according to the broker's checkpoint files, or -1 if
+     * unknown. */
+    int64_t kept_to;
+    int64_t expected; /* the offset that the reader is at, or -1 if it has to seek */
+    int64_t stable;   /* the last stable offset; INT64_MAX: not reached yet */
+    bool settled;     /* no transaction that began before the position is open */
+    bool has_batch;   /* `batch` was read and is not finished */
     struct krc_log_batch batch;
-    bool reported_end; /* the missing end was reported */
+    bool reported_end; /* krc has reported that the end of the log is missing */
     bool lacks_times;  /* a record was looked for by time, but records have no timestamps */
     /* How many records were returned at or after the high watermark. */
     int64_t beyond_high_watermark;
@@ -45,7 +47,7 @@ int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
 int krc_folder_source_end(struct krc_folder_source *source, int64_t *end,
                           krc_error *error) KRC_MUST_USE;
 
-/* The note for `lacks_times`. */
+/* The note for a lookup by time in a log whose records have no timestamps. */
 #define KRC_LACKS_TIMES                                                                           \
     "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \
     "by time: use offsets instead"

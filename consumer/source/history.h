@@ -9,25 +9,33 @@
 #include "consumer/source/tracker.h"
 #include "store/store.h"
 
-enum { KRC_EPOCH_ROWS = KRC_EPOCHS_MAX + 1 /* one more, for records after the last known epoch */ };
+/* One extra row is for the records after the last known leader epoch. */
+enum { KRC_EPOCH_ROWS = KRC_EPOCHS_MAX + 1 };
 
 struct krc_history_reset {
     struct krc_store_reset row; /* row.reason is set to `reason` when it is stored */
-    struct krc_stored ended;    /* the history that it ends, with its account; history 0: none */
+    /* The history that this reset ends, with its account.  `ended.history` is 0 if no history
+     * ends. */
+    struct krc_stored ended;
     char reason[512];
 };
 
 struct krc_history {
     const struct krc_topic_partition *place;
-    int32_t number;                   /* of the present history */
-    struct krc_account base;          /* the account of this history before this run */
-    struct krc_epochs epochs;         /* the epochs in the store, at stored_offset */
-    int64_t stored_offset;            /* the offset that was last loaded or committed; -1: none */
-    int64_t stored_ms;                /* the newest commit time that was read or written */
-    int32_t stored_history;           /* the history of stored_offset; 0: none */
-    struct krc_history_reset *resets; /* to be committed with the next offset */
+    /* The number of the current history, which grows when the log is truncated or recreated. */
+    int32_t number;
+    /* The counts of delivered, aborted and other offsets that earlier runs have stored for this
+     * history. */
+    struct krc_account base;
+    struct krc_epochs epochs; /* the leader epochs that are stored with stored_offset */
+    int64_t stored_offset;    /* the offset that was last loaded or committed; -1: none */
+    int64_t stored_ms;        /* the newest commit time that was read or written */
+    int32_t stored_history;   /* the number of the history that stored_offset belongs to, or 0 */
+    struct krc_history_reset *resets; /* offset resets that the next commit must store */
     size_t reset_count;
-    bool forgotten; /* there was no memory to keep a reset: a commit fails rather than hide it */
+    /* An offset reset could not be recorded for lack of memory, so commits fail rather than hide
+     * it. */
+    bool forgotten;
 };
 
 void krc_history_init(struct krc_history *history, const struct krc_topic_partition *place);
@@ -62,8 +70,8 @@ void krc_history_reset(struct krc_history *history, const struct krc_event *even
 struct krc_account krc_history_account(const struct krc_history *history,
                                        const struct krc_account *run);
 
-/* Stores a point and the resets, inside a transaction.  KRC_E_MISMATCH: the stored offset is not
- * the one that was read or committed here last, so somebody else has changed it. */
+/* Stores a position and the pending resets, inside a transaction.  Returns KRC_E_MISMATCH if
+ * somebody else has changed the stored offset since this consumer last loaded or committed it. */
 int krc_history_put(struct krc_history *history, struct krc_store *store, const char *group,
                     const struct krc_commit_position *point, int64_t commit_time_ms, bool settled,
                     krc_error *error) KRC_MUST_USE;

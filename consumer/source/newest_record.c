@@ -4,7 +4,8 @@
  */
 #include "consumer/source/newest_record.h"
 
-/* Compares the rest of the log with `newest`, whose max_timestamp is -1 at first. */
+/* Scans the rest of the log, and keeps the header with the largest timestamp in `newest`, whose
+ * max_timestamp must be -1 at first. */
 static int scan(struct krc_scanner *scanner, bool skip_corrupt, struct krc_batch_header *newest,
                 krc_error *error)
 {

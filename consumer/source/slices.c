@@ -1,12 +1,13 @@
 /*
- * Cuts a checked batch into slices, whose chunk keeps both its bytes and its decompressed records.
+ * Splits a validated batch into slices.  One reference-counted chunk keeps both the batch's bytes
+ * and its decompressed records alive.
  */
 #include "consumer/source/slices.h"
 
 #include <stdlib.h>
 
 struct krc_sliced_batch {
-    struct krc_chunk chunk; /* first, for free_batch */
+    struct krc_chunk chunk; /* must be the first member, because free_batch casts it */
     struct krc_chunk *bytes;
     struct krc_buffer scratch;
     size_t *held;

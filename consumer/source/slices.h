@@ -13,11 +13,12 @@ struct krc_slices {
     struct krc_sliced_batch *batch; /* NULL: no batch is being sliced */
 };
 
-/* If the item has too many records, reduces it to the first slice, and takes over `scratch`. */
+/* If the item has too many records, reduces it to its first max.poll.records records, and takes
+ * over `scratch`. */
 int krc_slices_begin(struct krc_slices *slices, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;
 
-/* The next slice; false: the batch has no more. */
+/* Gets the next slice of the batch.  Returns false if no records are left. */
 bool krc_slices_next(struct krc_slices *slices, struct krc_item *item);
 
 bool krc_slices_remain(const struct krc_slices *slices);

@@ -20,11 +20,12 @@
 struct krc_start {
     bool found;
     int64_t offset;
-    int32_t epoch;            /* -1: unknown */
-    struct krc_epochs epochs; /* of the records read before; none: unknown */
+    int32_t epoch; /* -1: unknown */
+    /* The leader epochs of the records before `offset`; empty if unknown. */
+    struct krc_epochs epochs;
     struct krc_uuid topic_id; /* all zero: unknown */
-    bool settled;             /* no transaction that began before is open */
-    bool was_compacted;       /* the stored account has absent offsets */
+    bool settled;             /* no transaction that began before `offset` is open */
+    bool was_compacted;       /* earlier runs have found offsets that compaction had removed */
     /* The offset is from another log, whatever the topic ids say, so a new history begins. */
     bool is_of_other_log;
 };
@@ -51,10 +52,10 @@ struct krc_source {
     const struct krc_source_ops *ops;
     struct krc_filter filter;
     const krc_config *config;
-    struct krc_uuid topic_id; /* the present one; all zero: unknown */
-    int64_t until;            /* as in krc_assign */
+    struct krc_uuid topic_id; /* the topic's current id, or all zero if unknown */
+    int64_t until;            /* where to stop reading, as passed to krc_assign */
     bool asks_group;          /* the committed offset is in the group, not in a store */
-    bool was_compacted;       /* as in krc_start */
+    bool was_compacted;       /* earlier runs have found offsets that compaction had removed */
 };
 
 static inline struct krc_source krc_source_with(const struct krc_source_ops *ops,
@@ -88,14 +89,16 @@ static inline enum krc_notice krc_no_notice(struct krc_source *source)
 struct krc_source_ops {
     enum krc_notice (*notice)(struct krc_source *source);
 
-    /* The committed offset of the group; NULL: the source has none. */
+    /* Gets the group's committed offset.  This operation is NULL for a source without groups. */
     int (*stored)(struct krc_source *source, struct krc_start *start, krc_error *error);
 
-    /* The end of leader epoch `epoch`, or of the last one before it; -1 and -1: unknown. */
+    /* Gets the end offset of leader epoch `epoch`, or of the latest epoch before it.  `*found` and
+     * `*end` are -1 if unknown. */
     int (*epoch_end)(struct krc_source *source, int32_t epoch, int32_t *found, int64_t *end,
                      krc_error *error);
 
-    /* The range of the log.  `*end` may be INT64_MAX if `position` is before the start. */
+    /* Gets the log's start and end offsets.  `*end` may be INT64_MAX if `position` is before the
+     * start. */
     int (*range)(struct krc_source *source, int64_t position, int64_t *start, int64_t *end,
                  krc_error *error);
 
@@ -104,9 +107,10 @@ struct krc_source_ops {
     int (*where)(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms, int64_t *offset,
                  krc_error *error);
 
-    /* The item at `position`.  `settled`: no transaction that began before it is open; this matters
-     * only if the position is not the end of the last item.  Records are decompressed to
-     * `scratch`.  After KRC_E_CORRUPT, KRC_E_TOO_LARGE or KRC_E_IO the position stays. */
+    /* Gets the records, gap or end at `position`.  `settled` says that no transaction that began
+     * before the position is open; this matters only if the position is not the end of the last
+     * item.  Records are decompressed to `scratch`.  After KRC_E_CORRUPT, KRC_E_TOO_LARGE or
+     * KRC_E_IO the position stays. */
     int (*fetch)(struct krc_source *source, int64_t position, bool settled,
                  struct krc_buffer *scratch, struct krc_item *item, krc_error *error);
 

@@ -19,11 +19,11 @@ struct krc_time_scan {
     bool is_start; /* true: the time is the start of a range; false: its end */
     int64_t candidate;
     int64_t next; /* the first offset that was not examined */
-    int64_t end;  /* visible at the isolation level */
+    int64_t end;  /* the log's end offset, as visible at the isolation level */
     enum {
         KRC_TIME_SCANNING,
-        KRC_TIME_FOUND,   /* `next` is the record */
-        KRC_TIME_BLOCKED, /* `next` is lost, or cannot be read */
+        KRC_TIME_FOUND,   /* `next` is the offset of the matching record */
+        KRC_TIME_BLOCKED, /* the record at `next` is lost, or cannot be read */
     } state;
     bool has_passed_records;
 };

@@ -10,7 +10,7 @@
 
 struct searched_response {
     struct krc_time_search *search;
-    struct krc_bytes rest; /* after the present batch */
+    struct krc_bytes rest; /* the response's bytes after the current batch */
     struct krc_aborted_list aborted;
     int64_t traces_to;   /* compaction has reached this offset */
     int64_t txn_batches; /* no more transactions than this begin in the response */
@@ -28,7 +28,8 @@ static void collect_gap_evidence(struct searched_response *r)
     }
 }
 
-/* Passes a gap.  Returns false if the scan stops here, or must first request cleanup.policy. */
+/* Moves the scan past missing offsets.  Returns false if the scan stops here, or must first request
+ * cleanup.policy. */
 static bool scan_over_gap(struct searched_response *r, int64_t to)
 {
     struct krc_time_search *search = r->search;

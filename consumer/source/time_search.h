@@ -20,29 +20,37 @@
  * Set the three pointers, scan.time_ms and scan.is_start.  The struct must not move during a query.
  */
 struct krc_time_search {
-    struct krc_records_examiner examiner; /* first member */
+    struct krc_records_examiner examiner; /* must be the first member */
     struct krc_queries *queries;
     const krc_config *config;
     struct krc_codecs *codecs;
-    struct krc_time_scan scan; /* DONE: has the result; for an end, -1 if there is no candidate */
-    int64_t reader_position;   /* for an end: its reader examines the records from here on */
+    /* Has the result once the search is DONE.  The result for an end time is -1 if the broker has
+     * found no offset. */
+    struct krc_time_scan scan;
+    /* In a search for an end time, the position of the partition's reader, which checks the records
+     * from this offset on by itself. */
+    int64_t reader_position;
 
     enum {
         KRC_SEARCH_TIME,
         KRC_SEARCH_END,
-        KRC_SEARCH_NEWEST, /* the record with the largest timestamp */
-        KRC_SEARCH_AGAIN,  /* the time again, including unstable and newly arrived records */
-        KRC_SEARCH_START,  /* the log start, because the newest record contradicts the responses */
+        KRC_SEARCH_NEWEST, /* look up the record with the largest timestamp */
+        /* Look up the time again, now including unstable and newly arrived records. */
+        KRC_SEARCH_AGAIN,
+        /* Look up the log start offset, because the newest record contradicts the broker's
+         * responses. */
+        KRC_SEARCH_START,
         KRC_SEARCH_RECORDS,
-        KRC_SEARCH_ABORTED, /* whether a large batch at the candidate may be aborted */
-        KRC_SEARCH_POLICY,  /* cleanup.policy, to judge a gap */
+        /* Check whether the large batch at the offset that the broker has found may be aborted. */
+        KRC_SEARCH_ABORTED,
+        KRC_SEARCH_POLICY, /* request cleanup.policy, to decide what a gap means */
         KRC_SEARCH_DONE
     } step;
     /* The offset of the record with the largest timestamp, if it matches; otherwise -1. */
     int64_t newest;
-    int64_t began_ms;     /* of the scan */
-    unsigned gap_facts;   /* facts that hold for the rest of the log */
-    bool is_broker_match; /* the broker has found the time at the candidate */
+    int64_t began_ms;     /* when the scan of records began */
+    unsigned gap_facts;   /* flags of enum krc_gap_fact that hold for the rest of the log */
+    bool is_broker_match; /* scan.candidate is the offset that the broker has found for the time */
 };
 
 /* Fills in the next query, except for its topic and partition. */

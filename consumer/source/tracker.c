@@ -230,7 +230,8 @@ KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
         krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);
     event.epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
     if (event.type == KRC_ON_STORED_NO_EPOCH && event.epochs != NULL)
-        event.type = KRC_ON_STORED; /* the offset follows a loss */
+        /* The offset follows lost records, but earlier epochs are known. */
+        event.type = KRC_ON_STORED;
     if (!same)
         t->place->topic_id = s->topic_id; /* until the reset, the position is in the old topic */
     KRC_TRY(step(t, event, error));
@@ -293,7 +294,7 @@ static bool knows_settled(const struct krc_tracker *t)
     return t->stored.found && t->stored.settled && t->offsets.committed == t->offsets.position;
 }
 
-/* The event for an item. */
+/* Returns the state machine's event for an item that the source has returned. */
 static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc_item *item)
 {
     static const enum krc_offset_event_type types[] = {
@@ -380,7 +381,7 @@ int krc_tracker_next(struct krc_tracker *t, struct krc_buffer *scratch, struct k
     do
         rc = answer(t, scratch, item, error);
     while (rc == 0);
-    if (rc > 0 || rc == KRC_E_INTERRUPTED) /* the same question is asked again */
+    if (rc > 0 || rc == KRC_E_INTERRUPTED) /* the next call repeats the same lookup */
         return rc > 0 ? KRC_OK : rc;
     krc_error_at(error, t->place->topic, t->place->partition, t->offsets.position, -1);
     if (t->offsets.state != KRC_FAILED) {

@@ -9,8 +9,8 @@
 #include "consumer/source/source.h"
 #include "base/metrics/stats.h"
 
-/* Called for each event.  `reset`: the machine's update of a RESET, TRUNCATED or RECREATED, which
- * has to be stored with the new offset; else NULL. */
+/* Called for each event.  For RESET, TRUNCATED and RECREATED, `reset` is the state machine's
+ * update, which must be stored with the new offset.  For other events it is NULL. */
 typedef void krc_tracker_event_fn(void *arg, const struct krc_event *event,
                                   const struct krc_offset_update *reset);
 
@@ -19,30 +19,34 @@ struct krc_commit_position {
     struct krc_uuid topic_id;
     int64_t offset;
     int32_t epoch;
-    struct krc_epochs epochs;   /* of the records before it */
-    struct krc_account account; /* of the offsets before it */
-    const char *metadata;       /* NULL: none */
+    struct krc_epochs epochs; /* the leader epochs of the records before the position */
+    /* Counts the delivered, aborted and other offsets before the position. */
+    struct krc_account account;
+    const char *metadata; /* the metadata to commit, or NULL */
 };
 
 /* The offsets that auto.offset.reset has chosen in one history of a partition. */
 struct krc_chosen_reset {
     int32_t history; /* 0: there was no reset */
     struct krc_uuid topic_id;
-    int64_t start;  /* of the reset that began this history; -1: there was none */
-    int64_t newest; /* of the newest reset */
+    int64_t start;  /* the target of the reset that began this history, or -1 */
+    int64_t newest; /* the target of the newest reset */
 };
 
 struct krc_tracker {
     struct krc_offsets offsets;
     struct krc_offset_update todo;
     struct krc_source *source; /* owned by the tracker */
-    struct krc_topic_partition
-        *place; /* belongs to the owner; a recreated topic changes its topic_id */
+    /* The partition, which the caller owns.  The tracker updates its topic_id if the topic is
+     * recreated. */
+    struct krc_topic_partition *place;
     const krc_config *config;
-    krc_stats *stats; /* the partition's row; NULL: none */
-    int64_t now_ms;   /* for by_duration */
+    krc_stats *stats; /* the partition's metrics, or NULL */
+    int64_t now_ms;   /* the current time, for auto.offset.reset=by_duration */
     bool has_sought;  /* the application has moved the position since it was assigned */
-    bool is_new; /* the partition was created later: it starts at the log start if none is stored */
+    /* The partition was created after reading began, so without a committed offset it starts at the
+     * log start offset. */
+    bool is_new;
     bool has_no_commit; /* the group had no committed offset, and nothing was committed since */
     /*
      * the owner sets the committed-offset metric, because the tracker's committed offset may differ
@@ -54,13 +58,14 @@ struct krc_tracker {
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;
-    struct krc_commit_position
-        before; /* the start of the last item other than END, after any reset */
-    struct krc_offset_event item_event; /* reused: clearing one for each batch is slow */
-    struct krc_commit_position left;    /* the point before the last reset */
-    int64_t reported_end;               /* the offset of the last CAUGHT_UP event; -1: none */
-    int64_t lost_from,
-        lost_to; /* the range that the last reset has lost, and that is not available again */
+    /* The position at which the last item other than END began, after any offset reset. */
+    struct krc_commit_position before;
+    /* Reused for each batch, because clearing a new event is slow. */
+    struct krc_offset_event item_event;
+    struct krc_commit_position left; /* the position before the last offset reset */
+    int64_t reported_end;            /* the offset of the last CAUGHT_UP event; -1: none */
+    /* The offsets that the last reset has reported as lost, except any that are available again. */
+    int64_t lost_from, lost_to;
 };
 
 /* Fills and returns the note for a committed offset or a topic that has no topic id. */
@@ -75,8 +80,9 @@ void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *p
                       struct krc_source *source, krc_tracker_event_fn *on_event, void *arg);
 void krc_tracker_close(struct krc_tracker *tracker);
 
-/* Starts or seeks: `start` is an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED.  `stored`: the
- * stored offset; NULL: none, or the source has it. */
+/* Starts reading at `start`, or seeks to it.  `start` is an offset, KRC_EARLIEST, KRC_LATEST or
+ * KRC_STORED.  `stored` is the offset store's committed offset, or NULL if there is no such offset
+ * or the group has it. */
 int krc_tracker_assign(struct krc_tracker *tracker, int64_t start, const struct krc_start *stored,
                        krc_error *error) KRC_MUST_USE;
 
@@ -92,14 +98,14 @@ int krc_tracker_start_over(struct krc_tracker *tracker, enum krc_reset_cause cau
                            krc_error *error) KRC_MUST_USE;
 
 /*
- * Gets the next item: RECORDS or PASSED (the position is after it), CAUGHT_UP, WAIT or END.  After
- * an error there is only END.
+ * Gets the next item, whose type is RECORDS, PASSED, CAUGHT_UP, WAIT or END.  The first two types
+ * move the position past the item.  After an error, only END is returned.
  */
 int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;
 
-/* Finds the position, if it is not known, without reading.  1: it is known; 0: not yet.  After an error,
- * krc_tracker_next asks again. */
+/* Looks up the position if it is unknown, without reading records.  Returns 1 if the position is
+ * known, and 0 if the lookup continues.  After an error, krc_tracker_next repeats the lookup. */
 int krc_tracker_locate(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -129,7 +135,7 @@ int krc_tracker_committed(struct krc_tracker *tracker, uint32_t seek_generation,
 /* Whether no transaction that began before the position is open (krc_stored.settled). */
 bool krc_tracker_settled(const struct krc_tracker *tracker);
 
-/* ---- tracker_events.c: for tracker.c, each raises the events, if any ------------------------- */
+/* ---- tracker_events.c: the functions that raise events for tracker.c ------------------------- */
 
 void krc_tracker_report_reset(struct krc_tracker *t, const struct krc_offset_update *u);
 void krc_tracker_report_passed(struct krc_tracker *t, const struct krc_item *item);

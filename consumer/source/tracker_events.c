@@ -131,7 +131,8 @@ KRC_COLD void krc_tracker_report_end(struct krc_tracker *t)
         t->on_event(t->arg, &event, NULL);
         event = event_at(t, KRC_EVENT_NOTE, at, at);
     }
-    event = event_at(t, KRC_EVENT_CAUGHT_UP, at, at); /* no printf: it follows each live batch */
+    /* This event has no formatted message, because it follows each batch of a live topic. */
+    event = event_at(t, KRC_EVENT_CAUGHT_UP, at, at);
     *krc_put_decimal((uint8_t *)stpcpy(event.message, "the end, at offset "), at) = '\0';
     t->on_event(t->arg, &event, NULL);
 }
