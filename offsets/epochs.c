@@ -40,8 +40,8 @@ void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int6
     if (last < 0 || epoch > epochs->epoch[last]) {
         if (epochs->count == KRC_EPOCHS_MAX)
             merge_smallest(epochs);
-        /* offsets missing between two epochs may belong to either: the earlier epoch ends before
-         * them */
+        /* Offsets that are missing between two epochs may belong to either epoch, so the earlier
+         * epoch is taken to end before them. */
         epochs->first[epochs->count] = epochs->count == 0 ? from : epochs->end;
         epochs->epoch[epochs->count++] = epoch;
     }

@@ -17,12 +17,12 @@
 #include <stdint.h>
 
 #ifndef KRC_EPOCHS_MAX
-#define KRC_EPOCHS_MAX 16 /* the model uses fewer */
+#define KRC_EPOCHS_MAX 16 /* the model checker in tests/models/ uses a smaller value */
 #endif
 
 struct krc_epochs {
-    int64_t first[KRC_EPOCHS_MAX]; /* first offset read in that epoch; sorted */
-    int32_t epoch[KRC_EPOCHS_MAX]; /* sorted */
+    int64_t first[KRC_EPOCHS_MAX]; /* the first offset read in each epoch, ascending */
+    int32_t epoch[KRC_EPOCHS_MAX]; /* the leader epochs, ascending */
     int32_t count;
     bool incomplete; /* records before first[0] were read too, in unknown epochs */
     int64_t end;     /* end of the offsets read in the last epoch */
@@ -34,7 +34,8 @@ struct krc_epochs {
  */
 struct krc_epochs krc_epochs_of_offset(int32_t epoch, int64_t offset);
 
-/* Adds [from, to), read in `epoch` after all others.  Ignores an epoch lower than the last one. */
+/* Records that the offsets [from, to), which follow all earlier offsets, were read in `epoch`.
+ * Ignores an epoch that is lower than the last epoch. */
 void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int64_t to);
 
 /* Removes everything at or after `offset`. */

@@ -12,10 +12,10 @@ enum krc_gap_place {
     KRC_GAP_INSIDE,  /* a later batch or segment shows that the offsets are missing */
     KRC_GAP_HEAD,    /* between a checkpointed log start offset and the first segment */
     KRC_GAP_TAIL,    /* a broker returns no records, although its log ends later */
-    KRC_GAP_ARCHIVE, /* no file of an archive has records there */
+    KRC_GAP_ARCHIVE, /* no file of an archive has records at the offsets */
 };
 
-/* log.gaps */
+/* The values of the property log.gaps. */
 enum krc_gap_setting { KRC_GAPS_AUTO, KRC_GAPS_COMPACTED, KRC_GAPS_LOST };
 
 /* X(name, meaning).  A gap has any number of these facts. */
@@ -59,23 +59,24 @@ enum krc_gap_fact {
 };
 
 enum krc_gap_verdict {
-    KRC_GAP_COMPACTED, /* passed as absent */
-    KRC_GAP_HIDDEN,    /* passed as control */
-    KRC_GAP_LOST,      /* passed as lost */
-    KRC_GAP_EXPIRED,   /* retention has deleted them: the log starts after them */
-    KRC_GAP_ASK,       /* the source has to find out more, and ask again */
+    KRC_GAP_COMPACTED, /* the offsets are skipped, and counted as absent */
+    KRC_GAP_HIDDEN,    /* the offsets are skipped, and counted as control records */
+    KRC_GAP_LOST,      /* the offsets are skipped, and counted as lost */
+    KRC_GAP_EXPIRED,   /* retention has deleted the offsets, so the log starts after them */
+    KRC_GAP_ASK,       /* the caller must collect more facts, and decide again */
     KRC_GAP_WAIT,      /* records may still come */
     KRC_GAP_UNKNOWN,   /* the position stays; a read with an end offset gives up */
 };
 
 struct krc_gap_rule {
     enum krc_gap_place place;
-    unsigned facts; /* the gap has all of these */
+    unsigned facts; /* the rule applies if the gap has all of these facts */
     enum krc_gap_verdict verdict;
     const char *why; /* the reason, for a message about the offsets; NULL: no message */
 };
 
-/* The rules, in the order in which they are tried.  The last rule of each place needs no facts. */
+/* The rules, in the order in which they are tried.  The last rule for each kind of gap needs no
+ * facts. */
 extern const struct krc_gap_rule krc_gap_rules[];
 extern const size_t krc_gap_rule_count;
 
@@ -83,7 +84,8 @@ extern const size_t krc_gap_rule_count;
 const struct krc_gap_rule *krc_gap_decide(enum krc_gap_place place, unsigned facts,
                                           enum krc_gap_setting setting);
 
-/* Returns the fate that the account counts for a verdict of COMPACTED, HIDDEN or LOST. */
+/* Returns whether a gap's offsets count as absent, control or lost, for a verdict of COMPACTED,
+ * HIDDEN or LOST. */
 enum krc_fate krc_gap_fate(enum krc_gap_verdict verdict);
 
 #endif

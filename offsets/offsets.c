@@ -179,7 +179,8 @@ static void advance(struct krc_offsets *o, const struct krc_offset_event *e,
 static void pass(struct krc_offsets *o, const struct krc_offset_event *e,
                  struct krc_offset_update *u)
 {
-    /* after a gap, the earlier epoch may end before the position, as after a truncation */
+    /* Do not keep the previous leader epoch after a gap.  It may end before the position, which
+     * would look like a truncation. */
     if (e->epoch >= 0 || (e->fate != KRC_ABORTED && e->fate != KRC_CONTROL))
         o->epoch = e->epoch;
     read_in_epoch(o, e->epoch, e->offset);
@@ -237,7 +238,8 @@ static void ignore(struct krc_offsets *o, const struct krc_offset_event *e,
     (void)u;
 }
 
-/* Actions that send a request: again, after a seek, for a reset, and at a committed offset. */
+/* These macros define the actions that ask the driver for a lookup: a plain lookup, one after a
+ * seek, one for a reset, and one at a committed offset. */
 #define ASKS(name, what)                                                      \
     static void name(struct krc_offsets *o, const struct krc_offset_event *e, \
                      struct krc_offset_update *u)                             \

@@ -31,17 +31,25 @@ enum krc_offset_event_type {
         KRC_OFFSET_EVENT_COUNT
 };
 
-/* What the driver must find out.  It answers with the update's generation. */
+/* What the state machine asks its driver to find out.  The driver replies with an event that
+ * carries the update's generation. */
 enum krc_ask {
     KRC_ASK_NOTHING,
-    KRC_ASK_STORED,    /* the committed offset: STORED, STORED_NO_EPOCH or a RESET_ event */
-    KRC_ASK_EPOCH_END, /* where leader epoch `epoch` ends: VALID, EPOCH_UNKNOWN, DIVERGED or
-                          RESET_ */
-    KRC_ASK_RANGE,     /* log start and end: INSIDE or RESET_ */
-    KRC_ASK_START,     /* the log start offset: LOCATED */
-    KRC_ASK_END,       /* the log end offset that the isolation level shows: LOCATED */
-    KRC_ASK_TIME,      /* the offset for auto.offset.reset's by_duration: LOCATED */
-    KRC_ASK_FETCH,     /* the batches at `offset`: BATCH, PASSED, CAUGHT_UP, END, OUT_OF_RANGE */
+    /* Look up the committed offset.  Reply with STORED, STORED_NO_EPOCH or a RESET_ event. */
+    KRC_ASK_STORED,
+    /* Look up where leader epoch `epoch` ends.  Reply with VALID, EPOCH_UNKNOWN, DIVERGED or a
+     * RESET_ event. */
+    KRC_ASK_EPOCH_END,
+    /* Look up the log's start and end offsets.  Reply with INSIDE or a RESET_ event. */
+    KRC_ASK_RANGE,
+    /* Look up the log start offset.  Reply with LOCATED. */
+    KRC_ASK_START,
+    /* Look up the end offset that is visible at the isolation level.  Reply with LOCATED. */
+    KRC_ASK_END,
+    /* Look up the offset for auto.offset.reset=by_duration.  Reply with LOCATED. */
+    KRC_ASK_TIME,
+    /* Fetch the batches at `offset`.  Reply with BATCH, PASSED, CAUGHT_UP, END or OUT_OF_RANGE. */
+    KRC_ASK_FETCH,
 };
 
 enum krc_fate { KRC_ABORTED, KRC_CONTROL, KRC_ABSENT, KRC_LOST, KRC_SKIPPED };
@@ -51,74 +59,82 @@ enum krc_reset_cause {
     KRC_CAUSE_NONE,        /* no committed offset yet: a start, not a reset */
     KRC_CAUSE_BELOW_START, /* the position is below the log start offset */
     KRC_CAUSE_BEYOND_END,  /* the position is after the log end offset, and has no leader epoch */
-    KRC_CAUSE_TRUNCATED,   /* the position's leader epoch ends before it */
+    KRC_CAUSE_TRUNCATED,   /* the leader epoch of the last record read ends before the position */
     KRC_CAUSE_RECREATED,   /* the topic was deleted and created again */
     KRC_CAUSE_REPLACED,    /* the log has other records before the position (archive/anchors.h) */
-    KRC_CAUSE_UNDELETED,   /* nothing was read yet, and the log starts earlier than it did */
+    KRC_CAUSE_UNDELETED,   /* nothing was read yet, and the log start offset has decreased */
 };
 
-/* auto.offset.reset */
+/* The values of the property auto.offset.reset. */
 enum krc_reset_policy {
     KRC_RESET_NEAREST,
     KRC_RESET_EARLIEST,
     KRC_RESET_LATEST,
     KRC_RESET_NONE,
     KRC_RESET_BY_DURATION,
-    /* Only for backups: as NEAREST, but from beyond the end it returns to the log start, because
-     * nothing shows where the logs have diverged. */
+    /* Only backups use this policy.  It is like NEAREST, but a position beyond the log end is reset
+     * to the log start, because nothing shows where the logs have diverged. */
     KRC_RESET_WHOLE,
     KRC_RESET_POLICIES /* number of policies */
 };
 
 struct krc_offset_event {
     enum krc_offset_event_type type;
-    uint32_t match; /* generation or seek generation that it belongs to (see table.h) */
-    int64_t offset; /* the new position; the end of a batch or range; the acknowledged offset;
-                       DIVERGED: the histories diverge here or before */
-    int32_t epoch;  /* BATCH, PASSED, STORED, RESET_HERE: leader epoch there, -1: none; DIVERGED:
-                       the next epoch to ask for */
-    const struct krc_epochs
-        *epochs;        /* STORED, ASSIGN_OFFSET: epochs read before the offset; NULL: unknown */
-    int64_t delivered;  /* BATCH: delivered records; the other offsets of its range are absent */
-    enum krc_fate fate; /* PASSED */
-    enum krc_reset_cause cause; /* RESET_ */
-    bool unsure;                /* RESET_: see krc_offset_update */
-    struct krc_account account; /* ACK: account of [start, offset) */
+    /* The generation or seek generation that the event belongs to, which reveals stale events
+     * (table.h). */
+    uint32_t match;
+    /* Depending on the event, the new position, the end of a batch or range, or the acknowledged
+     * offset.  For DIVERGED, the logs diverge at or before this offset. */
+    int64_t offset;
+    /* For BATCH, PASSED, STORED and RESET_HERE, the leader epoch that goes with `offset`, or -1.
+     * For DIVERGED, the next epoch whose end must be looked up. */
+    int32_t epoch;
+    /* For STORED and ASSIGN_OFFSET, the leader epochs read before `offset`, or NULL if unknown. */
+    const struct krc_epochs *epochs;
+    /* For BATCH, the number of delivered records.  The batch's other offsets count as absent. */
+    int64_t delivered;
+    enum krc_fate fate;         /* for PASSED, why the offsets have no records to deliver */
+    enum krc_reset_cause cause; /* for the RESET_ events, why the position is reset */
+    /* For the RESET_ events, records below the new position may have been replaced too. */
+    bool unsure;
+    struct krc_account account; /* for ACK, what became of the offsets in [start, offset) */
 };
 
 struct krc_offset_update {
     enum krc_ask ask;
-    uint32_t generation; /* to be returned in the answer's `match` */
+    uint32_t generation; /* the driver copies this value to `match` in its reply */
     int64_t offset;      /* KRC_ASK_FETCH: where to fetch from */
-    int32_t epoch;       /* KRC_ASK_EPOCH_END */
+    int32_t epoch;       /* for KRC_ASK_EPOCH_END, the leader epoch to look up */
     bool stale;          /* the event answered an older request and was ignored */
-    bool reset;          /* the position was reset, as follows: */
+    bool reset;          /* the position was reset, and the following fields describe the reset */
     enum krc_reset_cause cause;
     int64_t from, to;
-    bool unsure;      /* records below `to` may have been replaced too: their leader epochs are
+    bool unsure; /* records below `to` may have been replaced too: their leader epochs are
                          unknown */
-    bool new_history; /* the offsets have other records now; the account restarts */
+    /* The same offsets now hold different records, so the counts in the account restart. */
+    bool new_history;
 };
 
 struct krc_offsets {
     enum krc_offset_state state;
-    enum krc_reset_cause cause; /* LOCATING, FAILED: the reason */
-    enum krc_ask wanted;        /* LOCATING: the request */
-    uint32_t generation;        /* of the open request */
+    enum krc_reset_cause cause; /* in LOCATING and FAILED, why the position needs a reset */
+    enum krc_ask wanted;        /* in LOCATING, which offset is being looked up */
+    uint32_t generation;        /* identifies the request that the driver is working on */
     uint32_t seek_generation;   /* incremented by each seek and each new history */
     int32_t epoch;              /* leader epoch of the record before `position`; -1: unknown */
     int32_t asked_epoch;        /* VALIDATING: the epoch whose end was requested */
     int32_t acked_epoch;        /* leader epoch of the record before `acknowledged` */
-    int64_t start;              /* start of the account: the last seek or new history */
-    int64_t position;           /* next offset to read; -1: unknown */
-    int64_t agreed;             /* VALIDATING: the histories diverge here or before */
-    int64_t delivered_to;       /* end of the last delivered batch */
+    /* The offset at which `account` begins, which each seek and each new history sets. */
+    int64_t start;
+    int64_t position;     /* next offset to read; -1: unknown */
+    int64_t agreed;       /* in VALIDATING, the logs diverge at or before this offset */
+    int64_t delivered_to; /* end of the last delivered batch */
     int64_t acknowledged;
-    int64_t committed;          /* since `start`; -1: none */
-    struct krc_account account; /* for [start, position) */
-    struct krc_account acked;   /* for [start, acknowledged) */
+    int64_t committed;          /* the last offset committed since `start` was set, or -1 */
+    struct krc_account account; /* what became of the offsets in [start, position) */
+    struct krc_account acked;   /* what became of the offsets in [start, acknowledged) */
     struct krc_epochs epochs;   /* leader epochs read before `position` */
-    uint64_t stale;             /* number of stale answers */
+    uint64_t stale;             /* the number of events that were ignored as outdated */
 };
 
 void krc_offsets_init(struct krc_offsets *offsets);
@@ -141,7 +157,8 @@ int32_t krc_offsets_epoch_before(const struct krc_offsets *offsets, int64_t offs
 /* Returns a description of the violated invariant, or NULL if all invariants hold. */
 const char *krc_offsets_invariant(const struct krc_offsets *offsets);
 
-/* The sum of all fates.  In a complete account it equals to - from. */
+/* Returns the sum of an account's counts (delivered, aborted, lost and so on).  In a complete
+ * account, the sum equals `to` - `from`. */
 int64_t krc_account_sum(const struct krc_account *account);
 
 /* Returns the sum of both accounts if `later` begins where `earlier` ends; otherwise `later`. */

@@ -51,14 +51,15 @@ struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *off
                           policy == KRC_RESET_WHOLE ? KRC_ON_RESET_START : KRC_ON_RESET_HERE);
         event.offset = log_end;
     }
-    if (event.type == KRC_ON_RESET_START) { /* the offset is known: no other request is needed */
+    if (event.type == KRC_ON_RESET_START) { /* the log start offset is known, so skip its lookup */
         event.type = KRC_ON_RESET_HERE;
         event.offset = log_start;
     }
     return event;
 }
 
-/* Returns the event for histories that diverge at `offset`, after a record of `epoch`. */
+/* Returns the event for a log that diverges from the records read at `offset`, after a record of
+ * leader epoch `epoch`. */
 static struct krc_offset_event parts_at(enum krc_reset_policy policy, int64_t offset, int32_t epoch,
                                         enum krc_offset_event_type nearest)
 {

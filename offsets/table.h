@@ -54,7 +54,7 @@
     X(COMMITTED, SEEK, "an acknowledged offset was committed")
 
 /* clang-format off */
-/* T(IN,       ON,              TO,         ACTION)                                             */
+/* Each row is T(current state, event, next state, action). */
 #define KRC_OFFSET_TABLE(T)                                                                       \
   T(UNASSIGNED, ASSIGN_OFFSET,   FETCHING,   seek)                                                \
   T(UNASSIGNED, ASSIGN_START,    LOCATING,   ask_start)                                           \
@@ -121,7 +121,7 @@
   KRC_OFFSET_TABLE_OF_STARTED(T, ENDED)                                                           \
   KRC_OFFSET_TABLE_OF_STARTED(T, FAILED)
 
-/* While a partition is read, an error can occur. */
+/* The transitions of all states in which a partition is being read, and so can fail. */
 #define KRC_OFFSET_TABLE_OF_READ(T, STATE)                                                        \
   T(STATE,      ERROR,           FAILED,     stop)                                                \
   KRC_OFFSET_TABLE_OF_STARTED(T, STATE)

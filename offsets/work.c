@@ -89,7 +89,8 @@ struct krc_delivery *krc_work_close(struct krc_work *work)
     return work->spare;
 }
 
-/* Merges released neighbours of similar width, so that at most half remain if no batch is out. */
+/* Merges adjacent released batches with offset ranges of similar size.  If the application holds no
+ * batch, at most half of the entries remain. */
 static void merge_released(struct krc_work *work)
 {
     int64_t width = (work->offsets->delivered_to - work->current->from) / (MERGE_AT / 4);
@@ -119,8 +120,8 @@ bool krc_work_needs_memory(struct krc_work *work, size_t kept)
 /* ---- Events --------------------------------------------------------------------------------- */
 
 /*
- * Applies an event to a delivery.  If the event overtakes the delivery, it is inserted at `place`
- * in the list of overtaken deliveries.
+ * Applies an event to a delivered batch.  If a seek or a rewind overtakes the batch, its entry is
+ * inserted at `place` in work->overtaken.
  */
 static void step_at(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event,
                     struct krc_delivery **place)
@@ -181,7 +182,7 @@ void krc_work_release(struct krc_work *work, struct krc_delivery *d, bool is_rev
     d->holder = NULL;
     d->records = NULL;
     if (!krc_delivery_is_current(d) && start >= 0 && d->unfinished >= start)
-        krc_work_remove(work, d); /* it is delivered again */
+        krc_work_remove(work, d); /* the batch's unfinished records will be delivered again */
     else
         krc_work_step(work, d, is_revoked ? KRC_DELIVERY_ON_GIVE_UP : KRC_DELIVERY_ON_RELEASE);
 }

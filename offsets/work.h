@@ -33,22 +33,26 @@ enum krc_delivery_event {
 
 /* An offset that a commit could store. */
 struct krc_work_mark {
-    int64_t offset; /* -1: none */
-    int32_t epoch;  /* of the record before it; -1: unknown */
+    int64_t offset; /* -1 if there is no offset to commit */
+    int32_t epoch;  /* the leader epoch of the record before `offset`, or -1 if unknown */
     struct krc_account account;
 };
 
 struct krc_delivery {
     struct krc_delivery *next, **back;
-    /* `*holder` is set to NULL when the delivery is removed.  NULL: the batch was released. */
+    /* The address of the batch's pointer to this struct, which is cleared when the struct is
+     * removed.  It is NULL once the application has released the batch. */
     struct krc_delivery **holder;
-    const void *records; /* for krc_count_fn; NULL: the batch was released */
+    const void *records; /* the argument for krc_count_fn, or NULL once the batch is released */
     enum krc_delivery_state state;
     int32_t epoch;
     int64_t from, to;
-    int64_t delivered;  /* how many of its offsets have records */
-    int64_t unfinished; /* its first offset that is neither acknowledged nor delivered again */
-    struct krc_work_mark marked; /* the last offset up to `unfinished` whose account is known */
+    int64_t delivered; /* how many of the batch's offsets have records */
+    /* The batch's first offset that is neither acknowledged nor being delivered again. */
+    int64_t unfinished;
+    /* The highest offset, at most `unfinished`, up to which the number of delivered records is
+     * known. */
+    struct krc_work_mark marked;
 };
 
 /* How many of the offsets in [from, to) have records. */
@@ -67,54 +71,66 @@ enum krc_progress_state {
 
 struct krc_work {
     struct krc_offsets *offsets;
-    struct krc_delivery *current, **last; /* deliveries since the last jump, in order */
-    struct krc_delivery *overtaken;       /* sorted by `from` */
+    /* The unacknowledged batches that were delivered since the last seek, retry or truncation, in
+     * order. */
+    struct krc_delivery *current, **last;
+    /* The unfinished batches from before the last seek, retry or truncation, sorted by `from`. */
+    struct krc_delivery *overtaken;
     struct krc_delivery *spare;
-    size_t count, merge_at; /* of `current` */
-    size_t abandoned;       /* how many of `overtaken` the application has released */
+    /* The length of `current`, and the length at which its released batches are merged. */
+    size_t count, merge_at;
+    size_t abandoned; /* how many of `overtaken` the application has released */
     enum krc_progress_state progress;
     bool has_delivered;
-    bool has_workers;           /* a batch was returned as done, or to be retried */
-    struct krc_work_mark limit; /* how far the work had come at the last seek */
-    /* The account from the last seek up to where the last retry restarted. */
+    bool has_workers;           /* the application has called krc_done or krc_retry */
+    struct krc_work_mark limit; /* the end of the finished offsets at the time of the last seek */
+    /* What became of the offsets between the last seek and the offset that the last retry rewound
+     * to. */
     struct krc_account base;
-    int64_t origin; /* SOUGHT: the start offset, if no offset was committed; otherwise -1 */
-    /* The last offset that the application has acknowledged since the last jump. */
+    /* In KRC_PROGRESS_SOUGHT, the offset at which reading started if nothing was committed;
+     * otherwise -1. */
+    int64_t origin;
+    /* The last offset that the application has acknowledged since the last seek, retry or
+     * truncation. */
     int64_t last_ack;
-    int64_t committed; /* the committed offset, which survives jumps; -1: unknown */
+    int64_t committed; /* the committed offset, which is kept across seeks; -1 if unknown */
     /*
      * The committed offset if the position's state machine could not record it, because it is
      * not the acknowledged offset; otherwise -1.  Until a seek, commits only move forward from
      * this offset.
      */
     int64_t pinned;
+    /* The offsets that retries deliver again.  The range matters only while the position is before
+     * `to`. */
     struct {
         int64_t from, to;
-    } retried;       /* what retries deliver again; it matters while the position is before `to` */
-    int64_t read_to; /* the highest position before any jump */
+    } retried;
+    int64_t read_to; /* the highest position reached before any seek, retry or truncation */
+    /* The newest range in which every offset had a record.  The number of delivered records is
+     * known for any offset in this range, even after its batches are acknowledged. */
     struct {
         struct krc_work_mark from;
-        int64_t to; /* -1: there are none */
-    } gapless; /* the newest offsets that all had records: their accounts outlast acknowledgements */
+        int64_t to; /* -1 if the range is empty */
+    } gapless;
 };
 
 /* ---- work.c --------------------------------------------------------------------------------- */
 
-/* The struct must not move afterwards. */
+/* Initializes the struct, which must not move afterwards. */
 void krc_work_init(struct krc_work *work, struct krc_offsets *offsets);
 
 /* Returns a description of the violated invariant, or NULL if all invariants hold. */
 const char *krc_work_check(const struct krc_work *work);
 
 /*
- * Returns whether the next delivery needs memory from krc_work_give.  If there are more than `kept`
- * deliveries, adjacent released deliveries are merged first, so that memory stays bounded for an
- * application that never acknowledges.
+ * Returns whether krc_work_give must supply memory to track the next batch.  If more than `kept`
+ * batches are tracked, adjacent released batches are merged first, so that memory stays bounded for
+ * an application that never acknowledges.
  */
 bool krc_work_needs_memory(struct krc_work *work, size_t kept);
 void krc_work_give(struct krc_work *work, struct krc_delivery *memory);
 
-/* Ends all deliveries, and returns all memory as a list. */
+/* Stops tracking all batches, and returns their entries as a list for the caller to free. */
 struct krc_delivery *krc_work_close(struct krc_work *work);
 
 /*
@@ -126,7 +142,8 @@ void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
 
 void krc_work_release(struct krc_work *work, struct krc_delivery *delivery, bool is_revoked);
 
-/* Handles the jump after a log truncation.  `read` is the account from before the jump. */
+/* Handles the move of the position after a log truncation.  `read` is the account from before the
+ * move. */
 void krc_work_truncated(struct krc_work *work, const struct krc_account *read);
 void krc_work_recreated(struct krc_work *work);
 
@@ -143,8 +160,8 @@ static inline bool krc_delivery_is_current(const struct krc_delivery *delivery)
 }
 
 /*
- * Returns the target of the last jump.  While the target is being looked up, the end of the log
- * counts as beyond all batches, and any other target as before them.
+ * Returns the target of the last seek, retry or truncation.  While the target is being looked up,
+ * the end of the log counts as beyond all batches, and any other target as before them.
  */
 static inline int64_t krc_work_target(const struct krc_work *work)
 {
@@ -154,8 +171,9 @@ static inline int64_t krc_work_target(const struct krc_work *work)
 }
 
 /*
- * Returns the offset below which everything delivered since the last jump is finished.  Inside a
- * released batch, this offset is higher than the acknowledged offset in krc_offsets.
+ * Returns the offset below which everything delivered since the last seek, retry or truncation is
+ * finished.  Inside a released batch, this offset is higher than the acknowledged offset in
+ * krc_offsets.
  */
 static inline int64_t krc_work_finished(const struct krc_work *work)
 {
@@ -167,7 +185,7 @@ static inline bool krc_delivery_has_gaps(const struct krc_delivery *delivery)
     return delivery->delivered != delivery->to - delivery->from;
 }
 
-/* Moves a mark inside a batch, past `delivered` records. */
+/* Advances a committable offset inside a batch, and counts `delivered` more records for it. */
 static inline void krc_work_mark_move(struct krc_work_mark *mark, int64_t offset, int32_t epoch,
                                       int64_t delivered)
 {
@@ -206,7 +224,8 @@ void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected);
 /* Discards all work, because the store has lost commits.  Call it before the position jumps. */
 void krc_work_roll_back(struct krc_work *work);
 
-/* Returns the offset that the position must jump to; -1: the batch is delivered again anyway. */
+/* Records a retry of the batch.  Returns the offset that the position must move back to, or -1 if
+ * the position need not move. */
 int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *delivery);
 
 /* ---- work_commit.c -------------------------------------------------------------------------- */
@@ -217,8 +236,11 @@ struct krc_commit_rules {
      */
     bool is_asked;
     bool needs_account; /* the commit goes to an offset store */
-    bool keeps_start;   /* the reset policy would choose another start each time */
-    bool keeps_passed;  /* offsets without records count as progress by themselves */
+    /* Commit the start offset, because auto.offset.reset would choose a different start next
+     * time. */
+    bool keeps_start;
+    /* Commit even if the position has passed only offsets without records, such as markers. */
+    bool keeps_passed;
 };
 
 struct krc_choice {
@@ -229,8 +251,8 @@ struct krc_choice {
 struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit_rules rules);
 
 /*
- * Returns the mark for an offset that the application has named.  The mark includes the account up
- * to the offset, if it is known.
+ * Returns what a commit stores for an offset that the application has chosen.  The result includes
+ * the account up to the offset, if it is known.
  */
 struct krc_work_mark krc_work_mark_at(const struct krc_work *work, int64_t offset,
                                       krc_count_fn *count);
@@ -243,18 +265,20 @@ static inline int64_t krc_work_committed_offset(const struct krc_work *work)
 }
 
 enum krc_commit_origin {
-    KRC_CHOSEN, /* by krc_work_choose, since the last jump */
+    KRC_CHOSEN, /* krc_work_choose chose the offset since the last seek, retry or truncation */
     KRC_CHOSEN_BEFORE_JUMP,
-    KRC_NAMED, /* by the application */
+    KRC_NAMED, /* the application chose the offset */
 };
 
 /* Records a successful commit.  Returns true if krc_offsets must be told about it, too. */
 bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_origin origin);
 
-/* Records that the check before a tentative commit found another client's offset in the group. */
+/* Records that another client has committed an offset to the group, as the check before a tentative
+ * commit has shown. */
 void krc_work_foreign(struct krc_work *work);
 
-/* Returns whether no current delivery is unacknowledged, and nothing is left to commit. */
+/* Returns whether all batches since the last seek, retry or truncation are acknowledged, and
+ * nothing is left to commit. */
 bool krc_work_is_fully_committed(const struct krc_work *work);
 
 /* What keeps commits from reaching the position. */
@@ -262,16 +286,18 @@ struct krc_hold {
     enum {
         KRC_HOLD_NONE,
         KRC_HOLD_OUT,       /* a batch that the application holds */
-        KRC_HOLD_OVERTAKEN, /* a held batch that the position has jumped past */
+        KRC_HOLD_OVERTAKEN, /* the application holds a batch that the position has jumped past */
         KRC_HOLD_RELEASED,  /* a batch that was released unfinished */
         KRC_HOLD_SEEK,      /* nothing is finished since a seek */
-        KRC_HOLD_UNCOUNTED, /* an acknowledgement in a released batch, whose account is unknown */
+        /* An offset inside a released batch was acknowledged, but the number of records before it
+         * is unknown. */
+        KRC_HOLD_UNCOUNTED,
     } cause;
     int64_t offset;
 };
 struct krc_hold krc_work_hold(const struct krc_work *work, bool needs_account);
 
-/* Returns whether a finished batch is waiting behind `hold`. */
+/* Returns whether a later batch is finished, but cannot be committed because of `hold`. */
 bool krc_work_is_waiting(const struct krc_work *work, struct krc_hold hold);
 
 #endif

@@ -72,7 +72,7 @@ static bool is_uncounted(const struct krc_delivery *d)
     return d != NULL && d->unfinished > d->marked.offset && krc_delivery_has_gaps(d);
 }
 
-/* Returns the mark below which every offset is finished or skipped. */
+/* Returns the committable offset below which every offset is finished or skipped. */
 static struct krc_work_mark frontier(const struct krc_work *work, const struct krc_delivery *held,
                                      bool needs_account)
 {

@@ -25,7 +25,8 @@ static void finish_part(struct krc_delivery *d, int64_t offset, krc_count_fn *co
         krc_work_mark_move(&d->marked, offset, d->epoch, offset - d->marked.offset);
 }
 
-/* Removes the leading DONE deliveries, and acknowledges up to the mark of the next delivery. */
+/* Removes the finished batches at the head of the list, and acknowledges up to the finished part of
+ * the next batch. */
 static int advance(struct krc_work *work, krc_error *error)
 {
     struct krc_offsets *o = work->offsets;
@@ -45,8 +46,8 @@ static int advance(struct krc_work *work, krc_error *error)
 }
 
 /*
- * Updates `progress` for a batch that is finished after a jump.  The batch counts for the period in
- * which it was delivered.
+ * Updates `progress` for a batch that was delivered before the last seek or retry, but finished
+ * after it.  The batch counts for the period in which it was delivered.
  */
 static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
 {
@@ -57,9 +58,10 @@ static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
 }
 
 /*
- * Applies an acknowledgement to the overtaken deliveries, and returns whether it affected any.  An
- * offset beyond the jump's target belongs to a newer batch, whose worker knows nothing of older
- * batches, so it does not finish batches that the application still holds.
+ * Applies an acknowledgement to the batches from before the last seek, retry or truncation, and
+ * returns whether it affected any.  An offset beyond the target of that move belongs to a newer
+ * batch, whose worker knows nothing of older batches, so it does not finish batches that the
+ * application still holds.
  */
 static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *count)
 {
@@ -90,7 +92,9 @@ int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count, krc
     if (krc_work_target(work) == INT64_MAX)
         return offset <= work->read_to && ack_overtaken(work, offset, count) ? KRC_OK
                                                                              : KRC_E_INVALID;
-    if (offset > o->start && offset < o->acknowledged) /* markers may follow last_ack */
+    /* Repeating the last acknowledgement is valid, although krc has also acknowledged the
+     * transaction markers after it. */
+    if (offset > o->start && offset < o->acknowledged)
         return offset == work->last_ack ? KRC_OK : KRC_E_INVALID;
     if (offset > o->position)
         return KRC_E_INVALID;
@@ -193,7 +197,8 @@ static int64_t delivered_to(const struct krc_work *work)
     return end;
 }
 
-/* A retry skips nothing, so it also goes back to batches that were only released. */
+/* A retry must skip no records, so it also rewinds to earlier batches that were released
+ * unfinished. */
 int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *d)
 {
     const struct krc_offsets *o = work->offsets;
@@ -201,7 +206,9 @@ int64_t krc_work_retry(struct krc_work *work, struct krc_delivery *d)
     if (d == NULL || (!krc_delivery_is_current(d) && d->unfinished >= krc_work_target(work)))
         return -1;
     if (d->state >= KRC_DELIVERY_FORGOTTEN && d->unfinished < krc_work_committed_offset(work))
-        return -1; /* its skip is committed, and only a seek moves a commit back */
+        /* A seek has skipped this batch, and a later offset is committed.  A retry must not move
+         * the committed offset back. */
+        return -1;
     const struct krc_delivery *first = first_released(work);
     if (first == NULL || d->unfinished < first->unfinished)
         first = d;

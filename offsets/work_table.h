@@ -2,8 +2,9 @@
 #ifndef KRC_OFFSETS_WORK_TABLE_H
 #define KRC_OFFSETS_WORK_TABLE_H
 
-/* The first three are states of a batch that was delivered since the position last jumped.  In the
- * others a jump has overtaken it, and it matters only if it lies below the jump's target. */
+/* The first three states apply to a batch that was delivered since the last seek, retry or
+ * truncation.  The other states apply to an older batch, which matters only if it lies below the
+ * offset that the position has moved to. */
 #define KRC_DELIVERY_STATES(X)                                                            \
     X(OUT, "the application has it")                                                      \
     X(RELEASED, "it is not finished; an acknowledgement may still cover it")              \
@@ -23,7 +24,8 @@
     X(REWIND, "a retry or a truncation has moved the position")
 
 /* clang-format off */
-/* T(IN,       FINISH,    RELEASE,   GIVE_UP,   SEEK,      REWIND)                                */
+/* Each row has a state, followed by its next state after each of the events FINISH, RELEASE,
+ * GIVE_UP, SEEK and REWIND. */
 #define KRC_DELIVERY_TABLE(T)                                                                      \
   T(OUT,       DONE,      RELEASED,  RELEASED,  SOUGHT,    REWOUND)                                \
   T(RELEASED,  RELEASED,  RELEASED,  RELEASED,  GONE,      ABANDONED)                              \
