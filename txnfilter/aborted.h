@@ -20,15 +20,16 @@ struct krc_aborted_list {
     size_t count;
 };
 
-/* Sorts `list` in place and uses it from now on. */
+/* Starts using a response's list of aborted transactions.  It sorts `list` in place, and keeps a
+ * pointer to it. */
 void krc_aborted_begin(struct krc_aborted_list *aborted, struct krc_aborted *list, size_t count);
 
 /* Whether a transactional batch of this producer, which ends at `last_offset`, was aborted. */
 bool krc_aborted_drops(const struct krc_aborted_list *aborted, int64_t producer_id,
                        int64_t last_offset);
 
-/* Must be called for each marker, commit or abort: ends the producer's transactions that began
- * before it. */
+/* Call this function for each commit or abort marker.  It ends the producer's listed transactions
+ * that began before the marker. */
 void krc_aborted_marker(struct krc_aborted_list *aborted, int64_t producer_id, int64_t offset);
 
 #endif

@@ -37,7 +37,8 @@ static int pass_broken(struct krc_filter *f, struct krc_source *s, struct krc_it
     return KRC_ANSWERED;
 }
 
-/* Leaves out markers and aborted batches; RECORDS: deliver the batch. */
+/* Sets the item's type: PASSED for a marker or an aborted batch, and RECORDS for a batch to
+ * deliver. */
 static int filter(struct krc_filter *f, struct krc_source *s, struct krc_item *item, int64_t to,
                   krc_error *error)
 {
@@ -156,7 +157,7 @@ int krc_item_of_batch(struct krc_filter *f, struct krc_source *s,
     if (base > item->from)
         return f->ops->gap(s, item, krc_least(base, until), error);
     if (f->whole_batches && h->last_offset >= until)
-        return KRC_ANSWERED; /* END: `until` is inside the batch */
+        return KRC_ANSWERED; /* the item stays END, because the end offset is inside the batch */
     item->batch = *batch;
     *taken = true;
     rc = filter(f, s, item, to, error);

@@ -15,23 +15,33 @@ struct krc_item {
     enum {
         KRC_ITEM_RECORDS,
         KRC_ITEM_PASSED,
-        KRC_ITEM_END,       /* `until` is reached */
+        KRC_ITEM_END,       /* the reader has reached its end offset */
         KRC_ITEM_CAUGHT_UP, /* nothing more is visible for now */
         KRC_ITEM_OUT_OF_RANGE,
         KRC_ITEM_WAIT, /* the source has to wait for a broker */
     } type;
     int64_t from, to;
-    enum krc_fate fate;          /* PASSED */
-    struct krc_batch_view batch; /* RECORDS; PASSED: .bytes is NULL if there is no batch */
-    struct krc_records records;  /* RECORDS: ignore those outside [from, to) */
-    int32_t count;               /* RECORDS: how many are in [from, to) */
-    /* RECORDS: the number of their offsets; in Kafka 0.7, a set of records shares one offset. */
+    enum krc_fate fate; /* for PASSED, why the offsets have no records to deliver */
+    /* The batch of a RECORDS or PASSED item.  `batch.bytes` is NULL if the passed offsets have no
+     * batch. */
+    struct krc_batch_view batch;
+    /* For RECORDS, the batch's records.  Ignore any records outside [from, to). */
+    struct krc_records records;
+    int32_t count; /* for RECORDS, the number of records in [from, to) */
+    /* For RECORDS, the number of offsets that have records.  It differs from `count` in Kafka 0.7,
+     * where a set of records shares one offset. */
     int64_t delivered;
-    int32_t epoch;                /* leader epoch there, -1: none */
-    struct krc_path_span missing; /* PASSED as lost: the missing file in `why`, if any */
-    bool is_misjudged;            /* PASSED as control: a marker shows that its transaction, */
-    int64_t misjudged_from;       /* from this offset on, was delivered or left out by mistake */
-    char why[512]; /* the reason, if lost, skipped or misjudged; else a note, or "" */
+    int32_t epoch; /* the leader epoch of these offsets, or -1 */
+    /* If the offsets are lost because a file is missing, the position of the file's path in
+     * `why`. */
+    struct krc_path_span missing;
+    /* The item is a marker which shows that its transaction's records were wrongly delivered or
+     * wrongly left out. */
+    bool is_misjudged;
+    int64_t misjudged_from; /* with `is_misjudged`, the first affected offset */
+    /* Why the offsets are lost or skipped, or the transaction was misjudged.  Otherwise a note, or
+     * "". */
+    char why[512];
 };
 
 /* Initialises an item as an END at `position`. */
@@ -56,7 +66,8 @@ static inline bool krc_item_next_record(struct krc_item *item, struct krc_record
 
 enum { KRC_NOT_YET = 0, KRC_ANSWERED = 1 };
 
-/* What only the source of the batches knows.  `gap` returns KRC_ANSWERED, KRC_NOT_YET or an error. */
+/* The operations that differ between clusters, log directories and archives.  `gap` returns
+ * KRC_ANSWERED, KRC_NOT_YET or an error. */
 struct krc_source;
 struct krc_filter_ops {
     /* Offsets from item->from to `to` are missing: decides why, and makes the item PASSED. */
@@ -74,14 +85,20 @@ struct krc_filter {
     const struct krc_filter_ops *ops;
     struct krc_codecs *codecs;
     struct krc_unpacker *unpacker; /* NULL: no other thread decompresses */
-    krc_unpack_fn *unpack;         /* krc_unpacker_open, which only a replay links */
+    /* Points to krc_unpacker_open, so that only a replay links this function. */
+    krc_unpack_fn *unpack;
     size_t max_decompressed_bytes;
     bool read_uncommitted, skip_corrupt;
-    bool leaves_packed;   /* the `records` of whole batches of magic 2 stay empty, and unchecked */
-    bool whole_batches;   /* end before a batch that exceeds `until` or `records_left` */
-    bool only_passes;     /* a batch that is not PASSED is left where it is, as WAIT */
+    /* Whole batches of magic 2 are not decompressed or validated, so the item's `records` stay
+     * empty. */
+    bool leaves_packed;
+    bool whole_batches; /* end before a batch that exceeds `until` or `records_left` */
+    /* Consume only batches that have nothing to deliver.  Any other batch stays, and yields a WAIT
+     * item. */
+    bool only_passes;
     int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
-    const struct krc_selection *selection; /* NULL: all records count for that limit */
+    /* Selects the records that count towards `records_left`.  If it is NULL, all records count. */
+    const struct krc_selection *selection;
     bool (*is_selected)(const struct krc_selection *selection, const struct krc_record *record);
 };
 
@@ -96,7 +113,8 @@ int krc_item_of_batch(struct krc_filter *filter, struct krc_source *source,
 
 void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate);
 
-/* Passes a gap as the rule says.  Its message is "offsets 5 to 9 `are` `where`: why". */
+/* Makes `item` skip the missing offsets up to `to`, as the rule says.  The item's message has the
+ * form "offsets 5 to 9 `are` `where`: why". */
 void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,
                   const char *are, const char *where);
 

@@ -44,8 +44,9 @@ static int seek_scanner(struct krc_lookahead *ahead, int64_t offset, krc_error *
 /* A batch header, or the end of the log. */
 struct step {
     struct krc_log_batch batch;
-    int marker;    /* KRC_CONTROL_COMMIT, KRC_CONTROL_ABORT, or _NONE for everything else */
-    bool in_doubt; /* before it, batches were corrupt or missing, perhaps with markers */
+    int marker; /* KRC_CONTROL_COMMIT, KRC_CONTROL_ABORT, or _NONE for everything else */
+    /* Batches before this header were corrupt or missing, and may have included markers. */
+    bool in_doubt;
 };
 
 static int read_marker(struct step *step, krc_error *error)
@@ -141,7 +142,7 @@ static int keep_marker(struct krc_lookahead *ahead, const struct step *step, krc
                            step->marker == KRC_CONTROL_COMMIT, error);
 }
 
-/* Reads one header, and keeps markers. */
+/* Reads the next batch header, and records the batch if it is a transaction marker. */
 static int learn(struct krc_lookahead *ahead, krc_error *error)
 {
     struct step step;
@@ -182,7 +183,8 @@ static int fold(struct krc_index *open, const struct step *step, krc_error *erro
     return KRC_OK;
 }
 
-/* Reads all headers before `offset`, and the next one, whose marker is kept. */
+/* Reads all batch headers before `offset`, to find the open transactions.  It also reads the next
+ * header, and records this batch if it is a marker. */
 static int fold_below(struct krc_lookahead *ahead, int64_t offset, struct krc_index *open,
                       krc_error *error)
 {
@@ -191,8 +193,9 @@ static int fold_below(struct krc_lookahead *ahead, int64_t offset, struct krc_in
     KRC_TRY(seek_scanner(ahead, 0, error));
     while ((rc = walk(ahead, &step, error)) >= 0) {
         if (step.in_doubt)
-            krc_index_free(
-                open); /* transactions that were open there cannot be decided, and are skipped */
+            /* Forget the open transactions, because their markers may be among the missing
+             * batches. */
+            krc_index_free(open);
         if (rc == 0)
             return KRC_OK;
         if (step.batch.header.base_offset >= offset)

@@ -19,8 +19,8 @@ struct krc_lookahead {
      * before each call.
      */
     int64_t kept_to;
-    struct krc_scanner *scanner; /* NULL: it has not begun */
-    int64_t next;                /* the offset that should follow; -1: any */
+    struct krc_scanner *scanner; /* NULL while no scan is in progress */
+    int64_t next; /* the expected offset of the next batch, or -1 to accept any offset */
     struct krc_markers markers;
     bool at_end;
 };
@@ -51,7 +51,8 @@ int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, 
 int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
                        struct krc_index *open, krc_error *error) KRC_MUST_USE;
 
-/* The last stable offset of the log; `log_end` if no transaction is open.  `kept_to` as above. */
+/* Finds the log's last stable offset, which is `log_end` if no transaction is open.  `kept_to` is
+ * as in struct krc_lookahead. */
 int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to, bool skip_corrupt,
                            int64_t *stable, krc_error *error) KRC_MUST_USE;
 

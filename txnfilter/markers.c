@@ -11,7 +11,7 @@
 struct krc_marker {
     int64_t producer_id;
     int64_t offset;
-    uint32_t next; /* the same producer's next marker; unset in its last one */
+    uint32_t next; /* the same producer's next marker; undefined in the producer's last marker */
     bool commit;
 };
 

@@ -23,11 +23,12 @@ enum krc_txn_fate {
 
 struct krc_markers {
     struct krc_marker *ring;
-    uint32_t capacity;   /* a power of two, or 0 */
-    uint32_t first, end; /* numbers of the first marker and of the next new one; they do not wrap at
-                            capacity */
+    uint32_t capacity; /* a power of two, or 0 */
+    /* The sequence numbers of the oldest marker and of the next marker to be added.  They do not
+     * wrap around at `capacity`. */
+    uint32_t first, end;
     struct krc_index chains;     /* producer id -> its first and last marker in the ring */
-    struct krc_marker_gap *gaps; /* sorted */
+    struct krc_marker_gap *gaps; /* the offset ranges that may have lost markers, in order */
     size_t gap_count;
 };
 
@@ -40,7 +41,8 @@ int krc_markers_add(struct krc_markers *markers, int64_t producer_id, int64_t of
 int krc_markers_add_gap(struct krc_markers *markers, int64_t from, int64_t to,
                         krc_error *error) KRC_MUST_USE;
 
-/* The fate of a batch of this producer at `offset`. */
+/* Returns whether the producer's batch at `offset` was committed or aborted, as far as the known
+ * markers show. */
 enum krc_txn_fate krc_markers_fate(const struct krc_markers *markers, int64_t producer_id,
                                    int64_t offset);
 

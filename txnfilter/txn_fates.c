@@ -7,7 +7,9 @@
 #include <stdio.h>
 
 enum {
-    UNSEEN_MAX = 1000000, /* open transactions; each takes 16 bytes or more */
+    /* The limit on transactions that are remembered until their marker arrives.  Each takes 16
+     * bytes or more. */
+    UNSEEN_MAX = 1000000,
     ABORT_MARKER = 0,
     COMMIT_MARKER = 1,
 };
@@ -101,7 +103,8 @@ static inline int scan(struct krc_txn_fates *f, const struct krc_partition_fetch
 
 /* ---- Deciding -------------------------------------------------------------------------------- */
 
-/* A value in `unseen`: the first offset; its complement if the records were left out. */
+/* Encodes a value of `unseen`: the transaction's first offset, or the offset's complement if its
+ * records were left out. */
 static int64_t pack(int64_t first, bool dropped)
 {
     return dropped ? ~first : first;
@@ -155,7 +158,8 @@ int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     f->unlisted += *fate == KRC_TXN_ABORTED && !is_listed;
     if (*fate == KRC_TXN_COMMITTED || *fate == KRC_TXN_ABORTED)
         return KRC_OK;
-    /* the list of a later response may lack a transaction that an earlier one had */
+    /* Keep an earlier decision, because the aborted list of a later response may omit a transaction
+     * that an earlier list had. */
     const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
     bool drops = is_listed || (unseen != NULL && *unseen < 0 && ~*unseen >= f->gap_end);
     *fate = drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;

@@ -18,13 +18,14 @@
 
 struct krc_txn_fates {
     struct krc_aborted_list aborted; /* the broker's list for the present batches */
-    struct krc_markers markers;      /* in the responses that krc has */
+    struct krc_markers markers;      /* the markers in the responses that have arrived */
     int64_t scanned_to;              /* markers were looked for up to this offset; -1: nowhere */
     int64_t last_marker;             /* offset of the last marker; -1: none */
     struct krc_index unseen; /* producers whose transactions were decided without a marker */
     int64_t gap_end;         /* markers may be missing before this offset */
-    int64_t awaited;         /* start of the last awaited response; -1: none */
-    uint64_t unlisted;       /* aborted batches that the list did not have */
+    /* The start offset of the last response that krc has waited for to find a marker, or -1. */
+    int64_t awaited;
+    uint64_t unlisted; /* the number of aborted batches that the broker's list has omitted */
 };
 
 void krc_txn_fates_init(struct krc_txn_fates *fates);
@@ -41,12 +42,14 @@ int krc_txn_fates_await(struct krc_txn_fates *fates, struct krc_partition_fetch 
                         const struct krc_batch_header *header, bool *awaits,
                         krc_error *error) KRC_MUST_USE;
 
-/* Finds the fate of a transactional data batch.  The result is never UNDECIDED. */
+/* Finds out whether a transactional data batch was committed or aborted.  The result is never
+ * UNDECIDED. */
 int krc_txn_fates_of(struct krc_txn_fates *fates, struct krc_partition_fetch *fetch,
                      const struct krc_batch_header *header, enum krc_txn_fate *fate,
                      krc_error *error) KRC_MUST_USE;
 
-/* Processes the marker in `item`, and flags the item if its transaction was misjudged. */
+/* Processes the marker in `item`.  Flags the item if the marker contradicts krc's earlier decision
+ * to deliver or drop the transaction's records. */
 void krc_txn_fates_marker(struct krc_txn_fates *fates, struct krc_item *item, bool commit);
 
 #endif
