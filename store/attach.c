@@ -27,7 +27,7 @@ static int refuse_own(struct krc_store *store, krc_error *error)
         store->path);
 }
 
-/* The version of the tables; 0: there are none. */
+/* Reads the schema version of krc's tables, which is 0 if the database does not have them. */
 static int read_version(struct krc_store *store, sqlite3_int64 *version, krc_error *error)
 {
     KRC_TRY(krc_store_query_number(store, "SELECT 1 FROM main.sqlite_schema WHERE name = '@schema'",
@@ -153,7 +153,8 @@ static int connect_application(struct krc_store *store, enum krc_store_mode mode
     if (version == 0 && !adds_tables)
         return 0;
     if (version == 0)
-        store->typing = KRC_TYPES_CHECKED; /* the application's SQLite may be an old one */
+        /* Avoid STRICT tables, because the application's SQLite may be too old for them. */
+        store->typing = KRC_TYPES_CHECKED;
     store->version = (int)version;
     if (mode != KRC_STORE_READ_ONLY)
         KRC_TRY(krc_store_execute(store, "PRAGMA query_only = OFF; PRAGMA synchronous = FULL",

@@ -11,7 +11,7 @@ enum krc_stored_policy {
     KRC_POLICY_UNKNOWN,
     KRC_POLICY_DELETE,
     KRC_POLICY_COMPACT,
-    /* This history has no row, but a topic of this name was once compacted. */
+    /* No cleanup policy is stored for this history, but a topic of this name was once compacted. */
     KRC_POLICY_ONCE_COMPACT,
 };
 
@@ -26,7 +26,7 @@ int krc_store_create_compacted(struct krc_store *store, krc_error *error) KRC_MU
 int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *key,
                          enum krc_stored_policy policy, krc_error *error) KRC_MUST_USE;
 
-/* Returns enum krc_stored_policy. */
+/* Returns the history's stored cleanup policy, as an enum krc_stored_policy. */
 int krc_store_load_policy(struct krc_store *store, const struct krc_policy_key *key,
                           krc_error *error) KRC_MUST_USE;
 

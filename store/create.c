@@ -21,7 +21,7 @@ static int choose_typing(struct krc_store *store, krc_error *error)
     return KRC_OK;
 }
 
-/* The length of the word or the comment at `sql`, or else 1. */
+/* Returns the length of the word or comment at `sql`, or 1 for any other character. */
 static int token_length(const char *sql)
 {
     int len = 0;
@@ -59,7 +59,8 @@ static const char *copy_token(sqlite3_str *to, const char *sql)
     return sql + len;
 }
 
-/* Free the result with sqlite3_free.  NULL: out of memory. */
+/* Returns a copy of the SQL with CHECK constraints instead of STRICT, or NULL if out of memory.
+ * Free the result with sqlite3_free. */
 static char *replace_strict(const char *sql)
 {
     sqlite3_str *checked = sqlite3_str_new(NULL);

@@ -55,7 +55,7 @@ out:
     return rc == SQLITE_IOERR_SHORT_READ ? SQLITE_OK : rc;
 }
 
-/* Whether FILE-suffix exists and has bytes. */
+/* Returns whether the file whose name is the store's path plus `suffix` exists and is not empty. */
 static bool companion_has_bytes(const char *path, const char *suffix)
 {
     char name[4096];
@@ -113,7 +113,7 @@ bool krc_store_is_foreign(const char *path)
            krc_be32(header + 68) != KRC_STORE_APPLICATION_ID;
 }
 
-/* 1: the file has its full size.  0: krc was killed while it created the file. */
+/* Returns 1 if the file has its full size, and 0 if krc was killed while it created the file. */
 static int check_size(const char *path, const uint8_t *header, int64_t size, krc_error *error)
 {
     uint32_t page_size = krc_be16(header + 16) == 1 ? 65536 : krc_be16(header + 16);
@@ -222,7 +222,8 @@ static const struct {
     {0x01161970, "GFS2"}, {0x47504653, "GPFS"},
 };
 
-/* Other FUSE file systems can be local, such as a container's overlay. */
+/* The FUSE file systems that are known to be remote.  Others can be local, such as a container's
+ * overlay. */
 static const char *const network_fuse_types[] = {
     "sshfs", "s3fs", "glusterfs", "rclone", "davfs", "gcsfuse", "goofys", "mfs", "curlftpfs",
 };

@@ -73,7 +73,8 @@ static int bind_file(sqlite3_stmt *statement, const struct krc_stored_file *f)
     return rc;
 }
 
-/* A store of version 2 lacks the last columns. */
+/* Returns whether the row has a value in this column.  A store of version 2 lacks the last
+ * columns. */
 static bool has_value(sqlite3_stmt *row, int column)
 {
     return column < sqlite3_column_count(row) && sqlite3_column_type(row, column) != SQLITE_NULL;
@@ -134,7 +135,7 @@ static int take_row(struct krc_store *store, sqlite3_stmt *row, krc_stored_file_
 
 struct file_query {
     const char *sql;
-    sqlite3_stmt **kept; /* NULL: the statement is rare, and prepared each time */
+    sqlite3_stmt **kept; /* where the statement is cached, or NULL to prepare it each time */
     const struct krc_stored_file *parameters;
     krc_stored_file_fn *each;
     void *arg;
@@ -210,7 +211,8 @@ bool krc_store_is_archive(const struct krc_store *store)
     return store->version == KRC_STORE_ARCHIVE_VERSION;
 }
 
-/* Only a store with commits counts as upgraded. */
+/* The change of version is reported as an upgrade only if the store already has committed
+ * offsets. */
 int krc_store_make_archive(struct krc_store *store, krc_error *error)
 {
     sqlite3_int64 is_begun;

@@ -11,28 +11,36 @@
 #include "base/crc64.h"
 #include "store/store.h"
 
-/* Stored as these numbers. */
+/* The numeric values of this enum are stored, so they must not change. */
 enum krc_file_fate {
     KRC_FILE_KEPT,
-    KRC_FILE_LOST, /* it was given up, and its history's account counts its records as lost */
+    KRC_FILE_LOST, /* the file cannot be recovered, and its records are counted as lost */
 };
 
 struct krc_stored_file {
     const char *topic;
     int32_t partition, history;
-    int64_t first_offset;             /* the last field of the key */
-    int64_t last_offset;              /* of the last record; -1: none, or unknown */
-    int64_t records;                  /* -1: unknown */
-    int64_t bytes;                    /* committed */
-    bool is_finished;                 /* it will never be written or opened again */
-    const char *name;                 /* relative to the output */
-    const char *columns;              /* krc_encoder.layout, or NULL; it is not read back */
-    int64_t min_time_ms, max_time_ms; /* of the records with a timestamp; -1: none, or unknown */
-    struct krc_checksum checksum; /* of the committed bytes; earlier releases have stored none */
-    struct krc_checksum schema;   /* the id of its columns, if it has decoded ones */
+    int64_t first_offset; /* this field and those above it form the row's primary key */
+    /* The last record's offset, or -1 if there is no record or it is unknown. */
+    int64_t last_offset;
+    int64_t records;  /* -1: unknown */
+    int64_t bytes;    /* the committed size of the file */
+    bool is_finished; /* krc will never write or open the file again */
+    const char *name; /* the file's path, relative to the output directory */
+    /* Describes the file's columns (krc_encoder.layout), or is NULL.  It is stored, but never
+     * loaded. */
+    const char *columns;
+    /* The range of the records' timestamps, or -1 if it is unknown or no record has a timestamp. */
+    int64_t min_time_ms, max_time_ms;
+    /* The checksum of the committed bytes.  Files of earlier releases have no checksum. */
+    struct krc_checksum checksum;
+    struct krc_checksum schema; /* identifies the file's decoded columns, if it has any */
     enum krc_file_fate fate;
-    const char *marks;   /* of the checksum (archive/proof.h); NULL: none */
-    int64_t plain_bytes; /* of a compressed segment, which only a journal can have; else 0 */
+    /* The intermediate checksums at intervals in the file (archive/proof.h), or NULL. */
+    const char *marks;
+    /* The uncompressed size of a compressed segment, and otherwise 0.  Only an archive with a
+     * journal has compressed segments. */
+    int64_t plain_bytes;
 };
 
 static inline struct krc_checksum krc_columns_id(const char *columns)
@@ -49,7 +57,8 @@ typedef int krc_stored_file_fn(void *arg, const struct krc_stored_file *file, kr
 bool krc_is_safe_file_name(const char *name);
 
 bool krc_store_is_archive(const struct krc_store *store);
-int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
+/* Returns 1 if the store has a list of files, and otherwise 0. */
+int krc_store_has_files(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
 /* Calls `each` for all files, sorted by key, ignoring the effects of pending commits. */
 int krc_store_each_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
@@ -59,8 +68,8 @@ int krc_store_each_file(struct krc_store *store, krc_stored_file_fn *each, void 
 int krc_store_each_open_file(struct krc_store *store, krc_stored_file_fn *each, void *arg,
                              krc_error *error) KRC_MUST_USE;
 
-/* Calls `found` for the file with this key, if there is one; with a `first_offset` of -1, for the
- * first one of the history. */
+/* Calls `found` for the file with this key, if it is listed.  A `first_offset` of -1 selects the
+ * first file of the history. */
 int krc_store_find_file(struct krc_store *store, const struct krc_stored_file *key,
                         krc_stored_file_fn *found, void *arg, krc_error *error) KRC_MUST_USE;
 
@@ -88,8 +97,8 @@ int krc_store_put_columns(struct krc_store *store, const struct krc_stored_file 
 int krc_store_finish_other_file(struct krc_store *store, const struct krc_stored_file *key,
                                 krc_error *error) KRC_MUST_USE;
 
-/* For a pending commit of the key's partition: saves the list before the commit changes it, and
- * restores it if the group refuses. */
+/* These functions save a partition's list of files before a pending commit changes it, and restore
+ * the list if the group refuses the commit. */
 int krc_store_save_files(struct krc_store *store, const struct krc_stored_file *key,
                          krc_error *error) KRC_MUST_USE;
 int krc_store_restore_files(struct krc_store *store, const struct krc_stored_file *key,

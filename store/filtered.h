@@ -9,13 +9,13 @@
 
 int krc_store_create_filtered(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Loads the count, which is 0 if the partition has no offset. */
+/* Loads the number of filtered records, which is 0 if the partition has no committed offset. */
 int krc_store_load_filtered(struct krc_store *store, const char *group, const char *topic,
                             int32_t partition, int64_t *records, krc_error *error) KRC_MUST_USE;
 
 /*
- * Stores the count, in the transaction that has written the offset.  The count at the `previous`
- * offset is kept, because a pending commit may be undone.
+ * Stores the number of filtered records, in the transaction that has written the offset.  The count
+ * at the `previous` offset is kept, because a pending commit may be undone.
  */
 int krc_store_put_filtered(struct krc_store *store, const char *group, const char *topic,
                            int32_t partition, int64_t records, int64_t previous,

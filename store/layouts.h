@@ -8,11 +8,11 @@
 #include "store/files.h"
 
 struct krc_stored_layout {
-    int64_t version;        /* from 1; 0: none */
-    struct krc_buffer text; /* up to a NUL */
+    int64_t version;        /* counted from 1; 0 if the topic has no layout */
+    struct krc_buffer text; /* the description of the columns, terminated by a NUL */
 };
 
-/* Loads the newest layout of a topic. */
+/* Loads the newest layout of a topic, which describes its decoded columns. */
 int krc_store_load_layout(struct krc_store *store, const char *topic,
                           struct krc_stored_layout *layout, krc_error *error) KRC_MUST_USE;
 

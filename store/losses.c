@@ -43,7 +43,7 @@ int krc_store_create_losses(struct krc_store *store, krc_error *error)
 
 struct loss_walk {
     struct krc_store *store;
-    krc_stored_cause_fn *each_cause; /* one of these two */
+    krc_stored_cause_fn *each_cause; /* only one of the two callbacks is set */
     krc_stored_loss_fn *each_loss;
     void *arg;
 };

@@ -8,7 +8,7 @@
 
 #include "store/store.h"
 
-/* Both are stored as these numbers. */
+/* The numeric values of these two enums are stored, so they must not change. */
 enum krc_history_cause { KRC_HISTORY_FIRST, KRC_HISTORY_TRUNCATED, KRC_HISTORY_RECREATED };
 enum krc_loss_kind { KRC_LOSS_LOST = 1, KRC_LOSS_SKIPPED };
 
@@ -41,7 +41,8 @@ int krc_store_each_loss(struct krc_store *store, krc_stored_loss_fn *each, void 
 
 int krc_store_create_losses(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Fills both tables from the resets of a partition (`topic` NULL: of all). */
+/* Fills the tables "causes" and "losses" from the stored resets of a partition, or of all
+ * partitions if `topic` is NULL. */
 int krc_store_derive_losses(struct krc_store *store, const char *topic, int32_t partition,
                             krc_error *error) KRC_MUST_USE;
 

@@ -16,11 +16,11 @@ static const char tables[] =
     "  last_reset INT,                -- last row of resets before it\n"
     "  PRIMARY KEY (topic, partition)\n"
     ") STRICT, WITHOUT ROWID;\n"
-    /* the previous rows */
+    /* These tables keep the rows from before a pending commit. */
     "CREATE TABLE IF NOT EXISTS pending_offsets AS SELECT * FROM offsets LIMIT 0;\n"
     "CREATE TABLE IF NOT EXISTS pending_histories AS SELECT * FROM histories LIMIT 0;\n"
     "CREATE TABLE IF NOT EXISTS pending_sinks AS SELECT * FROM sinks LIMIT 0;\n"
-    /* accounts of earlier assignments */
+    /* This table keeps the accounts of a partition's earlier assignments to this member. */
     "CREATE TABLE IF NOT EXISTS stretches AS SELECT * FROM histories LIMIT 0;\n"
     /* The primary keys begin with the group, which the statements below do not name. */
     "CREATE INDEX IF NOT EXISTS offsets_by_partition ON offsets (topic, partition);\n"
@@ -38,7 +38,8 @@ static const char tables[] =
 static const char *const add[] = {
     "INSERT INTO pending VALUES (?1, ?2, ?3, ?4, ?5, (SELECT max(id) FROM resets))",
     SAVE("offsets"), SAVE("histories"), SAVE("sinks"),
-    /* An account continues unless other members have read offsets after its end. */
+    /* If other members have read offsets since this member's account ended, save the account,
+     * because a new one begins. */
     "INSERT INTO stretches SELECT * FROM histories" OF_PARTITION " AND to_offset < ?3", NULL};
 static const char *const undo[] = {
     "DELETE FROM stretches" OF_PARTITION

@@ -23,7 +23,7 @@ static int compare_log(struct krc_store *store, const struct krc_plain_log *log,
     KRC_TRY(krc_store_query_number(store, "SELECT 1 FROM sqlite_schema WHERE name = 'files'",
                                    &found, error));
     if (found == 0)
-        return 1; /* the first releases kept no list */
+        return 1; /* the first releases stored no list of files to compare with */
     sqlite3_snprintf(sizeof sql, sql,
                      "SELECT count(*) + (max(first_offset) < %lld) > %lld OR total(bytes) > %lld"
                      " OR max(last_offset) >= %lld FROM files" OF_FIRST_HISTORY,

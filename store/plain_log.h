@@ -11,7 +11,8 @@ struct krc_plain_log {
     const char *topic; /* a valid name */
     int32_t partition;
     int64_t segments, bytes, last_base, end;
-    int64_t checkpoint; /* the cleaner's, which a replay writes when a run ends; -1: none */
+    /* The offset in cleaner-offset-checkpoint, which a replay writes when a run ends, or -1. */
+    int64_t checkpoint;
 };
 
 /*

@@ -14,8 +14,8 @@ typedef char *sqlite3_filename;
 #endif
 
 /*
- * In the file's header: "krcs", and the schema version.  Only a replay to files has the archive
- * version.
+ * The values in the SQLite header: the application id "krcs", and the schema version.  Only the
+ * store of a replay to files has the archive version.
  */
 #define KRC_STORE_APPLICATION_ID 0x6b726373
 #define KRC_STORE_SCHEMA_VERSION 2
@@ -57,7 +57,7 @@ enum krc_statement {
     KRC_HAS_SINK,
     KRC_GET_SETTING,
     KRC_SET_SETTING,
-    KRC_FIND_FILE, /* these three: store/files.c */
+    KRC_FIND_FILE, /* store/files.c uses the next three statements */
     KRC_PUT_FILE,
     KRC_FINISH_FILE,
     KRC_STATEMENTS
@@ -72,33 +72,34 @@ enum krc_snapshot_verb {
 };
 
 struct krc_snapshot_statements {
-    const void *table; /* of store/snapshot.c; NULL: none yet */
+    const void *table; /* the table that store/snapshot.c caches statements for; NULL if unused */
     sqlite3_stmt *by_verb[KRC_SNAPSHOT_VERBS];
 };
 
 struct krc_store {
     sqlite3 *db;
     char *path;        /* for error messages */
-    int version;       /* of its tables; 1 only if read-only */
+    int version;       /* the schema version; only a read-only store stays at version 1 */
     int upgraded_from; /* the version that this connection upgraded; 0: no upgrade */
     bool attached;     /* the tables are in an application's database */
     bool is_borrowed;  /* `db` is the application's connection */
-    const struct krc_interrupt *interrupt; /* NULL: none */
-    int waited_ms;                         /* time spent waiting for a lock... */
-    bool ends;                             /* ...since the application asked to stop */
-    bool is_in_doubt;                      /* a commit has failed */
-    bool nested;                           /* krc_store_begin found an open transaction */
-    enum { KRC_TYPES_UNDECIDED, KRC_TYPES_STRICT, KRC_TYPES_CHECKED } typing; /* store/create.c */
+    const struct krc_interrupt *interrupt; /* lets the application end waits; may be NULL */
+    int waited_ms;                         /* the time spent waiting for locks */
+    bool ends;        /* the application has asked to stop, and `waited_ms` counts from then on */
+    bool is_in_doubt; /* a commit has failed, but may still have reached the disk */
+    bool nested;      /* krc_store_begin found an open transaction */
+    /* Whether new tables enforce their column types with STRICT or with CHECK (store/create.c). */
+    enum { KRC_TYPES_UNDECIDED, KRC_TYPES_STRICT, KRC_TYPES_CHECKED } typing;
     sqlite3_stmt *statements[KRC_STATEMENTS];
     struct krc_snapshot_statements snapshot_statements[KRC_SNAPSHOT_TABLES];
     struct krc_buffer text; /* the text that the last call returned */
 };
 
-/* Checks the columns of a row from `first` on.  KRC_E_STORE: a value that krc does not write.
- * `key`: NULL if the row begins with it. */
+/* krc_store_check_row validates a row's columns from index `first` on, and returns KRC_E_STORE for
+ * a value that krc would not write.  `key` is NULL if the row begins with its key columns. */
 enum krc_row_kind { KRC_OFFSETS_ROW, KRC_HISTORIES_ROW, KRC_EPOCHS_ROW, KRC_SINKS_ROW };
 struct krc_row_key {
-    const char *group, *topic; /* group: NULL for sinks */
+    const char *group, *topic; /* `group` is NULL for a row of the table "sinks" */
     int32_t partition;
 };
 int krc_store_check_row(struct krc_store *store, sqlite3_stmt *row, enum krc_row_kind kind,
@@ -111,7 +112,8 @@ struct krc_sql {
 };
 struct krc_sql krc_store_sql(const struct krc_store *store, const char *sql);
 
-/* Run statements without a result, and one that returns a number (0: no row). */
+/* The first function runs statements that return nothing.  The second runs a query for one number,
+ * which is 0 if there is no row. */
 int krc_store_execute(struct krc_store *store, const char *sql, const char *doing,
                       krc_error *error) KRC_MUST_USE;
 int krc_store_query_number(struct krc_store *store, const char *sql, sqlite3_int64 *number,
@@ -122,7 +124,8 @@ int krc_store_query_number(struct krc_store *store, const char *sql, sqlite3_int
 int krc_store_create(struct krc_store *store, const char *sql, const char *doing,
                      krc_error *error) KRC_MUST_USE;
 
-/* If the statement returns a row, `refuse` reports the error, with its first column. */
+/* krc_store_refuse_found runs a query.  If it returns a row, `refuse` is called with the row's
+ * first column, to report the error. */
 typedef int krc_store_refuse_fn(struct krc_store *store, krc_error *error, const char *found);
 int krc_store_refuse_found(struct krc_store *store, const char *sql, krc_store_refuse_fn *refuse,
                            krc_error *error) KRC_MUST_USE;
@@ -139,7 +142,7 @@ int krc_store_require_tables(struct krc_store *store, krc_error *error) KRC_MUST
  */
 int krc_store_check_file(const char *path, krc_error *error) KRC_MUST_USE;
 
-/* Whether it is a SQLite file of another program. */
+/* Returns whether the file is a SQLite database of another program. */
 bool krc_store_is_foreign(const char *path);
 
 int krc_store_check_header(const char *path, const uint8_t *header, int64_t size,
@@ -148,19 +151,20 @@ int krc_store_check_header(const char *path, const uint8_t *header, int64_t size
 /* Opens store->path with query_only, without checking its contents. */
 int krc_store_connect_to_read(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Limits what a file from somebody else can do.  Returns SQLite's code. */
+/* Restricts the connection, so that an untrusted database file can do no harm.  Returns SQLite's
+ * result code. */
 int krc_store_distrust(sqlite3 *db);
 
-/* KRC_E_UNSUPPORTED: the library that was loaded is too old. */
+/* Returns KRC_E_UNSUPPORTED if the loaded SQLite library is too old. */
 int krc_store_require_sqlite(krc_error *error) KRC_MUST_USE;
 
-/* Whether that library knows STRICT tables. */
+/* Returns whether the loaded SQLite library supports STRICT tables. */
 bool krc_sqlite_has_strict(void);
 
 /* Makes a connection's checkpoints safe while other connections write. */
 void krc_store_guard_checkpoints(sqlite3 *db);
 
-/* Checks the files beside a database that is open, before SQLite reads them. */
+/* Checks the -journal, -wal and -shm files of an open database, before SQLite reads them. */
 int krc_store_check_companions(sqlite3 *db, krc_error *error) KRC_MUST_USE;
 
 /* Reports that the store is damaged, with only the last line of `finding`. */
@@ -169,17 +173,19 @@ int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char
 /* Whether the store's write-ahead log has data. */
 bool krc_store_has_wal(const char *path);
 
-/* A URI that opens the file without locks and without its log; NULL: no memory.  Free it. */
+/* Returns a SQLite URI that opens the file without locks and without its write-ahead log, or NULL
+ * if out of memory.  The caller frees it. */
 char *krc_store_immutable_uri(const char *name);
 
-/* KRC_E_STORE: the file is on a network file system, where WAL's shared memory does not work. */
+/* Returns KRC_E_STORE if the file is on a network file system, where WAL's shared memory does not
+ * work. */
 int krc_store_require_local(const char *path, krc_error *error) KRC_MUST_USE;
 
-/* The name of a network file system; NULL: a local one.  `f_type` is from statfs, `fuse_type` from
- * /proc/self/mountinfo ("fuse.sshfs"; NULL: unknown). */
+/* Returns the name of a network file system, or NULL for a local file system.  `f_type` is from
+ * statfs, `fuse_type` from /proc/self/mountinfo ("fuse.sshfs"; NULL: unknown). */
 const char *krc_store_network_file_system(unsigned long f_type, const char *fuse_type);
 
-/* The folder of a file, to be freed; NULL: out of memory. */
+/* Returns the directory of a file, or NULL if out of memory.  The caller frees it. */
 char *krc_store_folder(const char *path);
 
 #endif

@@ -18,7 +18,8 @@ struct krc_sql_query {
     int rc;
 };
 
-/* `sql` is prepared at the first use of `which`, and then kept. */
+/* Starts a query with the cached statement `which`, which is prepared from `sql` at its first
+ * use. */
 struct krc_sql_query krc_sql_prepare(struct krc_store *store, enum krc_statement which,
                                      const char *sql);
 

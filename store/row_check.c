@@ -10,9 +10,10 @@
 
 struct column {
     const char *name;
-    int type; /* SQLite's type; a text has no NUL, a BLOB is a topic id */
+    /* The expected SQLite type.  A text must not contain NUL, and a BLOB must be a topic id. */
+    int type;
     bool may_be_null;
-    int64_t least, most; /* for numbers */
+    int64_t least, most; /* the valid range, if the column is a number */
 };
 
 #define NUMBER(column, least, most) {#column, SQLITE_INTEGER, false, least, most}

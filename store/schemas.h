@@ -8,7 +8,7 @@
 #include "base/buffer.h"
 #include "store/store.h"
 
-enum { KRC_SCHEMA_TEXT_MAX = 8 << 20 }; /* bytes of a registry's response */
+enum { KRC_SCHEMA_TEXT_MAX = 8 << 20 }; /* the size limit of a registry's response */
 
 int krc_store_create_schemas(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
@@ -23,11 +23,12 @@ int krc_store_load_schema(struct krc_store *store, const char *path, struct krc_
 int krc_store_put_schema(struct krc_store *store, const char *path, const char *registry,
                          const char *answer, krc_error *error) KRC_MUST_USE;
 
-/* Replaces `path` by the next one whose schema is not from `registry`.  1: found; 0: none. */
+/* Advances `path` to the next cached schema that did not come from `registry`.  Returns 1 if there
+ * is such a schema, and otherwise 0. */
 int krc_store_next_other_schema(struct krc_store *store, const char *registry,
                                 struct krc_buffer *path, krc_error *error) KRC_MUST_USE;
 
-/* Sets the registry of all schemas. */
+/* Records all cached schemas as coming from this registry. */
 int krc_store_move_schemas(struct krc_store *store, const char *registry,
                            krc_error *error) KRC_MUST_USE;
 

@@ -41,7 +41,7 @@ int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t parti
     return krc_sql_run(&q, "write a sink", error);
 }
 
-/* The values need no validation, because they only decide where files end. */
+/* The loaded values need no validation, because they only affect when output files are rotated. */
 int krc_store_load_late_batches(struct krc_store *store, const char *topic, int32_t partition,
                                 struct krc_late_batches *late, krc_error *error)
 {

@@ -17,7 +17,9 @@
 
 struct snapshot_table {
     const char *name, *condition;
-    const char *columns; /* part of the journal format, so they stay the same if a table changes */
+    /* The column names are part of the journal format, so they must stay even if the table
+     * changes. */
+    const char *columns;
 };
 
 static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key)
@@ -83,15 +85,15 @@ static int bind_value(sqlite3_stmt *statement, int at, const struct krc_json *va
     if (strcmp(value->name, "topic_id") == 0 && text.len == krc_base64_size(sizeof id) &&
         krc_base64_decode(id, &len, text))
         return sqlite3_bind_blob(statement, at, id, (int)len, SQLITE_TRANSIENT);
-    /* a strict table converts the text of an integer, and refuses any other */
+    /* A STRICT table converts the text of an integer to a number, and rejects any other text. */
     return sqlite3_bind_text(statement, at, value->text, -1, SQLITE_STATIC);
 }
 
 struct snapshot_query {
     struct krc_store *store;
     const struct krc_snapshot_key *key;
-    const struct krc_json *row;         /* has the other parameters */
-    const struct snapshot_table *table; /* NULL: the statement is not kept */
+    const struct krc_json *row;         /* supplies the parameters that `key` does not */
+    const struct snapshot_table *table; /* NULL if the statement is not cached */
     enum krc_snapshot_verb verb;
     struct krc_strbuf sql;
     sqlite3_stmt *statement;
@@ -174,7 +176,8 @@ static int delete_rows(struct krc_store *store, const struct krc_snapshot_key *k
     return end_query(&q, first_step(&q), error);
 }
 
-/* In Kafka 0.7, records may share an offset. */
+/* The count is capped at the number of delivered offsets, because in Kafka 0.7 several records may
+ * share an offset. */
 int krc_snapshot_lose(struct krc_store *store, const struct krc_snapshot_key *key, int32_t history,
                       int64_t records, krc_error *error)
 {
@@ -254,7 +257,7 @@ static void build_insert(struct krc_strbuf *sql, const struct snapshot_table *ta
     krc_build(sql, "INSERT INTO %s (%s) VALUES (", table->name, table->columns);
     for (const char *name = table->columns; *name != '\0'; name += strspn(name, " ")) {
         int len = (int)strcspn(name, " ");
-        krc_build(sql, ":%.*s", len, name); /* with its comma */
+        krc_build(sql, ":%.*s", len, name); /* `name` includes the comma that follows it */
         name += len;
     }
     krc_build(sql, ")");

@@ -17,7 +17,7 @@
 int krc_store_open_in_memory(struct krc_store **store, const char *name,
                              krc_error *error) KRC_MUST_USE;
 
-/* Selects the rows of a partition; NULL selects the settings. */
+/* Selects the rows of one partition.  A NULL key selects the replay's settings instead. */
 struct krc_snapshot_key {
     const char *group, *topic;
     int32_t partition;
@@ -26,7 +26,8 @@ struct krc_snapshot_key {
 /*
  * Adds the selected rows to a JSON object, with one member per table.  To bound the size of the
  * JSON and of the store, it first deletes all resets of the partition except the last 100, and all
- * file rows except the first and the last.  The files' marks are left out of the JSON.
+ * file rows except the first and the last.  The files' intermediate checksums are left out of the
+ * JSON.
  */
 int krc_snapshot_take(struct krc_store *store, const struct krc_snapshot_key *key,
                       struct krc_strbuf *json, krc_error *error) KRC_MUST_USE;

@@ -21,8 +21,8 @@ static int fail_io(struct krc_store *store, krc_error *error, const char *doing)
         return krc_fail(error, KRC_E_NO_SPACE,
                         "cannot %s in the offset store %s: %s; free some disk space and try again",
                         doing, store->path, strerror(number));
-    /* the folder exists, otherwise an earlier check had failed: SQLite could not create a file and
-     * then tried to read it */
+    /* An earlier check has shown that the directory exists.  So SQLite has failed to create a file,
+     * and errno comes from its later attempt to read the file. */
     if ((sqlite3_errcode(store->db) & 0xff) == SQLITE_CANTOPEN && number == ENOENT)
         return krc_fail(error, KRC_E_IO,
                         "cannot %s in the offset store %s: cannot create a file next to it; check "

@@ -1,5 +1,5 @@
 /*
- * Creates, opens and upgrades a store, and runs its transactions.
+ * Creates, opens and upgrades the SQLite offset store, and runs its transactions.
  */
 #include "store/store.h"
 
@@ -122,7 +122,8 @@ static char *plain_name(const char *path)
     return name;
 }
 
-/* The URI disables locking, so it is only for a file that nobody writes to. */
+/* SQLite takes no locks on a file that is opened with this URI, so use it only for a file that
+ * nobody writes to. */
 char *krc_store_immutable_uri(const char *name)
 {
     static const char parameters[] = "?immutable=1";
@@ -140,7 +141,9 @@ char *krc_store_immutable_uri(const char *name)
  * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
 int krc_store_distrust(sqlite3 *db)
 {
-    static const char *for_headers[] = {"json_each", "json_tree", NULL}; /* in a user's triggers */
+    /* These virtual tables stay enabled, because a user's triggers may read record headers with
+     * them. */
+    static const char *for_headers[] = {"json_each", "json_tree", NULL};
     int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
@@ -311,7 +314,8 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upg
         rc = require_tables(store, error);
     if (rc == KRC_OK && upgrades)
         rc = krc_store_upgrade(store, error);
-    /* otherwise closing would write the log into a file that was refused */
+    /* Keep SQLite from checkpointing the write-ahead log into the rejected file when it is
+     * closed. */
     if (rc < 0 && had_log && store->db != NULL)
         sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
     return rc;

@@ -16,10 +16,12 @@
 struct krc_store;
 
 enum krc_store_mode {
-    KRC_STORE_CREATE,             /* read and write; create it if necessary */
-    KRC_STORE_CREATE_FOR_RECORDS, /* the same, with large pages for the table of a replay */
-    KRC_STORE_EXISTING,           /* read and write; KRC_E_NOT_FOUND if it does not exist */
-    KRC_STORE_READ_ONLY,          /* KRC_E_NOT_FOUND if it does not exist */
+    KRC_STORE_CREATE, /* read and write; create the store if necessary */
+    /* Like KRC_STORE_CREATE, but with large pages, for a replay that writes records into the
+     * store. */
+    KRC_STORE_CREATE_FOR_RECORDS,
+    KRC_STORE_EXISTING,  /* read and write; KRC_E_NOT_FOUND if the store is missing */
+    KRC_STORE_READ_ONLY, /* KRC_E_NOT_FOUND if the store is missing */
 };
 
 /*
@@ -53,8 +55,8 @@ int krc_store_open_adding_tables(struct krc_store **store, const char *path,
                                  enum krc_store_mode mode, const struct krc_interrupt *interrupt,
                                  krc_error *error) KRC_MUST_USE;
 
-/* krc_store_open_until without upgrading an older store, for a caller that may still refuse it.
- * Call krc_store_upgrade before writing more than settings. */
+/* Like krc_store_open_until, but does not upgrade an older store, because the caller may still
+ * reject the store.  Call krc_store_upgrade before writing more than settings. */
 int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc_store_mode mode,
                             const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
 int krc_store_upgrade(struct krc_store *store, krc_error *error) KRC_MUST_USE;
@@ -82,7 +84,8 @@ bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE
  * the store for 10 s.  KRC_E_NO_SPACE: may be tried again. */
 int krc_store_begin(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 int krc_store_commit(struct krc_store *store, krc_error *error) KRC_MUST_USE;
-/* Whether a commit has failed.  It may be on disk nevertheless, and count after a crash. */
+/* Returns whether a commit has failed.  Such a commit may still have reached the disk, and take
+ * effect after a crash. */
 bool krc_store_is_in_doubt(const struct krc_store *store);
 void krc_store_rollback(struct krc_store *store);
 
@@ -109,20 +112,22 @@ int krc_store_end(struct krc_store *store, int rc, krc_error *error) KRC_MUST_US
  * visible, but still only in the kernel's memory. */
 int krc_store_flush(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* The committed position of a partition.  The history begins at 1, and increases after each
- * truncation below a committed offset and each recreation of the topic: then offsets have other
- * records. */
+/* The committed position of a partition.  `history` begins at 1, and increases whenever the same
+ * offsets come to hold different records: after a truncation below a committed offset, and after
+ * the topic is recreated. */
 struct krc_stored {
-    int64_t offset;             /* next offset to read */
-    int32_t leader_epoch;       /* of the record before `offset`; -1: unknown */
-    int32_t history;            /* 1, 2, ... */
-    struct krc_uuid topic_id;   /* all zero: unknown */
-    int64_t commit_time_ms;     /* -1: none (for sinks, so that two runs write the same bytes) */
-    bool settled;               /* all transactions that began before `offset` have ended */
-    struct krc_account account; /* of this history; from = to if nothing was read yet; must add
-                                   up */
-    const char *metadata;       /* when writing: NULL is ""; when reading: valid until the next
-                                   call */
+    int64_t offset;           /* next offset to read */
+    int32_t leader_epoch;     /* the epoch of the record before `offset`, or -1 if unknown */
+    int32_t history;          /* counted from 1 */
+    struct krc_uuid topic_id; /* all zero: unknown */
+    /* A replay stores -1 instead of the time, so that two runs write the same bytes. */
+    int64_t commit_time_ms;
+    bool settled; /* all transactions that began before `offset` have ended */
+    /* What became of each offset in this history.  The counts must add up to `to` - `from`, which
+     * is 0 if nothing was read yet. */
+    struct krc_account account;
+    /* The commit's metadata.  NULL is stored as "".  A loaded text is valid until the next call. */
+    const char *metadata;
 };
 
 /* Loads a partition's committed position.  Returns 1 if it was found, otherwise 0. */
@@ -130,7 +135,8 @@ int krc_store_load(struct krc_store *store, const char *group, const char *topic
                    struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
 int krc_store_put(struct krc_store *store, const char *group, const char *topic, int32_t partition,
                   const struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
-/* The offsets of a partition's first history.  1: found; 0: none. */
+/* Loads the offset range that was read in a partition's first history.  Returns 1 if it was found,
+ * otherwise 0. */
 int krc_store_load_first_range(struct krc_store *store, const char *group, const char *topic,
                                int32_t partition, int64_t *from, int64_t *to,
                                krc_error *error) KRC_MUST_USE;
@@ -146,8 +152,8 @@ int krc_store_put_account(struct krc_store *store, const char *group, const char
 int krc_store_delete(struct krc_store *store, const char *group, const char *topic,
                      int32_t partition, krc_error *error) KRC_MUST_USE;
 
-/* The leader epochs read in a partition's newest history, sorted.  Epoch -1: unknown from there
- * on. */
+/* A leader epoch that was read in a partition's newest history.  Lists of these entries are sorted.
+ * An epoch of -1 means that the epochs from `first_offset` on are unknown. */
 struct krc_stored_epoch {
     int32_t epoch;
     int64_t first_offset;
@@ -161,8 +167,8 @@ int krc_store_put_epochs(struct krc_store *store, const char *group, const char 
                          int32_t partition, const struct krc_stored_epoch *list, int count,
                          krc_error *error) KRC_MUST_USE;
 
-/* The id of the cluster that a group's offsets are from.  1: known; 0: unknown.  Valid until the
- * next call. */
+/* Loads the id of the cluster that a group's offsets belong to.  Returns 1 if an id is stored,
+ * otherwise 0.  The text is valid until the next call. */
 int krc_store_load_cluster(struct krc_store *store, const char *group, const char **cluster_id,
                            krc_error *error) KRC_MUST_USE;
 int krc_store_put_cluster(struct krc_store *store, const char *group, const char *cluster_id,
@@ -180,13 +186,13 @@ typedef int krc_store_each_fn(void *arg, const char *group, const char *topic, i
 int krc_store_each(struct krc_store *store, const char *group, krc_store_each_fn *each, void *arg,
                    krc_error *error) KRC_MUST_USE;
 
-/* A reset, written in the same transaction as the offset after it. */
+/* An offset reset, which is stored in the same transaction as the next committed offset. */
 struct krc_store_reset {
     int64_t time_ms;
-    int32_t history;            /* the history after it */
-    int64_t from, to;           /* positions before (-1: none) and after it */
-    int64_t lost_from, lost_to; /* lost offsets; empty: none or unknown */
-    const char *reason;         /* text for people */
+    int32_t history;            /* the history number after the reset */
+    int64_t from, to;           /* the positions before the reset (or -1) and after it */
+    int64_t lost_from, lost_to; /* the lost offsets; empty if nothing is known to be lost */
+    const char *reason;         /* a human-readable explanation */
 };
 int krc_store_add_reset(struct krc_store *store, const char *group, const char *topic,
                         int32_t partition, const struct krc_store_reset *reset,
@@ -196,15 +202,16 @@ typedef int krc_store_each_reset_fn(void *arg, const char *group, const char *to
 int krc_store_each_reset(struct krc_store *store, const char *group, krc_store_each_reset_fn *each,
                          void *arg, krc_error *error) KRC_MUST_USE;
 
-/* The position of a sink in a partition's history: its newest file, and how many bytes are
- * committed. */
+/* How far a replay's output has got in one history of a partition: its newest file, and how many
+ * bytes of this file are committed. */
 struct krc_stored_sink {
     int32_t history;
-    int64_t file_offset;      /* first offset in the newest file, which is part of its name after
+    int64_t file_offset; /* first offset in the newest file, which is part of its name after
                                  rotation */
-    int64_t length;           /* committed bytes of the newest file */
-    int64_t max_timestamp_ms; /* highest of all batches, except those that rotation by time has
-                                 found to be wrong; -1: none */
+    int64_t length;      /* committed bytes of the newest file */
+    /* The highest timestamp of all batches, or -1.  Timestamps that file rotation has found
+     * implausible are ignored. */
+    int64_t max_timestamp_ms;
 };
 /* Loads the sink's position in the newest history.  Returns 1 if it was found, otherwise 0. */
 int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t partition,
@@ -212,12 +219,15 @@ int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t part
 int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t partition,
                        const struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
 
-/* What rotation by time remembers besides `max_timestamp_ms` (output/rotation.h).  The table
- * has to be created first.  Load: 1 found; 0 none. */
+/* What time-based file rotation remembers about out-of-order timestamps (output/rotation.h).
+ * Create the table before loading or storing.  Loading returns 1 if a row was found, otherwise
+ * 0. */
 struct krc_late_batches {
-    int64_t newest_ms; /* of the last series of batches with stray timestamps; -1: no series */
-    int64_t wrong_ms;  /* the timestamp that was last found to be too new; 0: none */
-    uint8_t doubt;     /* how many more batches must be in order before their time is accepted */
+    /* The newest timestamp in the last run of batches that were more than a rotation period behind,
+     * or -1. */
+    int64_t newest_ms;
+    int64_t wrong_ms; /* the timestamp that was last found to be too new; 0: none */
+    uint8_t doubt;    /* how many more batches must be in order before their time is accepted */
 };
 int krc_store_create_late_batches(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 int krc_store_load_late_batches(struct krc_store *store, const char *topic, int32_t partition,
@@ -232,10 +242,12 @@ int krc_store_put_late_batches(struct krc_store *store, const char *topic, int32
 int krc_store_add_sample(struct krc_store *store, int64_t from_ms, int64_t to_ms, int64_t records,
                          krc_error *error) KRC_MUST_USE;
 
-/* Whether the store belongs to a sink, that is, has settings or files: 1 or 0. */
+/* Returns 1 if the store belongs to a replay's output, which its settings or files show, and
+ * otherwise 0. */
 int krc_store_has_sink(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Settings of a sink.  Get: 1: found; 0: none; the value is valid until the next call. */
+/* These functions get and set a setting of a replay's output.  The getter returns 1 if the setting
+ * exists, otherwise 0.  The value is valid until the next call. */
 int krc_store_get_setting(struct krc_store *store, const char *name, const char **value,
                           krc_error *error) KRC_MUST_USE;
 int krc_store_set_setting(struct krc_store *store, const char *name, const char *value,
@@ -252,12 +264,13 @@ int krc_store_set_setting(struct krc_store *store, const char *name, const char 
 struct krc_pending {
     const char *topic; /* only valid during the call */
     int32_t partition;
-    int64_t owned_from;    /* offset where this member took the partition over */
-    const char *member_id; /* the member that committed; must leave the group before the outcome is
-                              certain.  Only valid during the call */
+    int64_t owned_from; /* offset where this member took the partition over */
+    /* The member that sent the commit.  The outcome is certain only once this member has left the
+     * group.  The text is valid only during the call. */
+    const char *member_id;
     bool is_classic;
-    int64_t from, to; /* previous offset (-1: none) and pending offset; not used by
-                         krc_store_add_pending */
+    /* The previous offset (or -1) and the pending offset.  krc_store_add_pending ignores both. */
+    int64_t from, to;
 };
 int krc_store_create_pending_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 int krc_store_require_pending_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
@@ -273,8 +286,8 @@ typedef int krc_store_pending_fn(void *arg, const struct krc_pending *pending);
 int krc_store_each_pending(struct krc_store *store, krc_store_pending_fn *each, void *arg,
                            krc_error *error) KRC_MUST_USE;
 
-/* KRC_E_STORE: the store has offsets, but the table of the SQLite sink, which is created before
- * them, is missing. */
+/* Returns KRC_E_STORE if the store has offsets, but lacks the table into which a replay writes its
+ * records.  This table is always created before the first commit. */
 int krc_store_require_sinks_table(struct krc_store *store, const char *table,
                                   krc_error *error) KRC_MUST_USE;
 

@@ -7,16 +7,16 @@
 #include <krc.h>
 
 struct krc_survey_key {
-    const char *group, *topic; /* any text; valid during the call */
+    const char *group, *topic; /* not validated, and valid only during the callback */
     int32_t partition, history;
 };
 
 struct krc_past_reset {
-    int64_t time_ms, from, to, lost; /* below 0: not known */
+    int64_t time_ms, from, to, lost; /* negative if unknown */
 };
 
 struct krc_throughput {
-    int64_t from_ms, to_ms, records; /* none is negative, and the times are in order */
+    int64_t from_ms, to_ms, records; /* all are at least 0, and from_ms <= to_ms */
 };
 
 struct krc_survey {
