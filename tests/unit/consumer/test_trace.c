@@ -65,6 +65,36 @@ BOTH(the_lines_of_the_heartbeat_thread_wait_for_the_application)
     ck_assert(!is_traced(" broker: ") && !is_traced(" metadata: ") && !is_traced(" fetch: "));
 }
 
+START_TEST(it_names_the_cause_of_each_rebalance)
+{
+    begin(true);
+    trace("group");
+    join();
+    another("");
+    UNTIL(is_traced("REBALANCE_IN_PROGRESS"), poll_once());
+    UNTIL(is_traced(" member member-2"), poll_once()); /* the leader lists the members */
+    serve_lock();
+    group_remove(1);
+    serve_unlock();
+    UNTIL(is_traced("UNKNOWN_MEMBER_ID"), poll_once());
+    end();
+}
+END_TEST
+
+START_TEST(it_shows_that_heartbeats_are_not_confirmed)
+{
+    begin(true);
+    trace("group");
+    set("session.timeout.ms", "1000");
+    join();
+    serve_lock();
+    world_fail_for_ever(KRC_API_HEARTBEAT, -1, KRC_KAFKA_COORDINATOR_NOT_AVAILABLE, 1);
+    serve_unlock();
+    UNTIL(is_traced("the coordinator has confirmed no heartbeat"), poll_once());
+    end();
+}
+END_TEST
+
 START_TEST(foreign_text_is_escaped_and_long_lines_are_cut)
 {
     char id[2000] = "";
@@ -163,6 +193,8 @@ int main(void)
 {
     const TTest *const cases[] = {it_follows_a_member_from_connecting_to_leaving,
                                   the_lines_of_the_heartbeat_thread_wait_for_the_application,
+                                  it_names_the_cause_of_each_rebalance,
+                                  it_shows_that_heartbeats_are_not_confirmed,
                                   foreign_text_is_escaped_and_long_lines_are_cut,
                                   a_server_that_quotes_the_password_is_not_quoted,
                                   a_commit_in_the_background_is_traced_in_the_applications_thread,

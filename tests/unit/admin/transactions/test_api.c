@@ -125,6 +125,29 @@ START_TEST(its_id_may_be_hidden)
 }
 END_TEST
 
+static void count_offline_notes(void *count, const struct krc_event *note)
+{
+    *(int *)count += strstr(note->message, "a coordinator is offline") != NULL;
+}
+
+START_TEST(it_counts_as_open_while_a_coordinator_is_offline)
+{
+    krc_transaction_list *list;
+    static int notes;
+    krc_config_set_note(config, count_offline_notes, &notes);
+    serve_lock();
+    world_topic("__transaction_state", 2)->partitions[1].leader = -1;
+    serve_unlock();
+    begin_hanging(1000, 0);
+    OK(krc_admin_list_transactions(admin, NULL, &list, &error));
+    ck_assert_str_eq(krc_transaction_state_name(krc_transaction_at(list, 0)->state), "open");
+    ck_assert_int_eq(notes, 1);
+    krc_transaction_list_free(list);
+    ck_assert_int_lt(abort_it(), 0);
+    ck_assert_int_eq(serve_requests(KRC_API_WRITE_TXN_MARKERS), 0);
+}
+END_TEST
+
 static void count_ended(void *arg, const struct krc_progress *progress)
 {
     const struct krc_transaction *t = progress->transaction;
@@ -159,9 +182,12 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {
-        a_hanging_one_is_listed_and_aborted, a_loop_over_a_partition_does_not_list_it_for_each,
-        a_recent_one_may_be_alive, its_id_may_be_hidden, a_log_directory_also_has_ended_ones};
+    const TTest *const tests[] = {a_hanging_one_is_listed_and_aborted,
+                                  a_loop_over_a_partition_does_not_list_it_for_each,
+                                  a_recent_one_may_be_alive,
+                                  its_id_may_be_hidden,
+                                  it_counts_as_open_while_a_coordinator_is_offline,
+                                  a_log_directory_also_has_ended_ones};
     return run_tests("krc-admin.h: transactions", tests, sizeof tests / sizeof *tests, setup,
                      teardown);
 }

@@ -199,6 +199,23 @@ static void resize(const char *file, size_t len)
 #define TIMES "00000000000000000118.timeindex"
 #define TXNS "00000000000000000118.txnindex"
 
+START_TEST(a_base_offset_that_is_off_by_one)
+{
+    static const char log[] = "00000000000000000118.log";
+    tempdir_copy(SEGMENTS, "t-0");
+    struct krc_buffer sound = tempdir_read("t-0/00000000000000000118.log");
+    for (size_t at = 0; at < sound.len; at += krc_be32(sound.data + at + 8) + KRC_BATCH_PREFIX) {
+        int64_t base = (int64_t)krc_be64(sound.data + at);
+        set_int(log, at, base + 1, 8);
+        verify();
+        ck_assert_int_gt(summary.faults, 0);
+        set_int(log, at, base, 8);
+    }
+    krc_buffer_free(&sound);
+    expect_nothing();
+}
+END_TEST
+
 START_TEST(offset_index)
 {
     /* the entries: (151, 4712), (176, 8913), (205, 13121) */
@@ -606,6 +623,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         a_change_of_any_byte,
+        a_base_offset_that_is_off_by_one,
         a_change_of_any_byte_in_a_compacted_log,
         a_change_of_any_byte_in_an_old_log,
         offset_index,
