@@ -195,6 +195,7 @@ static int execute(struct restore *r, krc_admin *target, krc_error *error)
     krc_options *options = krc_options_new();
     if (options == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    krc_options_set_filter(options, cmd_wants, &r->source);
     cmd_progress_begin(&r->progress, !r->source.messages.quiet);
     if (r->progress.wanted)
         krc_options_set_progress(options, show_progress, r);
@@ -204,9 +205,14 @@ static int execute(struct restore *r, krc_admin *target, krc_error *error)
     return rc;
 }
 
-static int plan_and_execute(struct restore *r, krc_admin *target, krc_error *error)
+static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *error)
 {
-    KRC_TRY(krc_admin_plan_restore(target, r->options, &r->plan, error));
+    cmd_set_finding_style(CMD_MARKED);
+    cmd_hold_findings();
+    KRC_TRY(set_options(r, error));
+    KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
+    KRC_TRY(cmd_filter_and_match(&r->matches, cmd_wants, &r->source, r->options, error));
+    KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
     cmd_report_unmatched(&r->matches, KRC_FOUND_RESTORE_UNPROVEN);
     if (!r->json && !(r->execute && r->source.messages.quiet))
         KRC_TRY(print_plan(r->plan, error));
@@ -215,26 +221,7 @@ static int plan_and_execute(struct restore *r, krc_admin *target, krc_error *err
     cmd_release_findings();
     if (cmd_has_failed())
         return cmd_error(error, KRC_E_STATE, "cannot restore; nothing changed");
-    return r->execute ? execute(r, target, error) : KRC_OK;
-}
-
-/* A standby that has finished an interrupted point goes on to the newest one. */
-static int restore_all(struct restore *r, krc_admin **target, krc_error *error)
-{
-    cmd_set_finding_style(CMD_MARKED);
-    cmd_hold_findings();
-    KRC_TRY(set_options(r, error));
-    KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
-    KRC_TRY(cmd_filter_and_match(&r->matches, cmd_wants, &r->source, r->options, error));
-    KRC_TRY(plan_and_execute(r, *target, error));
-    if (!r->execute || !krc_restore_is_behind(r->plan))
-        return KRC_OK;
-    summarise(r);
-    krc_restore_free(r->plan);
-    r->plan = NULL;
-    cmd_hold_findings();
-    KRC_TRY(cmd_set_options(&r->options, CMD_OPTIONS({"point", "latest", "--point"}), error));
-    return plan_and_execute(r, *target, error);
+    return r->execute ? execute(r, *target, error) : KRC_OK;
 }
 
 static bool is_incomplete(const krc_restore *plan)
@@ -253,7 +240,7 @@ static int run(void *arguments)
     krc_error error;
     cmd_stop_begin();
     krc_config_set_interrupt(r->source.config, is_stopped, NULL);
-    int rc = restore_all(r, &target, &error);
+    int rc = plan_and_execute(r, &target, &error);
     bool is_declined = rc == KRC_E_INCOMPLETE && is_incomplete(r->plan);
     cmd_release_findings();
     if (r->json)

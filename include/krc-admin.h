@@ -933,6 +933,10 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
  * an error or a crash, plan and call it again: each record is committed once
  * (docs/archive/restore.md).  The progress function gets partitions between transactions.
  *
+ * If the plan finishes the interrupted point of a standby, the call then restores the newest point,
+ * whose partitions, changes and id replace the plan's.  If the plan had a filter, this call needs
+ * the filter, too; without it, a finding says that the restore is incomplete.
+ *
  * KRC_E_STATE: the plan has an obstacle.  KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a
  * partition.  KRC_E_FENCED: another restore has taken over.  KRC_E_TOO_LARGE, KRC_E_REFUSED: a
  * broker rejects a record.  KRC_E_TRUNCATED, KRC_E_RECREATED: the target has lost records.

@@ -10,7 +10,6 @@
 
 #include "archive/storage.h"
 #include "admin/handle.h"
-#include "backup/restore/standby.h"
 #include "backup/run/status.h" /* krc_last_run_was_mended */
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"

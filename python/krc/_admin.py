@@ -505,11 +505,11 @@ class Restore(Rows[Restored]):
 
     def __init__(self, admin: Admin, plan: Object) -> None:
         self._admin, self._plan = admin, plan
-        self.point = chosen if (chosen := lib.krc_restore_point_id(plan)) > 0 else None
-        self.point_time_ms = lib.krc_restore_point_time_ms(plan) if self.point else None
         self._read()
 
     def _read(self) -> None:
+        self.point = chosen if (chosen := lib.krc_restore_point_id(self._plan)) > 0 else None
+        self.point_time_ms = lib.krc_restore_point_time_ms(self._plan) if self.point else None
         self._rows = tuple(row_of(Restored, one) for one in each(lib.krc_restore_at, self._plan))
         self.findings = tuple(map(finding_of, each(lib.krc_restore_finding_at, self._plan)))
         self.changes = tuple(map(change_of, each(lib.krc_restore_change_at, self._plan)))
@@ -522,7 +522,10 @@ class Restore(Rows[Restored]):
     def apply(self, *, on_progress: OnProgress | None = None) -> None:
         """Creates missing topics, writes the records, commits the groups, and applies saved
         settings.  After an error or a crash, plan and apply again.  StateError: a finding is an
-        obstacle.  MismatchError: somebody else has written to a partition."""
+        obstacle.  MismatchError: somebody else has written to a partition.
+
+        A standby that has finished an interrupted point goes on to the newest point, which this
+        object then describes."""
         options = Options()
 
         def work() -> None:

@@ -1,6 +1,8 @@
 """A restore is killed, and repeated without --point."""
 
+import contextlib
 import itertools
+import sqlite3
 import time
 
 import pytest
@@ -197,3 +199,35 @@ def test_only_a_standby_goes_on_to_the_newest_point(s: Scene, earlier: str) -> N
     back_up_more(s)
     krc(*words, status=0)
     assert not fault_of(s.target.dump(), [s.cluster.topics if earlier == "all" else state], None)
+
+
+@pytest.mark.parametrize(("has_store", "has_passed"), [(True, True), (True, False), (False, True)])
+def test_a_stale_mark_is_ignored(s: Scene, has_store: bool, has_passed: bool) -> None:
+    """With --no-groups, a restore leaves the marks alone, as 0.3.0 does."""
+    store = s.folder / "standby.db"
+    words = s.restore_words(*["--store", store] * has_store)
+    s.back_up()
+    krc(*words, status=0)
+    marked = back_up_more(s)
+    for topic in "ab":
+        s.target.tell("restore-mark", topic, 0, "newest", marked, topic)
+    if has_passed:
+        back_up_more(s)
+    krc(*words, "--no-groups", status=0)
+    if has_store:
+        with contextlib.closing(sqlite3.connect(store)) as db, db:
+            assert db.execute("DELETE FROM settings WHERE name LIKE '% completed'").rowcount
+    assert str(marked) in s.target.tell("restore-mark a 0")
+    back_up_more(s)
+    assert ("unfinished" in krc(*words, status=0).stderr) != has_passed
+    assert not fault_of(s.target.dump(), [s.cluster.topics], None)
+    assert str(marked) not in s.target.tell("restore-mark a 0")
+
+
+def test_foreign_records_do_not_make_a_mark_stale(s: Scene) -> None:
+    marked = back_up_more(s)
+    s.restore(status=0)
+    s.target.tell("restore-mark a 0 newest", marked, "a")
+    s.target.tell("produce a 0 -1 1 foreign record")
+    back_up_more(s)
+    assert f"unfinished restore of point {marked}" in krc(*s.restore_words(), status=3).stderr

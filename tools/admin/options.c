@@ -289,6 +289,38 @@ void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg
     options->given |= wants != NULL ? KRC_USES(FILTER) : 0;
 }
 
+/* ---- Copying --------------------------------------------------------------------------------- */
+
+int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *error)
+{
+    const struct krc_committed *row;
+    krc_options *to = *copy = krc_options_new();
+    if (to == NULL)
+        return krc_fail_nomem(error, sizeof *to);
+    to->given = options->given;
+    for (int i = 0; i < KRC_OPTION_SELECTION; i++) {
+        const struct value *value = &options->values[i];
+        to->values[i].number = value->number;
+        for (size_t k = 0; k < value->count; k++)
+            KRC_TRY(set_text(to, i, value->texts[k], error));
+        if (value->label != NULL)
+            KRC_TRY(krc_options_set_label(to, option_rows[i].name, value->label, error));
+    }
+    for (size_t i = 0; (row = krc_committed_at(options->selection, i)) != NULL; i++)
+        KRC_TRY(krc_options_select(to, row->topic, row->partition, error));
+    krc_options_set_filter(to, options->wants, options->wants_arg);
+    krc_options_set_progress(to, options->progress, options->arg);
+    return KRC_OK;
+}
+
+bool krc_options_renew_filter(krc_options *copy, const krc_options *from)
+{
+    if (from == NULL || from->wants == NULL)
+        return copy->wants == NULL;
+    krc_options_set_filter(copy, from->wants, from->wants_arg);
+    return true;
+}
+
 /* ---- Reading --------------------------------------------------------------------------------- */
 
 static bool is_given(const krc_options *options, enum krc_option option)

@@ -79,6 +79,15 @@ _Static_assert(KRC_OPTION_COUNT <= 64, "KRC_USES needs one bit of a uint64_t for
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,
                       krc_error *error) KRC_MUST_USE;
 
+/* Copies options that are not NULL.  Free the copy after an error, too. */
+int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/*
+ * A filter's argument is valid only during the call that got it.  This gives a copy the filter of a
+ * later call, and returns false if the copy needs a filter but `from` has none.
+ */
+bool krc_options_renew_filter(krc_options *copy, const krc_options *from);
+
 /* A number, or 0 or 1 for a switch; its default if it is not set. */
 int64_t krc_option_number(const krc_options *options, enum krc_option option);
 const char *krc_option_text(const krc_options *options, enum krc_option option); /* NULL: not set */

@@ -11,14 +11,20 @@
 
 /* ---- Results --------------------------------------------------------------------------------- */
 
+/* The results of a standby that has gone on to the newest point are those of that point. */
+static const krc_restore *last_stage_of(const krc_restore *r)
+{
+    return r != NULL && r->sequel != NULL ? r->sequel : r;
+}
+
 size_t krc_restore_count(const krc_restore *r)
 {
-    return r == NULL ? 0 : r->count;
+    return r == NULL ? 0 : last_stage_of(r)->count;
 }
 
 const struct krc_restored *krc_restore_at(const krc_restore *r, size_t i)
 {
-    return r != NULL && i < r->count ? &r->partitions[i].row : NULL;
+    return i < krc_restore_count(r) ? &last_stage_of(r)->partitions[i].row : NULL;
 }
 
 const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *r, size_t i)
@@ -28,17 +34,18 @@ const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *r, s
 
 const struct krc_change *krc_restore_change_at(const krc_restore *r, size_t i)
 {
+    r = last_stage_of(r);
     return r != NULL && i < r->group_count ? &r->groups[i].change : NULL;
 }
 
 int64_t krc_restore_point_id(const krc_restore *r)
 {
-    return r != NULL && r->backup.keeps_to_point ? r->backup.point.id : -1;
+    return r != NULL && r->backup.keeps_to_point ? last_stage_of(r)->backup.point.id : -1;
 }
 
 int64_t krc_restore_point_time_ms(const krc_restore *r)
 {
-    return r != NULL && r->backup.keeps_to_point ? r->backup.point.time_ms : -1;
+    return r != NULL && r->backup.keeps_to_point ? last_stage_of(r)->backup.point.time_ms : -1;
 }
 
 void krc_restore_free(krc_restore *r)
@@ -57,6 +64,8 @@ void krc_restore_free(krc_restore *r)
         free(r->topics[i].changes.list);
         free(r->topics[i].preview.settings.list);
     }
+    krc_restore_free(r->sequel);
+    krc_options_free(r->newest_options);
     krc_close(r->logs);
     krc_topic_filter_close(&r->excluded);
     krc_point_marks_free(&r->marks);
@@ -64,6 +73,7 @@ void krc_restore_free(krc_restore *r)
     free(r->groups);
     krc_input_close(&r->backup);
     krc_findings_clear(&r->findings);
+    krc_findings_clear(&r->held);
     krc_arena_free(&r->arena);
     krc_config_free(r->config);
     free(r);
@@ -181,10 +191,13 @@ static int plan(krc_restore *r)
             r->error, KRC_E_STATE,
             "a restore writes to a cluster: set bootstrap.servers, and no offset.store.file");
     r->admin_id = r->admin->id;
-    r->findings = krc_findings_for(r->admin->config);
     KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
-    KRC_TRY(krc_restore_recognise_standby(r));
+    if (r->backup.given_point > 0) {
+        KRC_TRY(krc_options_copy(&r->newest_options, r->options, r->error));
+        KRC_TRY(krc_options_set(r->newest_options, "point", "latest", r->error));
+        KRC_TRY(krc_restore_recognise_standby(r));
+    }
     return r->resumed != NULL ? krc_restore_check_resumed_point(r)
                               : krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
@@ -198,21 +211,60 @@ static bool is_restored(const void *restore, const char *topic, int32_t partitio
     return is_chosen && !krc_topic_filter_matches(&r->excluded, topic, false);
 }
 
-int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,
-                           krc_error *error)
+/* Without `listeners`, the findings are held back.  Free the plan after an error, too. */
+static int plan_restore(krc_restore **restore, krc_admin *target, const krc_options *options,
+                        krc_findings *listeners, krc_error *error)
 {
     krc_restore *r = *restore = calloc(1, sizeof *r);
     if (r == NULL)
         return krc_fail_nomem(error, sizeof *r);
     r->backup.selects = is_restored;
     r->backup.selection = r;
-    int rc = run_call(r, plan, target, options, error);
-    if (rc < 0) {
+    r->findings = krc_findings_for(target->config);
+    r->findings.parent = listeners != NULL ? listeners : &r->held;
+    return run_call(r, plan, target, options, error);
+}
+
+static void release_held_findings(krc_restore *r, krc_findings *listeners)
+{
+    const struct krc_finding *f;
+    for (size_t i = 0; (f = krc_finding_at(&r->held, i)) != NULL; i++)
+        krc_findings_add(listeners, (enum krc_found)f->kind, *f);
+    r->findings.parent = listeners;
+}
+
+static bool conflicts_with_target(const krc_restore *r)
+{
+    return r->findings.counts[KRC_FOUND_RECORDS_DIFFER] > 0 ||
+           r->findings.counts[KRC_FOUND_TARGET_REFUSES] > 0;
+}
+
+/* A mark is stale if a run that knows no marks, such as one of 0.3.0, has restored a later point.
+ * Returns the plan that counts, and frees the other one. */
+static krc_restore *replan_if_mark_is_stale(krc_restore *marked)
+{
+    krc_restore *newest;
+    bool is_stale = plan_restore(&newest, marked->admin, marked->newest_options, NULL, NULL) >= 0 &&
+                    !conflicts_with_target(newest) &&
+                    krc_restore_has_passed(newest, &marked->backup.point);
+    krc_restore_free(is_stale ? marked : newest);
+    return is_stale ? newest : marked;
+}
+
+int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,
+                           krc_error *error)
+{
+    krc_restore *r;
+    int rc = plan_restore(&r, target, options, target->config->findings, error);
+    if (rc >= 0 && r->newest_options != NULL && conflicts_with_target(r))
+        r = replan_if_mark_is_stale(r);
+    if (r != NULL)
+        release_held_findings(r, target->config->findings);
+    if (rc < 0)
         krc_restore_free(r);
-        *restore = NULL;
-    } else if (!krc_option_number(options, KRC_OPTION_STAY_CONNECTED)) {
+    else if (!krc_option_number(options, KRC_OPTION_STAY_CONNECTED))
         disconnect_from_target(r);
-    }
+    *restore = rc < 0 ? NULL : r;
     return rc;
 }
 
@@ -256,13 +308,48 @@ static int execute(krc_restore *r)
     return krc_restore_record_completion(r);
 }
 
+static int plan_sequel(krc_restore *r)
+{
+    krc_restore *sequel;
+    long long records = 0;
+    if (!krc_options_renew_filter(r->newest_options, r->options))
+        return KRC_REPORT(r, RECORDS_DIFFER, KRC_NOWHERE,
+                          "the standby has point %lld, but not the newest point: plan and restore "
+                          "again, or give krc_admin_restore the plan's filter",
+                          (long long)r->backup.point.id);
+    int rc = plan_restore(&sequel, r->admin, r->newest_options, &r->findings, r->error);
+    if (rc < 0) {
+        krc_restore_free(sequel);
+        return rc;
+    }
+    r->sequel = sequel;
+    for (size_t i = 0; i < r->count; i++)
+        records += r->partitions[i].row.restored - r->partitions[i].row.found;
+    return KRC_REPORT(
+        r, NOTE, KRC_NOWHERE,
+        "restored the last %lld records of point %lld; the standby goes on to point %lld", records,
+        (long long)r->backup.point.id, (long long)sequel->backup.point.id);
+}
+
+static int execute_stage(krc_restore *r, krc_admin *target, const krc_options *options,
+                         krc_error *error)
+{
+    int rc = run_call(r, execute, target, options, error);
+    disconnect_from_target(r);
+    return rc;
+}
+
 int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,
                       krc_error *error)
 {
-    KRC_TRY(krc_options_check(options, KRC_USES(PROGRESS), __func__, error));
+    KRC_TRY(krc_options_check(options, KRC_USES(PROGRESS) | KRC_USES(FILTER), __func__, error));
     if (restore == NULL || restore->admin_id != target->id)
         return krc_fail(error, KRC_E_INVALID, "the restore was not planned with this handle");
-    int rc = run_call(restore, execute, target, options, error);
-    disconnect_from_target(restore);
-    return rc;
+    if (restore->sequel == NULL) {
+        KRC_TRY(execute_stage(restore, target, options, error));
+        if (restore->is_standby)
+            KRC_TRY(run_call(restore, plan_sequel, target, options, error));
+    }
+    return restore->sequel != NULL ? execute_stage(restore->sequel, target, options, error)
+                                   : KRC_OK;
 }

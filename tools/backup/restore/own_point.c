@@ -48,6 +48,7 @@ static int resume_marked_point(krc_restore *r, const struct krc_point_mark_row *
         return mark->was_chosen ? ask_for_point(r, mark, "which this backup lacks") : KRC_OK;
     }
     r->has_chosen_point = mark->was_chosen;
+    r->findings.parent = &r->held;
     return KRC_REPORT(
         r, WARNING, KRC_NOWHERE,
         "the target has an unfinished restore of point %lld, so this run finishes that; "
@@ -93,6 +94,23 @@ int krc_restore_check_resumed_point(krc_restore *r)
             (krc_restore_creates(t) || !krc_restore_is_marked(r, t)))
             return ask_for_point(r, r->resumed, "unlike other topics");
     return KRC_OK;
+}
+
+/* An original topic has later records without any restore. */
+bool krc_restore_has_passed(const krc_restore *r, const struct krc_saved_point *point)
+{
+    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+        for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count;
+             p++) {
+            const struct krc_point_log *log = krc_point_find_log(point, t->name, p->row.partition);
+            if (log != NULL && p->row.found > 0 &&
+                krc_same_or_unknown(&log->topic_id, &p->part->topic_id) &&
+                !krc_is_same_topic(&log->topic_id, &t->facts.id) &&
+                krc_greatest(p->last_item.source, p->part->checkpoint.records_end - 1) >=
+                    log->until)
+                return true;
+        }
+    return false;
 }
 
 /* ---- The restore ----------------------------------------------------------------------------- */

@@ -16,6 +16,9 @@ int krc_restore_resume_point(krc_restore *r) KRC_MUST_USE;
  */
 int krc_restore_check_resumed_point(krc_restore *r) KRC_MUST_USE;
 
+/* After the plan: whether the target has restored records that are later than this earlier point. */
+bool krc_restore_has_passed(const krc_restore *r, const struct krc_saved_point *point);
+
 /*
  * A *mark* is an entry in the group krc-restore that names a run's point (point_marks.h).  The
  * first function sets this run's marks, once the existing marks are read and the topics exist.  The

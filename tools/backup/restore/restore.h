@@ -119,9 +119,10 @@ struct krc_restore {
     /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
     bool needs_point;
     bool has_chosen_point; /* the point was chosen by its id or time */
-    /* The plan only finishes a standby's earlier point, so another restore should follow
-     * (standby.h). */
-    bool is_behind;
+    /* These three are set only if the plan resumes the point of an interrupted restore: */
+    krc_options *newest_options; /* the plan's options, but for the newest point */
+    bool is_standby;             /* so a restore of the newest point follows (standby.h) */
+    krc_restore *sequel;         /* that restore, once this one is finished */
     struct krc_point_marks marks;
     /* When to renew the entries in the group krc-restore that name this run's point
      * (point_marks.h); 0: the run has no such entries. */
@@ -133,6 +134,8 @@ struct krc_restore {
     struct krc_topic_filter excluded;
     struct krc_restore_input backup;
     struct krc_findings findings;
+    /* What the application hears only if this plan is not replaced because of a stale mark. */
+    struct krc_findings held;
     struct krc_restore_topic *topics;
     struct krc_restore_partition *partitions;
     struct krc_topic_call *calls; /* one for each topic */

@@ -33,8 +33,16 @@ int krc_restore_record_completion(krc_restore *r)
     return krc_store_end(r->store, rc, r->error);
 }
 
-/* Returns 1 if each partition was completed, or is newer than the point `earlier`.  Raises `newest` to the
- * last completed point.  In a store of 0.4.0, only a checkpoint short of the present point shows one. */
+/* Earlier releases record no completion.  It shows only in a checkpoint that has fewer records than
+ * the point, or that was begun before the point existed. */
+static bool has_earlier_checkpoint(const krc_restore *r, const struct krc_input_part *p)
+{
+    return krc_has_checkpoint(p) &&
+           (p->checkpoint.records < p->records || p->checkpoint.begun_ms < r->backup.point.time_ms);
+}
+
+/* Returns 1 if each partition was completed, or is newer than the point `earlier`.  Raises `newest`
+ * to the last completed point. */
 static int are_all_completed(krc_restore *r, const struct krc_saved_point *earlier, int64_t *newest)
 {
     bool has_any = false, has_all = true;
@@ -44,7 +52,7 @@ static int are_all_completed(krc_restore *r, const struct krc_saved_point *earli
             int64_t point = 0;
             KRC_TRY(krc_restore_load_numbers(r, completion_key(t, i).text, &point, 1));
             *newest = krc_greatest(*newest, point);
-            has_any |= point > 0 || (krc_has_checkpoint(p) && p->records > p->checkpoint.records);
+            has_any |= point > 0 || has_earlier_checkpoint(r, p);
             has_all &= point > 0 || krc_point_find_log(earlier, p->topic, p->partition) == NULL;
         }
     return has_any && has_all;
@@ -54,7 +62,7 @@ int krc_restore_recognise_standby(krc_restore *r)
 {
     struct krc_saved_point earlier = {0};
     int64_t id = 0;
-    if (r->store == NULL || r->has_chosen_point || r->backup.given_point == 0)
+    if (r->store == NULL || r->has_chosen_point)
         return KRC_OK;
     int rc = are_all_completed(r, &earlier, &id);
     if (rc == 1 && id > 0 &&
@@ -62,11 +70,6 @@ int krc_restore_recognise_standby(krc_restore *r)
                                  r->error)) >= 0)
         rc = are_all_completed(r, &earlier, &id);
     krc_saved_point_free(&earlier);
-    r->is_behind = rc == 1;
+    r->is_standby = rc == 1;
     return rc;
-}
-
-bool krc_restore_is_behind(const krc_restore *r)
-{
-    return r->is_behind;
 }
