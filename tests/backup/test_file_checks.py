@@ -55,3 +55,24 @@ def test_a_damaged_result_is_reported_and_replaced(s: Scene) -> None:
     krc("verify", "-d", s.archive / "a-0", "--save-result", status=1)
     krc("verify", "-d", s.archive, "--save-result", status=0)
     s.status()
+
+
+def test_status_notes_pruned_records_while_the_cluster_has_them(s: Scene) -> None:
+    def said(*flags: str) -> str:
+        return krc("status", s.archive, *flags, status=0).stderr
+
+    s.back_up()
+    krc("prune", s.archive, "--before", "@+1d", "--ignore-points", status=0)
+    assert not said()
+    krc("prune", s.archive, "--before", "@+1d", "--ignore-points", "--execute", status=0)
+    assert "topic a without its oldest records" in said()
+    assert not said("-tb") and not said("-q")
+    s.produce_everywhere()
+    s.back_up()
+    krc("verify", "-d", s.archive, "--save-result", status=0)
+    assert "topic a without its oldest records" in said()
+    for partition in 0, 1:
+        s.cluster.trim(("a", partition), 2)
+    s.produce_everywhere()
+    s.back_up()
+    assert not said()

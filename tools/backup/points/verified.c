@@ -1,5 +1,6 @@
 /*
- * Reads and writes the saved result of a verification.  It keeps the first finding of each partition.
+ * Reads and writes what verifications and prunes leave for krc status.  Of a verification, it keeps
+ * the first finding of each partition.
  */
 #include "backup/points/verified.h"
 
@@ -60,8 +61,36 @@ static int print_found_damage(struct krc_strbuf *head, const krc_findings *found
     return rc;
 }
 
-int krc_verified_save(struct krc_storage *storage, krc_restore_selects_fn *selects,
-                      const void *selection, const krc_findings *found, krc_error *error)
+static void print_pruned(struct krc_strbuf *head, const char *topic, int32_t partition,
+                         int64_t history, int64_t until)
+{
+    krc_build_comma(head);
+    krc_build(head, "{\"topic\":");
+    krc_build_json(head, topic);
+    krc_build(head, ",\"partition\":%d,\"history\":%lld,\"until\":%lld}", (int)partition,
+              (long long)history, (long long)until);
+}
+
+/* From the manifest, or else from the old object. */
+static void print_all_pruned(struct krc_strbuf *head, const struct krc_manifest *m,
+                             const struct krc_json *old)
+{
+    for (size_t i = 0; m != NULL && i < m->history_count; i++) {
+        const struct krc_manifest_history *h = &m->histories[i], *last = krc_last_of_log(h);
+        if (h->expired.count > 0)
+            print_pruned(head, h->topic, h->partition, last->number,
+                         krc_least(h->expired.list[h->expired.count - 1].reach,
+                                   krc_history_kept_until(h, last)));
+    }
+    for (const struct krc_json *item = krc_json_items(krc_json_member(old, "pruned"));
+         m == NULL && item != NULL; item = item->next)
+        print_pruned(head, parse_verified(item).topic, parse_verified(item).partition,
+                     krc_json_natural_of(item, "history", INT32_MAX),
+                     krc_json_natural_of(item, "until", INT64_MAX));
+}
+
+int krc_verified_save(struct krc_storage *storage, const struct krc_verified_change *c,
+                      krc_error *error)
 {
     struct krc_strbuf head = {0};
     struct krc_json *old;
@@ -70,21 +99,39 @@ int krc_verified_save(struct krc_storage *storage, krc_restore_selects_fn *selec
     for (const struct krc_json *item = krc_json_items(krc_json_member(old, "damage")); item != NULL;
          item = item->next) {
         const struct krc_finding f = parse_verified(item);
-        if (!concerns_selection(&f, selects, selection))
+        if (c->selects == NULL || !concerns_selection(&f, c->selects, c->selection))
             print_verified(&head, &f);
     }
-    if (rc >= 0 || rc == KRC_E_CORRUPT)
-        rc = print_found_damage(&head, found, error);
+    if (rc >= 0 || (rc == KRC_E_CORRUPT && c->selects != NULL))
+        rc = print_found_damage(&head, c->found, error);
+    krc_build(&head, "],\"pruned\":[");
+    print_all_pruned(&head, c->pruned, old);
     krc_build(&head, "]");
     if (rc >= 0)
         rc = krc_sealed_put(storage, KRC_VERIFIED, &head, "", KRC_REPLACE, error);
     krc_json_free(old);
     krc_strbuf_free(&head);
-    return rc;
+    return rc == KRC_E_CORRUPT ? KRC_OK : rc; /* a prune leaves that for krc status to report */
 }
 
-int krc_verified_report(struct krc_storage *storage, const krc_options *options,
-                        krc_findings *findings, krc_error *error)
+/* The note ends when the cluster has deleted those records, too. */
+static int note_pruned(const struct krc_json *item, const struct krc_saved_point *point,
+                       const krc_options *options, krc_findings *findings, krc_error *error)
+{
+    const struct krc_finding f = parse_verified(item);
+    const struct krc_point_log *log = krc_point_find_log(point, f.topic, f.partition);
+    if (log == NULL || log->history != krc_json_natural_of(item, "history", INT32_MAX) ||
+        log->start >= krc_json_natural_of(item, "until", INT64_MAX) ||
+        !krc_options_cover(options, f.topic, f.partition))
+        return KRC_OK;
+    return krc_report(findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(f.topic), error,
+                      "point %lld restores topic %s without its oldest records: they have expired "
+                      "in the backup, through krc prune --ignore-points",
+                      (long long)point->id, f.topic);
+}
+
+int krc_verified_report(struct krc_storage *storage, const struct krc_saved_point *newest,
+                        const krc_options *options, krc_findings *findings, krc_error *error)
 {
     struct krc_json *head;
     int rc = read_verified(storage, &head, error);
@@ -99,6 +146,9 @@ int krc_verified_report(struct krc_storage *storage, const krc_options *options,
             rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_IN_PARTITION(f.topic, f.partition),
                             error, "krc verify has found damage, so run krc repair: %s", f.message);
     }
+    for (item = krc_json_items(krc_json_member(head, "pruned")); rc >= 0 && item != NULL;
+         item = item->next)
+        rc = note_pruned(item, newest, options, findings, error);
     krc_json_free(head);
     return rc;
 }

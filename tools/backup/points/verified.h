@@ -1,26 +1,30 @@
 /*
- * The damage that a verification has saved in a backup, for krc status.  It has an object of its own,
- * because a running backup replaces the record of its run.
+ * What other commands leave in a backup for krc status: the damage that a verification has found, and
+ * the offsets that a prune has expired regardless of the points.  They share one object, because
+ * krc status makes few requests, and a running backup replaces the record of its run.
  */
 #ifndef KRC_BACKUP_POINTS_VERIFIED_H
 #define KRC_BACKUP_POINTS_VERIFIED_H
 
 #include "admin/options.h"
-#include "archive/storage.h"
+#include "archive/manifest.h"
+#include "backup/points/point.h"
 #include "base/findings/findings.h"
 
 #define KRC_VERIFIED "_krc/verified"
 
-/*
- * Replaces the saved damage of the selected partitions with the damage in `found`.  NULL means no
- * damage.
- */
-int krc_verified_save(struct krc_storage *storage, krc_restore_selects_fn *selects,
-                      const void *selection, const krc_findings *found,
+struct krc_verified_change {
+    krc_restore_selects_fn *selects; /* the partitions whose damage is replaced; NULL: none */
+    const void *selection;
+    const krc_findings *found;         /* their damage; NULL: none */
+    const struct krc_manifest *pruned; /* has all expired offsets; NULL: the saved ones stay */
+};
+int krc_verified_save(struct krc_storage *storage, const struct krc_verified_change *change,
                       krc_error *error) KRC_MUST_USE;
 
-/* Reports the saved damage of the partitions that the options select. */
-int krc_verified_report(struct krc_storage *storage, const krc_options *options,
-                        krc_findings *findings, krc_error *error) KRC_MUST_USE;
+/* Reports the saved damage of the selected partitions, and what the newest point lacks of them. */
+int krc_verified_report(struct krc_storage *storage, const struct krc_saved_point *newest,
+                        const krc_options *options, krc_findings *findings,
+                        krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -3,6 +3,7 @@
  */
 #include "backup/selection.h"
 #include "backup/points/catalog.h"
+#include "backup/points/verified.h"
 #include "backup/prune/plan.h"
 #include "backup/prune/rows.h"
 #include "backup/prune/sweep.h"
@@ -116,6 +117,9 @@ static int expire_files_of(const struct krc_prune_request *r, struct krc_manifes
     int rc = krc_prune_sweep(r, m, error);
     if (rc < 0)
         krc_error_in(error, "the files have expired, but are not all deleted, so prune again");
+    else if (krc_option_number(r->options, KRC_OPTION_IGNORE_POINTS) &&
+             (result->count > 0 || m->expiry > 0))
+        rc = krc_verified_save(m->storage, &(struct krc_verified_change){.pruned = m}, error);
     if (rc < 0 || !m->storage->keeps_versions)
         return rc;
     return krc_report(&result->findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,

@@ -135,6 +135,8 @@ int krc_repair_record(struct krc_repairing *r)
     krc_run_record_free(&record);
     if (rc >= 0 && krc_repair_failure(r) == NULL &&
         krc_listing_find(&r->listing, KRC_VERIFIED) != NULL)
-        rc = krc_verified_save(r->storage, krc_options_cover, r->options, NULL, r->error);
+        rc = krc_verified_save(
+            r->storage, &(struct krc_verified_change){krc_options_cover, .selection = r->options},
+            r->error);
     return rc;
 }

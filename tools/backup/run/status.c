@@ -258,7 +258,7 @@ static int check_whole_backup(struct backup_check *c, const char *archive)
     KRC_TRY(check_last_run(c));
     KRC_TRY(check_points_of_backup(c));
     KRC_TRY(report_damage_of_run(c));
-    KRC_TRY(krc_verified_report(c->storage, c->options, &c->result->findings, c->error));
+    KRC_TRY(krc_verified_report(c->storage, &c->point, c->options, &c->result->findings, c->error));
     KRC_TRY(check_age(c));
     if (size->measured_ms == 0)
         KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));

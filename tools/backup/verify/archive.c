@@ -484,8 +484,11 @@ static int prove(struct proving *v)
     KRC_TRY(check_all_histories(v));
     KRC_TRY(check_as_backup(v));
     return v->checks.saves_result
-               ? krc_verified_save(v->archives->manifests[0]->storage, v->checks.selects,
-                                   v->checks.selection, v->checks.findings, v->error)
+               ? krc_verified_save(v->archives->manifests[0]->storage,
+                                   &(struct krc_verified_change){v->checks.selects,
+                                                                 v->checks.selection,
+                                                                 .found = v->checks.findings},
+                                   v->error)
                : KRC_OK;
 }
 
