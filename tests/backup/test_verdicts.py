@@ -158,6 +158,24 @@ def test_without_a_store_the_points_show_that_a_segment_is_gone(s: Scene) -> Non
     krc("verify", "-d", s.archive, status=3)
 
 
+@pytest.mark.parametrize("lost", [0, 1, 2])
+def test_points_restore_without_the_store(s: Scene, lost: int) -> None:
+    s.cluster.create("empty")
+    s.cluster.commit(A0, 1)
+    state = s.cluster.snapshot()
+    for _ in range(2):
+        krc(*s.replay_words("--rotate", "1"), status=0)
+        s.produce_everywhere()
+    krc(*s.replay_words("--rotate", "1"), status=0)
+    silence_lock(s.archive)
+    for path in s.files("krc.db*"):
+        path.unlink()
+    s.check_restore("--point", s.points()[0]["id"], state=state)
+    assert "no krc.db" in s.check_restore("--point", "latest").stderr
+    s.files("a-0/*.log")[lost].unlink()
+    s.restore("--point", "latest", status=3)
+
+
 def test_an_empty_deleted_partition_may_lose_its_commit(s: Scene) -> None:
     s.cluster.create("c", 2)
     s.cluster.produce(("c", 0))

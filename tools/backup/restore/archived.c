@@ -218,6 +218,6 @@ int krc_input_add_archived(struct krc_restore_input *b, krc_error *error)
     for (size_t i = 0; i < b->view->count; i++)
         if (choice.pin == NULL || !lacks_empty_log(b, b->view->partitions[i].history))
             KRC_TRY(add_viewed(b, &b->view->partitions[i], error));
-    return b->keeps_to_point && b->archives->manifests[0]->is_whole ? add_empty_logs(b, error)
-                                                                    : KRC_OK;
+    bool is_whole = b->archives->count == 0 || b->archives->manifests[0]->is_whole;
+    return b->keeps_to_point && is_whole ? add_empty_logs(b, error) : KRC_OK;
 }

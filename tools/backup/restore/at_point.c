@@ -10,6 +10,7 @@
 #include "backup/points/good_point.h"
 #include "backup/restore/archived.h"
 #include "base/bytes.h"
+#include "base/files.h"
 #include "backup/points/origin.h"
 
 #define POINT_FINDING(kind, spot, ...) \
@@ -36,18 +37,29 @@ int krc_input_check_newest_point(struct krc_restore_input *b, krc_error *error)
     return KRC_OK;
 }
 
-/* The last one that fits; -1: any.  1: found. */
+static int load_point_from(struct krc_restore_input *b, struct krc_storage *storage, int64_t id,
+                           int64_t latest_ms, krc_error *error)
+{
+    return id >= 0 ? krc_point_load(&b->point, storage, id, error)
+                   : krc_points_load_last(&b->point, storage,
+                                          latest_ms < 0 ? KRC_LAST_POINT : latest_ms, error);
+}
+
+/* The last one that fits; -1: any.  1: found.  A directory that has lost its krc.db still has its points. */
 static int load_last_point(struct krc_restore_input *b, int64_t id, int64_t latest_ms,
                            krc_error *error)
 {
+    const struct krc_archives *a = b->archives;
+    struct krc_storage *unlisted = NULL;
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < b->archives->count; i++) {
-        const struct krc_manifest *m = b->archives->manifests[i];
-        if (m->settings.has_segments)
-            rc = id >= 0 ? krc_point_load(&b->point, m->storage, id, error)
-                         : krc_points_load_last(&b->point, m->storage,
-                                                latest_ms < 0 ? KRC_LAST_POINT : latest_ms, error);
-    }
+    for (size_t i = 0; rc == 0 && i < a->count; i++)
+        if (a->manifests[i]->settings.has_segments)
+            rc = load_point_from(b, a->manifests[i]->storage, id, latest_ms, error);
+    if (a->count > 0 || !b->keeps_to_point || krc_has_file(a->others[0], KRC_POINTS, NULL) != 1)
+        return rc;
+    if ((rc = krc_storage_open_directory(&unlisted, a->others[0], error)) >= 0)
+        rc = load_point_from(b, unlisted, id, latest_ms, error);
+    krc_storage_close(unlisted);
     return rc;
 }
 
@@ -66,7 +78,8 @@ static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
             const struct krc_stored_file *file = &m->files[i].row;
             const struct krc_point_log *log =
                 krc_point_find_log(&b->point, file->topic, file->partition);
-            if (log != NULL && file->last_offset >= log->until && file->max_time_ms > newest_ms)
+            if (log != NULL && file->history >= log->history && file->last_offset >= log->until &&
+                file->max_time_ms > newest_ms)
                 newest_ms = file->max_time_ms;
         }
     }
@@ -221,7 +234,7 @@ static int find_point_log(struct krc_restore_input *b, struct krc_input_part *pa
 {
     const struct krc_point_log *log = krc_point_find_log(&b->point, part->topic, part->partition);
     if (log != NULL && krc_same_or_unknown(&log->topic_id, &part->topic_id) &&
-        log->history <= part->history)
+        log->history <= (b->archives->count > 0 ? part->history : 1))
         part->in_point = log;
     if (!b->keeps_to_point)
         return check_tombstones_of_part(b, part, error);

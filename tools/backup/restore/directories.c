@@ -18,13 +18,18 @@ static int report_lacking_manifest(struct krc_restore_input *b, const struct krc
                                    krc_error *error)
 {
     struct krc_log *log;
-    KRC_TRY(krc_report(b->findings, KRC_FOUND_ARCHIVE_UNPROVEN, KRC_NOWHERE, error,
+    const struct krc_point_log *then =
+        krc_point_find_log(&b->point, place->topic, place->partition);
+    if (!place->is_unproven) /* else its reader warns */
+        KRC_TRY(
+            krc_report(b->findings, KRC_FOUND_ARCHIVE_UNPROVEN, KRC_NOWHERE, error,
                        "%s has no krc.db or _krc/, so krc cannot tell whether files are missing",
                        place->data_folder));
     KRC_TRY(krc_log_open(&log, place, b->config->format_07, error));
     int64_t start = log->log_start_offset;
     krc_log_close(log);
     if (start <= 0 || start <= place->log_start_offset || start <= b->range.from ||
+        (b->keeps_to_point && (then == NULL || start <= then->start)) ||
         b->config->log_gaps == KRC_GAPS_COMPACTED)
         return KRC_OK;
     return krc_report(b->findings, KRC_FOUND_OFFSETS_LOST,
@@ -43,7 +48,8 @@ static int add_unlisted(struct krc_restore_input *b, struct krc_input_part *part
         return krc_fail(error, KRC_E_AMBIGUOUS, "%s-%d exists twice: name only one of %s and %s",
                         part->topic, (int)part->partition, part->place->folder, place->folder);
     part->place = place;
-    if (place->lacks_manifest && !place->is_unproven && place->file == NULL && history == 1)
+    if ((place->is_unproven ? b->keeps_to_point : place->lacks_manifest) && place->file == NULL &&
+        history == 1)
         KRC_TRY(report_lacking_manifest(b, place, error));
     snprintf(second, sizeof second, "%s/../%s-%d.h2", place->folder, part->topic,
              (int)part->partition);
