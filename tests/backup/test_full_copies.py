@@ -1,5 +1,6 @@
 """Compacted topics: when tombstones count as missed, and what --full-every saves anew."""
 
+import re
 import signal
 import time
 
@@ -188,3 +189,16 @@ def test_a_standby_reports_a_key_whose_tombstone_was_missed(s: Scene, later_keys
         assert "delete topic b" in krc(*words, status=3).stderr
     s.target.tell("delete b")
     krc(*words, status=0)
+
+
+def test_the_history_that_a_reader_names_is_of_the_current_topic(s: Scene) -> None:
+    for _ in range(2):
+        s.back_up()
+        s.cluster.delete("b")
+        s.cluster.create("b", 2)
+        s.produce_everywhere()
+    s.back_up()
+    read = "read", "-d", s.archive, "-tb:1", "-f", "%k=%s@%T "
+    advice = re.search(r"archive.history=\d+", krc(*read, status=0).stderr)
+    assert advice
+    assert krc(*read, "-X", advice[0], status=0).stdout.split() == s.cluster.log(("b", 1)).records()
