@@ -103,3 +103,29 @@ def test_an_old_point_keeps_records_that_were_not_overdue_then(
     backdate_point(s, hours)
     s.restore("-told", "--as-it-was", "--saved-retention", status=0)
     assert int(s.target.dump()["old"][0]["retention.ms"]) == retention
+
+
+@pytest.mark.parametrize(("group_at", "retention"), [(0, -1), (2, WEEK_MS)])
+def test_overdue_records_behind_an_open_transaction(
+    s: Scene, group_at: int, retention: int
+) -> None:
+    s.cluster.create("old")
+    s.cluster.configure("old", "retention.ms", WEEK_MS)
+    for producer, hours in (1, 0), (0, 200), (0, 0):
+        s.cluster.produce(OLD, producer=producer, time=int(time.time() * 1000) - hours * HOUR_MS)
+    s.cluster.commit(OLD, group_at)
+    s.back_up()
+    said = s.restore("-told", "--saved-retention", status=0).stderr
+    assert ("yet to read" if retention < 0 else "1 overdue record") in said
+    assert int(s.target.dump()["old"][0]["retention.ms"]) == retention
+
+
+def test_retention_may_overtake_the_stored_progress(s: Scene) -> None:
+    back_up_old_topic(s, 4, "retention.ms", WEEK_MS)
+    create_beforehand(s, "retention.ms", WEEK_MS)
+    words, store = s.restore_words("-told", "--saved-retention"), s.folder / "restore.db"
+    krc(*words, "--store", store, "--until", 2, "--no-groups", status=0)
+    krc(*words, "--until", 4, "--no-groups", status=0)
+    s.target.tell("trim", *OLD, 2)
+    krc(*words, "--store", store, status=0)
+    assert s.target.dump()["old"][1][0][1] == s.cluster.log(OLD).records(4)

@@ -228,6 +228,6 @@ def test_foreign_records_do_not_make_a_mark_stale(s: Scene) -> None:
     marked = back_up_more(s)
     s.restore(status=0)
     s.target.tell("restore-mark a 0 newest", marked, "a")
-    s.target.tell("produce a 0 -1 1 foreign record")
+    s.target.tell("produce a 0 0 1 foreign record")
     back_up_more(s)
     assert f"unfinished restore of point {marked}" in krc(*s.restore_words(), status=3).stderr

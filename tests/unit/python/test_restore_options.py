@@ -32,6 +32,32 @@ def test_a_drill_of_one_topic_as_it_was(brokers, tmp_path):
     assert restore.point_time_ms == krc.list_points(tmp_path)[-1].time_ms
 
 
+def test_an_interrupted_standby_gets_the_newest_point(brokers: Scripted, tmp_path: Path) -> None:
+    servers, backup = {"bootstrap.servers": brokers.address}, tmp_path / "backup"
+
+    def back_up() -> int:
+        brokers.tell("produce t 0 0", TIME, "k v")
+        krc.run_backup(servers, to=backup)
+        return krc.list_points(backup)[-1].id
+
+    def plan(admin: krc.Admin) -> krc.Restore:
+        return admin.plan_restore(
+            log_dir=backup, partitions=["t"], topic_prefix="s.", store=tmp_path / "standby.db"
+        )
+
+    brokers.tell("create t 1")
+    back_up()
+    with krc.Admin(servers) as admin:
+        plan(admin).apply()
+        interrupted, newest = back_up(), back_up()
+        brokers.tell("restore-mark s.t 0 newest", interrupted, "t")
+        restore = plan(admin)
+        assert restore.point == interrupted
+        restore.apply()
+    assert restore.is_complete and restore.point == newest
+    assert [(row.to_topic, row.restored) for row in restore] == [("s.t", 3)]
+
+
 def test_saved_retention_and_a_saved_result(brokers: Scripted, tmp_path: Path) -> None:
     servers = {"bootstrap.servers": brokers.address}
     brokers.tell("create t 1")

@@ -1,6 +1,7 @@
 /*
  * Compares the target's committed records with the backup, byte for byte.
  */
+#include "backup/restore/overdue.h"
 #include "backup/restore/settings.h"
 #include "base/crc64.h"
 #include "consumer/scan.h"
@@ -57,8 +58,8 @@ static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
                                const struct krc_record *wanted, krc_error *error)
 {
     const struct krc_restore_partition *p = w->partition;
-    if (c->t->overdue.are_given_up && wanted->offset < p->overdue_until &&
-        w->at.target <= p->log_start && w->at.records < p->log_start)
+    if (krc_restore_gives_up(c->t, p, wanted->offset + 1) && w->at.target <= p->log_start &&
+        w->at.records < p->log_start)
         return krc_restore_walk_pass(w, wanted->offset, w->at.records, 1, error);
     if (w->at.target >= c->mismatch.there || wanted->key.data == NULL || !is_target_compacted(c))
         return fail_different(c, &w->partition->row);
@@ -169,14 +170,17 @@ static int check_start(krc_restore *r, const struct krc_restore_topic *t,
     p->log_start = start;
     if (start <= p->done.target && !has_lost)
         return KRC_OK;
+    if (!has_lost && krc_restore_gives_up(t, p, p->done.source)) {
+        p->done.target = start;
+        p->markers = 0;
+        return KRC_OK;
+    }
     if (p->done.records > 0 || p->was_stored)
         return krc_fail(r->error, KRC_E_MISMATCH,
                         "%s-%d: restored records were deleted, up to offset %lld; check the "
                         "topic's retention, and delete the topic to begin again",
                         p->row.to_topic, (int)p->row.partition, (long long)start);
     p->done.target = krc_greatest(p->done.target, start);
-    if (t->overdue.are_given_up && p->overdue_until > 0)
-        return KRC_OK;
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(p->row.topic),
                       "topic %s has had records that are deleted now; if an earlier restore wrote "
                       "them, they are written again",
@@ -271,13 +275,24 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
     return KRC_OK;
 }
 
+/* Progress in an earlier history proves nothing about this one, so all records are compared first.  If
+ * another copy differs, the target may have keys for which no tombstone will ever come. */
 int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p)
 {
     const struct krc_restore_partition beginning = *p;
     p->log_start = INT64_MAX;
-    int rc = krc_restore_load_progress(r, t, p);
-    KRC_TRY(rc);
+    int rc, history = krc_restore_stored_history(r, t, p);
+    KRC_TRY(history);
+    if (history > 0 && history < p->part->history && p->part->place != NULL) {
+        p->was_stored = true;
+        if ((rc = krc_restore_catch_up(r, t, p)) != KRC_E_MISMATCH)
+            return rc;
+        p->done = beginning.done;
+        p->has_earlier_copy =
+            history < krc_first_of_log(krc_archived(p->part->place)->history)->number;
+    }
+    KRC_TRY(rc = krc_restore_load_progress(r, t, p));
     if (rc == 1) {
         p->was_stored = true;
         int64_t stored = p->done.records;
@@ -286,11 +301,11 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
             rc >= 0 || rc == KRC_E_BUSY || rc == KRC_E_MISMATCH || rc == KRC_E_TRUNCATED;
         if (p->done.records > stored || !is_about_log)
             return rc;
-        p->has_earlier_copy = false;
         p->done = beginning.done;
         p->row.restored = beginning.row.restored;
         p->leaves_checkpoint = beginning.leaves_checkpoint;
         p->earlier_mappings = beginning.earlier_mappings;
     }
+    p->has_earlier_copy = false;
     return krc_restore_catch_up(r, t, p);
 }

@@ -9,6 +9,9 @@
  *     KEY leg N        a mapping: "FROM TO TARGET RECORDS"; they ascend
  *     KEY legs FIRST   how many there are, during a run whose records begin at that offset
  *     KEY stop OFFSET  the translation of a group's offset, and the checkpoint's `begun_ms`
+ *     KEY epoch N      "EPOCH FROM" of a log that was truncated, for the offsets of groups
+ *     KEY tail 0       "FROM RECORDS CHECKSUM" of the restored records that only the point had, and the
+ *                      checkpoint's `until` and `records`, which tell whether the row is current
  */
 #include "backup/restore/restore.h"
 
@@ -55,10 +58,9 @@ static bool can_have_checkpoint(const struct krc_restore_input *b,
 {
     const struct krc_input_range *r = &b->range;
     return part->is_selected && part->place != NULL && part->place->provider != NULL &&
-           !krc_uuid_is_zero(&part->topic_id) && !part->was_truncated &&
-           part->current_until == KRC_NO_END && (part->in_point != NULL || !b->keeps_to_point) &&
-           r->from < 0 && r->from_ms < 0 && r->until < 0 && r->until_ms < 0 &&
-           !r->ends_at_high_watermark;
+           !krc_uuid_is_zero(&part->topic_id) && part->current_until == KRC_NO_END &&
+           (part->in_point != NULL || !b->keeps_to_point) && r->from < 0 && r->from_ms < 0 &&
+           r->until < 0 && r->until_ms < 0 && !r->ends_at_high_watermark;
 }
 
 /* The transactions that this run leaves to a later one. */
@@ -75,6 +77,65 @@ static bool withholds(const struct krc_point_log *log, struct krc_later_txns txn
         if (log->later[i].producer == txns.producer && log->later[i].from <= txns.from)
             return true;
     return false;
+}
+
+/* ---- The tail of a point --------------------------------------------------------------------- */
+
+/* Records behind an open transaction are in a point before they are in a history.  If the cluster
+ * loses them in between, no new history begins, so the store keeps their checksum. */
+struct tail_digest {
+    const struct krc_point_log *restored;
+    int64_t from, records;
+    uint32_t crc;
+};
+
+static int digest_record(void *arg, const struct krc_batch_header *header,
+                         const struct krc_record *record, krc_error *error)
+{
+    struct tail_digest *d = arg;
+    (void)error;
+    if (!krc_point_has_batch(d->restored, header))
+        return 0;
+    d->records++;
+    d->crc = krc_crc32c(d->crc ^ (uint32_t)record->timestamp_ms, record->key.data, record->key.len);
+    d->crc = krc_crc32c(d->crc ^ (uint32_t)record->offset, record->value.data, record->value.len);
+    return 0;
+}
+
+static int digest_tail(krc_restore *r, const struct krc_input_part *part, struct tail_digest *d)
+{
+    const struct krc_offset_range range = {d->from, d->restored->until};
+    return krc_input_read_range(&r->backup, part, range, digest_record, d, r->error);
+}
+
+static int save_tail(krc_restore *r, const char *topic, const struct krc_input_part *part)
+{
+    const struct krc_point_log *log = withheld(&r->backup, part);
+    struct tail_digest d = {log, .from = log->tail_from};
+    if (log->tail.len == 0)
+        return KRC_OK;
+    KRC_TRY(digest_tail(r, part, &d));
+    return krc_restore_put_numbers(
+        r, checkpoint_key(topic, part, "tail", 0).text,
+        (const int64_t[]){d.from, d.records, d.crc, log->until, part->records}, 5);
+}
+
+/* Returns 0 if the backup contradicts the restored tail.  Retention and compaction only remove records. */
+static int agrees_with_tail(krc_restore *r, const char *topic, const struct krc_input_part *part)
+{
+    const struct krc_point_log *then = &part->checkpoint.log;
+    int64_t saved[5];
+    int rc = krc_restore_load_numbers(r, checkpoint_key(topic, part, "tail", 0).text, saved, 5);
+    if (rc <= 0 || saved[3] != then->until || saved[4] != part->checkpoint.records)
+        return rc < 0 ? rc : 1;
+    struct tail_digest d = {then, .from = saved[0]};
+    int is_whole = digest_tail(r, part, &d);
+    KRC_TRY(is_whole);
+    if (d.records >= saved[1])
+        return d.crc == saved[2];
+    return !is_whole ||
+           d.from < krc_greatest(part->expired_until, withheld(&r->backup, part)->start) ||
+           krc_archived(part->place)->history->account.absent > 0;
 }
 
 /* ---- Loading --------------------------------------------------------------------------------- */
@@ -130,9 +191,11 @@ static int load_checkpoint(krc_restore *r, struct krc_input_part *part,
     KRC_TRY(krc_store_get_setting(r->store, checkpoint_key(name, part, "trail", 0).text, &text,
                                   r->error));
     int rc = parse_checkpoint(part, text, r->error);
-    if (rc <= 0 || !continues_checkpoint(&r->backup, part)) {
+    if (rc == 1)
+        rc = continues_checkpoint(&r->backup, part) ? agrees_with_tail(r, name, part) : 0;
+    if (rc <= 0) {
         forget_checkpoint(part);
-        return rc < 0 ? rc : 0;
+        return rc;
     }
     query[0] = query[1] = (struct krc_offset_query){krc_arena_text(&r->arena, krc_bytes_of(name)),
                                                     part->partition, .kind = KRC_LOG_START_OFFSET};
@@ -152,25 +215,33 @@ static void begin_after_checkpoint(const struct krc_restore_input *b, struct krc
             part->from = krc_least(part->from, then->later[i].from);
 }
 
+/* The survey sees only the leader epochs after the checkpoint. */
+static int load_restored_epochs(krc_restore *r, const char *topic, struct krc_input_part *part)
+{
+    for (int64_t n[2];;) {
+        int rc = krc_restore_load_numbers(
+            r, checkpoint_key(topic, part, "epoch", (int64_t)part->epoch_count).text, n, 2);
+        if (rc <= 0)
+            return rc;
+        KRC_TRY(KRC_GROW(part->epochs, part->epoch_count, r->error));
+        part->epochs[part->epoch_count++] = (struct krc_input_epoch){(int32_t)n[0], n[1]};
+    }
+}
+
 /* Only a point can show that the original has been emptied, too. */
-static int confirm_checkpoint(krc_restore *r, struct krc_input_part *part,
-                              const struct krc_offset_query *start,
-                              const struct krc_offset_query *end)
+static void confirm_checkpoint(const krc_restore *r, struct krc_input_part *part,
+                               const struct krc_offset_query *start,
+                               const struct krc_offset_query *end)
 {
     const struct krc_checkpoint *t = &part->checkpoint;
     bool is_emptied = t->records > 0 && start->offset >= t->records_target;
     if (start->error.code < 0 || end->error.code < 0 || end->offset < t->target ||
         (is_emptied && !r->backup.keeps_to_point)) {
         forget_checkpoint(part);
-        return KRC_OK;
+        return;
     }
     begin_after_checkpoint(&r->backup, part);
-    if (!is_emptied || part->in_point->start >= t->records_end)
-        return KRC_OK;
-    return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_PARTITION(part->topic, part->partition),
-                      "%s-%d: restored records were deleted, up to offset %lld; check the topic's "
-                      "retention, and delete the topic to begin again",
-                      start->topic, (int)part->partition, (long long)start->offset);
+    part->checkpoint.is_deleted = is_emptied && part->in_point->start < t->records_end;
 }
 
 static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
@@ -188,7 +259,9 @@ static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
     for (struct krc_input_part *part = b->parts; part < b->parts + b->count; part++) {
         if (!krc_has_checkpoint(part))
             continue;
-        KRC_TRY(confirm_checkpoint(r, part, &queries[0], &queries[1]));
+        confirm_checkpoint(r, part, &queries[0], &queries[1]);
+        if (part->was_truncated && krc_has_checkpoint(part))
+            KRC_TRY(load_restored_epochs(r, queries->topic, part));
         queries += 2;
     }
     return KRC_OK;
@@ -218,7 +291,7 @@ static int count_record(void *count, const struct krc_batch_header *header,
 }
 
 struct key_order {
-    const struct krc_point_log *then, *now;
+    const struct krc_point_log *then;
     struct krc_index stale; /* keys of late records; 1: a restored one follows in the backup */
 };
 
@@ -233,18 +306,17 @@ static int follow_key(void *arg, const struct krc_batch_header *header,
             *is_stale = 1;
         return KRC_OK;
     }
-    return order->now == NULL || krc_point_has_batch(order->now, header)
-               ? krc_index_put_number(&order->stale, key, 0, error)
-               : KRC_OK;
+    return krc_index_put_number(&order->stale, key, 0, error);
 }
 
 /* 1: a late record follows a newer one of its key. */
 static int overtakes_a_key(krc_restore *r, const struct krc_input_part *part)
 {
-    struct key_order order = {&part->checkpoint.log,
-                              .now = r->backup.keeps_to_point ? part->in_point : NULL};
+    struct key_order order = {.then = &part->checkpoint.log};
     int rc = krc_input_read_range(
-        &r->backup, part, (struct krc_offset_range){part->from, part->checkpoint.records_end},
+        &r->backup, part,
+        (struct krc_offset_range){part->from,
+                                  krc_greatest(part->until, part->checkpoint.records_end)},
         follow_key, &order, r->error);
     int64_t key, is_stale = 0;
     for (size_t at = 0; !is_stale && krc_index_next(&order.stale, &at, &key, &is_stale);)
@@ -253,13 +325,16 @@ static int overtakes_a_key(krc_restore *r, const struct krc_input_part *part)
     return rc < 0 ? rc : (int)is_stale;
 }
 
+/* An outdated value keeps the old checkpoint, so that each run reports it until the key gets a new one. */
 static int report_late_records(krc_restore *r, const struct krc_restore_topic *t,
-                               const struct krc_input_part *part)
+                               struct krc_restore_partition *p)
 {
+    const struct krc_input_part *part = p->part;
     int rc = krc_settings_contain(&t->saved.settings, "cleanup.policy", "compact")
                  ? overtakes_a_key(r, part)
                  : 0;
     KRC_TRY(rc);
+    p->leaves_checkpoint = rc == 0;
     return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_TARGET_DIFFERS,
                       KRC_IN_PARTITION(t->name, part->partition), r->error,
                       "%s-%d gets a transaction that was open at the last restore after other "
@@ -341,7 +416,7 @@ static int begin_at_checkpoint(krc_restore *r, const struct krc_restore_topic *t
          p->done.stops++)
         KRC_TRY(translate_in_checkpoint(r, p, &p->stops[p->done.stops]));
     p->stored_stops = p->done.stops;
-    return p->part->from < checkpoint->records_end ? report_late_records(r, t, p->part) : KRC_OK;
+    return p->part->from < checkpoint->records_end ? report_late_records(r, t, p) : KRC_OK;
 }
 
 int krc_restore_begin_at_checkpoints(krc_restore *r)
@@ -456,5 +531,10 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
     part.checkpoint.records = part.records;
     part.checkpoint.bytes = part.bytes;
     part.checkpoint.changes_offsets = p->row.changes_offsets;
+    for (size_t i = 0; i < part.epoch_count; i++)
+        KRC_TRY(put_checkpoint_row(
+            r, checkpoint_key(t->to_name, &part, "epoch", (int64_t)i),
+            (const int64_t[]){krc_greatest(part.epochs[i].epoch, 0), part.epochs[i].from}, 2));
+    KRC_TRY(save_tail(r, t->to_name, &part));
     return put_checkpoint(r, t->to_name, &part);
 }

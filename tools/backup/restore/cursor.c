@@ -296,21 +296,22 @@ int krc_input_read_range(const struct krc_restore_input *b, const struct krc_inp
 {
     struct krc_findings findings = {0};
     struct krc_restore_input backup = *b;
-    const struct krc_input_part whole = {part->topic, part->partition, .until = range.to,
-                                         .place = part->place};
+    const struct krc_input_part whole = {
+        part->topic,          part->partition,          .until = range.to,
+        .place = part->place, .spooled = part->spooled, .in_point = part->in_point};
     struct krc_input_cursor c;
     struct krc_record record;
     backup.findings = &findings;
-    backup.is_surveyed = backup.keeps_to_point = false;
+    backup.is_surveyed = false;
     int rc = krc_input_seek(&c, &backup, &whole, range.from, error);
     bool goes_on = true;
-    while (goes_on && rc >= 0 && (rc = krc_input_next(&c, error)) == 1 &&
+    while (goes_on && rc >= 0 && (rc = krc_input_next(&c, error)) == 1 && c.item.from < range.to &&
            (rc = krc_input_unpack(&c, error)) >= 0)
         while (goes_on && krc_item_next_record(&c.item, &record))
             if (record.offset >= range.from && record.offset < range.to)
                 goes_on = (rc = each(arg, &c.item.batch.header, &record, error)) == 0;
-    bool is_whole =
-        goes_on && !c.has_met_loss && c.purged_until == 0 && c.tracker.offsets.position >= range.to;
+    bool is_whole = goes_on && !c.has_met_loss && c.purged_until == 0 &&
+                    (c.tail_at > 0 || c.tracker.offsets.position >= range.to);
     krc_input_end(&c);
     krc_findings_clear(&findings);
     return rc < 0 ? rc : is_whole;

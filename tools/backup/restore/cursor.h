@@ -62,9 +62,9 @@ bool krc_input_is_in_point(const struct krc_input_cursor *cursor);
 int krc_input_unpack(struct krc_input_cursor *cursor, krc_error *error) KRC_MUST_USE;
 
 /*
- * Passes each committed record of a range to `each`, until `each` returns nonzero.  It reports no
- * findings.  Returns 1 if it has passed all records, and 0 if it was stopped or the backup lacks
- * some.
+ * Passes each committed record of a range to `each`, until `each` returns nonzero.  It keeps to the
+ * restore's point, but includes the records of a checkpoint, and reports no findings.  Returns 1 if
+ * it has passed all records, and 0 if it was stopped or the backup lacks some.
  */
 typedef int krc_saved_record_fn(void *arg, const struct krc_batch_header *header,
                                 const struct krc_record *record, krc_error *error);

@@ -6,6 +6,7 @@
 
 #include "backup/restore/fitting_points.h"
 #include "backup/restore/point_tags.h"
+#include "backup/restore/standby.h"
 #include "base/clock.h"
 #include "base/names.h"
 #include "consumer/private.h"
@@ -119,7 +120,9 @@ static int report_half_restored(krc_restore *r, krc_restore *trial)
     struct krc_fitting_points fitting = {0};
     for (size_t i = 0; i < trial->topic_count; i++) {
         const struct krc_restore_topic *t = &trial->topics[i];
-        if (!is_half_restored(r, trial, t))
+        int was_completed = krc_restore_was_completed(trial, t);
+        KRC_TRY(was_completed);
+        if (was_completed || !is_half_restored(r, trial, t))
             continue;
         if (fitting.count == 0)
             KRC_TRY(krc_restore_find_fitting_points(trial, 0, &fitting));

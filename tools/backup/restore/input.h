@@ -22,6 +22,7 @@ struct krc_checkpoint {
     int64_t late_end; /* records before this offset may have been restored after later ones */
     int64_t begun_ms; /* distinguishes it from an earlier checkpoint that the target has lost */
     int64_t mappings, records, bytes, changes_offsets;
+    bool is_deleted; /* the target has deleted all of these records, but the original had not */
 };
 
 struct krc_input_part {

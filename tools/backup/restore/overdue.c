@@ -17,7 +17,6 @@ struct overdue_search {
     int64_t first_unread;
     int64_t batch_end,
         later_bytes; /* the last offset of the present batch, and the bytes after it */
-    bool has_ended;
 };
 
 /* A group below the log start had lost its place already. */
@@ -39,15 +38,6 @@ static bool is_overdue_at(const struct overdue_search *s, int64_t record_ms, int
            (s->retention_ms >= 0 && record_ms >= 0 && time_ms - record_ms > s->retention_ms);
 }
 
-static void give_up_until(struct overdue_search *s, int64_t until, int64_t record_ms)
-{
-    s->partition->overdue_until = until;
-    if (!is_overdue_at(s, record_ms, s->point_ms + OVERDUE_GRACE_MS))
-        s->topic->overdue.objection = "they were not overdue within a day of a restore point";
-    else if (until > s->first_unread)
-        s->topic->overdue.objection = "a saved group has yet to read them";
-}
-
 static int count_if_overdue(void *arg, const struct krc_batch_header *header,
                             const struct krc_record *record, krc_error *error)
 {
@@ -55,15 +45,18 @@ static int count_if_overdue(void *arg, const struct krc_batch_header *header,
     (void)error;
     s->later_bytes -= header->last_offset != s->batch_end ? header->size : 0;
     s->batch_end = header->last_offset;
-    s->has_ended = !is_overdue_at(s, record->timestamp_ms, s->now_ms);
-    if (!s->has_ended) {
-        s->topic->overdue.records++;
-        give_up_until(s, record->offset + 1, record->timestamp_ms);
-    }
-    return s->has_ended || s->topic->overdue.objection != NULL;
+    if (!is_overdue_at(s, record->timestamp_ms, s->now_ms))
+        return 1;
+    s->topic->overdue.records++;
+    s->partition->overdue_until = record->offset + 1;
+    if (!is_overdue_at(s, record->timestamp_ms, s->point_ms + OVERDUE_GRACE_MS))
+        s->topic->overdue.objection = "they were not overdue within a day of a restore point";
+    else if (record->offset >= s->first_unread)
+        s->topic->overdue.objection = "a saved group has yet to read them";
+    return s->topic->overdue.objection != NULL;
 }
 
-/* A standby has the records of its earlier runs, too.  Those that only the point has are judged together. */
+/* A standby has the records of its earlier runs, too. */
 static int judge_overdue_partition(krc_restore *r, struct krc_restore_topic *t,
                                    struct krc_restore_partition *p)
 {
@@ -77,17 +70,13 @@ static int judge_overdue_partition(krc_restore *r, struct krc_restore_topic *t,
                                first_unread_offset(t, part),
                                .batch_end = -1,
                                .later_bytes = part->bytes};
-    struct krc_offset_range range = {part->from, krc_least(part->until, part->read_until)};
+    struct krc_offset_range range = {part->from, part->until};
     if (krc_has_checkpoint(part))
         range.from =
             krc_greatest(part->saved_from, part->in_point != NULL ? part->in_point->start : 0);
     if (range.from >= part->until || !is_overdue_at(&s, part->oldest_ms, s.now_ms))
         return KRC_OK;
-    if (range.from < range.to)
-        KRC_TRY(krc_input_read_range(&r->backup, part, range, count_if_overdue, &s, r->error));
-    if (!s.has_ended && range.to < part->until && is_overdue_at(&s, part->newest_ms, s.now_ms))
-        give_up_until(&s, part->until, part->newest_ms);
-    return KRC_OK;
+    return krc_input_read_range(&r->backup, part, range, count_if_overdue, &s, r->error);
 }
 
 int krc_restore_judge_overdue(krc_restore *r, struct krc_restore_topic *t)

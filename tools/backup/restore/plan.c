@@ -5,6 +5,7 @@
 #include "backup/restore/at_point.h"
 #include "backup/restore/differences.h"
 #include "backup/restore/earlier_point.h"
+#include "backup/restore/overdue.h"
 #include "backup/restore/saved_topics.h"
 #include "backup/restore/side_effects.h"
 #include "backup/restore/survey.h"
@@ -318,6 +319,13 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
                             "of an earlier run",
                             t->to_name);
         KRC_TRY(rc);
+        if (p->part->checkpoint.is_deleted &&
+            !krc_restore_gives_up(t, p, p->part->checkpoint.records_end))
+            KRC_TRY(KRC_REPORT(
+                r, RECORDS_DIFFER, KRC_IN_PARTITION(t->name, p->row.partition),
+                "%s-%d: restored records were deleted, up to offset %lld; check the topic's "
+                "retention, and delete the topic to begin again",
+                t->to_name, (int)p->row.partition, (long long)p->log_start));
         if (p->has_earlier_copy)
             KRC_TRY(KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
                                "topic %s was saved anew, and the standby may keep keys that were "

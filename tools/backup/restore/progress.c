@@ -4,6 +4,7 @@
  *
  *     KEY           "SOURCE TARGET RECORDS": where the last restored item begins
  *     KEY OFFSET    the translation of a group's offset before that
+ *     KEY history   the history of the backup that those rows count in; without this row, the first
  */
 #include "backup/restore/restore.h"
 #include "base/uuid.h"
@@ -26,8 +27,29 @@ static struct key key_of(const struct krc_restore_topic *t, const struct krc_res
     return key;
 }
 
-/* The stored progress may be that of an earlier full copy.  The target then has records that the present
- * copy lacks, and no tombstone will ever come for them. */
+static struct key history_key_of(const struct krc_restore_topic *t,
+                                 const struct krc_restore_partition *p)
+{
+    struct key key = key_of(t, p, NULL);
+    size_t len = strlen(key.text);
+    snprintf(key.text + len, sizeof key.text - len, " history");
+    return key;
+}
+
+int krc_restore_stored_history(krc_restore *r, const struct krc_restore_topic *t,
+                               const struct krc_restore_partition *p)
+{
+    int64_t n[3];
+    int rc = r->store == NULL || krc_has_checkpoint(p->part)
+                 ? 0
+                 : krc_restore_load_numbers(r, key_of(t, p, NULL).text, n, 3);
+    if (rc <= 0)
+        return rc;
+    KRC_TRY(rc = krc_restore_load_numbers(r, history_key_of(t, p).text, n, 1));
+    return rc == 1 ? (int)krc_least(*n, INT32_MAX) : 1;
+}
+
+/* A new copy of a log has fewer records before the stored progress than the copy that was restored. */
 static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
                                struct krc_restore_place *place)
 {
@@ -37,7 +59,6 @@ static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
     while (rc >= 0 && (rc = krc_input_next(&c, r->error)) == 1 && c.item.from < place->source)
         records += c.item.count;
     krc_input_end(&c);
-    p->has_earlier_copy = records != place->records;
     place->records = records;
     return rc;
 }
@@ -63,7 +84,7 @@ int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
         KRC_TRY(rc = krc_restore_load_mappings(r, t, p));
         p->leaves_checkpoint = rc == 1 || place.source < p->part->checkpoint.records_end;
     }
-    if (p->part->is_saved_anew && !krc_has_checkpoint(p->part))
+    if (p->has_earlier_copy)
         KRC_TRY(recount_in_new_copy(r, p, &place));
     p->done = place;
     return 1;
@@ -77,6 +98,9 @@ static int put_partition(krc_restore *r, const struct krc_restore_topic *t,
         const struct krc_group_stop *stop = &p->stops[p->stored_stops];
         KRC_TRY(krc_restore_put_numbers(r, key_of(t, p, stop).text, &stop->target, 1));
     }
+    if (p->part->history > 1)
+        KRC_TRY(
+            krc_restore_put_numbers(r, history_key_of(t, p).text, &(int64_t){p->part->history}, 1));
     return krc_restore_put_numbers(r, key_of(t, p, NULL).text,
                                    (const int64_t[]){last->source, last->target, last->records}, 3);
 }

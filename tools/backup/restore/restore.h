@@ -260,6 +260,11 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
 
 /* ---- progress.c: without a store these do nothing -------------------------------------------- */
 
+/* Returns the number of the history that the stored progress counts in; 0: there is no progress, or a
+ * checkpoint vouches for it. */
+int krc_restore_stored_history(krc_restore *r, const struct krc_restore_topic *t,
+                               const struct krc_restore_partition *p) KRC_MUST_USE;
+
 /* Loads `done` from the store, and returns 1 if found.  The target's log has yet to confirm it. */
 int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p) KRC_MUST_USE;

@@ -4,7 +4,6 @@
  */
 #include "backup/restore/standby.h"
 
-#include "backup/restore/restore.h"
 #include "store/store.h"
 
 struct completion_key {
@@ -31,6 +30,12 @@ int krc_restore_record_completion(krc_restore *r)
         for (size_t i = 0; rc >= 0 && i < t->count; i++)
             rc = krc_restore_put_numbers(r, completion_key(t, i).text, &r->backup.point.id, 1);
     return krc_store_end(r->store, rc, r->error);
+}
+
+int krc_restore_was_completed(krc_restore *r, const struct krc_restore_topic *t)
+{
+    int64_t point;
+    return r->store != NULL ? krc_restore_load_numbers(r, completion_key(t, 0).text, &point, 1) : 0;
 }
 
 /* Earlier releases record no completion.  It shows only in a checkpoint that has fewer records than
