@@ -134,6 +134,7 @@ static void end_transaction(void)
 
 static void consume(void)
 {
+    at.log->group_peak = (int)krc_greatest(at.log->group_peak, at.log->group_offset);
     at.log->group_offset = at.log->start + any((int)world_stable(at.replica) - at.log->start + 1);
     at.replica->committed = at.log->group_offset;
 }
@@ -255,27 +256,41 @@ static void add_partition(void)
     brokers_topic(at.topic)->count = t->partitions;
 }
 
-static void create_topic(int topic, int partitions)
+void brokers_create_topic(int topic, const struct topic *like)
 {
-    struct world_topic *created = world_topic(topic_names[topic], partitions);
-    trace("  create %s with %d partitions", created->name, partitions);
-    model.topics[topic] = (struct topic){partitions, .is_compacted = topic == COMPACTED_TOPIC};
-    for (int i = 0; i < partitions; i++)
-        model.topics[topic].logs[i].group_offset = -1;
-    if (topic == COMPACTED_TOPIC) {
+    struct world_topic *created = world_topic(topic_names[topic], like->partitions);
+    trace("  create %s with %d partitions", created->name, like->partitions);
+    if (like->has_retention)
+        set_number(topic, "retention.ms", RETENTION_MS);
+    if (like->is_compacted) {
         world_set(created, "cleanup.policy", created->cleanup = "compact");
         set_number(topic, "delete.retention.ms", TOMBSTONES_KEPT_MS);
     }
 }
 
-static void delete_topic(int topic)
+void brokers_delete_topic(int topic)
 {
     struct world_topic *deleted = brokers_topic(topic);
-    if (deleted == NULL)
-        return;
     trace("  delete %s", deleted->name);
     *deleted = world.topics[--world.topic_count];
     world.topics[world.topic_count] = (struct world_topic){0};
+}
+
+static void create_topic(int topic, int partitions)
+{
+    struct topic *t = &model.topics[topic];
+    *t = (struct topic){partitions, .is_compacted = topic == COMPACTED_TOPIC};
+    t->has_retention = life.plan->is_old && !t->is_compacted;
+    for (int i = 0; i < partitions; i++)
+        t->logs[i].group_offset = -1;
+    brokers_create_topic(topic, t);
+}
+
+static void delete_topic(int topic)
+{
+    if (brokers_topic(topic) == NULL)
+        return;
+    brokers_delete_topic(topic);
     model.topics[topic] = (struct topic){0};
     losses_note_deletion(topic);
 }
@@ -479,14 +494,20 @@ void cluster_adopt_restored(void)
     end_change();
 }
 
-void cluster_begin_drill(void)
+void cluster_visit(const struct world *other)
 {
     set_aside = world;
-    start_brokers("drill");
+    if (other != NULL && other->node_count > 0)
+        world = *other;
+    else
+        start_brokers("target");
 }
 
-void cluster_end_drill(void)
+void cluster_return(struct world *other)
 {
-    world_close();
+    if (other != NULL)
+        *other = world;
+    else
+        world_close();
     world = set_aside;
 }

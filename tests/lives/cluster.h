@@ -41,9 +41,17 @@ int cluster_number(void);     /* it grows when they break */
 /* The model takes over what a restore has written. */
 void cluster_adopt_restored(void);
 
-/* In between, the brokers are those of an empty cluster.  No other command may be running. */
-void cluster_begin_drill(void);
-void cluster_end_drill(void);
+/*
+ * Until cluster_return, the brokers are those of another cluster, which is empty if `other` is NULL
+ * or all zero.  No other command may be running.
+ */
+struct world;
+void cluster_visit(const struct world *other);
+void cluster_return(struct world *other); /* NULL: that cluster is discarded */
+
+/* These change only the brokers, and not the model. */
+void brokers_create_topic(int topic, const struct topic *like);
+void brokers_delete_topic(int topic);
 
 int stable_offset(int topic, int partition);
 

@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "tests/lives/files.h"
-#include "tests/lives/model.h"
 
 struct call {
     struct command *command;
@@ -60,6 +59,8 @@ static int check_status(struct call *c)
     struct krc_backup_status *status;
     KRC_TRY(krc_check_backup(c->config, c->archive, c->options, &status, &c->error));
     c->command->point = status->point;
+    c->command->checked_ms = status->checked_ms;
+    c->command->files = status->files;
     krc_backup_status_free(status);
     return KRC_OK;
 }
@@ -98,6 +99,10 @@ static int restore(struct call *c)
     set_option(c, "log-dir", c->archive);
     set_option(c, "no-transactions", "true");
     set_option(c, "stay-connected", "true");
+    if (life.plan->restores_as_it_was && !(c->command->flags & ALL_RECORDS))
+        set_option(c, "as-it-was", "true");
+    if (life.plan->is_old)
+        set_option(c, "saved-retention", "true");
     if (c->command->point > 0)
         set_number(c, "point", c->command->point);
     else if (life.plan->begins_as_replay)
@@ -111,26 +116,82 @@ static int restore(struct call *c)
     return rc;
 }
 
+static void choose_history(struct call *c)
+{
+    char history[16];
+    snprintf(history, sizeof history, "%d", c->command->history);
+    set_property(c, "archive.history", history);
+    set_property(c, "log.dirs", c->archive);
+}
+
+static void take_batch(struct command *command, krc_batch *batch)
+{
+    struct krc_batch_info info;
+    krc_batch_info(batch, &info);
+    for (struct krc_record record; krc_next(batch, &record) == 1;) {
+        int number = (int)(record.timestamp_ms % RECORDS_MAX);
+        if (command->read == NULL) {
+            command->is_readable[number] = true;
+            continue;
+        }
+        struct log *log = &command->read->topics[*info.topic - 'a'].logs[info.partition];
+        log->entries[log->count++] = (struct entry){number, (int)record.offset, .fate = COMMITTED};
+    }
+}
+
+static void take_events(struct command *command, krc *consumer)
+{
+    static const char advice[] = "set archive.history=";
+    for (struct krc_event event; krc_event_next(consumer, &event) == 1;) {
+        const char *found = strstr(event.message, advice);
+        trace("      p%d %s-%d: %s", command->process.id, event.topic, event.partition,
+              event.message);
+        if (found != NULL)
+            command->later_history[*event.topic - 'a'][event.partition] =
+                (int)strtol(found + strlen(advice), NULL, 10);
+    }
+}
+
 /* All that a consumer gets, whatever it has to skip. */
 static int read_records(struct call *c)
 {
     krc *consumer;
     krc_batch *batch;
-    char history[16];
-    snprintf(history, sizeof history, "%d", c->command->history);
-    if (c->command->history > 0)
-        set_property(c, "archive.history", history);
-    set_property(c, "log.dirs", c->archive);
+    choose_history(c);
     set_property(c, "skip.corrupt.batches", "true");
     KRC_TRY(krc_open(&consumer, c->config, &c->error));
     for (int i = 0; i < TOPICS * PARTITIONS; i++)
         (void)!krc_assign(consumer, topic_names[i / PARTITIONS], i % PARTITIONS, KRC_EARLIEST,
                           KRC_NO_END, NULL);
     for (int rc; (rc = krc_poll(consumer, -1, &batch)) != 0; krc_release(batch))
-        for (struct krc_record record; rc > 0 && krc_next(batch, &record) == 1;)
-            c->command->is_readable[record.timestamp_ms % RECORDS_MAX] = true;
+        if (rc > 0)
+            take_batch(c->command, batch);
+    take_events(c->command, consumer);
     krc_close(consumer);
     return KRC_OK;
+}
+
+/* The archive with the cluster.  A loss that a backup has reported leaves a doubt, but no difference. */
+static int compare(struct call *c)
+{
+    krc_admin *archive = NULL, *cluster;
+    krc_comparison_list *list = NULL;
+    const struct krc_comparison *row;
+    KRC_TRY(krc_admin_open(&cluster, c->config, &c->error));
+    set_property(c, "bootstrap.servers", "");
+    choose_history(c);
+    int rc = krc_admin_open(&archive, c->config, &c->error);
+    if (rc >= 0)
+        rc = krc_admin_compare(archive, cluster, c->options, &list, &c->error);
+    for (size_t i = 0; (row = krc_comparison_at(list, i)) != NULL; i++)
+        c->command->is_equal[*row->topic - 'a'][row->partition] =
+            row->is_equal ||
+            (row->doubt != NULL && row->error.code == KRC_OK &&
+             row->changed + row->missing + row->before_start + row->not_copied + row->extra == 0);
+    krc_comparison_list_free(list);
+    krc_admin_close(archive);
+    krc_admin_close(cluster);
+    return rc;
 }
 
 static const struct {
@@ -143,7 +204,7 @@ static const struct {
     [STATUS] = {"status", check_status, false, 10}, [POINTS] = {"points", list_points, false, 10},
     [VERIFY] = {"verify", verify, false, 40},       [PRUNE] = {"prune", prune, false, 30},
     [REPAIR] = {"repair", repair, true, 80},        [RESTORE] = {"restore", restore, true, 70},
-    [READ] = {"read", read_records, false, 40},
+    [READ] = {"read", read_records, false, 40},     [COMPARE] = {"compare", compare, true, 40},
 };
 
 /* ---- The process ---- */
@@ -162,6 +223,10 @@ static void hear_finding(void *arg, const struct krc_finding *finding)
     if (finding->severity == KRC_FINDING_WARNING &&
         strstr(finding->message, "restores it as it was") != NULL)
         command->warns_of_gone_topics = true;
+    if (finding->severity >= KRC_FINDING_INCOMPLETE && finding->group != NULL)
+        command->blames_group = true;
+    else if (finding->severity >= KRC_FINDING_INCOMPLETE && finding->topic != NULL)
+        command->blames[*finding->topic - 'a'] = true;
     if (finding->severity >= KRC_FINDING_UNPROVEN)
         complain(command, finding->message);
 }
@@ -189,6 +254,8 @@ static void apply_flags(struct call *c, unsigned flags)
         set_number(c, "jobs", 2);
     if (flags & MOVED_CLUSTER)
         set_property(c, "offset.store.moved.cluster", "true");
+    if (flags & WITH_STORE)
+        set_option(c, "store", "standby.db");
     if (flags & DRY_RUN)
         set_option(c, "dry-run", "true");
 }
@@ -225,14 +292,17 @@ const char *command_name(const struct command *command)
 
 void command_start(struct command *command)
 {
-    static const char *const flags[] = {"--follow", "--keep", "--jobs 2",    "--moved-cluster",
-                                        "(a plan)", COPY,     "--full-every"};
+    static const char *const flags[] = {"--follow",        "--keep",   "--jobs 2",
+                                        "--moved-cluster", "(a plan)", COPY,
+                                        "--full-every",    "--store",  "(all records)"};
     struct krc_strbuf words = {0};
     for (int i = 0; i < COUNT(flags); i++)
         if (command->flags & 1U << i)
             krc_build(&words, " %s", flags[i]);
     if (command->point > 0)
         krc_build(&words, " --point %lld", (long long)command->point);
+    if (command->history > 0)
+        krc_build(&words, " -X archive.history=%d", command->history);
     command->status = KILLED;
     command->begun_ms = life.now_ms;
     process_start(&command->process, command_main, command);

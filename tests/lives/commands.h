@@ -6,11 +6,12 @@
 
 #include <krc-admin.h>
 
+#include "tests/lives/model.h"
 #include "tests/lives/scheduler.h"
 
 #define KEEP_MS (12 * HOUR_MS)
 
-enum verb { BACKUP, REPLAY, STATUS, POINTS, VERIFY, PRUNE, REPAIR, RESTORE, READ };
+enum verb { BACKUP, REPLAY, STATUS, POINTS, VERIFY, PRUNE, REPAIR, RESTORE, READ, COMPARE };
 
 enum flag {
     FOLLOW = 1 << 0,
@@ -20,6 +21,8 @@ enum flag {
     DRY_RUN = 1 << 4,
     OF_COPY = 1 << 5, /* instead of the archive */
     FULL_EVERY = 1 << 6,
+    WITH_STORE = 1 << 7,
+    ALL_RECORDS = 1 << 8, /* also in a life whose restores have --as-it-was */
 };
 
 enum { KILLED = -1, DONE = 0, FAILED = 1, INCOMPLETE = 3 }; /* statuses */
@@ -28,15 +31,21 @@ enum { KILLED = -1, DONE = 0, FAILED = 1, INCOMPLETE = 3 }; /* statuses */
 struct command {
     enum verb verb;
     unsigned flags;
-    int64_t point;     /* for RESTORE, where 0 is the default; from STATUS */
-    bool *is_readable; /* for READ to set, by the numbers of records */
-    int history;       /* to read; 0: the default */
+    int64_t point;      /* for RESTORE, where 0 is the default; from STATUS */
+    bool *is_readable;  /* for READ to set, by the numbers of records */
+    struct state *read; /* or to append the records to */
+    int history;        /* to read or compare; 0: the default */
 
     struct process process;
     bool is_interrupted;
     int64_t begun_ms;
     int status;
-    char complaint[600]; /* the first */
+    char complaint[600];                   /* the first */
+    bool blames[TOPICS];                   /* a finding about this topic has spoiled the status */
+    bool blames_group;                     /* and one about the group */
+    int later_history[TOPICS][PARTITIONS]; /* that a warning of READ names; 0: none */
+    bool is_equal[TOPICS][PARTITIONS];     /* from COMPARE */
+    int64_t checked_ms, files;             /* from STATUS */
     int repair_steps;
     bool warns_of_gone_topics;
     krc_restore_point_list *points; /* from POINTS; free it */

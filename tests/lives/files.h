@@ -12,6 +12,9 @@
 
 enum { PATH_BYTES = 200 };
 
+/* In a large archive, krc is told that it has so many files for each real one. */
+enum { LARGE_SCALE = 5000 };
+
 struct files {
     struct file {
         char path[PATH_BYTES];

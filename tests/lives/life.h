@@ -17,6 +17,9 @@ enum { STEPS = 10, CHANGES_PER_STEP_MAX = 8, ACTIONS_MAX = STEPS * (1 + CHANGES_
 struct plan {
     uint64_t seed;
     bool has_bucket, begins_as_replay, is_compressed;
+    bool is_old;   /* topics have a retention, and records that are older */
+    bool is_large; /* the archive exceeds krc's limits on files */
+    bool has_standby, restores_as_it_was;
     struct action {
         bool is_step; /* else one change of the cluster */
         uint64_t seed;
@@ -24,7 +27,19 @@ struct plan {
     int count;
 };
 
-enum tally { COMMANDS, KILLS, RESTORES, LOSSES, REPAIRS, MOVES, EXPIRED_POINTS, TALLIES };
+enum tally {
+    COMMANDS,
+    KILLS,
+    RESTORES,
+    LOSSES,
+    REPAIRS,
+    MOVES,
+    EXPIRED_POINTS,
+    OVERDUE_TOPICS,
+    STANDBY_UPDATES,
+    COMPARISONS,
+    TALLIES
+};
 
 struct outcome {
     int64_t tallies[TALLIES];

@@ -1,7 +1,7 @@
 # The life of a backup in virtual time; README.md has the rules.
 LIVES_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/lives/*.c \
              $(patsubst %,tests/support/%.c,broker* coordinator* world build frames)))
-LIVES_WRAPPED = pthread_self $(shell sed -n 's/^WRAP.\([a-z0-9_]*\),.*/\1/p' tests/lives/system.c)
+LIVES_WRAPPED = pthread_self krc_fd_pool_init $(shell sed -n 's/^WRAP.\([a-z0-9_]*\),.*/\1/p' tests/lives/system.c)
 FIRST_LIFE ?= $(call by_part,1,3,1)
 LIVES      ?= $(call by_part,2,58,60)
 # SQLite allocates and frees many small blocks at once.

@@ -12,6 +12,7 @@ static struct progress {
     bool has_certain_loss;
 } logs[TOPICS][PARTITIONS];
 
+static int incidents[TOPICS], repairs;
 static bool is_running, may_lack_tombstones;
 static bool may_have_lost, may_have_lost_in_run;
 static int64_t begun_ms, saved_ms = BIRTH_MS; /* of the present run, and the last complete one */
@@ -34,8 +35,10 @@ void losses_note_change(void)
 void losses_note_expiry(int topic, int partition, int start)
 {
     struct progress *p = &logs[topic][partition];
-    if (p->may_be_begun && start > p->least)
+    if (p->may_be_begun && start > p->least) {
         note_possible_loss();
+        incidents[topic]++;
+    }
     p->has_certain_loss |= p->is_begun && start > p->most;
 }
 
@@ -48,6 +51,7 @@ void losses_note_compaction(int topic, int partition, int offset)
 void losses_note_truncation(int topic, int partition, int end)
 {
     struct progress *p = &logs[topic][partition];
+    incidents[topic]++;
     if (is_running || end < p->most)
         note_possible_loss();
     p->least = (int)krc_least(p->least, end);
@@ -63,6 +67,7 @@ static void note_gaps_of_run(const struct progress *p)
 
 void losses_note_deletion(int topic)
 {
+    incidents[topic]++;
     if (is_running)
         note_possible_loss();
     for (int i = 0; i < PARTITIONS; i++) {
@@ -113,6 +118,16 @@ bool losses_may_include_tombstones(void)
     return may_lack_tombstones;
 }
 
+int losses_count_incidents(int topic)
+{
+    return incidents[topic] + repairs;
+}
+
+void losses_note_unexplained_gaps(int topic)
+{
+    incidents[topic]++;
+}
+
 /* Only the lost point had the proof that the gaps since the one before were seen in time. */
 void losses_note_lost_point(const struct point *before)
 {
@@ -143,6 +158,7 @@ void losses_note_lost_metadata(void)
 /* It may have taken any log back, or read it further. */
 void losses_note_repair(void)
 {
+    repairs++;
     may_lack_tombstones = false;
     note_possible_loss();
     for (int i = 0; i < TOPICS * PARTITIONS; i++)

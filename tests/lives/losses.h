@@ -29,6 +29,10 @@ enum likelihood losses_end_run(bool is_complete);
 bool losses_may_include_tombstones(void);
 void losses_note_repair(void);
 
+/* How often the topic was deleted or truncated, or the backup may have lost a part of it. */
+int losses_count_incidents(int topic);
+void losses_note_unexplained_gaps(int topic);
+
 /* Damage has destroyed the newest point. */
 void losses_note_lost_point(const struct point *before);
 void losses_note_lost_metadata(void); /* with all points */

@@ -37,6 +37,10 @@ static struct plan make_plan(uint64_t seed)
     plan.has_bucket = one_in(3);
     plan.begins_as_replay = one_in(4);
     plan.is_compressed = !one_in(4);
+    plan.is_old = !one_in(3);
+    plan.is_large = one_in(3);
+    plan.has_standby = one_in(2);
+    plan.restores_as_it_was = one_in(3);
     for (int step = 0; step < STEPS; step++)
         for (int changes = any(CHANGES_PER_STEP_MAX + 1); changes >= 0; changes--)
             plan.actions[plan.count++] = (struct action){changes == 0, (uint64_t)any(INT32_MAX)};
@@ -94,8 +98,8 @@ static void shrink(struct plan *plan, const char *violation)
 
 static bool show(const struct plan *plan)
 {
-    printf("seed %" PRIu64 ": %d actions, in a %s, %s\n", plan->seed, plan->count,
-           plan->has_bucket ? "bucket" : "directory",
+    printf("seed %" PRIu64 ": %d actions, in a %s%s, %s\n", plan->seed, plan->count,
+           plan->is_large ? "large " : "", plan->has_bucket ? "bucket" : "directory",
            plan->is_compressed && !plan->begins_as_replay ? "compressed" : "uncompressed");
     struct outcome outcome = try_plan(plan, true);
     printf("seed %" PRIu64 ": %s\n", plan->seed, *outcome.violation ? outcome.violation : "passed");
@@ -105,8 +109,9 @@ static bool show(const struct plan *plan)
 /* Steps that have no effect prove nothing. */
 static bool report_tallies(const int64_t sums[TALLIES], uint64_t seeds)
 {
-    static const char *const names[TALLIES] = {"commands", "kills", "right restores", "losses",
-                                               "repairs",  "moves", "expired points"};
+    static const char *const names[TALLIES] = {
+        "commands", "kills",          "right restores", "losses",          "repairs",
+        "moves",    "expired points", "overdue topics", "standby updates", "comparisons"};
     bool has_all = true;
     for (int i = 0; i < TALLIES; i++) {
         printf("%" PRId64 " %s%s", sums[i], names[i], i + 1 < TALLIES ? ", " : "\n");

@@ -69,7 +69,8 @@ static int identify_record(const char *text)
 static void read_log(struct log *log, const struct world_partition *p)
 {
     log->group_offset = (int)p->committed;
-    for (const char *text = world_committed_text(p, 0); *text; text = strchr(text, ' ') + 1) {
+    for (const char *text = world_committed_text(p, log->count); *text;
+         text = strchr(text, ' ') + 1) {
         if (log->count == LOG_RECORDS_MAX)
             violated("a restore has too many records: %d", log->count);
         log->entries[log->count] =
@@ -81,15 +82,22 @@ static void read_log(struct log *log, const struct world_partition *p)
 void read_brokers(struct state *restored)
 {
     memset(restored, 0, sizeof *restored);
+    read_brokers_again(restored);
+}
+
+void read_brokers_again(struct state *restored)
+{
     for (int i = 0; i < TOPICS; i++) {
         const struct world_topic *from = world_find(build_text(topic_names[i]));
         struct topic *to = &restored->topics[i];
         if (from == NULL)
             continue;
         const char *setting = world_get(from, SETTING), *policy = world_get(from, "cleanup.policy");
+        const char *retention = world_get(from, "retention.ms");
         to->setting = setting != NULL ? (int)strtol(setting, NULL, 10) : 0;
         to->is_compacted = policy != NULL && strcmp(policy, "compact") == 0;
-        for (; to->partitions < from->count; to->partitions++)
+        to->has_retention = retention != NULL && strtoll(retention, NULL, 10) == RETENTION_MS;
+        for (to->partitions = 0; to->partitions < from->count; to->partitions++)
             read_log(&to->logs[to->partitions], &from->partitions[to->partitions]);
     }
 }
@@ -206,7 +214,7 @@ static bool has_settings(const struct pair *pair)
            (got->setting == t->setting && got->is_compacted == t->is_compacted);
 }
 
-static void trace_state(const char *whose, const struct state *state)
+void trace_state(const char *whose, const struct state *state)
 {
     static const char *const fates[] = {"(open)", "(aborted)", "", "(compacted)", "(truncated)"};
     for (int i = 0; i < TOPICS; i++)
@@ -249,4 +257,107 @@ const char *compare_with_past(const struct state *restored, struct period period
     if (!agrees_at_some_moment(has_group, restored, &period))
         return "groups";
     return agrees_at_some_moment(has_settings, restored, &period) ? NULL : "settings";
+}
+
+bool have_same_records(const struct log *a, const struct log *b)
+{
+    for (int i = 0; i < a->count && i < b->count; i++)
+        if (a->entries[i].record != b->entries[i].record)
+            return false;
+    return a->count == b->count;
+}
+
+/* ---- Retention ---- */
+
+int count_overdue(const struct log *log, int64_t time_ms)
+{
+    int count = 0;
+    while (count < log->count &&
+           time_ms - records[log->entries[count].record].timestamp_ms > RETENTION_MS)
+        count++;
+    return count;
+}
+
+static bool deletes_needed_record(const struct pair *pair, int64_t point_ms, int64_t time_ms)
+{
+    for (int i = 0; i < pair->got->partitions; i++) {
+        const struct log *got = &pair->got->logs[i], *then = &pair->then->logs[i];
+        int overdue = count_overdue(got, time_ms);
+        bool has_reader = got->group_offset >= 0 && then->group_offset >= then->start;
+        if (overdue > count_overdue(got, point_ms + 24 * HOUR_MS) ||
+            (has_reader && got->group_offset < overdue))
+            return true;
+    }
+    return false;
+}
+
+static bool fits_retention(const struct pair *pair, int64_t begun_ms)
+{
+    if (pair->got->partitions == 0 || !pair->then->has_retention)
+        return !pair->got->has_retention;
+    return pair->got->has_retention
+               ? !deletes_needed_record(pair, pair->period->to_ms, begun_ms)
+               : deletes_needed_record(pair, pair->period->from_ms, life.now_ms);
+}
+
+bool has_right_retention(const struct state *restored, struct period period, int64_t begun_ms)
+{
+    for (int i = 0; i < TOPICS; i++) {
+        const struct topic *got = &restored->topics[i];
+        const struct past *p = next_in(&period, latest);
+        while (p != NULL &&
+               !fits_retention(&(struct pair){got, &p->state.topics[i], i, &period}, begun_ms))
+            p = next_in(&period, p->earlier);
+        if (p == NULL) {
+            trace("  topic %s %s its retention", topic_names[i],
+                  got->has_retention ? "has" : "lacks");
+            trace_state("restored", restored);
+            return false;
+        }
+        life.outcome->tallies[OVERDUE_TOPICS] +=
+            got->has_retention && count_overdue(got->logs, begun_ms) > 0;
+    }
+    return true;
+}
+
+/* ---- Standbys ---- */
+
+static const struct entry *find_record(const struct log *log, int record)
+{
+    for (const struct entry *e = log->entries; e < log->entries + log->count; e++)
+        if (e->record == record)
+            return e;
+    return NULL;
+}
+
+bool is_superseded(const struct log *log, const struct entry *e)
+{
+    for (const struct entry *later = e + 1; later < log->entries + log->count; later++)
+        if (later->fate == COMMITTED && records[later->record].key == records[e->record].key)
+            return true;
+    return false;
+}
+
+/* The standby compacts by itself, so it need not have a record that a later one has replaced. */
+const char *compare_standby(const struct log *got, const struct log *log, bool is_compacted)
+{
+    int found = 0;
+    for (const struct entry *e = log->entries; e < log->entries + log->count; e++) {
+        const struct entry *copy = find_record(got, e->record);
+        found += copy != NULL && may_be_restored(e, log);
+        if (e->fate != COMMITTED || e->offset < log->start ||
+            (copy == NULL && is_compacted && is_superseded(log, e)))
+            continue;
+        if (copy == NULL)
+            return "a missing record";
+        if (e->offset >= log->group_offset && e->offset >= log->group_peak &&
+            copy->offset < got->group_offset)
+            return "a group that skips a record";
+    }
+    for (int key = 0; is_compacted && key < KEYS; key++)
+        if (value_of(key, got) != value_of(key, log))
+            return "a wrong value of a key";
+    if (got->group_offset < 0 && log->group_offset >= 0)
+        return "a missing group";
+    return found < got->count ? "an extra record" : NULL;
 }

@@ -7,6 +7,7 @@
 #include "tests/lives/life.h"
 
 #define SETTING "flush.messages"
+#define RETENTION_MS (6 * HOUR_MS)
 
 enum { TOPICS = 3, COMPACTED_TOPIC = 1, PARTITIONS = 3, KEYS = 3 };
 enum { LOG_RECORDS_MAX = 100, RECORDS_MAX = 4000 };
@@ -33,13 +34,14 @@ struct log {
     struct entry entries[LOG_RECORDS_MAX];
     int count;
     int start, group_offset; /* -1: the group has none */
+    int group_peak;          /* its highest offset before that; a standby rewinds no group */
 };
 
 struct state {
     struct topic {
         int partitions; /* 0: it does not exist */
         int setting;
-        bool is_compacted;
+        bool is_compacted, has_retention;
         struct log logs[PARTITIONS];
     } topics[TOPICS];
 };
@@ -52,6 +54,9 @@ void model_remember(void);
 /* What the scripted brokers have after a restore. */
 void read_brokers(struct state *restored);
 
+/* Adds what a restore has written since.  The state keeps the records that the brokers have removed. */
+void read_brokers_again(struct state *restored);
+
 /* When a point may have seen the cluster. */
 struct period {
     int64_t from_ms, to_ms;
@@ -61,6 +66,21 @@ struct period {
 /* What is wrong with it, if the model was never like that in the period; else NULL. */
 const char *compare_with_past(const struct state *restored, struct period period);
 
+/*
+ * Whether just those topics have their saved retention in which it deletes no needed record.  The
+ * restore had the option saved-retention, and has run from `begun_ms` until now.
+ */
+bool has_right_retention(const struct state *restored, struct period period, int64_t begun_ms);
+
+/* What is wrong with a standby's log, compared with the model's; else NULL.  The order may differ. */
+const char *compare_standby(const struct log *got, const struct log *log, bool is_compacted);
+
+/* How many records at the start of a restored log are older than the retention at this time. */
+int count_overdue(const struct log *log, int64_t time_ms);
+
+bool is_superseded(const struct log *log, const struct entry *e); /* by a later record of its key */
+bool have_same_records(const struct log *a, const struct log *b);
+void trace_state(const char *whose, const struct state *state);
 int count_topics(void);
 int count_records(const struct state *state); /* from the log start offsets on */
 

@@ -15,14 +15,16 @@ void require_success(const struct command *command)
 
 int drill(struct command *restore)
 {
-    cluster_begin_drill();
+    cluster_visit(NULL);
     if (command_run(restore) == DONE)
         read_brokers(&restored);
-    cluster_end_drill();
+    cluster_return(NULL);
     if (restore->status != DONE)
         return restore->status;
     const struct point *point = restore->point > 0 ? point_by_id(restore->point) : newest_point();
     const char *wrong = compare_with_past(&restored, point->period);
+    if (wrong == NULL && !has_right_retention(&restored, point->period, restore->begun_ms))
+        wrong = "retention";
     if (wrong != NULL)
         violated("a restore succeeds with wrong %s: point %lld", wrong, (long long)point->id);
     life.outcome->tallies[RESTORES]++;
@@ -66,10 +68,11 @@ int judge_status(void)
     return status.status;
 }
 
-/* A backup reads no files.  In a bucket, it looks for missing ones only once a day. */
+/* A backup reads no files.  In a bucket or a large archive, it looks for missing ones only once a day. */
 static bool does_backup_see(enum damage damage)
 {
-    return damage == NO_DAMAGE || (damage == MISSING_RECORDS && !life.plan->has_bucket);
+    return damage == NO_DAMAGE ||
+           (damage == MISSING_RECORDS && !life.plan->has_bucket && !life.plan->is_large);
 }
 
 static void require_fresh(int64_t point, const struct command *voucher, int64_t since_ms)

@@ -5,6 +5,7 @@
 
 #include "tests/lives/cluster.h"
 #include "tests/lives/rules.h"
+#include "tests/lives/targets.h"
 
 enum { PAUSE_MS = 10000 }; /* keeps the changes apart from points that must not have them */
 
@@ -39,16 +40,19 @@ static void finish_backup(struct command *backup)
 
 /* ---- Runs that end by themselves ---- */
 
-static void back_up_with(unsigned flags)
+/* Returns whether the newest point has what the model has now. */
+static bool back_up_with(unsigned flags)
 {
     struct command backup = any_backup(flags);
     begin_run(&backup);
     finish_backup(&backup);
+    return backup.status == DONE;
 }
 
 static void back_up(void)
 {
-    back_up_with(0);
+    if (back_up_with(0) && life.plan->has_standby)
+        standby_update();
 }
 
 static void kill_backup_with(unsigned flags)
@@ -255,7 +259,7 @@ static void lose_file_under_follower(void)
     begin_run(&follower);
     run_for(PAUSE_MS);
     command_run(&before);
-    bool is_away = !life.plan->has_bucket && move_segment_away(path);
+    bool is_away = !life.plan->has_bucket && !life.plan->is_large && move_segment_away(path);
     run_for(UNPROVEN_MS);
     command_run(&without);
     bool is_back = is_away && one_in(2);
@@ -272,6 +276,56 @@ static void lose_file_under_follower(void)
     if (is_away && !is_back)
         move_segment_back(path);
     back_up();
+}
+
+/* The pass that is under way may have gone by the file, but the next one must find it missing. */
+static void lose_file_for_days(void)
+{
+    enum { FILES_PER_RUN = 100000 };
+    struct command status = {.verb = STATUS};
+    char path[PATH_BYTES];
+    if (!back_up_with(0) || !move_segment_away(path))
+        return;
+    int64_t lost_ms = life.now_ms;
+    for (int runs = 0; status.checked_ms <= lost_ms && status.status == DONE; runs++) {
+        if (runs > 2 * (status.files / FILES_PER_RUN + 2))
+            violated("the files are not checked in turn: %d runs", runs);
+        run_for(TOMBSTONES_KEPT_MS * 3 / 4);
+        losses_begin_run();
+        end_run(command_run(&(struct command){.verb = BACKUP}) == DONE);
+        command_run(&status);
+    }
+    if (status.status == DONE)
+        require_restorable(status.point, &status);
+    move_segment_back(path);
+    back_up();
+}
+
+/* ---- Targets that are not empty ---- */
+
+static void produce_for_a_while(void)
+{
+    run_for(PAUSE_MS);
+    cluster_produce_everywhere();
+    cluster_change();
+    run_for(PAUSE_MS);
+}
+
+static void interrupt_standby(void)
+{
+    produce_for_a_while();
+    if (!back_up_with(0) || !life.plan->has_standby)
+        return;
+    standby_interrupt();
+    produce_for_a_while();
+    back_up();
+}
+
+static void prepare_topics(void)
+{
+    produce_for_a_while();
+    if (back_up_with(0))
+        judge_prepared_topics();
 }
 
 /* ---- Few rights, and other obstacles ---- */
@@ -331,6 +385,7 @@ static void back_up_gaps_without_settings(void)
         cluster_produce_everywhere();
     cluster_compact();
     cluster_obstruct(NO_DESCRIBE_CONFIGS, COMPACTED_TOPIC);
+    losses_note_unexplained_gaps(COMPACTED_TOPIC);
     for (int left = 2 + any(2); left > 0; left--) {
         struct command backup = any_backup(0);
         run_for(PAUSE_MS);
@@ -614,6 +669,9 @@ static const struct choice *any_step(bool is_first)
         CHOICE(lose_topic_ids, 4),
         CHOICE(back_up_gaps_without_settings, 2),
         CHOICE(lose_file_under_follower, 2),
+        CHOICE(lose_file_for_days, 3),
+        CHOICE(interrupt_standby, 12),
+        CHOICE(prepare_topics, 8),
         CHOICE(back_up_obstructed, 8),
         CHOICE(follow_obstructed, 3),
         CHOICE(stop_obstructed_follower, 3),
@@ -627,6 +685,17 @@ static const struct choice *any_step(bool is_first)
     if (is_first && life.plan->begins_as_replay)
         return &replay;
     return any_of(steps, newest_good_point() != NULL ? COUNT(steps) : NEED_NO_POINT);
+}
+
+/* Readers stop at an open transaction.  The first backup may have a loss to report. */
+static void end_life(void)
+{
+    run_for(PAUSE_MS);
+    cluster_end_transactions();
+    run_for(PAUSE_MS);
+    trace("end_life");
+    if (back_up_with(0) || back_up_with(FULL_EVERY))
+        judge_readers();
 }
 
 void live(void)
@@ -647,4 +716,5 @@ void live(void)
             cluster_change();
         }
     }
+    end_life();
 }

@@ -11,7 +11,10 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "archive/local/fd_pool.h"
+#include "backup/points/run_record.h"
 #include "store/private.h"
+#include "tests/lives/files.h"
 #include "tests/lives/scheduler.h"
 
 #define WRAP(name, ...)             \
@@ -198,6 +201,28 @@ void release_locks_of(const struct process *process)
     for (int i = 0; i < COUNT(databases); i++)
         if (databases[i].owner == process)
             abandon_database(databases[i].connection);
+}
+
+/* ---- Limits on files ---- */
+
+WRAP(krc_archive_measure, struct krc_archive_size *size, struct krc_storage *storage, int pages_max,
+     krc_error *error)
+{
+    struct krc_archive_size measured = {0};
+    KRC_TRY(__real_krc_archive_measure(&measured, storage, pages_max, error));
+    measured.files *= life.plan->is_large ? LARGE_SCALE : 1;
+    if (measured.measured_ms > 0)
+        *size = measured;
+    return KRC_OK;
+}
+
+void __real_krc_fd_pool_init(struct krc_fd_pool *pool);
+void __wrap_krc_fd_pool_init(struct krc_fd_pool *pool);
+void __wrap_krc_fd_pool_init(struct krc_fd_pool *pool)
+{
+    __real_krc_fd_pool_init(pool);
+    if (life.plan->is_large)
+        pool->limit = 2;
 }
 
 /* ---- Empty stores ---- */
