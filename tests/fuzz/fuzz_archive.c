@@ -82,8 +82,9 @@ static bool is_proven(const krc_config *config, const char *path)
     krc_error error;
     int rc = krc_archives_open(&archives, &path, 1, config, &KRC_ALL_FILES, &error);
     if (rc >= 0)
-        rc = krc_verify_archives(archives, &(struct krc_archive_checks){.findings = &findings},
-                                 &error);
+        rc = krc_verify_archives(
+            archives, &(struct krc_archive_checks){krc_options_cover, .findings = &findings},
+            &error);
     bool is_good = fuzz_succeeded(rc, &error) && archives->count == 1 &&
                    krc_findings_first(&findings, KRC_SEVERITY_INCOMPLETE) == NULL;
     krc_findings_clear(&findings);

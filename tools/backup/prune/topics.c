@@ -37,24 +37,11 @@ void krc_pruned_topics_close(struct krc_pruned_topics *t)
     krc_arena_free(&t->texts);
 }
 
-/* Those that it has already stay. */
-static int add_groups_of(struct krc_saved_topic *topic, const char *name,
-                         const krc_committed_list *all, krc_error *error)
-{
-    const struct krc_committed *row;
-    if (topic->offsets == NULL && (topic->offsets = krc_committed_list_new()) == NULL)
-        return krc_fail_nomem(error, sizeof *topic->offsets);
-    for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++)
-        if (strcmp(row->topic, name) == 0)
-            KRC_TRY(krc_committed_add(topic->offsets, row, error));
-    return KRC_OK;
-}
-
 static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
                                struct krc_saved_topic *topic, krc_error *error)
 {
     struct krc_topic_call call = {KRC_TOPIC_DESCRIBE_LISTED, name, .settings = &topic->settings};
-    KRC_TRY(add_groups_of(topic, name, t->offsets, error));
+    KRC_TRY(krc_saved_add_offsets(topic, name, t->offsets, error));
     KRC_TRY(krc_call_topics(t->logs->client, &call, 1, &t->texts, error));
     return krc_return(call.refusal.code, &call.refusal, error);
 }
@@ -84,7 +71,7 @@ int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_hist
     KRC_TRY(read_saved_topic(t, h->manifest, h->topic, topic, error));
     enum krc_identity identity = krc_identity_by_ids(&topic->id, &h->topic_id);
     if (identity == KRC_LOG_SAME || (identity == KRC_LOG_UNKNOWN && h->is_newest))
-        return (int)krc_least(add_groups_of(topic, h->topic, t->point.offsets, error), 0);
+        return krc_saved_add_offsets(topic, h->topic, t->point.offsets, error);
     krc_saved_topic_free(topic);
     *topic = (struct krc_saved_topic){0};
     krc_name_deleted_topic(&h->topic_id, deleted);

@@ -267,14 +267,12 @@ static int report_lost_points(struct krc_repairing *r)
 static int print_from_point(const struct krc_saved_point *point, const struct krc_point_log *log,
                             char **text, krc_error *error)
 {
-    const struct krc_committed *row;
     struct krc_saved_topic saved = {log->topic, log->partitions, .id = log->topic_id,
                                     .settings = *krc_point_settings(point, log),
                                     .offsets = krc_committed_list_new()};
-    int rc = saved.offsets == NULL ? krc_fail_nomem(error, sizeof saved) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(point->offsets, i)) != NULL; i++)
-        if (strcmp(row->topic, log->topic) == 0)
-            rc = krc_committed_add(saved.offsets, row, error);
+    int rc = saved.offsets == NULL
+                 ? krc_fail_nomem(error, sizeof saved)
+                 : krc_saved_add_offsets(&saved, log->topic, point->offsets, error);
     if (rc >= 0)
         rc = krc_saved_topic_print(&saved, text, error);
     krc_committed_list_free(saved.offsets);

@@ -11,6 +11,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "archive/spool.h"
 #include "base/files.h"
 #include "base/tree.h"
 
@@ -53,8 +54,7 @@ static void remove_abandoned(const char *temporary)
 
 int krc_workspace_make(struct krc_workspace *s, krc_error *error)
 {
-    const char *temporary = getenv("TMPDIR");
-    temporary = temporary != NULL && *temporary != '\0' ? temporary : "/tmp";
+    const char *temporary = krc_scratch_directory();
     remove_abandoned(temporary);
     snprintf(s->parent, sizeof s->parent, "%s/" PARENT_PREFIX "XXXXXX", temporary);
     if (mkdtemp(s->parent) == NULL) {

@@ -412,14 +412,7 @@ static int take_point_offsets(struct krc_restore_input *b, const char *topic,
                 row->group, topic, (long long)b->point.id));
     krc_committed_list_free(saved->offsets);
     saved->offsets = NULL;
-    for (size_t i = 0; (row = krc_committed_at(b->point.offsets, i)) != NULL; i++) {
-        if (strcmp(row->topic, topic) != 0)
-            continue;
-        if (saved->offsets == NULL && (saved->offsets = krc_committed_list_new()) == NULL)
-            return krc_fail_nomem(error, sizeof *saved->offsets);
-        KRC_TRY(krc_committed_add(saved->offsets, row, error));
-    }
-    return KRC_OK;
+    return krc_saved_add_offsets(saved, topic, b->point.offsets, error);
 }
 
 /* What a group has made of a record may be later than the time at which the restore ends. */

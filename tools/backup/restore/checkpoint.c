@@ -457,12 +457,6 @@ int krc_restore_load_mappings(krc_restore *r, const struct krc_restore_topic *t,
                                     &p->earlier_mappings, 1);
 }
 
-static int put_checkpoint_row(krc_restore *r, struct checkpoint_key key, const int64_t *numbers,
-                              int count)
-{
-    return krc_restore_put_numbers(r, key.text, numbers, count);
-}
-
 /* The last one may still grow, so it is written each time. */
 static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
                         struct krc_input_part *part)
@@ -471,8 +465,8 @@ static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
     for (size_t i = p->stored_mappings; i < count; i++) {
         const struct krc_restore_mapping *mapping =
             i < p->done.mappings ? &p->mappings[i] : &p->done.mapping;
-        KRC_TRY(put_checkpoint_row(
-            r, checkpoint_key(p->row.to_topic, part, "leg", p->earlier_mappings + (int64_t)i),
+        KRC_TRY(krc_restore_put_numbers(
+            r, checkpoint_key(p->row.to_topic, part, "leg", p->earlier_mappings + (int64_t)i).text,
             (const int64_t[]){mapping->from, mapping->to, mapping->target, mapping->records}, 4));
     }
     p->stored_mappings = p->done.mappings;
@@ -481,10 +475,10 @@ static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
         part->checkpoint.records_end = p->done.mapping.to;
         part->checkpoint.records_target = p->done.mapping.target + p->done.mapping.records;
     }
-    return count == 0
-               ? KRC_OK
-               : put_checkpoint_row(r, checkpoint_key(p->row.to_topic, part, "legs", part->from),
-                                    &part->checkpoint.mappings, 1);
+    return count == 0 ? KRC_OK
+                      : krc_restore_put_numbers(
+                            r, checkpoint_key(p->row.to_topic, part, "legs", part->from).text,
+                            &part->checkpoint.mappings, 1);
 }
 
 static int put_checkpoint(krc_restore *r, const char *topic, struct krc_input_part *part)
@@ -515,7 +509,8 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
         return KRC_OK;
     if (!krc_has_checkpoint(
             &part)) { /* the mappings of one that this run does not continue are replaced */
-        KRC_TRY(put_checkpoint_row(r, checkpoint_key(t->to_name, &part, "trail", 0), NULL, 0));
+        KRC_TRY(krc_restore_put_numbers(r, checkpoint_key(t->to_name, &part, "trail", 0).text, NULL,
+                                        0));
         part.checkpoint.begun_ms = krc_now_ms();
     }
     if (part.from < part.checkpoint.records_end)
@@ -524,16 +519,17 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
     if (!p->is_complete || part.is_incomplete || part.read_until < krc_log_needed_until(now))
         return KRC_OK;
     for (const struct krc_group_stop *stop = p->stops; stop < p->stops + p->done.stops; stop++)
-        KRC_TRY(put_checkpoint_row(r, checkpoint_key(t->to_name, &part, "stop", stop->source),
-                                   (const int64_t[]){stop->target, part.checkpoint.begun_ms}, 2));
+        KRC_TRY(
+            krc_restore_put_numbers(r, checkpoint_key(t->to_name, &part, "stop", stop->source).text,
+                                    (const int64_t[]){stop->target, part.checkpoint.begun_ms}, 2));
     part.checkpoint.log.until = krc_greatest(part.read_until, now->until);
     part.checkpoint.target = p->end_offset;
     part.checkpoint.records = part.records;
     part.checkpoint.bytes = part.bytes;
     part.checkpoint.changes_offsets = p->row.changes_offsets;
     for (size_t i = 0; i < part.epoch_count; i++)
-        KRC_TRY(put_checkpoint_row(
-            r, checkpoint_key(t->to_name, &part, "epoch", (int64_t)i),
+        KRC_TRY(krc_restore_put_numbers(
+            r, checkpoint_key(t->to_name, &part, "epoch", (int64_t)i).text,
             (const int64_t[]){krc_greatest(part.epochs[i].epoch, 0), part.epochs[i].from}, 2));
     KRC_TRY(save_tail(r, t->to_name, &part));
     return put_checkpoint(r, t->to_name, &part);

@@ -190,12 +190,8 @@ static inline bool krc_restore_has_found_records(const struct krc_restore_topic 
 /* Whether the plan has found no work of an earlier run. */
 static inline bool krc_restore_is_untouched(const struct krc_restore_topic *t)
 {
-    int64_t found = 0, records = 0;
-    for (size_t i = 0; i < t->count; i++) {
-        found += t->partitions[i].row.found;
-        records += t->partitions[i].row.records;
-    }
-    return found == 0 && (records > 0 || t->facts.partitions == 0);
+    return !krc_restore_has_found_records(t) &&
+           (krc_restore_lacks_records(t) || krc_restore_creates(t));
 }
 
 /* ---- walk.c ---------------------------------------------------------------------------------- */

@@ -3,14 +3,8 @@
  */
 #include "backup/restore/saved.h"
 
-#include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
-#include <unistd.h>
-
 #include "admin/committed.h"
 #include "backup/points/seal.h"
-#include "base/files.h"
 #include "base/json.h"
 #include "base/names.h"
 #include "base/vec.h"
@@ -105,20 +99,18 @@ static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root
     return offsets->count > 0;
 }
 
-int krc_saved_load(const char *directory, const char *name, struct krc_buffer *text,
-                   krc_error *error)
+int krc_saved_add_offsets(struct krc_saved_topic *saved, const char *topic,
+                          const krc_committed_list *all, krc_error *error)
 {
-    char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/%s", directory, name);
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
-        return 0;
-    int rc = fd < 0 || krc_read_to_end(fd, text, INT32_MAX) < 0
-                 ? krc_fail_errno(error, "cannot read %s", path)
-                 : 1;
-    if (fd >= 0)
-        close(fd);
-    return rc;
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++) {
+        if (strcmp(row->topic, topic) != 0)
+            continue;
+        if (saved->offsets == NULL && (saved->offsets = krc_committed_list_new()) == NULL)
+            return krc_fail_nomem(error, sizeof *saved->offsets);
+        KRC_TRY(krc_committed_add(saved->offsets, row, error));
+    }
+    return KRC_OK;
 }
 
 int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,

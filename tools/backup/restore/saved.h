@@ -39,9 +39,9 @@ void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAM
 int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text,
                           krc_error *error) KRC_MUST_USE;
 
-/* Appends a local file to `text`.  Returns 1, or 0 if the file does not exist. */
-int krc_saved_load(const char *directory, const char *name, struct krc_buffer *text,
-                   krc_error *error) KRC_MUST_USE;
+/* Adds the offsets of one topic from a list.  Those that `saved` has already stay. */
+int krc_saved_add_offsets(struct krc_saved_topic *saved, const char *topic,
+                          const krc_committed_list *all, krc_error *error) KRC_MUST_USE;
 
 /*
  * Parses the file.  Free `saved` after an error, too.  KRC_E_CORRUPT: its checksum is wrong, for

@@ -6,6 +6,7 @@
 #include "backup/restore/saved_files.h"
 #include "base/files.h"
 #include "base/names.h"
+#include "kafka/logdir/load.h"
 
 /* How many of the other paths may have such files. */
 static size_t directory_count(const struct krc_restore_input *b)
@@ -26,7 +27,8 @@ static int load_named(struct krc_restore_input *b, const char *name, struct krc_
         if (krc_listing_find(&a->manifests[i]->listing, name) != NULL)
             rc = krc_storage_get(a->manifests[i]->storage, name, text, error);
     for (size_t i = 0; rc == 0 && i < directory_count(b); i++)
-        rc = krc_saved_load(a->others[i], name, text, error);
+        if ((rc = krc_has_file(a->others[i], name, error)) == 1)
+            rc = krc_load_file(a->others[i], name, text, error);
     return rc;
 }
 

@@ -468,12 +468,6 @@ static int check_as_backup(struct proving *v)
 
 /* ---- All of it ------------------------------------------------------------------------------- */
 
-static bool selects_all(const void *selection, const char *topic, int32_t partition)
-{
-    (void)selection, (void)topic, (void)partition;
-    return true;
-}
-
 /* A loss without a place is reported once, not for each gap. */
 static int prove(struct proving *v)
 {
@@ -511,8 +505,6 @@ int krc_verify_archives(struct krc_archives *archives, const struct krc_archive_
                         krc_codecs_new(),
                         .damage = calloc(archives->count + 1, sizeof *v.damage),
                         .error = error};
-    if (v.checks.selects == NULL)
-        v.checks.selects = selects_all;
     int rc = prove(&v);
     for (size_t i = 0; v.damage != NULL && i < archives->count; i++)
         krc_damage_free(&v.damage[i]);

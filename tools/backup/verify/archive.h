@@ -25,7 +25,7 @@ struct krc_archive_summary {
 };
 
 struct krc_archive_checks {
-    krc_restore_selects_fn *selects; /* NULL: all partitions */
+    krc_restore_selects_fn *selects;
     const void *selection;
     struct krc_findings *findings;
     int (*checked)(void *arg, const struct krc_archive_summary *summary,
