@@ -59,6 +59,20 @@ static struct krc_uuid choose_id(const struct choosing *c)
     return (struct krc_uuid){{0}};
 }
 
+/* A number chooses one topic for all partitions, but each partition counts its own histories.  In a
+ * partition that is older than this one, a lower number may mean a deleted topic. */
+int32_t krc_number_that_chooses(const struct krc_manifest_history *newest)
+{
+    const struct krc_manifest *m = newest->manifest;
+    int32_t highest = newest->number;
+    for (size_t i = krc_manifest_count_up_to(m, newest->topic, INT32_MAX, INT32_MAX);
+         i-- > 0 && strcmp(m->histories[i].topic, newest->topic) == 0;)
+        if (m->histories[i].number > highest &&
+            krc_same_or_unknown(&m->histories[i].topic_id, &newest->topic_id))
+            highest = m->histories[i].number;
+    return highest;
+}
+
 static int rank_history(const struct choosing *c, const struct krc_manifest_history *h)
 {
     return 4 * h->is_named + 2 * krc_same_or_unknown(&h->topic_id, &c->id) +

@@ -26,6 +26,9 @@ struct krc_history_choice {
     const void *pin_arg;
 };
 
+/* Returns the `number` that chooses a partition's newest history. */
+int32_t krc_number_that_chooses(const struct krc_manifest_history *newest);
+
 struct krc_archive_view {
     struct krc_archives *archives;             /* the caller's */
     struct krc_archived_partition *partitions; /* sorted within each archive */

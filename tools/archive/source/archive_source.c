@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "archive/reading/times.h"
+#include "archive/reading/view.h"
 #include "archive/reading/unproven.h"
 #include "base/bytes.h"
 #include "base/kind.h"
@@ -447,20 +448,6 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
     return beginning == KRC_BEGAN_BY_TRUNCATION ? "truncated" : "recreated";
 }
 
-/* A number chooses one topic for all partitions, but each partition counts its own histories.  In a
- * partition that is older than this one, a lower number may mean a deleted topic. */
-static int32_t highest_number_in_topic(const struct krc_manifest_history *newest)
-{
-    const struct krc_manifest *m = newest->manifest;
-    int32_t highest = newest->number;
-    for (size_t i = krc_manifest_count_up_to(m, newest->topic, INT32_MAX, INT32_MAX);
-         i-- > 0 && strcmp(m->histories[i].topic, newest->topic) == 0;)
-        if (m->histories[i].number > highest &&
-            krc_same_or_unknown(&m->histories[i].topic_id, &newest->topic_id))
-            highest = m->histories[i].number;
-    return highest;
-}
-
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *first = s->partition->history, *h = first;
@@ -471,7 +458,7 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
              "this is the log before it was %s: set archive.history=%d to read the current one",
-             word_for_beginning(first + 1), (int)highest_number_in_topic(h));
+             word_for_beginning(first + 1), (int)krc_number_that_chooses(h));
     krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
     return true;
 }
