@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "archive/local/fd_pool.h"
@@ -214,6 +215,14 @@ WRAP(krc_archive_measure, struct krc_archive_size *size, struct krc_storage *sto
     if (measured.measured_ms > 0)
         *size = measured;
     return KRC_OK;
+}
+
+/* The free space of the real disk must not change what a seed does. */
+WRAP(statvfs, const char *path, struct statvfs *disk)
+{
+    (void)path;
+    *disk = (struct statvfs){.f_files = INT32_MAX, .f_favail = INT32_MAX};
+    return 0;
 }
 
 void __real_krc_fd_pool_init(struct krc_fd_pool *pool);

@@ -61,9 +61,11 @@ static struct krc_uuid choose_id(const struct choosing *c)
 
 /* A number chooses one topic for all partitions, but each partition counts its own histories.  In a
  * partition that is older than this one, a lower number may mean a deleted topic. */
-int32_t krc_number_that_chooses(const struct krc_manifest_history *newest)
+int32_t krc_number_for_newest(const struct krc_manifest_history *h)
 {
-    const struct krc_manifest *m = newest->manifest;
+    const struct krc_manifest *m = h->manifest;
+    const struct krc_manifest_history *newest =
+        krc_manifest_find(m, h->topic, h->partition, INT32_MAX);
     int32_t highest = newest->number;
     for (size_t i = krc_manifest_count_up_to(m, newest->topic, INT32_MAX, INT32_MAX);
          i-- > 0 && strcmp(m->histories[i].topic, newest->topic) == 0;)

@@ -26,8 +26,8 @@ struct krc_history_choice {
     const void *pin_arg;
 };
 
-/* Returns the `number` that chooses a partition's newest history. */
-int32_t krc_number_that_chooses(const struct krc_manifest_history *newest);
+/* Returns the `number` that chooses the newest history of this history's partition. */
+int32_t krc_number_for_newest(const struct krc_manifest_history *history);
 
 struct krc_archive_view {
     struct krc_archives *archives;             /* the caller's */

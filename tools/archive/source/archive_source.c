@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "archive/reading/times.h"
-#include "archive/reading/view.h"
 #include "archive/reading/unproven.h"
+#include "archive/reading/view.h"
 #include "base/bytes.h"
 #include "base/kind.h"
 #include "consumer/source/time_rule.h"
@@ -450,15 +450,13 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
 
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
-    const struct krc_manifest_history *first = s->partition->history, *h = first;
+    const struct krc_manifest_history *h = s->partition->history;
     if (!s->partition->is_default_history || h->is_newest)
         return false;
-    while (!h->is_newest)
-        h++;
     event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
              "this is the log before it was %s: set archive.history=%d to read the current one",
-             word_for_beginning(first + 1), (int)krc_number_that_chooses(h));
+             word_for_beginning(h + 1), (int)krc_number_for_newest(h));
     krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
     return true;
 }
