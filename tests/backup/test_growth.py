@@ -35,3 +35,13 @@ def test_a_follower_leaves_the_files_of_unchanged_topics_alone(s: Scene) -> None
     follower.terminate()
     assert finish(follower).returncode == 0
     assert (path.stat().st_ino, path.stat().st_mtime_ns) == (before.st_ino, before.st_mtime_ns)
+
+
+def test_a_proven_point_does_not_wait_for_an_hourly_commit(s: Scene) -> None:
+    s.source.tell("deny DescribeConfigs b")
+    s.follow("-X", "commit.max.delay.ms=4500000")
+    assert not s.wait_for_point()["consistent"]
+    s.produce_everywhere()
+    s.source.tell("grant")
+    wait_until("a proven point", lambda: s.points()[-1]["consistent"])
+    s.check_restore()

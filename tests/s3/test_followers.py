@@ -28,7 +28,7 @@ def follow(cluster: Any, prefix: Prefix, tmp_path: Path) -> Iterator[Follow]:
         cluster.helper("create", topic, 1)
         cluster.helper("send", topic, 0, 0, 10, 10)
         line = "backup", "-b", cluster.bootstrap, "-t", topic, "--to", prefix, "--follow"
-        started.append(Running(tmp_path, topic, *line, "--trace", "group"))
+        started.append(Running(tmp_path, topic, *line, "--compress=none", "--trace=group"))
         wait_until("a point", lambda: any("/points/" in name for name in prefix.names(own=True)))
         return started[0]
 
@@ -51,13 +51,13 @@ def test_a_slow_stop_amid_new_records_is_no_failure(
     cluster: Any, proxy: Proxy, prefix: Prefix, follow: Follow
 ) -> None:
     follower = follow("slowly")
-    cluster.helper("send", "slowly", 0, 10, 10, 10)
+    cluster.helper("send", "slowly", 0, 10, 10, 10_000)
     await_next_point(follower)
 
     def delay(request: Request) -> Any:
-        if request.command == "PUT" and "slowly-0" in request.path:
+        if request.kind == "part":
             cluster.helper("send", "slowly", 0, 20, 1, 10)
-            time.sleep(3.5)
+            time.sleep(11.5)  # longer than a small request may take
         return proxy.forward(request)
 
     proxy.answer = delay

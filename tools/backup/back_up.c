@@ -490,6 +490,7 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
     b->supervisor = *krc_supervisor_of(b->config);
     b->supervisor.durable = note_durable;
     b->supervisor.paused = note_pause;
+    b->supervisor.wants_commit = &b->points.wants_commit;
     b->for_replay->supervisor = &b->supervisor;
     b->for_replay->findings = NULL; /* the functions above add them */
     krc_config_set_interrupt(b->for_saving, is_saving_interrupted, b);

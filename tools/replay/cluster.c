@@ -220,6 +220,9 @@ static bool has_waited_enough(const struct krc_partition_writer *writer, int64_t
 /* A restore point needs all partitions, so it is only as new as the one that has committed longest ago. */
 static void align_commits(struct krc_replay_job *job, int64_t now_ms)
 {
+    _Atomic bool *is_wanted = krc_supervisor_of(job->run->config)->wants_commit;
+    if (is_wanted != NULL && atomic_exchange(is_wanted, false))
+        job->run->all_due_ms = now_ms;
     for (size_t i = 0; i < job->count; i++)
         if (job->writers[i]->taken.first_ms >= job->run->all_due_ms &&
             has_waited_enough(job->writers[i], now_ms))

@@ -50,6 +50,8 @@ struct krc_supervisor {
     const struct krc_partition_map *continued;
     /* The partitions that begin a new history, each with the number of the one that ends. */
     const struct krc_partition_map *renewed;
+    /* With `commits_together`: setting the flag makes all partitions commit, and the replay clears it. */
+    _Atomic bool *wants_commit;
 };
 
 static inline const struct krc_supervisor *krc_supervisor_of(const krc_config *config)

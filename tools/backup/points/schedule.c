@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 
-enum { PUBLISH_EVERY_MS = 250 };
+enum { PUBLISH_EVERY_MS = 250, FIRST_ASKING_MS = 5000 };
 
 /* Says each trouble once, until a proven point is saved. */
 static void note_point_trouble(struct krc_point_schedule *s, int rc, const krc_error *error)
@@ -72,6 +72,19 @@ static int check_held_up(struct krc_point_schedule *s, krc_error *error)
     return krc_return(rc, &why, error);
 }
 
+/* Without a proven point, a follower should not wait for its next regular commit, which may be an hour
+ * away.  It asks for commits less and less often, because they cannot cure every cause. */
+static void ask_for_commit(struct krc_point_schedule *s, int64_t now_ms)
+{
+    if (s->is_proven || s->unproven_since_ms == 0) {
+        s->unproven_since_ms = now_ms;
+        s->asked_after_ms = 0;
+    } else if (now_ms - s->unproven_since_ms >= FIRST_ASKING_MS + 2 * s->asked_after_ms) {
+        s->asked_after_ms = now_ms - s->unproven_since_ms;
+        s->wants_commit = true;
+    }
+}
+
 /* Taking points gets at most a quarter of the time.  A single slow one does not count: it may have
  * waited for a broker to return. */
 void krc_schedule_take(struct krc_point_schedule *s)
@@ -80,6 +93,7 @@ void krc_schedule_take(struct krc_point_schedule *s)
     int64_t begun_ms = krc_monotonic_ms(), read_ms = krc_recorder_read_ms(s->recorder);
     if (!s->options.follows || begun_ms < s->take_ms)
         return;
+    ask_for_commit(s, begun_ms);
     int rc = krc_recorder_take(s->recorder, &error);
     note_attempt(s, &s->taking, read_ms, rc < 0 ? &error : NULL);
     if (rc >= 0)

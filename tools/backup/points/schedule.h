@@ -18,7 +18,9 @@ struct krc_point_schedule {
     int64_t take_ms, publish_ms;   /* when to take the next point, and when to publish next */
     int64_t taking_ms;             /* how long the last point took */
     bool is_proven;                /* the last published point is proven to be consistent */
-    krc_error trouble;             /* the last error */
+    _Atomic bool wants_commit;     /* as in struct krc_supervisor */
+    int64_t unproven_since_ms, asked_after_ms; /* see ask_for_commit */
+    krc_error trouble;                         /* the last error */
     struct krc_failing_step taking, publishing;
 };
 

@@ -247,6 +247,7 @@ static int adopt_cluster(struct backup_run *run, krc_error *error)
     if (!layout->exists || strcmp(layout->cluster_id, run->cluster_id) == 0 ||
         !run->config->moved_cluster)
         return KRC_OK;
+    run->maintenance.record.growth.base.measured_ms = 0; /* a new first copy is no growth */
     return krc_prepare_move(run->replay.to, run->config, &run->covered, &run->continued, error);
 }
 
