@@ -119,7 +119,7 @@ void cmd_stop_goes_on(const char *doing)
         return;
     alarm(allowed_s);
     progress_ms = cmd_clock_ms();
-    if (is_past(LONG_MS) && !atomic_exchange(&reported, true))
+    if (doing != NULL && is_past(LONG_MS) && !atomic_exchange(&reported, true))
         cmd_say("still %s; a second Ctrl-C ends at once, and the next run does what is left",
                 doing);
 }

@@ -3,7 +3,7 @@
 import shutil
 
 from processes import wait_until
-from scene import Scene, finish
+from scene import Scene, finish, krc
 
 
 def grow_by_a_tenth_of_the_disk(s: Scene) -> None:
@@ -18,6 +18,7 @@ def test_runs_and_followers_warn_of_a_full_disk(s: Scene) -> None:
         assert not s.back_up("-q").stderr
     grow_by_a_tenth_of_the_disk(s)
     assert "will run out of space" in s.back_up("-q").stderr
+    assert "will run out of space" in krc("status", s.archive, "-J", status=0).stdout
     follower = s.follow("-q")
     assert "raising commit.max.delay.ms" in follower.stderr.readline()
     follower.terminate()

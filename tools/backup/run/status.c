@@ -93,6 +93,12 @@ static int check_last_run(struct backup_check *c)
     s->loss_ms = r->loss_ms > 0 ? r->loss_ms : -1;
     s->checked_ms = r->checked_ms > 0 ? r->checked_ms : -1;
     s->failure = r->failure[0] != '\0' ? r->failure : NULL;
+    if (r->growth.full_ms > 0)
+        KRC_TRY(
+            STATUS_FINDING(c, WARNING, KRC_NOWHERE,
+                           "a run has predicted that the backup's disk will run out of space "
+                           "or inodes within %s: enlarge the disk, or shorten --keep",
+                           describe_age(krc_greatest(r->growth.full_ms - krc_now_ms(), 0)).text));
     if (!has_failed_by_itself(r))
         return KRC_OK;
     return STATUS_FINDING(
