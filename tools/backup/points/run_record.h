@@ -37,7 +37,7 @@ struct krc_archive_size {
 /* What backup/run/disk_room.h remembers between its predictions.  All zero: nothing. */
 struct krc_growth {
     struct krc_archive_size base; /* the earlier size with which the present one is compared */
-    int64_t is_mature;            /* 1: the backup has been watched for a day, or has been pruned */
+    int64_t is_mature;            /* 1: a day has passed, or prunes may free files within a day */
     int64_t full_ms;              /* when the disk will be full; 0: not within a week */
 };
 

@@ -155,7 +155,7 @@ static int prune_with(struct krc_maintenance *s, krc_config *config, krc_options
         krc_tell(s->outcome->findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "expired %zu restore points, and %lld files with %lld bytes",
                  krc_pruning_points(pruning), files, bytes);
-    s->record.growth.is_mature |= files > 0;
+    s->record.growth.is_mature |= files > 0 || s->keep_ms <= DAY_IN_MS;
     krc_pruning_free(pruning);
     return KRC_OK;
 }
