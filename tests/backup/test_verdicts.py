@@ -158,8 +158,8 @@ def test_without_a_store_the_points_show_that_a_segment_is_gone(s: Scene) -> Non
     krc("verify", "-d", s.archive, status=3)
 
 
-@pytest.mark.parametrize("lost", [0, 1, 2])
-def test_points_restore_without_the_store(s: Scene, lost: int) -> None:
+@pytest.mark.parametrize("lost", ["a-0/*0.log", "a-0/*2.log", "a-0/*4.log", "_krc/points/*/*"])
+def test_points_restore_without_the_store(s: Scene, lost: str) -> None:
     s.cluster.create("empty")
     s.cluster.commit(A0, 1)
     state = s.cluster.snapshot()
@@ -172,7 +172,7 @@ def test_points_restore_without_the_store(s: Scene, lost: int) -> None:
         path.unlink()
     s.check_restore("--point", s.points()[0]["id"], state=state)
     assert "no krc.db" in s.check_restore("--point", "latest").stderr
-    s.files("a-0/*.log")[lost].unlink()
+    s.files(lost)[0].unlink()
     s.restore("--point", "latest", status=3)
 
 

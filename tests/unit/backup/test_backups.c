@@ -509,6 +509,32 @@ START_TEST(lines_get_gzip_if_the_topic_takes_them_only_so)
 }
 END_TEST
 
+/* ---- A standby ------------------------------------------------------------------------------- */
+
+static bool wants_any(void *arg, const char *name, int32_t partition)
+{
+    (void)arg, (void)name, (void)partition;
+    return true;
+}
+
+START_TEST(a_standby_without_its_filter_is_told_that_it_is_behind)
+{
+    OK(krc_run_backup(config, archive, with("topic", "t", NULL), &error));
+    restore_of(beside("store", tempdir_path("standby.db")));
+    int64_t first = krc_restore_point_id(restore);
+    LOCKED(put_plain(p0, 1));
+    OK(krc_run_backup(config, archive, with("topic", "t", NULL), &error));
+    for (int has_filter = 1; has_filter >= 0; has_filter--) {
+        struct world_partition *p = topic_named("r.t")->partitions;
+        LOCKED(snprintf(p->restore_mark, sizeof p->restore_mark, "newest %s t", text_of(first)));
+        krc_options_set_filter(beside("store", tempdir_path("standby.db")),
+                               has_filter ? wants_any : NULL, NULL);
+        ck_assert_int_eq(strstr(restore_of(options), "not the newest point") != NULL, has_filter);
+        ck_assert_int_eq(krc_restore_point_id(restore) == first, has_filter);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -529,6 +555,7 @@ int main(void)
         a_point_shows_that_a_later_transaction_may_be_torn,
         an_end_in_time_leaves_the_group_of_a_single_partition,
         an_end_in_time_that_leaves_nothing_out_is_the_later_point,
+        a_standby_without_its_filter_is_told_that_it_is_behind,
         lines_get_gzip_if_the_topic_takes_them_only_so};
     return run_tests("backups", tests, sizeof tests / sizeof *tests, set_up, tear_down);
 }

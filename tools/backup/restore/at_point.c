@@ -18,14 +18,24 @@
 
 /* ---- Choosing -------------------------------------------------------------------------------- */
 
+/* Iterates over the places that may have points.  Begin with an index of 0; NULL: no more. */
+static struct krc_storage *next_with_points(const struct krc_restore_input *b, size_t *index)
+{
+    while (*index < b->archives->count) {
+        const struct krc_manifest *m = b->archives->manifests[(*index)++];
+        if (m->settings.has_segments)
+            return m->storage;
+    }
+    return (*index)++ == 0 ? b->unlisted : NULL;
+}
+
 /* The mark is read first, because a running backup writes it last. */
 int krc_input_check_newest_point(struct krc_restore_input *b, krc_error *error)
 {
-    for (size_t i = 0; i < b->archives->count; i++) {
-        struct krc_storage *s = b->archives->manifests[i]->storage;
+    struct krc_storage *s;
+    for (size_t i = 0; (s = next_with_points(b, &i)) != NULL;) {
         int64_t marked = 0, newest = 0;
-        if (b->archives->manifests[i]->settings.has_segments)
-            KRC_TRY(krc_points_marked(s, &marked, error));
+        KRC_TRY(krc_points_marked(s, &marked, error));
         if (marked > 0)
             KRC_TRY(krc_points_find(s, KRC_LAST_POINT, &newest, error));
         if (newest < marked)
@@ -37,29 +47,16 @@ int krc_input_check_newest_point(struct krc_restore_input *b, krc_error *error)
     return KRC_OK;
 }
 
-static int load_point_from(struct krc_restore_input *b, struct krc_storage *storage, int64_t id,
-                           int64_t latest_ms, krc_error *error)
-{
-    return id >= 0 ? krc_point_load(&b->point, storage, id, error)
-                   : krc_points_load_last(&b->point, storage,
-                                          latest_ms < 0 ? KRC_LAST_POINT : latest_ms, error);
-}
-
-/* The last one that fits; -1: any.  1: found.  A directory that has lost its krc.db still has its points. */
+/* The last one that fits; -1: any.  1: found. */
 static int load_last_point(struct krc_restore_input *b, int64_t id, int64_t latest_ms,
                            krc_error *error)
 {
-    const struct krc_archives *a = b->archives;
-    struct krc_storage *unlisted = NULL;
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < a->count; i++)
-        if (a->manifests[i]->settings.has_segments)
-            rc = load_point_from(b, a->manifests[i]->storage, id, latest_ms, error);
-    if (a->count > 0 || !b->keeps_to_point || krc_has_file(a->others[0], KRC_POINTS, NULL) != 1)
-        return rc;
-    if ((rc = krc_storage_open_directory(&unlisted, a->others[0], error)) >= 0)
-        rc = load_point_from(b, unlisted, id, latest_ms, error);
-    krc_storage_close(unlisted);
+    struct krc_storage *s;
+    for (size_t i = 0; rc == 0 && (s = next_with_points(b, &i)) != NULL;)
+        rc = id >= 0 ? krc_point_load(&b->point, s, id, error)
+                     : krc_points_load_last(&b->point, s,
+                                            latest_ms < 0 ? KRC_LAST_POINT : latest_ms, error);
     return rc;
 }
 
@@ -67,13 +64,16 @@ static int load_last_point(struct krc_restore_input *b, int64_t id, int64_t late
 static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
 {
     int64_t newest_ms = b->point.time_ms;
-    for (size_t k = 0; k < b->archives->count; k++) {
-        const struct krc_manifest *m = b->archives->manifests[k];
-        int rc = krc_points_check_current(m->storage, b->point.id, error);
+    struct krc_storage *s;
+    for (size_t i = 0; (s = next_with_points(b, &i)) != NULL;) {
+        int rc = krc_points_check_current(s, b->point.id, error);
         if (rc < 0)
             return rc == KRC_E_INCOMPLETE
                        ? POINT_FINDING(POINT_DAMAGED, KRC_NOWHERE, "%s", error->message)
                        : rc;
+    }
+    for (size_t k = 0; k < b->archives->count; k++) {
+        const struct krc_manifest *m = b->archives->manifests[k];
         for (size_t i = 0; i < m->file_count; i++) {
             const struct krc_stored_file *file = &m->files[i].row;
             const struct krc_point_log *log =
@@ -103,8 +103,9 @@ static int refuse_early_time(struct krc_restore_input *b, const char *choice, kr
     int64_t newest, oldest = 0;
     char text[32];
     struct tm utc;
-    for (size_t i = 0; oldest == 0 && i < b->archives->count; i++)
-        KRC_TRY(krc_points_span(b->archives->manifests[i]->storage, &newest, &oldest, error));
+    struct krc_storage *s;
+    for (size_t i = 0; oldest == 0 && (s = next_with_points(b, &i)) != NULL;)
+        KRC_TRY(krc_points_span(s, &newest, &oldest, error));
     int rc = oldest > 0 ? load_last_point(b, oldest, -1, error) : 0;
     if (rc <= 0)
         return rc;
@@ -305,6 +306,9 @@ int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
             "%s needs a restore point: choose one with %s, and give no start and no end",
             krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
             krc_option_label(b->options, KRC_OPTION_POINT));
+    if (b->keeps_to_point && b->archives->count == 0 &&
+        krc_has_file(b->archives->others[0], KRC_POINTS, NULL) == 1)
+        KRC_TRY(krc_storage_open_directory(&b->unlisted, b->archives->others[0], error));
     if (b->given_point > 0)
         return load_last_point(b, b->given_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
@@ -357,10 +361,10 @@ static int warn_of_later_compaction(struct krc_restore_input *b, const char *top
 /* Points of 6632b9bf have no settings, and only the newest is known to go with the saved ones. */
 static int doubt_saved_settings(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
-    for (size_t i = 0; i < b->archives->count; i++) {
+    struct krc_storage *s;
+    for (size_t i = 0; (s = next_with_points(b, &i)) != NULL;) {
         int64_t newest;
-        KRC_TRY(
-            krc_points_find(b->archives->manifests[i]->storage, KRC_LAST_POINT, &newest, error));
+        KRC_TRY(krc_points_find(s, KRC_LAST_POINT, &newest, error));
         if (newest > b->point.id)
             return warn_of_later_compaction(b, topic, "may not have been", error);
     }

@@ -127,6 +127,8 @@ struct krc_restore_input {
     } groups;
 
     struct krc_archives *archives;
+    struct krc_storage
+        *unlisted; /* a directory that has points, but has lost its krc.db; or NULL */
     struct krc_archive_view *view;
     struct {
         struct krc_downloaded_file {

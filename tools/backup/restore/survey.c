@@ -348,6 +348,7 @@ void krc_input_close(struct krc_restore_input *b)
     krc_input_free_parts(b);
     krc_saved_point_free(&b->point);
     free(b->gone.list);
+    krc_storage_close(b->unlisted);
     krc_places_close(&b->places);
     krc_archives_close(b->archives);
     krc_config_free(b->archive_config);
