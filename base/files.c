@@ -16,7 +16,7 @@ int krc_next_entry(DIR *dir, const char *path, const char **name, krc_error *err
     const struct dirent *entry = readdir(dir);
     *name = entry == NULL ? "" : entry->d_name;
     if (entry == NULL && errno != 0)
-        return krc_fail_errno(error, "cannot read the folder %s", path);
+        return krc_fail_errno(error, "cannot read the directory %s", path);
     return entry != NULL;
 }
 

@@ -39,7 +39,7 @@ char *krc_topic_text(struct krc_arena *arena, struct krc_bytes name)
 int krc_check_topic_name(const char *name, krc_error *error)
 {
     if (name == NULL)
-        return krc_fail(error, KRC_E_INVALID, "no topic is named: it is NULL");
+        return krc_fail(error, KRC_E_INVALID, "no topic was given: the name is NULL");
     if (krc_is_topic_name(name, strlen(name)))
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,

@@ -82,7 +82,8 @@ void krc_build_comma(struct krc_strbuf *b)
 
 int krc_strbuf_check(const struct krc_strbuf *b, krc_error *error)
 {
-    return b->has_failed ? krc_fail(error, KRC_E_NOMEM, "out of memory for a text") : KRC_OK;
+    return b->has_failed ? krc_fail(error, KRC_E_NOMEM, "out of memory while building a string")
+                         : KRC_OK;
 }
 
 void krc_strbuf_free(struct krc_strbuf *b)

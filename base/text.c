@@ -44,7 +44,7 @@ static int from_utf16(const struct krc_buffer *text, int high, struct krc_buffer
     if (at == text->len)
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
-                    "the text begins as UTF-16, but byte %zu is not UTF-16: save it as UTF-8",
+                    "the text begins as UTF-16, but byte %zu is not valid UTF-16: save it as UTF-8",
                     at + 1);
 }
 

@@ -100,7 +100,7 @@ static int load(struct listing *l, krc_options **options, krc_archive_file_list 
     if (krc_archive_file_count(*archive) == 0 && l->has_others) /* perhaps a mistyped topic */
         return cmd_error(
             error, KRC_E_NOT_FOUND,
-            "%s has no file of the selected partitions: leave out -t and -p to see all",
+            "%s has no file for the selected partitions: leave out -t and -p to see all",
             l->directory);
     return KRC_OK;
 }
@@ -132,14 +132,14 @@ static int check(void *arg)
 {
     struct listing *l = arg;
     if (l->source.has_servers)
-        return cmd_usage("files: a replay's files are listed without a cluster: leave out -b");
+        return cmd_usage("files: listing a replay's files needs no cluster: leave out -b");
     if ((l->directory == NULL) == (l->source.log_dir == NULL))
-        return cmd_usage("files: name one directory, the --to of a replay");
+        return cmd_usage("files: name one directory: the one that krc replay --to has written");
     if (l->directory == NULL)
         l->directory = l->source.log_dir;
     if (!krc_location_has(l->directory, KRC_HAS_PATHS) &&
         krc_config_get(l->source.config, "offset.store.file") != NULL)
-        return cmd_usage("files: a bucket has its own list: leave out --store");
+        return cmd_usage("files: a bucket holds its own list of files: leave out --store");
     return CMD_DONE;
 }
 

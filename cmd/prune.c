@@ -74,7 +74,7 @@ static void summarise(const struct prune *p, const krc_pruning *result)
                 points);
     if (p->keep_ms > 0) {
         if (krc_pruning_count(result) == 0)
-            cmd_log(&info, "no file expires: the points that are kept need all");
+            cmd_log(&info, "no file expires: the remaining restore points need all files");
         if (!p->execute && krc_pruning_count(result) + points > 0)
             cmd_log(&info, "this is a plan; nothing changes without --execute");
         return;
@@ -176,13 +176,14 @@ static int check(void *arg)
     if (p->execute && p->dry_run)
         return cmd_usage("prune: --execute and --dry-run exclude each other");
     if ((p->archive == NULL) == (p->source.log_dir == NULL))
-        return cmd_usage("prune: name one archive, the --to of a replay");
+        return cmd_usage("prune: name one archive: the directory or bucket that a backup or a "
+                         "replay has written (its --to)");
     if (p->archive == NULL)
         p->archive = p->source.log_dir;
     if (p->source.from.kind != CMD_NOT_GIVEN || p->source.until.kind != CMD_NOT_GIVEN ||
         (p->before.kind == CMD_NOT_GIVEN) == (p->keep_ms == 0))
-        return cmd_usage("prune: say what expires with --before @TIME, and with no other range; or "
-                         "what stays with --keep DURATION");
+        return cmd_usage("prune: give either --before @TIME (expire older files) or --keep "
+                         "DURATION (keep recent restore points), and no other range");
     if (p->keep_ms > 0 &&
         (p->source.selection.count > 0 || p->source.selection.partitions != NULL ||
          p->missing_only || p->ignore_points))
@@ -191,7 +192,7 @@ static int check(void *arg)
     cmd_warn_of_time_unit(&p->before);
     if (!krc_location_has(p->archive, KRC_HAS_PATHS) &&
         krc_config_get(p->source.config, "offset.store.file") != NULL)
-        return cmd_usage("prune: a bucket has its own list: leave out --store");
+        return cmd_usage("prune: a bucket holds its own list of files: leave out --store");
     if (p->before.number > cmd_now_ms())
         cmd_say("warning: --before is in the future, so even the newest finished files expire");
     return CMD_DONE;

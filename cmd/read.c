@@ -133,7 +133,7 @@ static void on_committed(void *arg, const krc_error *error)
     struct reading *r = arg;
     bool is_late = error->code == KRC_E_TIMEOUT || error->code == KRC_E_IO;
     if (is_late && !r->is_last_commit)
-        cmd_say("%s; reading goes on, and it is committed later", error->message);
+        cmd_say("%s; reading continues, and krc retries the commit later", error->message);
     else if (error->code < 0 && error->code != KRC_E_FENCED && !is_late)
         r->commit_error = *error;
 }
@@ -368,7 +368,8 @@ static int assign(struct reading *r, krc_error *error)
     for (size_t i = 0; rc == KRC_OK && i < r->count; i++) {
         const struct krc_replay_partition *part = &r->parts[i];
         if (is_to_end(r))
-            return cmd_error(error, KRC_E_INTERRUPTED, "stopped while partitions were assigned");
+            return cmd_error(error, KRC_E_INTERRUPTED,
+                             "stopped while partitions were being assigned");
         rc = krc_assign(r->krc, part->topic, part->partition, part->start, part->until, error);
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);

@@ -44,8 +44,9 @@ static void warn_if_group_moves(struct reading *r, const char *group)
             continue;
         CMD_FIND(WARNING, KRC_IN_GROUP(group),
                  "the start (-o, --from-beginning, --tail) overrides the offsets of group \"%s\", "
-                 "such as %" PRId64 " in %s-%" PRId32 ", and --commit replaces them; to continue "
-                 "where a group is, leave out the start",
+                 "such as %" PRId64 " in %s-%" PRId32
+                 ", and --commit replaces them; to continue from the group's offsets, leave out "
+                 "that flag",
                  group, q->offset, q->topic, q->partition);
         break;
     }

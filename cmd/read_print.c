@@ -173,7 +173,8 @@ static int print_kept(struct reading *r, krc_error *error)
 int read_print_latest(struct reading *r, krc_error *error)
 {
     if (r->failed) {
-        cmd_say("no records are printed: the end was not reached, so they may not be the latest");
+        cmd_say("no records are printed: the end was not reached, so krc cannot tell which record "
+                "is the latest for each key");
         return KRC_OK;
     }
     for (r->at = 0; r->at < r->count; r->at++)

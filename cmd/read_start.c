@@ -34,8 +34,8 @@ static void explain_new_group(const krc_config *config)
     if (krc_store_each(store, NULL, stop_at_wanted_group, &groups, &ignored) == 0 &&
         groups.other[0] != '\0')
         krc_tell(cmd_findings(), KRC_FOUND_NOTE, KRC_IN_GROUP(groups.wanted),
-                 "%s has no offsets of group \"%s\", so reading starts %s; to continue a group "
-                 "that it has, such as \"%s\", name that with -g",
+                 "%s has no offsets of group \"%s\", so reading starts %s; to continue one of the "
+                 "store's groups, such as \"%s\", name it with -g",
                  config->store_file, groups.wanted,
                  krc_config_skips_existing(config) ? "by auto.offset.reset"
                                                    : "at the earliest offset",
@@ -145,11 +145,12 @@ bool read_explain_beyond_end(const struct cmd_offset_spec *from, const struct kr
     if (event->type != KRC_EVENT_TRUNCATED || event->from != from->number ||
         event->account.to > event->account.from)
         return false;
-    CMD_FIND(NOTE, KRC_NOWHERE,
-             "-o %" PRId64 " is beyond the end of %s-%" PRId32 ": records are lost only if the log "
-             "once reached that offset; %s",
-             from->number, event->topic, event->partition,
-             cmd_is_likely_ms(from->number) ? "for a time, use -o @MS"
-                                            : "krc topics shows the ends");
+    CMD_FIND(
+        NOTE, KRC_NOWHERE,
+        "-o %" PRId64 " is beyond the end of %s-%" PRId32
+        ": nothing is lost, unless the log once reached that offset and was then truncated; %s",
+        from->number, event->topic, event->partition,
+        cmd_is_likely_ms(from->number) ? "for a time, use -o @MS"
+                                       : "krc topics shows the end offsets");
     return true;
 }

@@ -75,7 +75,7 @@ static bool is_to_end(void *arg)
 {
     struct arguments *arguments = arg;
     if (arguments->options.follow) /* its uploads go on for as long as they make progress */
-        cmd_stop_goes_on("committing what was taken");
+        cmd_stop_goes_on("committing what was read");
     return cmd_stop_is_due(arguments->last_data_ms, arguments->source.timeout_ms,
                            &arguments->gave_up);
 }
@@ -91,7 +91,7 @@ static void on_result(void *arg, const struct krc_replay_result *result)
 {
     struct arguments *arguments = arg;
     cmd_wipe_progress();
-    cmd_stop_goes_on("committing what was taken");
+    cmd_stop_goes_on("committing what was read");
     krc_error error;
     if (replay_accounts_add(&arguments->accounts, result, &error) < 0)
         cmd_fail(&error);
@@ -143,10 +143,10 @@ static int check_end(const struct arguments *arguments, krc_error *error)
     if (arguments->gave_up)
         return cmd_error(error, KRC_E_TIMEOUT,
                          "nothing has arrived for %lld ms (--timeout-ms), and the end is not "
-                         "reached: started again, it goes on",
+                         "reached: run the same command again to continue",
                          (long long)arguments->source.timeout_ms);
     if (cmd_stop_asked())
-        return cmd_error(error, KRC_E_STATE, "interrupted: started again, it goes on");
+        return cmd_error(error, KRC_E_STATE, "interrupted: run the same command again to continue");
     return KRC_OK;
 }
 
@@ -440,16 +440,17 @@ static int check_follow(struct arguments *arguments)
     const struct cmd_source *source = &arguments->source;
     if (!arguments->options.follow && !arguments->options.join && cmd_awaits_time(source) &&
         cmd_selects_unknown(&source->selection) && !source->messages.quiet)
-        cmd_say("partitions that are created before the end will not be read: add --follow");
+        cmd_say("partitions that are created while the replay runs will not be read: add --follow");
     if (!arguments->options.follow)
         return CMD_DONE;
     if (!cmd_source_is_cluster(source))
-        return cmd_usage("replay: --follow needs a cluster: log folders always end");
+        return cmd_usage(
+            "replay: --follow needs a cluster: krc cannot wait for new records in a log directory");
     if (source->until.kind == CMD_TIME)
         arguments->options.follow_until = KRC_UNTIL_TIME(source->until.number);
     else if (source->until.kind != CMD_NOT_GIVEN)
         return cmd_usage(
-            "replay: --follow ends only at a time: leave out -e, or use --until @TIME");
+            "replay: --follow can stop only at a timestamp: leave out -e, or use --until @TIME");
     return CMD_DONE;
 }
 
@@ -480,7 +481,7 @@ static int check(void *arg)
     source->follows = options->follow;
     source->messages.shows_filtered = krc_config_get(source->config, "record.filter") != NULL;
     if (options->to == NULL || options->to[0] == '\0')
-        return cmd_usage("replay: no output: name a folder or sqlite:FILE with --to");
+        return cmd_usage("replay: no output: name a directory or sqlite:FILE with --to");
     replay_explain_target(options);
     if (options->delimiter.data != NULL && options->format != KRC_REPLAY_RAW)
         return cmd_usage("replay: -D needs --format raw");

@@ -60,7 +60,7 @@ void replay_explain_target(const struct krc_replay_options *options)
     if (replay_explain_url(to))
         return;
     if (dot != NULL && (strcmp(dot, ".db") == 0 || strncmp(dot, ".sqlite", 7) == 0))
-        cmd_say("%s will be a folder; for a SQLite table use --to sqlite:%s", to, to);
+        cmd_say("%s will be a directory; for a SQLite table use --to sqlite:%s", to, to);
     else if (cure != NULL)
         CMD_FIND(NOTE, KRC_NOWHERE, "\"%s\" will be a directory%s; %s", to,
                  options->format == KRC_REPLAY_JSONL ? " of JSON lines" : "", cure);

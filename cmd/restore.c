@@ -111,8 +111,8 @@ static void report_changed_offsets(const struct restore *r)
         changed += p->changes_offsets;
     if (changed > 0)
         cmd_log(&(struct cmd_log_line){.level = "info"},
-                "offsets have changed in %zu of %zu partitions: those that are kept outside "
-                "Kafka, such as Spark's, need krc offsets translate",
+                "offsets have changed in %zu of %zu partitions: consumer offsets that are stored "
+                "outside Kafka, such as Spark's, need krc offsets translate",
                 changed, krc_restore_count(r->plan));
 }
 

@@ -147,7 +147,7 @@ static void report_unasked(const struct krc_partition *p)
     krc_error error;
     char why[64] = "it has no leader";
     if (p->leader >= 0)
-        snprintf(why, sizeof why, "broker %" PRId32 " does not answer", p->leader);
+        snprintf(why, sizeof why, "broker %" PRId32 " does not respond", p->leader);
     (void)cmd_error(&error, KRC_E_TIMEOUT, "%s-%" PRId32 ": not asked for its offsets: %s",
                     p->topic, p->partition, why);
     cmd_fail(&error);

@@ -32,8 +32,9 @@ static void report_doubt(const struct txns *t, const struct krc_transaction *tra
 {
     if (!t->source.messages.quiet && transaction->state == KRC_TRANSACTION_HANGING &&
         transaction->id == NULL)
-        cmd_say("producer %" PRId64 " has no transactional id that we may see: its transaction may "
-                "not be hanging if the DESCRIBE permission is missing",
+        cmd_say("producer %" PRId64
+                " has no transactional id that krc is allowed to see: its transaction may not be "
+                "hanging if the DESCRIBE permission is missing",
                 transaction->producer_id);
 }
 
@@ -120,8 +121,8 @@ static int check(void *arg)
     if (status != CMD_DONE || !cmd_source_is_cluster(source))
         return status;
     if (t->rows.all)
-        return cmd_usage("txns --all: a cluster reports open transactions only: name a log folder "
-                         "with -d");
+        return cmd_usage(
+            "txns --all: a cluster reports open transactions only: name a log directory with -d");
     return cmd_configure(source->config, "isolation.level", "read_uncommitted");
 }
 

@@ -125,7 +125,7 @@ static int check(void *arg)
             "-e, -c and --tail");
     int status = cmd_source_check(&a->source, "txns abort");
     if (status == CMD_DONE && !cmd_source_is_cluster(&a->source))
-        return cmd_usage("txns abort: cannot change a data folder: name a cluster with -b");
+        return cmd_usage("txns abort: cannot change a log directory: name a cluster with -b");
     return status == CMD_DONE
                ? cmd_configure(a->source.config, "isolation.level", "read_uncommitted")
                : status;

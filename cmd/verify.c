@@ -71,8 +71,8 @@ static void verify_partition(struct verifying *v, const struct krc_replay_partit
     snprintf(name, sizeof name, "%s-%" PRId32, part->topic, part->partition);
     if (kind == KRC_LOG_WITHOUT_MANIFEST)
         CMD_FIND(FILE_MISSING, KRC_IN_PARTITION(part->topic, part->partition, .file = "krc.db"),
-                 "%s has no krc.db, so nothing proves it complete: put that back, or name the "
-                 "replay's --store with -X archive.store.file=FILE",
+                 "%s has no krc.db, so krc cannot check that it is complete: put krc.db back, or "
+                 "name the replay's --store with -X archive.store.file=FILE",
                  name);
     if (krc_verify(v->krc, part->topic, part->partition, &v->options, &s, &error) < 0) {
         if (error.code != KRC_E_INTERRUPTED)
@@ -290,7 +290,7 @@ static int check(void *arg)
     struct cmd_source *source = &v->source;
     if (v->json && v->options.dump != KRC_DUMP_NOTHING)
         return cmd_usage(
-            "verify: -J needs standard output for itself: leave out --batches and --records");
+            "verify: -J prints only JSON on standard output: leave out --batches and --records");
     if (source->from.kind != CMD_NOT_GIVEN || source->until.kind != CMD_NOT_GIVEN ||
         source->max_messages > 0)
         return cmd_usage("verify: reads everything: leave out -o, --until, -e and -c");

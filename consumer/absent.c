@@ -34,12 +34,11 @@ void krc_findings_add_absent(krc_findings *findings, const krc *handle, krc_want
     if (unnamed > 0)
         snprintf(more, sizeof more, " and %zu more", unnamed);
     if (first != NULL)
-        krc_tell(
-            findings, is_certain ? KRC_FOUND_PARTITION_MISSING : KRC_FOUND_LOG_UNPROVEN,
-            KRC_IN_OFFSETS(first->topic, first->partition, first->start,
-                           first->end > first->start ? first->end : -1),
-            "no folder for %s%s, but the checkpoints list records there: they are lost, unless "
-            "they were deleted, or moved to another broker or disk (name all disks of a broker "
-            "with -d)",
-            names, more);
+        krc_tell(findings, is_certain ? KRC_FOUND_PARTITION_MISSING : KRC_FOUND_LOG_UNPROVEN,
+                 KRC_IN_OFFSETS(first->topic, first->partition, first->start,
+                                first->end > first->start ? first->end : -1),
+                 "no directory for %s%s, but the checkpoints list records there: they are lost, "
+                 "unless they were deleted, or moved to another broker or disk (name all disks of "
+                 "a broker with -d)",
+                 names, more);
 }

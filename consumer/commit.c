@@ -136,8 +136,9 @@ void krc_copy_to_group(krc *handle)
 int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
 {
     if (!krc_has_offsets(handle))
-        return krc_fail(error, KRC_E_STATE,
-                        "nothing to commit to: set offset.store.file, or group.id with a cluster");
+        return krc_fail(
+            error, KRC_E_STATE,
+            "nothing to commit to: set offset.store.file, or set group.id and bootstrap.servers");
     if (handle->store == NULL)
         return commit_to_group(handle, scope, error);
     KRC_TRY(commit_to_store(handle, scope, error));

@@ -101,8 +101,8 @@ int krc_commit_exactly_async(krc *handle, const struct krc_exact_offset *offsets
     krc_error why = {0};
     if (handle->store != NULL || !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
-                        "krc_commit_exactly_async needs a cluster and group.id, and no offset "
-                        "store: use krc_commit_exactly");
+                        "krc_commit_exactly_async needs a cluster and group.id, and does not work "
+                        "with an offset store: use krc_commit_exactly");
     if (krc_is_committing(handle) || handle->awaits_commit)
         return krc_fail(error, KRC_E_BUSY, "a commit is in progress: wait for its callback");
     int rc = name_all(handle, offsets, count, &why);

@@ -232,7 +232,7 @@ static void compare_with_group(const struct krc_group_job *job, size_t i)
     snprintf(text, sizeof text,
              "--commit (commit.to.group) moves group %.150s back from offset %lld to %lld in "
              "partition %d, and does so wherever the offset store is behind the group; if an "
-             "application uses that group, give this reader one of its own",
+             "application uses that group, give this reader a group of its own",
              handle->config->group_id, (long long)q->offset, (long long)job->entries[i].offset,
              (int)q->partition);
     krc_note_kind(handle, KRC_KIND_OTHER_START, q->topic->name, text);

@@ -19,14 +19,16 @@ static struct krc_hold hold_of(const struct krc_assigned_partition *assigned)
 static void note(struct krc_assigned_partition *assigned, struct krc_hold hold)
 {
     static const char *const why[] = {
-        [KRC_HOLD_OUT] = "the batch there is still out: its worker is slow, or has not returned it",
-        [KRC_HOLD_OVERTAKEN] =
-            "the batch there is not finished: acknowledge it, release it to skip it, or seek back",
-        [KRC_HOLD_RELEASED] = "the batch there is not finished: acknowledge it, or seek back to it",
-        [KRC_HOLD_SEEK] =
-            "no batch was finished since the seek: call krc_commit to store its target",
-        [KRC_HOLD_UNCOUNTED] =
-            "its records can no longer be counted: acknowledge before you release a batch",
+        [KRC_HOLD_OUT] = "the batch at that offset is still being processed: its worker is slow, "
+                         "or has not returned it",
+        [KRC_HOLD_OVERTAKEN] = "the batch at that offset is not finished: acknowledge it, release "
+                               "it to skip it, or seek back",
+        [KRC_HOLD_RELEASED] =
+            "the batch at that offset is not finished: acknowledge it, or seek back to it",
+        [KRC_HOLD_SEEK] = "no batch was finished since the seek: call krc_commit to commit the "
+                          "offset that you passed to the seek",
+        [KRC_HOLD_UNCOUNTED] = "the batch at that offset was released, and its records can no "
+                               "longer be counted: acknowledge before you release a batch",
     };
     if (assigned->held.noted == hold.offset || assigned->revocation != KRC_REVOKE_NONE)
         return;

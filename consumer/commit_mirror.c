@@ -130,11 +130,12 @@ static void close_mirror(krc *handle)
     krc_error error;
     int rc = krc_store_in_transaction(handle->store) ? KRC_OK : send_last(handle, &error);
     if (rc < 0)
-        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "",
-                      rc != KRC_E_TIMEOUT
-                          ? error.message
-                          : "the group may lack the last offsets, because its coordinator did not "
-                            "respond while the consumer was closed; the database has them");
+        krc_note_kind(
+            handle, KRC_KIND_COMMIT_FAILED, "",
+            rc != KRC_E_TIMEOUT
+                ? error.message
+                : "the group may lack the last offsets, because its coordinator did not respond "
+                  "while the consumer was closing; the offsets are safe in the database");
     krc_index_free(&due->keys);
     free(due->entries);
     free(due);

@@ -154,11 +154,11 @@ int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, 
         return krc_fail(error, KRC_E_INVALID,
                         "the interval of staged commits must be 1 ms or more");
     if (handle->staging != NULL)
-        return krc_fail(error, KRC_E_STATE, "staging has begun already");
+        return krc_fail(error, KRC_E_STATE, "krc_begin_staging was already called");
     if (handle->store != NULL || !krc_has_offsets(handle) || handle->config->auto_commit)
         return krc_fail(error, KRC_E_STATE,
-                        "staged offsets need a cluster and group.id, and neither an offset store "
-                        "nor enable.auto.commit");
+                        "staged offsets need a cluster and group.id, and cannot be combined with "
+                        "an offset store or enable.auto.commit");
     struct staging *staging = malloc(sizeof *staging);
     if (staging == NULL)
         return krc_fail_nomem(error, sizeof *staging);

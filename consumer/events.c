@@ -113,8 +113,8 @@ int krc_event_next(krc *handle, struct krc_event *event)
     if (handle->events_dropped > 0) {
         *event = krc_note_event(KRC_KIND_EVENTS_DROPPED, "", "");
         snprintf(event->message, sizeof event->message,
-                 "%zu events were dropped because nobody read them (the accounts have all "
-                 "of them)",
+                 "%zu events were dropped because the application did not read them (the "
+                 "partitions' accounts still count all lost and skipped offsets)",
                  handle->events_dropped);
         handle->events_dropped = 0;
         return 1;

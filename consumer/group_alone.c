@@ -70,7 +70,7 @@ static int want_all_folders(krc *handle, struct krc_sole_member *alone, const ch
         if (is_found)
             continue;
         int rc =
-            krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no topic \"%s\"", topics[i]);
+            krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no topic \"%s\"", topics[i]);
         if (!any && i + 1 == count)
             return rc;
         krc_note_topic(handle, "", error->message);

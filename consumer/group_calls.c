@@ -12,10 +12,11 @@ static int check_join(const krc *handle, krc_error *error)
 {
     const char *group = krc_store_group(handle->config);
     if (handle->joining != KRC_NOT_JOINED)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot join group %s: a consumer can join only once, unless it "
-                        "unsubscribes instead of leaving; use krc_set_topics, or open another one",
-                        group);
+        return krc_fail(
+            error, KRC_E_STATE,
+            "cannot join group %s: a consumer can join only once, unless it unsubscribes instead "
+            "of leaving; use krc_set_topics, or open another consumer",
+            group);
     if (handle->assigned_count > 0 || handle->subscriptions != NULL)
         return krc_fail(error, KRC_E_STATE,
                         "cannot join group %s: partitions are assigned or subscribed to already",
@@ -50,7 +51,7 @@ int krc_join(krc *handle, const char *const *topics, size_t count, krc_error *er
     krc_error why = {0};
     if (handle->client == NULL && group[0] == '\0')
         return krc_fail(error, KRC_E_INVALID,
-                        "joining a group needs a cluster or log folders, and group.id: set it");
+                        "joining a group needs a cluster or log directories, and group.id: set it");
     if (group[0] == '\0')
         return krc_fail(error, KRC_E_STATE, "cannot join a group: group.id is not set");
     if (handle->client != NULL && handle->store != NULL)
@@ -66,7 +67,8 @@ int krc_join_alone(krc *handle, const char *const *topics, size_t count, krc_err
     krc_error why = {0};
     if (handle->client != NULL && handle->store == NULL)
         return krc_fail(error, KRC_E_STATE,
-                        "a member without a coordinator needs offset.store.file");
+                        "krc_join_alone uses no group coordinator, so it needs offset.store.file "
+                        "for its offsets");
     return krc_return(join_with(handle, topics, count, &why), &why, error);
 }
 
@@ -83,7 +85,8 @@ int krc_set_topics(krc *handle, const char *const *topics, size_t count, krc_err
         return krc_fail(error, KRC_E_STATE, "cannot change the topics: not a member of a group");
     if (count == 0)
         return krc_fail(error, KRC_E_INVALID,
-                        "a member needs a topic: to read none, leave the group");
+                        "a group member must subscribe to at least one topic: to stop reading, "
+                        "leave the group");
     krc_wake_embedded(handle);
     return krc_return(handle->assigner->set_topics(handle, topics, count, &why), &why, error);
 }
@@ -93,7 +96,8 @@ int krc_unsubscribe(krc *handle, krc_error *error)
     KRC_HOLD(handle);
     if (!krc_is_member(handle))
         return krc_fail(error, KRC_E_STATE,
-                        "cannot unsubscribe: not a member of a group; unassign other partitions");
+                        "cannot unsubscribe: not a member of a group; to stop reading manually "
+                        "assigned partitions, unassign them");
     handle->joining = KRC_UNSUBSCRIBING;
     krc_wake_embedded(handle);
     return KRC_OK;
@@ -106,8 +110,9 @@ int krc_keep_alive(krc *handle, krc_error *error)
     KRC_HOLD(handle);
     const struct krc_membership *member = krc_member_of(handle);
     if (handle->is_embedded || handle->in_callback)
-        return krc_fail(error, KRC_E_STATE,
-                        "krc_keep_alive cannot run in the application's loop, or in a callback");
+        return krc_fail(
+            error, KRC_E_STATE,
+            "krc_keep_alive cannot run in the application's event loop, or in a callback");
     krc_advance_commits(handle);
     if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_wait(handle->client->loop, 0);
@@ -126,7 +131,7 @@ int krc_group_metadata(krc *handle, struct krc_group_metadata *metadata, krc_err
     const struct krc_membership *member = krc_member_of(handle);
     const char *group = krc_store_group(handle->config);
     if (handle->joining == KRC_NOT_JOINED)
-        return krc_fail(error, KRC_E_STATE, "no group was joined");
+        return krc_fail(error, KRC_E_STATE, "the consumer has not joined a group");
     if (handle->joining == KRC_LEFT)
         return krc_fail(error, KRC_E_FENCED, "the consumer has left group %s", group);
     if (handle->alone != NULL) {

@@ -62,7 +62,7 @@ static int commit_last(krc *handle, krc_error *error)
 static int check_leave(const krc *handle, krc_error *error)
 {
     if (handle->assigner == NULL || handle->assigner->set_topics == NULL)
-        return krc_fail(error, KRC_E_STATE, "no group was joined");
+        return krc_fail(error, KRC_E_STATE, "the consumer has not joined a group");
     return KRC_OK;
 }
 
@@ -72,8 +72,9 @@ static int commit_and_leave(krc *handle, krc_error *error)
 {
     KRC_TRY(check_leave(handle, error));
     if (handle->is_embedded)
-        return krc_fail(error, KRC_E_STATE,
-                        "an embedded consumer cannot wait for answers: use krc_leave_async");
+        return krc_fail(
+            error, KRC_E_STATE,
+            "an embedded consumer cannot wait for broker responses: use krc_leave_async");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     krc_batches_take_back(handle);
     int committed = commit_last(handle, error);

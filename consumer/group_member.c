@@ -148,14 +148,13 @@ static int explain_slow_record(const krc *handle, krc_error *error)
 {
     const struct krc_paced_batch *record = &handle->pace.suspect;
     bool is_late = handle->pace.took_ms >= handle->config->max_poll_interval_ms;
-    int rc =
-        krc_fail(error, KRC_E_TIMEOUT,
-                 "%s-%d: the record at offset %lld takes %lld ms, so the member loses it again "
-                 "and again: %s",
-                 record->topic, (int)record->partition, (long long)record->offset,
-                 (long long)handle->pace.took_ms,
-                 is_late ? "raise max.poll.interval.ms, or hand records to other threads"
-                         : "set heartbeat.thread=true, or raise session.timeout.ms");
+    int rc = krc_fail(error, KRC_E_TIMEOUT,
+                      "%s-%d: the record at offset %lld takes %lld ms to process, so the member "
+                      "keeps losing the partition and getting the same record again: %s",
+                      record->topic, (int)record->partition, (long long)record->offset,
+                      (long long)handle->pace.took_ms,
+                      is_late ? "raise max.poll.interval.ms, or hand records to other threads"
+                              : "set heartbeat.thread=true, or raise session.timeout.ms");
     krc_error_at(error, record->topic, record->partition, record->offset, -1);
     return krc_error_set_kind(is_late ? KRC_KIND_POLL_LATE : KRC_KIND_SESSION_EXPIRED, rc, error);
 }
@@ -172,8 +171,8 @@ static int keep_pace(krc *handle, const struct krc_membership *member, krc_error
     if (verdict != KRC_PACE_SHRUNK)
         return verdict == KRC_PACE_HOPELESS ? explain_slow_record(handle, error) : KRC_OK;
     snprintf(text, sizeof text,
-             "a batch took %lld ms, so batches have at most %lld records for now: set "
-             "max.poll.records, or acknowledge each record",
+             "a batch took %lld ms to process, so krc limits batches to at most %lld records for "
+             "now: set max.poll.records, or acknowledge each record",
              (long long)pace->took_ms, (long long)pace->records_max);
     krc_note_kind(handle, KRC_KIND_POLL_LATE, "", text);
     return KRC_OK;
@@ -255,7 +254,7 @@ int krc_begin_membership(krc *handle, const char *const *topics, size_t count, k
     bool has_thread = handle->config->heartbeat_thread == KRC_THREAD_YES && client->keeper == NULL;
     if (has_thread && (handle->is_embedded || handle->in_callback))
         return krc_fail(error, KRC_E_INVALID,
-                        "heartbeat.thread cannot be used in the application's loop or in a "
+                        "heartbeat.thread cannot be used in the application's event loop or in a "
                         "callback: hand slow batches to other threads");
     KRC_TRY(krc_client_join(client, topics, count, error));
     if (has_thread &&

@@ -29,12 +29,13 @@ static int check_properties(krc *handle, krc_error *error)
 {
     const krc_config *config = handle->config;
     if (config->auto_commit && handle->store == NULL && config->group_id[0] == '\0')
-        return krc_fail(error, KRC_E_INVALID,
-                        "enable.auto.commit needs offset.store.file, or group.id with a cluster");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "enable.auto.commit needs offset.store.file, or both group.id and bootstrap.servers");
     if (config->auto_commit && !krc_has_offsets(handle))
-        krc_note_kind(
-            handle, KRC_KIND_PROPERTY_IGNORED, "",
-            "enable.auto.commit keeps no offsets of log folders without offset.store.file");
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
+                      "enable.auto.commit saves no offsets when reading log directories, unless "
+                      "offset.store.file is set");
     if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "auto.commit.interval.ms has no effect without enable.auto.commit");
@@ -52,7 +53,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     KRC_TRY(krc_config_check_source(config, error));
     if (loop != NULL && config->works_between_polls)
         return krc_fail(error, KRC_E_INVALID,
-                        "work.between.polls cannot be used in the application's loop");
+                        "work.between.polls cannot be used in the application's event loop");
     KRC_TRY(krc_config_check_tools(config, error));
     krc *handle = calloc(1, sizeof *handle);
     if (handle == NULL)
@@ -95,9 +96,9 @@ static int begin_work_between_polls(krc *handle, krc_error *error)
     if (!handle->config->works_between_polls || handle->client == NULL)
         return KRC_OK;
     if (krc_linked_work_between_polls == NULL)
-        return krc_fail(
-            error, KRC_E_UNSUPPORTED,
-            "this program has no code for work.between.polls: call krc_use_work_between_polls");
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "this program was linked without support for work.between.polls: call "
+                        "krc_use_work_between_polls");
     return krc_linked_work_between_polls(handle, error);
 }
 
@@ -225,8 +226,8 @@ static int check_assign(krc *handle, const char *topic, int32_t partition, int64
     KRC_TRY(krc_check_topic_name(topic, error));
     KRC_TRY(krc_refuse_member(handle, topic, error));
     if (handle->client == NULL && krc_log_places_get(&handle->places, topic, partition) == NULL) {
-        int rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", topic,
-                          (int)partition);
+        int rc = krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no partition %s-%d",
+                          topic, (int)partition);
         krc_error_at(error, topic, partition, -1, -1);
         return rc;
     }
@@ -238,7 +239,7 @@ static int check_assign(krc *handle, const char *topic, int32_t partition, int64
     if (start == KRC_STORED && !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "%s-%d cannot start at the stored offset: set offset.store.file, set "
-                        "group.id with a cluster, or attach a database",
+                        "group.id and bootstrap.servers, or attach a database",
                         topic, (int)partition);
     return KRC_OK;
 }

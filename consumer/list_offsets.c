@@ -15,7 +15,7 @@
 
 static int refuse_waiting(krc_error *error)
 {
-    return krc_fail(error, KRC_E_STATE, "an embedded consumer cannot wait for answers");
+    return krc_fail(error, KRC_E_STATE, "an embedded consumer cannot wait for broker responses");
 }
 
 static int load_topics(krc *handle, const char *const *topics, size_t count, krc_error *error)
@@ -180,7 +180,7 @@ int krc_await_partition(krc *handle, const char *topic, int32_t partition, krc_e
     KRC_TRY(load_topics(handle, &topic, 1, error));
     if (krc_source_find(handle, topic, partition, &found))
         return KRC_OK;
-    return no_such(handle->client != NULL ? "the cluster has" : "the log folders have", topic,
+    return no_such(handle->client != NULL ? "the cluster has" : "the log directories have", topic,
                    partition, error);
 }
 
@@ -251,7 +251,7 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
     }
     int opened =
         place == NULL
-            ? no_such("the log folders have", queries->topic, queries->partition, &error)
+            ? no_such("the log directories have", queries->topic, queries->partition, &error)
             : krc_folder_source_open(&source, place, handle->config, handle->codecs, &error);
     size_t i = 0;
     for (; i < count && is_same_partition(&queries[i], queries); i++) {
@@ -317,9 +317,10 @@ static void explain(const struct krc_partition_query *question, struct krc_offse
     (void)krc_query_explain(question, &q->error);
     if (question->rc != KRC_E_UNSUPPORTED || since == NULL)
         return;
-    (void)krc_fail(&q->error, KRC_E_UNSUPPORTED,
-                   "%s-%d: the broker is too old for this offset: it needs Kafka %s or later",
-                   q->topic, (int)q->partition, since);
+    (void)krc_fail(
+        &q->error, KRC_E_UNSUPPORTED,
+        "%s-%d: the broker is too old for this kind of offset lookup: it needs Kafka %s or later",
+        q->topic, (int)q->partition, since);
     krc_error_at(&q->error, q->topic, q->partition, -1, -1);
 }
 

@@ -15,8 +15,9 @@ int krc_swap_timeout(krc *handle, int timeout_ms)
 static int begin_lookup(krc *handle, krc_error *error)
 {
     if (handle->is_embedded || handle->in_callback)
-        return krc_fail(error, KRC_E_STATE,
-                        "cannot wait for answers in the application's loop, or in a callback");
+        return krc_fail(
+            error, KRC_E_STATE,
+            "cannot wait for broker responses in the application's event loop, or in a callback");
     return krc_await_commits(handle, error);
 }
 
@@ -126,8 +127,8 @@ static int list_committed(krc *handle, struct krc_committed_query *queries, size
 {
     if (!krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
-                        "there are no committed offsets: set offset.store.file, or group.id with "
-                        "a cluster");
+                        "there are no committed offsets: set offset.store.file, or both group.id "
+                        "and bootstrap.servers");
     KRC_TRY(begin_lookup(handle, error));
     krc_arena_reset(&handle->answers);
     for (struct krc_committed_query *q = queries; q < queries + count; q++) {
@@ -164,7 +165,8 @@ static int await_position(struct krc_assigned_partition *assigned, krc_error *er
     KRC_TRY(rc);
     if (assigned->tracker.offsets.position >= 0)
         return KRC_OK;
-    return krc_fail(error, KRC_E_STATE, "%s-%d has failed, and has no position: seek to one",
+    return krc_fail(error, KRC_E_STATE,
+                    "%s-%d has failed, and has no position: seek to an offset to continue",
                     place->topic, (int)place->partition);
 }
 

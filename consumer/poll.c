@@ -13,9 +13,10 @@ static int refuse(struct krc_assigned_partition *assigned, krc_error *error)
 {
     int16_t code = assigned->topic->error_code;
     const struct krc_topic_partition *place = &assigned->place;
-    int rc = krc_fail(error, KRC_E_REFUSED, "%s-%d cannot be read: the cluster answers %s (%s)",
-                      place->topic, (int)place->partition, krc_kafka_error_name(code),
-                      krc_refusal_text(KRC_API_FETCH, code));
+    int rc =
+        krc_fail(error, KRC_E_REFUSED, "%s-%d cannot be read: the cluster responds with %s (%s)",
+                 place->topic, (int)place->partition, krc_kafka_error_name(code),
+                 krc_refusal_text(KRC_API_FETCH, code));
     krc_error_at(error, place->topic, place->partition, -1, -1);
     return krc_error_set_kind(krc_refusal_kind(code), rc, error);
 }
@@ -280,15 +281,20 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
     if (handle->error.code != KRC_OK || handle->error.partition != -1)
         handle->error =
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
-    int rc = handle->is_embedded ? krc_fail(&error, KRC_E_STATE,
-                                            "an embedded consumer cannot poll: it has callbacks")
-                                 : poll_until(handle, timeout_ms, out, &error);
+    int rc =
+        handle->is_embedded
+            ? krc_fail(
+                  &error, KRC_E_STATE,
+                  "an embedded consumer cannot poll: it receives its records through callbacks")
+            : poll_until(handle, timeout_ms, out, &error);
     if (handle->close_asked) { /* a callback has called krc_close */
         if (out != NULL) {
             krc_release(*out);
             *out = NULL;
         }
-        rc = krc_fail(&error, KRC_E_STATE, "krc_close was called in a callback: call it again");
+        rc = krc_fail(&error, KRC_E_STATE,
+                      "krc_close was called in a callback, so the consumer is not closed yet: call "
+                      "it again outside the callback");
     }
     if (rc < 0 && rc != KRC_E_INTERRUPTED)
         krc_count_error(handle, &error);

@@ -76,7 +76,10 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
         KRC_TRY(krc_check_topic_name(topic, error));
     KRC_TRY(krc_refuse_member(handle, topic, error));
     if (handle->assigner != NULL && handle->assigner != &assigner)
-        return krc_fail(error, KRC_E_STATE, "a former member can only join or assign %s", topic);
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot subscribe to %s: a consumer that has been a group member can only "
+                        "join again, or assign partitions",
+                        topic);
     if (start == KRC_STORED && !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "%s cannot start at the stored offset: set offset.store.file or group.id",

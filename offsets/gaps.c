@@ -27,7 +27,7 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(INSIDE, F(UNCLEANED),            LOST,      "the cleaner's checkpoint is before them, so a segment is missing; if that checkpoint is older than the segments, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(REFUSED) | F(EARLIER_TRACES), COMPACTED, NULL),
     RULE(INSIDE, F(REFUSED),              LOST,      "they count as lost, but may have been compacted away; " SETTLE_IT),
-    RULE(INSIDE, F(REDPANDA),             LOST,      "Redpanda hides one offset for each transaction, but krc has not seen that many begin here; if they are hidden or were compacted, set log.gaps=compacted, which counts no gap as lost"),
+    RULE(INSIDE, F(REDPANDA),             LOST,      "Redpanda hides one offset for each transaction, but krc has not seen that many transactions begin in this partition; if they are hidden or were compacted, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(DELETE),               LOST,      "the topic is not compacted now (cleanup.policy=delete); " IF_IT_WAS_COMPACTED),
     RULE(INSIDE, 0,                       LOST,      "nothing shows compaction, so segments are missing; " IF_IT_WAS_COMPACTED),
 
@@ -52,11 +52,11 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(TAIL,   F(REDPANDA),             UNKNOWN,   "Redpanda hides the batch that begins a transaction: try again when open transactions have ended, or set log.gaps to compacted or lost"),
     RULE(TAIL,   0,                       UNKNOWN,   "the topic is not compacted now (cleanup.policy=delete): check the broker's log and try again, or set log.gaps to compacted or lost"),
 
-    RULE(ARCHIVE, F(UNREAD),              LOST,      "the replay did not get them"),
-    RULE(ARCHIVE, F(LISTED),              LOST,      "put it back, name its new directory too, or run krc repair on a backup; if it was deleted on purpose, see krc prune --missing-only"),
+    RULE(ARCHIVE, F(UNREAD),              LOST,      "the replay that wrote the archive did not read them"),
+    RULE(ARCHIVE, F(LISTED),              LOST,      "put it back, or also name the directory that it was moved to, or run krc repair on a backup; if it was deleted on purpose, see krc prune --missing-only"),
     RULE(ARCHIVE, F(SAID_COMPACTED),      COMPACTED, NULL),
     RULE(ARCHIVE, F(PRUNED),              LOST,      "they have expired"),
-    RULE(ARCHIVE, F(UNPLACED),            LOST,      "the replay has lost offsets, perhaps these"),
+    RULE(ARCHIVE, F(UNPLACED),            LOST,      "the replay that wrote the archive lost some offsets, and these may be among them"),
     RULE(ARCHIVE, 0,                      COMPACTED, NULL),
 };
 /* clang-format on */

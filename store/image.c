@@ -69,7 +69,7 @@ static int apply_log(struct krc_store *store, struct krc_buffer *file, struct kr
         return KRC_OK;
     uint64_t size = (uint64_t)krc_be32(last + 4) * page_size;
     if (size < FILE_HEADER || size > (uint64_t)file->len + log.len)
-        return krc_store_fail_damaged(store, error, "it does not fit its write-ahead log");
+        return krc_store_fail_damaged(store, error, "it does not match its write-ahead log");
     KRC_TRY(krc_buffer_reserve(file, (size_t)size, error));
     if (size > file->len)
         memset(file->data + file->len, 0, (size_t)size - file->len);

@@ -26,7 +26,7 @@ static int fail_io(struct krc_store *store, krc_error *error, const char *doing)
     if ((sqlite3_errcode(store->db) & 0xff) == SQLITE_CANTOPEN && number == ENOENT)
         return krc_fail(error, KRC_E_IO,
                         "cannot %s in the offset store %s: cannot create a file next to it; check "
-                        "the free disk space and the permissions of the folder",
+                        "the free disk space and the permissions of the directory",
                         doing, store->path);
     errno = number;
     if (number != 0)
@@ -92,10 +92,10 @@ int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
     case SQLITE_READONLY:
     case SQLITE_PERM:
     case SQLITE_AUTH:
-        return krc_fail(
-            error, KRC_E_IO,
-            "cannot %s in the offset store %s: no write permission; check the file and its folder",
-            doing, store->path);
+        return krc_fail(error, KRC_E_IO,
+                        "cannot %s in the offset store %s: no write permission; check the file and "
+                        "its directory",
+                        doing, store->path);
     default:
         return krc_fail(error, KRC_E_STORE, "cannot %s in the offset store %s: %s", doing,
                         store->path, sqlite3_errmsg(store->db));

@@ -66,7 +66,7 @@ static int sync_folder(struct krc_store *store, krc_error *error)
     int rc = KRC_OK;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0 ? errno != EACCES : krc_sync_folder(fd) < 0)
-        rc = krc_fail_errno(error, "cannot sync the folder of the offset store %s", store->path);
+        rc = krc_fail_errno(error, "cannot sync the directory of the offset store %s", store->path);
     if (fd >= 0)
         close(fd);
     free(folder);
@@ -214,10 +214,11 @@ static int connect_to_read(struct krc_store *store, const char *name, krc_error 
     if ((rc & 0xff) != SQLITE_CANTOPEN && (rc & 0xff) != SQLITE_READONLY)
         return krc_store_fail(store, error, "read");
     if (krc_store_has_wal(store->path))
-        return krc_fail(error, KRC_E_IO,
-                        "cannot read the offset store %s: its newest commits are in %s-wal, which "
-                        "needs write permission for the folder; copy both files to another folder",
-                        store->path, store->path);
+        return krc_fail(
+            error, KRC_E_IO,
+            "cannot read the offset store %s: its newest commits are in %s-wal, which needs write "
+            "permission for the directory; copy both files to another directory",
+            store->path, store->path);
     sqlite3_close(store->db);
     store->db = NULL;
     char *uri = krc_store_immutable_uri(name);

@@ -149,7 +149,8 @@ int cmd_help_finding(const char *name)
     }
     if (strcmp(name, "findings") != 0)
         return cmd_usage("unknown finding \"%s\": krc help findings lists them", name);
-    puts("krc help FINDING gives the cause and the cure. The worst finding decides.");
+    puts("krc help FINDING gives the cause and the remedy. The worst finding decides the exit "
+         "status.");
     for (size_t i = 0; (kind = krc_finding_kind_at(i)) != NULL; i++) {
         if (i == 0 || krc_finding_kind_at(i - 1)->severity != kind->severity)
             printf("\n%s: %s\n", krc_finding_severity_name(kind->severity),

@@ -155,7 +155,7 @@ void cmd_explain_empty_range(const struct cmd_offset_spec *from,
     if ((from->kind == CMD_OFFSET || from->kind == CMD_TIME) && from->kind == until->kind &&
         from->number == until->number)
         CMD_FIND(NOTE, KRC_NOWHERE,
-                 "the range is empty, because --until is excluded and equals -o; end it at %s",
+                 "the range is empty, because --until is exclusive and equals -o; end it at %s",
                  from->kind == CMD_OFFSET ? "the next offset"
                                           : "a later time, such as the next day");
 }

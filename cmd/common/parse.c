@@ -161,7 +161,8 @@ static int refuse(const struct parser *parser, const struct cmd_command *self, i
             matches++;
         }
     if (matches > 1)
-        return cmd_usage("%s: --%.*s is the beginning of %s", self->name, (int)len, name, names);
+        return cmd_usage("%s: --%.*s is ambiguous: it could mean %s", self->name, (int)len, name,
+                         names);
     snprintf(typed, sizeof typed, "--%.*s", (int)len, name == NULL ? "" : name);
     return cmd_refuse_flag(self, typed);
 }
@@ -239,8 +240,9 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
         return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
                          word);
     if (is_flag(parser, "--count") && *word != '\0' && word[strspn(word, "0123456789")] == '\0')
-        return cmd_usage("%s: unexpected argument \"%s\"; to stop after so many records, use -c %s",
-                         self->name, word, word);
+        return cmd_usage(
+            "%s: unexpected argument \"%s\"; to stop after that many records, use -c %s",
+            self->name, word, word);
     const char *instead = cmd_instead_of_word(self, word);
     if (instead != NULL)
         return cmd_usage("%s: unexpected argument \"%s\": %s", self->name, word, instead);

@@ -215,9 +215,10 @@ static int load(struct listing *listing, size_t *count, krc_error *error)
 {
     const struct cmd_source *source = listing->source;
     *count = 0;
-    listing->known = (struct cmd_known){
-        .has_no = cmd_source_is_cluster(source) ? "the cluster has no" : "the log folders have no",
-        .handle = listing->handle};
+    listing->known =
+        (struct cmd_known){.has_no = cmd_source_is_cluster(source) ? "the cluster has no"
+                                                                   : "the log directories have no",
+                           .handle = listing->handle};
     int rc = load_topics(source, listing->handle, error);
     if (rc == KRC_E_NOT_FOUND && cmd_source_is_cluster(source))
         return name_missing(listing, error);

@@ -118,7 +118,9 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
                          (int)strcspn(value, ": "), value, typed);
     *equals = '\0';
     if (strcmp(value, "record.filter") == 0 && krc_config_get(source->config, value) != NULL)
-        return cmd_usage("%s %s would replace the filters before it: put it first", typed, value);
+        return cmd_usage("%s %s would replace the filters that precede it on the command line: put "
+                         "it before them",
+                         typed, value);
     const char *needless = krc_config_needless(value, equals + 1);
     if (strcmp(value, "enable.auto.commit") == 0) {
         needless = "krc commits only when asked";
@@ -240,8 +242,8 @@ int cmd_add_log_dir(void *target, const struct cmd_flag *flag, const char *typed
     (void)flag;
     source->log_dir = path;
     if (access(path, F_OK) != 0 && is_debug_list(path))
-        return cmd_usage("%s \"%s\": no such log folder; for debug messages use --trace all", typed,
-                         path);
+        return cmd_usage("%s \"%s\": no such log directory; for debug messages use --trace all",
+                         typed, path);
     if (krc_config_add_log_dir(source->config, path, &error) < 0)
         return refuse(&error);
     return CMD_DONE;
@@ -465,7 +467,8 @@ int cmd_choose_source(struct cmd_source *source, bool needs_one)
     char *file = environment("KRC_CONFIG"), *servers = environment("KRC_BOOTSTRAP");
     int status = CMD_DONE;
     if (source->log_dir != NULL && source->has_servers)
-        return cmd_usage("-b and -d exclude each other: read from a cluster or from log folders");
+        return cmd_usage(
+            "-b and -d exclude each other: read from a cluster or from log directories");
     if (!source->has_file && file != NULL)
         status = cmd_load_properties(source, NULL, NULL, file);
     if (status == CMD_DONE && source->log_dir != NULL)
@@ -547,10 +550,10 @@ int cmd_source_check(struct cmd_source *source, const char *command)
     if (is_cluster)
         warn(source);
     if (is_cluster && source->only_folders)
-        return cmd_usage("%s: cannot read from a cluster: name a log folder with -d", command);
+        return cmd_usage("%s: cannot read from a cluster: name a log directory with -d", command);
     if (!is_cluster && source->log_dir == NULL &&
         krc_config_get(source->config, "log.dirs") == NULL)
-        return cmd_usage("%s: no source: name %sa log folder with -d", command,
+        return cmd_usage("%s: no source: name %sa log directory with -d", command,
                          source->only_folders ? "" : "a cluster with -b or ");
     if (is_cluster && source->selection.count == 0 && !source->any_topic)
         return cmd_usage("%s: no topic: name one with -t, or all that match with -t ^REGEX",

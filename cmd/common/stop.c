@@ -30,9 +30,9 @@ static void handle(int number, void (*handler)(int))
     sigaction(number, &action, NULL);
 }
 
-#define TOO_LATE                                                                            \
-    "ended in the midst of what did not end in time (a lock, a name that is looked up, an " \
-    "output that nobody reads); what was committed stays"
+#define TOO_LATE                                                                                  \
+    "forced to exit, because the shutdown did not end in time (blocked by a lock, a DNS lookup, " \
+    "or output that nobody reads); committed data is safe"
 
 /* Ends the process, which is as safe as kill -9: nothing is lost or written twice. */
 static void on_alarm(int number)
@@ -120,7 +120,7 @@ void cmd_stop_goes_on(const char *doing)
     alarm(allowed_s);
     progress_ms = cmd_clock_ms();
     if (doing != NULL && is_past(LONG_MS) && !atomic_exchange(&reported, true))
-        cmd_say("still %s; a second Ctrl-C ends at once, and the next run does what is left",
+        cmd_say("still %s; a second Ctrl-C exits at once, and the next run does what is left",
                 doing);
 }
 

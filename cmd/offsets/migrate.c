@@ -237,15 +237,16 @@ static int check_undo(const struct migrate *m)
     const struct cmd_selection *selection = &m->from.source.selection;
     if (selection->count > 0 || selection->partitions != NULL ||
         (m->to_group != NULL && m->group_count == 0))
-        return cmd_usage(COMMAND ": --undo puts back whole groups: select them only with -g");
+        return cmd_usage(COMMAND ": --undo reverts whole groups, not single topics or partitions: "
+                                 "select the groups with -g");
     if (m->report != NULL && strcmp(m->report, m->undo) != 0)
         return cmd_usage(COMMAND
                          ": --undo appends to the report that it reads: leave out --report");
     if (has_source(m) || m->options != NULL || m->to_group != NULL || m->same_offsets ||
         m->safe_offsets || m->ignores_timestamps || m->ignores_headers || m->window_ms >= 0 ||
         m->unread_max >= 0)
-        cmd_say("--undo takes all names and offsets from the report: the flags of the source and "
-                "the search are not used");
+        cmd_say("--undo takes all names and offsets from the report: the flags that describe the "
+                "source or control the search are ignored");
     return cmd_limit_timeout(m->to.source.config, m->from.source.timeout_ms);
 }
 
@@ -255,8 +256,9 @@ static int check(struct migrate *m)
     if (m->execute && m->dry_run)
         return cmd_usage(COMMAND ": --execute and --dry-run exclude each other");
     if (!has_source(m) && m->undo == NULL)
-        return cmd_usage(COMMAND ": no source: name a cluster with -b, a data folder with -d or a "
-                                 "store with --store");
+        return cmd_usage(
+            COMMAND
+            ": no source: name a cluster with -b, a log directory with -d or a store with --store");
     if (m->to.store == NULL && m->to.servers == NULL)
         return cmd_usage(COMMAND
                          ": no target: name a cluster with --to-bootstrap-server or a store "

@@ -45,9 +45,11 @@ static int report_unselected(const struct migrate *m, const krc_committed_list *
             rc = krc_committed_put(topics, "", row->topic, 0, 0, error);
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(topics, i)) != NULL; i++)
         cmd_leave_out(&left_out, row->topic);
-    cmd_report_left_out(&left_out, only_group(m) != NULL
-                                       ? "-t and -p do not select all that the group has there"
-                                       : "-t and -p do not select all that the groups have there");
+    cmd_report_left_out(
+        &left_out,
+        only_group(m) != NULL
+            ? "-t and -p do not select all partitions for which the group has offsets"
+            : "-t and -p do not select all partitions for which the groups have offsets");
     krc_committed_list_free(topics);
     return rc;
 }
@@ -253,7 +255,8 @@ static int check_target(const krc_plan *plan, krc_error *error)
     const struct krc_group *there;
     for (size_t i = 0; (there = krc_group_at(krc_plan_groups(plan), i)) != NULL; i++)
         if (there->error.code == KRC_E_REFUSED) {
-            cmd_say("cannot tell whether the group is further on there: %s", there->error.message);
+            cmd_say("cannot tell whether the group is already further on in the target: %s",
+                    there->error.message);
         } else if (there->error.code < 0) {
             *error = there->error;
             return error->code;

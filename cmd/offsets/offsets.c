@@ -160,11 +160,11 @@ static int check_place(const struct offsets_options *options)
         return CMD_DONE;
     if (!has_log)
         return cmd_usage("%s: no offsets: name a store with --store, a cluster with -b%s", name,
-                         action->writes ? "" : ", or a data folder with -d");
+                         action->writes ? "" : ", or a log directory with -d");
     if (action->writes)
-        return cmd_usage("%s: cannot change a data folder: name a store with --store, or a "
-                         "cluster with -b",
-                         name);
+        return cmd_usage(
+            "%s: cannot change a log directory: name a store with --store, or a cluster with -b",
+            name);
     return CMD_DONE;
 }
 
@@ -178,7 +178,8 @@ static int check_groups(const struct offsets_options *options)
     if (property == NULL || krc_config_is_from_file(options->source.config, "group.id"))
         return CMD_DONE;
     if (options->group_count > 0 && !names_group(options, property))
-        return cmd_usage("%s: -X group.id names another group than -g: name each with -g", name);
+        return cmd_usage(
+            "%s: -X group.id names another group than -g does: name each group with -g", name);
     if (options->group_count == 0 && options->group == NULL)
         CMD_FIND(NOTE, KRC_NOWHERE, "-X group.id selects no group in krc %s: use -g", name);
     return CMD_DONE;

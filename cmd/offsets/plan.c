@@ -109,9 +109,9 @@ int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, co
         return KRC_OK;
     KRC_TRY(end_table(&table, error));
     if (refused > 0)
-        cmd_say(
-            "%zu of %zu groups failed; those in the table were changed, so repeat only the others",
-            refused, count);
+        cmd_say("%zu of %zu groups failed; the groups in the table were changed, so run the "
+                "command again only for the others",
+                refused, count);
     if (dry_run != NULL)
         report_dry_run(plans, count, dry_run);
     return KRC_OK;

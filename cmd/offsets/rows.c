@@ -101,7 +101,7 @@ void offsets_free(struct offsets_rows *rows)
 struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin)
 {
     return (struct cmd_known){.has_no = options->source.has_servers ? "the cluster has no"
-                                                                    : "the log folders have no",
+                                                                    : "the log directories have no",
                               .handle = krc_admin_source(admin)};
 }
 
@@ -244,8 +244,8 @@ static int keep_named_groups(const struct offsets_options *options, const char *
         rc = offsets_copy_group(*list, all, options->groups[i], error);
         if (rc == KRC_OK && krc_committed_count(*list) == before)
             rc = cmd_error(error, KRC_E_NOT_FOUND,
-                           "%s has no selected offsets of group \"%s\"; to give it "
-                           "those of the file, name only this group",
+                           "%s has no selected offsets of group \"%s\"; to apply the file's "
+                           "offsets to this group, name no other group",
                            path, options->groups[i]);
     }
     krc_committed_list_free(all);

@@ -191,8 +191,8 @@ static void take_transaction(void *arg, const struct krc_progress *progress)
     const struct krc_transaction *found = progress->transaction;
     bool by_topic = t->snapshot->logs.count > PAST_LANES;
     if (found->state == KRC_TRANSACTION_HANGING && found->id == NULL)
-        cmd_say("a hanging transaction without a transactional id may be alive, unless we may "
-                "Describe all ids");
+        cmd_say("a hanging transaction without a transactional id may be alive, unless krc has the "
+                "Describe permission on all transactional ids");
     if (found->state == KRC_TRANSACTION_COMMITTED || found->state == KRC_TRANSACTION_ABORTED)
         past_add_ended(t->past, view_partition(found->topic, by_topic ? -1 : found->partition).text,
                        found);
@@ -336,8 +336,8 @@ int gather_check(struct gather *gather, const char *command)
                       : source->log_dir != NULL ? source->log_dir
                                                 : krc_config_get(source->config, "log.dirs");
     if (log == NULL && store == NULL)
-        return cmd_usage("%s: no source: name a cluster with -b, a log folder with -d or an offset "
-                         "store with --store",
+        return cmd_usage("%s: no source: name a cluster with -b, a log directory with -d or an "
+                         "offset store with --store",
                          command);
     gather->has_log = log != NULL;
     gather->title = log != NULL && store != NULL ? view_format("%s, %s", log, store)

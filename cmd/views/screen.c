@@ -255,7 +255,7 @@ static void draw_titles(struct pen *p)
 static void draw_heading(struct pen *p)
 {
     const struct screen *s = p->screen;
-    struct view_text status = view_format("waiting for an answer");
+    struct view_text status = view_format("waiting for a response");
     char time[40];
     if (s->stale_s > 0) {
         status = view_format("STALE: %s old", view_duration(s->stale_s).text);

@@ -43,7 +43,7 @@ static const struct krc_foreign foreign[] = {
      " max.block.ms max.request.size metadata.max.idle.ms",
      "it is only for producers", true},
     {"bootstrap.controllers", "records are read from brokers", true},
-    {"retries", "time limits end retries, above all default.api.timeout.ms", true},
+    {"retries", "krc retries until a timeout expires, mainly default.api.timeout.ms", true},
     {"bootstrap.resolve.timeout.ms", "default.api.timeout.ms limits it", true},
     {"auto.include.jmx.reporter enable.metrics.push metric.reporters metrics.context."
      " metrics.num.samples metrics.recording.level metrics.sample.window.ms",
@@ -55,7 +55,8 @@ static const struct krc_foreign foreign[] = {
     {"ssl.keymanager.algorithm ssl.provider ssl.secure.random.implementation"
      " ssl.trustmanager.algorithm",
      "krc uses OpenSSL, not Java's TLS", true},
-    {"ssl.engine.factory.class", "it names a Java class, which may trust others", false},
+    {"ssl.engine.factory.class",
+     "it names a Java class, which may trust other certificates than krc would", false},
     {"sasl.kerberos.kinit.cmd", "krc gets and renews tickets itself, and runs no kinit", true},
     {"sasl.oauthbearer.clock.skew.seconds sasl.oauthbearer.expected. sasl.oauthbearer.jwks."
      " sasl.oauthbearer.scope.claim.name sasl.oauthbearer.sub.claim.name",
@@ -68,10 +69,10 @@ static const struct krc_foreign foreign[] = {
     {"enable.ssl.certificate.verification",
      "krc always checks certificates; set ssl.truststore.location", false},
     {"ssl.crl.location ssl.curves.list ssl.engine.location ssl.sigalgs.list topic.blacklist",
-     "it is librdkafka's, and krc has nothing like it", false},
+     "it is a librdkafka property without an equivalent in krc", false},
     {"enable.sasl.oauthbearer.unsecure.jwt group.protocol.type plugin.library.paths"
      " sasl.oauthbearer.metadata.authentication.type test.mock.",
-     "it is librdkafka's, and krc has nothing like it", true},
+     "it is a librdkafka property without an equivalent in krc", true},
     {"auto.commit.enable", "only enable.auto.commit counts", true},
     {"ssl.client.auth ssl.providers sasl.enabled.mechanisms security.inter.broker.protocol",
      "it is for brokers or other clients", true},

@@ -171,7 +171,7 @@ static int add_log_dir(krc_config *config, const char *path, krc_error *error)
 {
     size_t i = krc_property_find("log.dirs");
     if (*path == '\0')
-        return krc_fail(error, KRC_E_INVALID, "the path of a log folder is empty");
+        return krc_fail(error, KRC_E_INVALID, "the path of a log directory is empty");
     if (config->settings[i].by != KRC_BY_CALL)
         KRC_TRY(set(config, i, "", KRC_BY_CALL, error));
     return krc_log_dirs_add(config, path, strlen(path), error);

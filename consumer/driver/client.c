@@ -209,12 +209,12 @@ int krc_client_check(struct krc_client *client, krc_error *error)
 {
     const struct krc_conn *conn = krc_cluster_auth_failed(&client->cluster);
     if (client->cluster.metadata.is_other_cluster)
-        return krc_fail(
-            error, KRC_E_MISMATCH,
-            "the backup was started with cluster.id \"%s\", and the brokers now have \"%s\": "
-            "if the cluster was lost, restore it first; then go on with --moved-cluster, after "
-            "which new restore points describe this cluster",
-            client->config->confinement.cluster_id, client->cluster.metadata.cluster_id);
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "the backup was started with cluster.id \"%s\", and the brokers now have "
+                        "\"%s\": if the cluster was lost, restore it first; then continue with "
+                        "--moved-cluster, after which new restore points describe this cluster",
+                        client->config->confinement.cluster_id,
+                        client->cluster.metadata.cluster_id);
     if (conn == NULL)
         return KRC_OK;
     int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,

@@ -16,7 +16,7 @@ int krc_client_request_within(struct krc_client *client, struct krc_request *cal
     int rc = KRC_OK;
     krc_request_begin(&client->cluster.requests, call);
     while (rc >= 0 && call->state != KRC_REQUEST_DONE)
-        rc = krc_client_wait(client, deadline_ms, "there was no answer", error);
+        rc = krc_client_wait(client, deadline_ms, "there was no response", error);
     if (call->state == KRC_REQUEST_DONE && call->rc < 0)
         rc = krc_request_explain(call, error);
     krc_request_drop(call);
@@ -49,9 +49,7 @@ static int check_topic(const struct krc_topic *topic, unsigned answers, krc_erro
         return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no topic \"%s\"", topic->name);
     case KRC_KAFKA_INVALID_TOPIC_EXCEPTION:
         return krc_fail(error, KRC_E_NOT_FOUND,
-                        "\"%s\" is not a valid topic name, "
-                        "the cluster answers",
-                        topic->name);
+                        "\"%s\" is not a valid topic name, according to the cluster", topic->name);
     case KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED:
         return krc_refuse_topic(topic->name, KRC_API_METADATA, error);
     default:
@@ -208,7 +206,8 @@ int krc_client_load_eligible(struct krc_client *client, krc_error *error)
                                            error);
         if (rc == KRC_E_TIMEOUT && pages > 0)
             rc = krc_fail(error, rc,
-                          "DescribeTopicPartitions has no last page within default.api.timeout.ms");
+                          "DescribeTopicPartitions did not return its last page within "
+                          "default.api.timeout.ms");
     }
     krc_eligible_leaders_end(&d);
     /* Brokers before Kafka 3.7 do not support the request. */

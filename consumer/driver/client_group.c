@@ -175,9 +175,9 @@ int krc_client_fetch_committed(struct krc_client *client, struct krc_committed_o
         rc = take_answers(queries, list, count, error);
     free(queries);
     if (rc == KRC_E_UNSUPPORTED)
-        rc = krc_fail(error, rc,
-                      "the broker does not report commits that are being written (OffsetFetch "
-                      "version 7, since Kafka 2.5), so it cannot be decided what a member has "
-                      "committed");
+        rc = krc_fail(
+            error, rc,
+            "the broker does not report pending offset commits (OffsetFetch version 7, since Kafka "
+            "2.5), so krc cannot tell which offsets a group member has committed");
     return rc;
 }

@@ -153,8 +153,8 @@ void krc_socket_ended(struct krc_conn *conn, const struct krc_tls_link *tls, con
                         "a listener without TLS; check security.protocol");
     else if (refused)
         krc_conn_failed(conn, true,
-                        "the connection was closed without an answer: this is not a Kafka broker, "
-                        "or a listener with TLS");
+                        "the connection was closed without a response: this is not a Kafka broker, "
+                        "or the listener requires TLS");
     else
         krc_conn_failed(conn, false, "the broker closed the connection");
 }

@@ -242,11 +242,12 @@ KRC_COLD static int skip_broken(struct krc_cluster_source *s, struct krc_item *i
     if (rc != KRC_E_CORRUPT || !s->base.config->skip_corrupt)
         return rc;
     if (claim_too_much(s, completed))
-        return krc_fail(error, rc,
-                        "%s-%d cannot be read beyond offset %lld: the corrupt batches in one "
-                        "response of %s claim %zu bytes, many times its size",
-                        s->fetch->topic->name, (int)s->fetch->index, (long long)item->from,
-                        krc_fetch_broker(s->fetch), s->claimed);
+        return krc_fail(
+            error, rc,
+            "%s-%d cannot be read beyond offset %lld: the corrupt batches in one response from %s "
+            "declare a total length of %zu bytes, many times the size of the response",
+            s->fetch->topic->name, (int)s->fetch->index, (long long)item->from,
+            krc_fetch_broker(s->fetch), s->claimed);
     snprintf(item->why, sizeof item->why, "%.500s", error->message);
     KRC_TRY(resync_offset(completed, &s->header, item->from, &to, &skip, error));
     if (to < 0)

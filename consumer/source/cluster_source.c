@@ -184,7 +184,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
         return false;
     snprintf(event->message, sizeof event->message,
              "the broker's list of aborted transactions was incomplete: %llu more batches were "
-             "left out because of their markers",
+             "left out because their markers show that they were aborted",
              (unsigned long long)s->fates.unlisted);
     return true;
 }

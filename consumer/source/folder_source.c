@@ -465,9 +465,9 @@ static bool remark_below_start(const struct krc_folder_source *s, struct krc_eve
     event->type = KRC_EVENT_INCOMPLETE;
     event->from = first;
     snprintf(event->message, sizeof event->message,
-             "the checkpointed log start offset %lld is beyond the end of the log: offsets %lld "
-             "to %lld count as deleted and are not read (remove log-start-offset-checkpoint "
-             "beside the folder to read them)",
+             "the checkpointed log start offset %lld is beyond the end of the log: offsets %lld to "
+             "%lld count as deleted and are not read (remove log-start-offset-checkpoint beside "
+             "the directory to read them)",
              (long long)start, (long long)first, (long long)s->batch_end - 1);
     return s->batch_end < start && first < s->batch_end;
 }

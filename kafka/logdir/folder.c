@@ -110,10 +110,10 @@ static int add_place(struct krc_log_places *places, const char *folder, const ch
         partition = 0;
     }
     if (!krc_is_topic_name(name, topic_len))
-        return krc_fail(error, KRC_E_INVALID,
-                        "\"%.*s\" is not a valid topic name: rename the folder to TOPIC-PARTITION: "
-                        "%.600s",
-                        (int)topic_len, name, folder);
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "\"%.*s\" is not a valid topic name: rename the directory to TOPIC-PARTITION: %.600s",
+            (int)topic_len, name, folder);
     struct krc_log_place *place = append(places, error);
     if (place == NULL)
         return KRC_E_NOMEM;
@@ -276,7 +276,7 @@ static int is_partition(const char *folder, krc_error *error)
         return found;
     DIR *dir = opendir(folder);
     if (dir == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", folder);
+        return krc_fail_errno(error, "cannot read the directory %s", folder);
     for (const char *entry; found == 0 && (found = krc_next_entry(dir, folder, &entry, error)) > 0;)
         found = is_segment_name(entry);
     closedir(dir);
@@ -360,7 +360,7 @@ static int add_subfolders(struct krc_log_places *places, const char *folder, DIR
         KRC_TRY(add_subfolder(places, folder, entry->d_name, error));
     }
     if (errno != 0)
-        return krc_fail_errno(error, "cannot read the folder %s", folder);
+        return krc_fail_errno(error, "cannot read the directory %s", folder);
     return KRC_OK;
 }
 
@@ -369,7 +369,7 @@ static int add_data_folder(struct krc_log_places *places, const char *folder, kr
     size_t before = places->count;
     DIR *dir = opendir(folder);
     if (dir == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", folder);
+        return krc_fail_errno(error, "cannot read the directory %s", folder);
     int rc = add_subfolders(places, folder, dir, error);
     closedir(dir);
     KRC_TRY(rc);
@@ -379,7 +379,7 @@ static int add_data_folder(struct krc_log_places *places, const char *folder, kr
     KRC_TRY(kafka);
     if (!kafka)
         return krc_fail(error, KRC_E_NOT_FOUND,
-                        "no Kafka logs in %s: neither segments nor TOPIC-PARTITION folders",
+                        "no Kafka logs in %s: neither segments nor TOPIC-PARTITION directories",
                         folder);
     KRC_TRY(read_broker_files(places, folder, before, error));
     struct krc_log_places here = {.list = places->list + before, .count = places->count - before};
@@ -411,7 +411,7 @@ int krc_log_places_sort(struct krc_log_places *places, krc_error *error)
         if (by_name(a, b) != 0)
             continue;
         krc_fail(error, KRC_E_AMBIGUOUS,
-                 "%s-%d exists twice, name only one of these folders: %s and %s", a->topic,
+                 "%s-%d exists twice, name only one of these directories: %s and %s", a->topic,
                  (int)a->partition, a->folder, b->folder);
         krc_error_at(error, a->topic, a->partition, -1, -1);
         return KRC_E_AMBIGUOUS;
@@ -441,7 +441,8 @@ void krc_log_places_report(const struct krc_log_places *places,
     char text[480];
     if (places->left_out[0] == '\0')
         return;
-    snprintf(text, sizeof text, "ignored folder \"%s\", and others like it: not a valid topic name",
+    snprintf(text, sizeof text,
+             "ignored directory \"%s\", and others like it: not a valid topic name",
              places->left_out);
     note(arg, "", text);
 }

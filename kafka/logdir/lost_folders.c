@@ -93,7 +93,7 @@ static int find_removed(struct krc_partition_map *removed, const char *folder, k
 {
     DIR *dir = opendir(folder);
     if (dir == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", folder);
+        return krc_fail_errno(error, "cannot read the directory %s", folder);
     int rc = KRC_OK;
     for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, folder, &entry, error)) > 0;)
         rc = add_removed(removed, entry, error);

@@ -112,11 +112,11 @@ static int read_folder(struct found *f, krc_error *error)
         KRC_TRY(add_entry(f, entry->d_name, error));
     }
     if (errno != 0)
-        return krc_fail_errno(error, "cannot read the folder %s", place->folder);
+        return krc_fail_errno(error, "cannot read the directory %s", place->folder);
     if (f->log->segment_count == 0 && f->is_packed)
         return krc_fail(error, KRC_E_CORRUPT,
-                        "these are compressed segments of a backup that lacks its _krc/; put that "
-                        "back, or run krc repair on the backup: %s",
+                        "these are compressed segments of a backup that lacks its _krc/ metadata "
+                        "directory; put _krc/ back, or run krc repair on the backup: %s",
                         place->folder);
     if (f->log->segment_count > 0 || !f->other_format)
         return KRC_OK;
@@ -210,7 +210,7 @@ int krc_log_list_segments(struct krc_log *log, krc_error *error)
 {
     struct found f = {.log = log, .dir = opendir(log->place->folder), .cleaned = INT64_MAX};
     if (f.dir == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", log->place->folder);
+        return krc_fail_errno(error, "cannot read the directory %s", log->place->folder);
     int rc = read_folder(&f, error);
     closedir(f.dir);
     if (rc >= 0 && f.is_swapped)

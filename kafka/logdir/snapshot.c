@@ -13,7 +13,7 @@ static int newest_name(const char *path, int64_t *newest, krc_error *error)
 {
     DIR *folder = opendir(path);
     if (folder == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", path);
+        return krc_fail_errno(error, "cannot read the directory %s", path);
     int rc;
     for (const char *entry; (rc = krc_next_entry(folder, path, &entry, error)) > 0;) {
         int64_t offset = krc_segment_name(entry, ".snapshot");

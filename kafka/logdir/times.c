@@ -9,7 +9,8 @@ int krc_reader_batch_at(struct krc_reader *reader, int64_t offset, struct krc_lo
     KRC_TRY(krc_reader_seek(reader, offset, error));
     int rc = krc_reader_next(reader, batch, error);
     if (rc == 0)
-        rc = krc_fail(error, KRC_E_CORRUPT, "the batch at offset %lld is gone: the log changed",
+        rc = krc_fail(error, KRC_E_CORRUPT,
+                      "the batch at offset %lld is gone: the log changed while it was read",
                       (long long)offset);
     return rc < 0 ? rc : KRC_OK;
 }

@@ -70,7 +70,8 @@ int krc_request_write(struct krc_buffer *out, const struct krc_api *api, int16_t
     if (w.rc == KRC_E_NOMEM)
         return krc_fail(error, w.rc, "out of memory for a %s request", api->name);
     return krc_fail(error, KRC_E_INVALID,
-                    "a %s request of version %d does not support a name, list or null in it",
+                    "a %s request of version %d cannot be encoded: that version does not support "
+                    "one of its names, lists or null values",
                     api->name, version);
 }
 

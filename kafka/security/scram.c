@@ -122,7 +122,7 @@ static bool is_printable(struct krc_bytes text, uint8_t first)
 
 static int no_message(const char *name, krc_error *error)
 {
-    return krc_fail(error, KRC_E_CORRUPT, "the broker's answer is not a SCRAM server-%s message",
+    return krc_fail(error, KRC_E_CORRUPT, "the broker's response is not a SCRAM server-%s message",
                     name);
 }
 
@@ -287,7 +287,7 @@ int krc_scram_step(void *state, struct krc_bytes from_broker, struct krc_buffer 
     struct krc_scram *scram = state;
     if (from_broker.len > SCRAM_MESSAGE_MAX)
         return krc_fail(error, KRC_E_CORRUPT,
-                        "the broker's answer has %zu bytes, too many for SCRAM", from_broker.len);
+                        "the broker's response has %zu bytes, too many for SCRAM", from_broker.len);
     if (requires_extension(from_broker))
         return krc_fail(error, KRC_E_REFUSED,
                         "the broker requires a SCRAM extension that krc does not support");

@@ -437,7 +437,7 @@ def topic_pairs(names: Mapping[str, str] | None) -> list[str]:
         return []
     if not isinstance(names, Mapping) or not all(
             isinstance(name, str) for name in (*names, *names.values())):
-        raise TypeError(f"map_topic must be {{name here: name in the target}}, not {names!r}")
+        raise TypeError(f"map_topic must be {{source name: target name}}, not {names!r}")
     return [f"{old}={new}" for old, new in names.items()]
 
 

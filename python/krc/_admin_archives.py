@@ -37,7 +37,8 @@ def back_up(properties: Properties, *topics: str, to: Path, config_file: Path | 
     if not topics:
         raise errors.InvalidError("back_up() needs at least one topic")
     if join and (start, until) != (EARLIEST, NO_END):
-        raise errors.InvalidError("join excludes start and until: the bucket's offsets decide")
+        raise errors.InvalidError("join cannot be combined with start or until: "
+                                  "a member continues at the offsets in the bucket")
     options = _native.ReplayOptions(
         to=text(to), format=FORMATS.index("segment"), jobs=integer(jobs, 32),
         rotate_bytes=integer(rotate_bytes), rotate_hours=integer(rotate_hours, 32),

@@ -51,7 +51,8 @@ def encoded_metadata(metadata: str) -> bytes:
 
 def uuid_of(topic_id: str) -> native.Uuid:
     if not re.fullmatch(r"[\w-]{22}", topic_id, re.ASCII):
-        raise errors.InvalidError(f"{topic_id!r} is not a topic id: that has 22 letters of base64")
+        raise errors.InvalidError(f"{topic_id!r} is not a topic id: "
+                                  "a topic id has 22 base64 characters")
     return native.Uuid.from_buffer_copy(base64.urlsafe_b64decode(topic_id + "=="))
 
 

@@ -485,7 +485,7 @@ class Consumer(Handle):
 
     def _give_back(self, function: Callable[[Batch], None], batch: Batch) -> None:
         if not isinstance(batch, Batch) or batch._builder is not self._builder:
-            raise errors.InvalidError("pass the very Batch that this consumer has returned")
+            raise errors.InvalidError("pass the same Batch object that this consumer has returned")
         self._unless_committing(functools.partial(function, batch))
 
     def commit(self, done: Finished | None = None) -> None:
@@ -541,8 +541,8 @@ class Consumer(Handle):
                 self._call_assigned(lib.krc_position, topic, partition, at)
             except errors.NotFoundError as error:
                 raise errors.NotFoundError(
-                    f"{error}: after subscribe() or join(), poll until it is; or assign() it; or "
-                    "commit without a consumer, with Admin.set_offsets") from None
+                    f"{error}: after subscribe() or join(), poll until it is assigned; or "
+                    "assign() it; or commit without a consumer, with Admin.set_offsets") from None
             if integer(offset) < 0:
                 raise errors.InvalidError(f"{topic}-{partition}: cannot commit offset {offset}: "
                                           "must be 0 or greater")

@@ -76,7 +76,7 @@ class Findings:
         """How many there are of a kind."""
         count: int = lib.krc_findings_count_of(self._pointer, name.encode())
         if count < 0:
-            raise errors.InvalidError(f"{name!r} is no kind of finding: see `krc help findings`")
+            raise errors.InvalidError(f"{name!r} is not a kind of finding: see `krc help findings`")
         return count
 
     def verdict(self, *, strict: bool = False) -> Outcome:

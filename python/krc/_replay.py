@@ -40,7 +40,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")
     if join and (start, until) != (EARLIEST, NO_END):
-        raise errors.InvalidError("join excludes start and until: the group's offsets decide")
+        raise errors.InvalidError("join cannot be combined with start or until: "
+                                  "a member continues at the group's offsets")
     if partition_by is not None:
         properties = {**properties, "partition.by": partition_by}
     if portable:

@@ -169,7 +169,7 @@ sql "$dir/mb.db" 'SELECT * FROM clusters' 'one|AAA'
 cp "$dir/ma.db" "$dir/in.db"
 same 'one partition' 1 "$(migrate --store "$dir/in.db" -g one -d "$a" -t txns:0 --to-log-dir "$b" \
     --to-store "$dir/in.db" --same-offsets --execute)"
-same 'why' "krc: left out txns: -t and -p do not select all that the group has there
+same 'why' "krc: left out txns: -t and -p do not select all partitions for which the group has offsets
 krc: group \"one\" in $dir/in.db cannot move to another cluster without \
 txns-1; nothing changed; use another store or group" "$(cat "$dir/err")"
 sql "$dir/in.db" "SELECT cluster_id FROM clusters WHERE group_id = 'one'" AAA

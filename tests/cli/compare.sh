@@ -23,7 +23,7 @@ count() {
 run 2 compare --to-log-dir "$LOGS"
 run 2 compare -d "$LOGS"
 run 2 compare -d "$LOGS" --to-log-dir "$LOGS" --to-bootstrap-server 127.0.0.1:1
-expect 1 '' 'krc: the log folders have no topic "txn"; the nearest is "txns"' \
+expect 1 '' 'krc: the log directories have no topic "txn"; the nearest is "txns"' \
     compare -d "$LOGS" -t txn --to-log-dir "$LOGS"
 expect 1 '' 'krc: --map-topic typo=odd: no such topic is compared' \
     compare -d "$LOGS" -t txns --to-log-dir "$LOGS" --map-topic typo=odd

@@ -58,7 +58,7 @@ read --topic|read: --topic needs a value: TOPIC
 read --json=1|read: --json takes no value
 help read x|read: unexpected argument "x"
 read --help=x|read: --help takes no value
-read --m 5|read: --m is the beginning of --max-messages, --moved-cluster, --metrics-listen, --metrics-file
+read --m 5|read: --m is ambiguous: it could mean --max-messages, --moved-cluster, --metrics-listen, --metrics-file
 read -G g t|read: unknown flag -G: krc read -g GROUP -t TOPIC reads from the group's offsets; with --join it also becomes a member, and moves the group
 read --property print.key=true|read: unknown flag --property: use -J for keys, headers and timestamps, -K DELIMITER for keys, or -f FORMAT
 read -b x:1 orders|read: unexpected argument "orders"; did you mean -t orders?
@@ -83,7 +83,7 @@ verify --offsets-decoder|verify: unknown flag --offsets-decoder: krc verify --re
 offsets list --reset-offsets|offsets list: unknown flag --reset-offsets: use krc offsets reset
 offsets list --delete-offsets|offsets list: unknown flag --delete-offsets: use krc offsets delete
 txns abort -b x:1|txns abort: no topic: name one with -t, or all that match with -t ^REGEX
-txns abort -d x -t t|txns abort: cannot change a data folder: name a cluster with -b
+txns abort -d x -t t|txns abort: cannot change a log directory: name a cluster with -b
 txns abort -b x:1 -t t --execute --dry-run|txns abort: --execute and --dry-run exclude each other
 status -d backup|status: name the archive without -d
 status --to backup|status: name the backup without a flag, as in krc status DIR

@@ -21,7 +21,7 @@ sql() {
 }
 
 # ---- usage
-expect 2 '' "krc: offsets migrate: no source: name a cluster with -b, a data folder with -d or a \
+expect 2 '' "krc: offsets migrate: no source: name a cluster with -b, a log directory with -d or a \
 store with --store$more"
 expect 2 '' "krc: offsets migrate: no target: name a cluster with --to-bootstrap-server or a store \
 with --to-store$more" -d "$LOGS" --to-log-dir "$LOGS"
@@ -55,7 +55,7 @@ want() {
 
 expect 1 '' 'krc: group "billing" has no committed offset of topic "txn"; the nearest is "txns"' \
     -d "$LOGS" -g billing $to -t txns -t txn
-expect 1 '' 'krc: the log folders have no group none' \
+expect 1 '' 'krc: the log directories have no group none' \
     -d "$LOGS" -g none $to
 expect 0 "$title
 txns 0 57 58 exact 0 $found
@@ -121,7 +121,7 @@ expect 0 "$title
 txns 0 72 72 exact 0 $found" "$dry" $from -t txns:0 $to --report "$dir/report"
 expect 0 "$title
 txns 1 33 33 exact 0 $found" "$dry" $from -t txns:1 $to --to-group other --report "$dir/report"
-same 'what -t leaves out' 'krc: left out trimmed, txns: -t and -p do not select all that the group has there' \
+same 'what -t leaves out' 'krc: left out trimmed, txns: -t and -p do not select all partitions for which the group has offsets' \
     "$(head -n 1 "$dir/err")"
 
 # topic ids are as Kafka's tools show them
@@ -138,8 +138,8 @@ done
 # ---- a group that is further on stays, but by force
 sqlite3 "$dir/to.db" 'UPDATE offsets SET offset = 100 WHERE partition = 0'
 expect 3 "$title
-txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 there, beyond offset 72; leave it if the '\
-'group has read those records there, because --force moves it back, so that it reads them again' $from -t txns:0 $to --execute
+txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 in the target, beyond the migrated offset 72; '\
+'that is right if the group has already read the records in between; otherwise --force moves it back, so that it reads them' $from -t txns:0 $to --execute
 run 3 offsets migrate $from -t txns:0 $to
 same 'a dry run says so, too' 1 "$(grep -c 'stays at offset 100' "$dir/err")"
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 100
@@ -198,7 +198,7 @@ txns other 1 33 - not found - there: partition other-1 does not exist (see --map
 $dry" -d "$LOGS" -g billing $to --map-topic txns=other --map-topic nobody=x
 printf 'two,txns,0,57\ntwo,trimmed,0,60\n' |
     "$KRC" offsets import --store "$dir/two.db" >"$dir/plan" 2>"$dir/err" || exit 1
-expect 1 '' 'krc: topics trimmed and txns would both be us-west.txns there' --store "$dir/two.db" -g two \
+expect 1 '' 'krc: topics trimmed and txns would both be us-west.txns in the target' --store "$dir/two.db" -g two \
     -d "$LOGS" $to --map-topic txns=us-west.txns --map-topic trimmed=us-west.txns
 expect 2 '' "krc: --map-topic \"txns\": use OLD=NEW$more" --map-topic txns
 expect 2 '' "krc: --map-topic \"txns=../x\": not two valid topic names; use OLD=NEW$more" \

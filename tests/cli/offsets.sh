@@ -27,12 +27,12 @@ sql() {
 expect 2 '' "krc: offsets: no action: use one of list, lag, export, import, reset, migrate, translate, delete, groups, at$more"
 for action in list export; do
     expect 2 '' "krc: offsets $action: no offsets: name a store with --store, a cluster \
-with -b, or a data folder with -d$more" $action
+with -b, or a log directory with -d$more" $action
 done
 for action in import reset; do
     expect 2 '' "krc: offsets $action: no offsets: name a store with --store, a cluster \
 with -b$more" $action
-    expect 2 '' "krc: offsets $action: cannot change a data folder: name a store with \
+    expect 2 '' "krc: offsets $action: cannot change a log directory: name a store with \
 --store, or a cluster with -b$more" $action -d "$LOGS"
 done
 expect 2 '' "krc: offsets lag: needs the log: name it with -b or -d$more" lag --store "$db"
@@ -73,8 +73,8 @@ expect 2 '' "krc: offsets list: unknown flag --nope$more" list --nope
 same 'nothing was made' '' "$(ls "$dir" | grep -v -e out -e err)"
 
 for action in list lag groups; do
-    expect 1 '' 'krc: the log folders have no group nope' $action -d "$LOGS" -g nope
-    expect 1 '' 'krc: the log folders have no group biling; the nearest is "billing"' \
+    expect 1 '' 'krc: the log directories have no group nope' $action -d "$LOGS" -g nope
+    expect 1 '' 'krc: the log directories have no group biling; the nearest is "billing"' \
         $action -d "$LOGS" -g biling
 done
 
@@ -223,7 +223,7 @@ expect 0 'GROUP TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET
 default nowhere 3 - 1
 default trimmed 0 - 52
 default txns 0 - 189' "krc: nowhere-3: cannot check offset 1 against the log: the log \
-folders have no partition nowhere-3
+directories have no partition nowhere-3
 krc: trimmed-0: offset 7 is out of range; using 52
 krc: txns-0: offset 10070 is out of range; using 189" \
     import "$dir/none.csv" --store "$dir/inside.db" -d "$LOGS"
@@ -261,7 +261,7 @@ audit codec-zstd 0 0 101 750 750 750 649 0 - TIME Empty" '' list -d "$LOGS" -g a
 expect 0 "$title NOTE
 behind trimmed 0 52 7 90 90 90 38 0 below the start" '' lag -d "$LOGS" -t trimmed
 expect 0 '' '' export -d "$LOGS" -g gone
-expect 1 '' 'krc: the log folders have no __consumer_offsets' list -d "$LOGS/txns-0"
+expect 1 '' 'krc: the log directories have no __consumer_offsets' list -d "$LOGS/txns-0"
 
 # moved into a store: as CSV, and as JSON with all that goes with an offset
 "$KRC" offsets export -d "$LOGS" 2>"$dir/err" | "$KRC" offsets import --store "$dir/moved.db" \
@@ -349,7 +349,7 @@ for text in -9999d 2000-01-01; do
     expect 0 "$plan
 default txns 0 - 0" "$dry" reset --store "$db" -t txns:0 --to-datetime $text -d "$LOGS"
 done
-expect 1 '' 'krc: the log folders have no partition 9 of topic "txns"; there are partitions 0 to 1' \
+expect 1 '' 'krc: the log directories have no partition 9 of topic "txns"; there are partitions 0 to 1' \
     reset --store "$db" -t txns:9 --to-latest -d "$LOGS"
 
 # acted on: several at once, and what the store then says
@@ -417,7 +417,7 @@ expect 0 '{"topic":"txns","partition":0,"offset":189}' '' at latest -J -d "$LOGS
 expect 0 '{"topic":"trimmed","partition":0,"earliest":52,"latest":90,"maxTimestamp":89,'\
 '"earliestLocal":52,"latestTiered":null}' '' at -J -d "$LOGS" -t trimmed
 expect 1 "$title OFFSET
-txns 1 0" 'krc: the log folders have no topic "txn"; the nearest is "txns"' \
+txns 1 0" 'krc: the log directories have no topic "txn"; the nearest is "txns"' \
     at earliest -d "$LOGS" -t txn -t txns:1
 
 # ---- offsets that are deleted

@@ -202,7 +202,7 @@ same 'with the advice' 62 "$(cat "$dir/cut-saved"/txns-1*.jsonl | wc -l)"
 
 # a partition that the checkpoints list has no folder
 mv "$dir/hwm/txns-0" "$dir/txns-0"
-gone='krc: no folder for txns-0, but the checkpoints list records there: they are lost, unless they were deleted, or moved to another broker or disk (name all disks of a broker with -d)'
+gone='krc: no directory for txns-0, but the checkpoints list records there: they are lost, unless they were deleted, or moved to another broker or disk (name all disks of a broker with -d)'
 for command in read verify "replay --to $dir/without"; do
     run 0 $command -q -d "$dir/hwm" -t txns
     same "$command without a folder" "$gone" "$(cat "$dir/err")"
@@ -428,14 +428,14 @@ run 0 read -q -d "$LOGS" -t txns -p 0 --until 100 -f '%o\n'
 same 'the last records before an offset' "$(tail -n 2 "$dir/out")" "$(cat "$dir/tail")"
 
 # ---- usage
-expect 2 '' "krc: read: no source: name a cluster with -b or a log folder with -d$more" read
+expect 2 '' "krc: read: no source: name a cluster with -b or a log directory with -d$more" read
 expect 2 '' "krc: bootstrap.servers: invalid entry \"x:\": the port must be from 1 to 65535$more" read -b x:
 expect 2 '' "krc: read: no topic: name one with -t, or all that match with -t ^REGEX$more" \
     read -b 127.0.0.1:1
-expect 2 '' "krc: -b and -d exclude each other: read from a cluster or from log folders$more" \
+expect 2 '' "krc: -b and -d exclude each other: read from a cluster or from log directories$more" \
     read -b 127.0.0.1:1 -d "$LOGS"
 for names in fetch msg,fetch all; do
-    expect 2 '' "krc: -d \"$names\": no such log folder; for debug messages use --trace all$more" \
+    expect 2 '' "krc: -d \"$names\": no such log directory; for debug messages use --trace all$more" \
         read -d $names
 done
 expect 1 '' 'krc: cannot find /nowhere/at/all: No such file or directory' read -d /nowhere/at/all
@@ -493,7 +493,7 @@ expect 2 '' "krc: read: -o stored needs an offset store: name it with --store$mo
 expect 2 '' "krc: read: -g needs a cluster or an offset store: name it with --store$more" \
     read -d "$LOGS" -g g
 expect 2 '' "krc: read: unknown flag --nope$more" read --nope
-source="-d $LOGS" called='the log folders have'
+source="-d $LOGS" called='the log directories have'
 for command in read topics txns verify "offsets list" "replay --to $dir/none"; do
     missing 'topic "nope"' -t nope
     missing 'topic "txn"; the nearest is "txns"' -t txn -p 0
@@ -503,10 +503,10 @@ for command in read topics txns verify "offsets list" "replay --to $dir/none"; d
     missing 'partition 7-9 of topics that match "^txns"' -t '^txns' -p 7-9
     missing 'partition 7-9 of topic "txns"; there are partitions 0 to 1' -t txns:7-9
 done
-expect 1 '0' 'krc: the log folders have no topic "nope"' \
+expect 1 '0' 'krc: the log directories have no topic "nope"' \
     read -q -d "$LOGS" -t never -t nope -t codec-none -c 1 -f '%o'
-expect 1 '' 'krc: the log folders have no partition 5 of topic "never"; there is partition 0' read -q -d "$LOGS" -t never:0,5
-expect 1 '' 'krc: the log folders have no such partition (topics named __* are read only where -t names them)' \
+expect 1 '' 'krc: the log directories have no partition 5 of topic "never"; there is partition 0' read -q -d "$LOGS" -t never:0,5
+expect 1 '' 'krc: the log directories have no such partition (topics named __* are read only where -t names them)' \
     read -q -d "$LOGS/__consumer_offsets-1"
 expect 0 '' '' read -q -d "$LOGS" -t never --timeout-ms 0
 

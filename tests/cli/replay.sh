@@ -358,7 +358,7 @@ for name in krc.lock txns-0 'txns-0/*.log'; do
 done
 mkdir "$dir/full"
 echo x >"$dir/full/x"
-expect 1 "" "krc: DIR/full has x, but no replay was started there (DIR/full/krc.db has none, or krc.lock is missing): use an empty folder" \
+expect 1 "" "krc: DIR/full has x, but no replay was started there (DIR/full/krc.db has none, or krc.lock is missing): use an empty directory" \
     replay -d "$LOGS" --to "$dir/full"
 same 'a folder of other things' 'x' "$(cd "$dir/full" && echo *)"
 mv "$dir/full/x" "$dir/full/x-0.jsonl"
@@ -383,7 +383,7 @@ run 1 replay -q -d "$dir/broken-0" --to "sqlite:$dir/mine.db"
 same 'an empty file' mine.db "$(cd "$dir" && ls mine.db)"
 expect 1 '' 'krc: cannot open DIR/none/new.db: No such file or directory' \
     replay -q -d "$LOGS" --to "sqlite:$dir/none/new.db"
-expect 1 '' 'krc: cannot make the folder DIR/none/new (create its parent first, with mkdir -p): No such file or directory' \
+expect 1 '' 'krc: cannot make the directory DIR/none/new (create its parent first, with mkdir -p): No such file or directory' \
     replay -q -d "$LOGS" --to "$dir/none/new"
 run 0 replay -q -d "$LOGS" -t never --to "$dir/new"
 same 'what has succeeded' 'krc.db krc.lock' "$(cd "$dir/new" && echo *)"
@@ -396,7 +396,7 @@ usage() { # usage MESSAGE ARGUMENTS...
     shift
     expect 2 '' "krc: $message$more" replay -d "$LOGS" "$@"
 }
-usage 'replay: no output: name a folder or sqlite:FILE with --to'
+usage 'replay: no output: name a directory or sqlite:FILE with --to'
 usage 'replay: unexpected argument "x"; did you mean -t x?' --to "$to" x
 usage '--format "xml": use jsonl, raw, segment or parquet' --format xml
 run 2 replay --format csv
@@ -421,9 +421,9 @@ usage 'replay: -D needs --format raw' --to "$to" -D x
 usage 'replay: the delimiter is too long: use at most 32 bytes' --to "$to" --format raw -D "$(seq -s. 20)"
 usage 'replay: --encoding base64 needs --format jsonl' --to "$to" --format raw --encoding base64
 usage 'replay: --encoding base64 needs --format jsonl' --to sqlite:x --encoding base64
-usage 'replay: a limit of records needs one job: with several, which records come first is left to chance' \
+usage 'replay: a record limit (-c) needs a single job: with several jobs, each run could write different records' \
     --to "$to" -c 1 --jobs 2
-usage 'replay: --follow needs a cluster: log folders always end' --to "$to" --follow
+usage 'replay: --follow needs a cluster: krc cannot wait for new records in a log directory' --to "$to" --follow
 together='a SQLite file has its own offsets and one writer: use neither another store nor more jobs'
 usage "replay: $together" --to "sqlite:$dir/no.db" --jobs 2
 usage "replay: $together" --to "sqlite:$dir/no.db" --store "$dir/other.db"
@@ -450,10 +450,10 @@ member "a member's output has its own offsets: use no other store" \
     -g g --store "$dir/other.db"
 member "a member of a group cannot write segments: the marker that ends a transaction may be in another member's output" \
     -g g --format segment
-member 'a member of a group is one job: use neither more jobs, nor a limit of records, nor a new history' -g g --jobs 2
+member 'a member of a group runs as one job: leave out --jobs, -c and (except in a bucket) --new-history' -g g --jobs 2
 same 'nothing was made' '' "$(ls "$dir" | grep -e '^no' -e '^other')"
-expect 2 '' "krc: replay: no source: name a cluster with -b or a log folder with -d$more" replay --to "$to"
+expect 2 '' "krc: replay: no source: name a cluster with -b or a log directory with -d$more" replay --to "$to"
 expect 2 '' "krc: replay: unknown flag --nope$more" replay --nope
-expect 1 '' 'krc: the log folders have no topic "nope"' \
+expect 1 '' 'krc: the log directories have no topic "nope"' \
     replay -q -d "$LOGS" -t nope --to "$dir/new"
 run 0 replay --help

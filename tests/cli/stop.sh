@@ -58,7 +58,7 @@ for api in ListOffsets Fetch; do
     stop 1 "$stopped"
     serve $api
     start replay -b "$b" -t t --to "$dir/$api"
-    stop 1 "$stopped: started again, it goes on"
+    stop 1 "$stopped: run the same command again to continue"
 done
 
 # ---- SIGHUP, and SIGTERM: the same
@@ -198,7 +198,7 @@ exec 3<>"$dir/pipe"
 "$KRC" read -d "$LOGS" --skip-corrupt -J >"$dir/pipe" 2>"$dir/err" </dev/null 3<&- &
 pid=$!
 blocks "$dir/pipe"
-stop 1 'krc: ended in the midst of what did not end in time'
+stop 1 'krc: forced to exit, because the shutdown did not end in time'
 
 # ---- as process 1 of a container, with a command that has nothing to finish; the pipe is still full
 if unshare -rpf true; then

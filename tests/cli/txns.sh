@@ -6,8 +6,8 @@ me=tests/cli/txns.sh
 DUMP=tests/data/dump/kafka-4.3.1
 
 # ---- usage
-expect 2 '' "krc: txns: no source: name a cluster with -b or a log folder with -d$more" txns
-expect 2 '' "krc: txns --all: a cluster reports open transactions only: name a log folder with -d$more" \
+expect 2 '' "krc: txns: no source: name a cluster with -b or a log directory with -d$more" txns
+expect 2 '' "krc: txns --all: a cluster reports open transactions only: name a log directory with -d$more" \
     txns -b localhost:9092 --all
 expect 1 '' 'krc: cannot reach the cluster: 127.0.0.1:1: cannot connect: connection refused' \
     txns -b 127.0.0.1:1

@@ -101,7 +101,7 @@ fault: the checkpoint does not begin with version 0: DIR/txns-segments-0/leader-
     verify -q -d "$dir"
 
 # ---- usage
-expect 2 '' "krc: verify: no source: name a log folder with -d$more" verify
+expect 2 '' "krc: verify: no source: name a log directory with -d$more" verify
 expect 2 '' "krc: verify: unexpected argument \"txns\"; did you mean -t txns?$more" verify -d "$LOGS" txns
 for flag in '-e' '-o 5' '--until 5' '-c 1'; do
     expect 2 '' "krc: verify: reads everything: leave out -o, --until, -e and -c$more" \

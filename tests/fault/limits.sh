@@ -85,14 +85,14 @@ run 0 $reading
 mount -o remount,ro "$disk"
 expect 1 '' 'krc: cannot make a file in DIR/disk/to, which locks it: Read-only file system' \
     replay -q -d "$LOGS" -t txns --to "$disk/to"
-expect 1 '' 'krc: cannot make the folder DIR/disk/new: Read-only file system' \
+expect 1 '' 'krc: cannot make the directory DIR/disk/new: Read-only file system' \
     replay -q -d "$LOGS" -t txns --to "$disk/new"
 expect 1 '' 'krc: cannot open DIR/disk/new.db: Read-only file system' \
     replay -q -d "$LOGS" -t txns --to "sqlite:$disk/new.db"
 for begun in "replay -q -d $LOGS -t txns --to $dir/other --store $disk/store.db" "$reading"; do
     run 1 $begun
     same "$begun says what" 1 \
-        "$(grep -c "^krc: cannot begin a transaction in the offset store $disk/store.db: .*permissions of the folder$" "$dir/err")"
+        "$(grep -c "^krc: cannot begin a transaction in the offset store $disk/store.db: .*permissions of the directory$" "$dir/err")"
 done
 mount -o remount,rw,size=64m "$disk"
 run 0 replay -q -d "$LOGS" --to "$disk/to"

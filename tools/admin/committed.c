@@ -218,14 +218,14 @@ static int add_new(krc_committed_list *list, const struct krc_committed *row, kr
 static int put(krc_committed_list *list, const struct krc_committed *row, krc_error *error)
 {
     if (row->group == NULL)
-        return krc_fail(error, KRC_E_INVALID, "an offset needs a group");
+        return krc_fail(error, KRC_E_INVALID, "an offset needs a group name");
     KRC_TRY(krc_check_topic_name(row->topic, error));
     if (row->partition < 0 || row->offset < -1 || row->leader_epoch < -1)
-        return krc_fail(
-            error, KRC_E_INVALID,
-            "%s-%d: offset %lld, leader epoch %d: a partition must be 0 or greater, the "
-            "others -1 or greater",
-            row->topic, (int)row->partition, (long long)row->offset, (int)row->leader_epoch);
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s-%d: offset %lld, leader epoch %d: a partition must be 0 or greater, "
+                        "and an offset or leader epoch -1 or greater",
+                        row->topic, (int)row->partition, (long long)row->offset,
+                        (int)row->leader_epoch);
     return add_new(list, row, error);
 }
 

@@ -44,7 +44,8 @@ int krc_admin_event_next(krc_admin *admin, struct krc_event *event)
         return 0;
     *event = krc_note_event(KRC_KIND_EVENTS_DROPPED, "", "");
     snprintf(event->message, sizeof event->message,
-             "%zu notes were dropped because nobody read them", admin->notes_dropped);
+             "%zu notes were dropped because the application did not read them",
+             admin->notes_dropped);
     admin->notes_dropped = 0;
     return 1;
 }

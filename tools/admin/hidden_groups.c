@@ -51,8 +51,8 @@ void krc_admin_tell_group_listing(const krc_admin *admin, enum krc_group_listing
     if (listing == KRC_LISTS_UNKNOWN_GROUPS)
         krc_admin_report(admin->config, kind == KRC_FOUND_NOTE ? kind : KRC_FOUND_WARNING,
                          KRC_NOWHERE,
-                         "the brokers do not tell whether they list all groups to you: "
-                         "make sure that you have Describe on the cluster");
+                         "krc cannot tell whether the brokers list all groups to this user: make "
+                         "sure that you have Describe on the cluster");
     else if (listing == KRC_LISTS_SOME_GROUPS)
         krc_admin_report(admin->config, kind, KRC_NOWHERE,
                          "groups may be missing, because the brokers list only those that you "

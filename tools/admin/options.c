@@ -159,7 +159,7 @@ static const struct row {
 static int find(const char *name, krc_error *error)
 {
     if (name == NULL)
-        return krc_fail(error, KRC_E_INVALID, "no option is named: it is NULL");
+        return krc_fail(error, KRC_E_INVALID, "the option name is NULL");
     struct krc_nearest nearest = krc_nearest(name);
     for (int i = 0; option_rows[i].type != BY_SETTER; i++)
         if (strcmp(option_rows[i].name, name) == 0)

@@ -102,7 +102,7 @@ static int require_all_files(const struct krc_archived_partition *p, krc_error *
         const struct krc_manifest_file *file = p->extents.list[i].file;
         if (krc_file_lack(file) != NULL)
             return krc_fail(error, KRC_E_CORRUPT,
-                            "%s %s: put it back, or set skip.corrupt.batches=true, which goes on "
+                            "%s %s: put it back, or set skip.corrupt.batches=true, which continues "
                             "without those records, and may show outdated results",
                             file->path, krc_file_lack(file));
     }
@@ -141,6 +141,6 @@ int krc_state_log_read(const krc *handle, const char *topic, krc_state_record_fn
     }
     krc_buffer_free(&reading.scratch);
     if (rc >= 0 && !found)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no %s", topic);
+        return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no %s", topic);
     return rc;
 }

@@ -285,7 +285,7 @@ static int add_annexes(struct krc_archives *a, krc_error *error)
         if (!is_annex && !krc_location_has(a->others[i], KRC_HAS_PATHS))
             return krc_fail(error, KRC_E_NOT_FOUND,
                             "%s has no _krc/settings and no " KRC_STORE_NAME
-                            ": name the --to of a replay, or a whole copy of it",
+                            ": name the output (--to) of a replay, or a whole copy of that output",
                             a->others[i]);
         if (!is_annex)
             a->others[kept++] = a->others[i];

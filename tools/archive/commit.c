@@ -143,9 +143,11 @@ static int take_lines(struct krc_commit_object *c, const struct krc_json *head, 
         return refuse_damaged(c, error);
     const char *name = krc_json_text_of(head, "name"); /* not in version 1 */
     if (name != NULL && strcmp(name, name_of(c, c->number).text) != 0)
-        return blame(
-            c, krc_fail(error, KRC_E_CORRUPT, "it was written as %.300s: move it back there", name),
-            error);
+        return blame(c,
+                     krc_fail(error, KRC_E_CORRUPT,
+                              "it was written as %.300s, and then renamed or moved: move it back",
+                              name),
+                     error);
     snprintf(c->owner, sizeof c->owner, "%s", owner);
     krc_build_bytes(&c->files, rest + 2, (size_t)(middle - rest - 2));
     krc_build_bytes(&c->state, middle + 3, (size_t)(end - middle - 3));
@@ -209,8 +211,8 @@ int krc_commit_read_newest(struct krc_commit_object *c, krc_error *error)
 static int fail_taken_over(const struct krc_commit_object *c, krc_error *error)
 {
     return krc_fail(error, KRC_E_FENCED,
-                    "another replay has taken over %s-%d in %s, and writes what is not committed "
-                    "here",
+                    "another replay has taken over %s-%d in %s, and will write the records that "
+                    "this replay has not committed",
                     c->topic, (int)c->partition, c->storage->location);
 }
 

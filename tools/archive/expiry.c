@@ -135,8 +135,8 @@ static int require_same_record(struct krc_storage *s, const char *name,
     int rc = krc_storage_get(s, name, &text, error);
     if (rc >= 0 && strstr((const char *)text.data, krc_built(head)) == NULL)
         rc = krc_fail(error, KRC_E_BUSY,
-                      "another prune has changed %s since the plan: run this one again; it has "
-                      "deleted nothing",
+                      "another prune has changed %s since this prune was planned: nothing was "
+                      "deleted; run the prune again",
                       s->location);
     krc_buffer_free(&text);
     return rc;

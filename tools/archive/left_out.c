@@ -99,9 +99,10 @@ bool krc_describe_left_out(const struct krc_manifest_history *h, enum krc_left_o
     static const char *const reasons[] = {
         [KRC_LEFT_EXPIRED] = "a prune has recorded them as expired; to read them, copy them to "
                              "another directory, or else delete them",
-        [KRC_LEFT_ASIDE] = "a replay has set them aside, because its store did not know them; read "
-                           "them there, and then move or delete them",
-        [KRC_LEFT_UNKNOWN] = "the manifest does not list them, so they may be of another archive"};
+        [KRC_LEFT_ASIDE] = "a replay has set them aside, because its offset store did not list "
+                           "them; read them where they are, and then move or delete them",
+        [KRC_LEFT_UNKNOWN] =
+            "the manifest does not list them, so they may belong to another archive"};
     if (h->left_out[why].count == 0)
         return false;
     snprintf(text, size, "%zu files are present but left out, such as %.140s/%.140s: %s",

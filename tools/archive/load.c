@@ -147,14 +147,16 @@ static int fail_no_archive(const struct manifest_loading *l, const char *store, 
                         "%s lists its files in _krc/, not in %s: name no store", location, store);
     if (has_commits)
         return krc_fail(error, KRC_E_CORRUPT,
-                        "%s has no " KRC_SETTINGS_OBJECT ", but commits: restore _krc/, and exempt "
+                        "%s has no " KRC_SETTINGS_OBJECT
+                        ", but it has commits, so metadata was deleted: restore _krc/, and exempt "
                         "it from lifecycle rules",
                         location);
-    return krc_fail(error, KRC_E_NOT_FOUND,
-                    "cannot list the files of \"%s\": it has no " KRC_SETTINGS_OBJECT
-                    ", and %s %s; name the --to of a replay, and its --store if it has one",
-                    location, l->m->path,
-                    l->store != NULL ? "is not the store of a replay to files" : "does not exist");
+    return krc_fail(
+        error, KRC_E_NOT_FOUND,
+        "cannot list the files of \"%s\": it has no " KRC_SETTINGS_OBJECT
+        ", and %s %s; name the output (--to) of a replay, and its --store if it has one",
+        location, l->m->path,
+        l->store != NULL ? "is not the store of a replay to files" : "does not exist");
 }
 
 static int load_manifest(struct manifest_loading *l, const char *store, krc_error *error)

@@ -132,10 +132,11 @@ int krc_manifest_check_readable(const struct krc_manifest *m, bool reads_committ
                         m->storage->location, is_other_format ? "--format " : "--decode",
                         is_other_format ? s->format : "", krc_last_part(m->path));
     if (s->has_lines && !s->is_committed && reads_committed)
-        return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "%s was written with --isolation-level read_uncommitted, so its aborted "
-                        "records cannot be told from the committed ones: only that level reads it",
-                        m->storage->location);
+        return krc_fail(
+            error, KRC_E_UNSUPPORTED,
+            "%s was written with --isolation-level read_uncommitted, so its aborted records cannot "
+            "be told from the committed ones: read it with the same isolation level",
+            m->storage->location);
     return KRC_OK;
 }
 

@@ -224,8 +224,8 @@ static inline int64_t krc_readable_bytes(const struct krc_manifest_file *file)
 const char *krc_file_lack(const struct krc_manifest_file *file);
 
 /* The message for a history's `stray`.  It takes the manifest's path and the file's name. */
-#define KRC_STRAY_FORMAT                                                                          \
-    "%.150s lacks the commit of %.150s, which is left out: copy a running archive again, or put " \
-    "back what was deleted"
+#define KRC_STRAY_FORMAT                                                                        \
+    "%.150s lacks the commit of %.150s, which is left out: if you copied the archive during a " \
+    "replay, copy it again; otherwise put back the deleted metadata"
 
 #endif

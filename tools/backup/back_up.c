@@ -132,8 +132,8 @@ static void tell_of_new_history(const struct backing_up *b, const struct krc_eve
                  "saving %s-%d anew, as a full copy", event->topic, (int)event->partition);
     else
         krc_tell(b->losses.findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(event->topic),
-                 "topic %s was recreated, so it begins a new history; any earlier restore points "
-                 "still have the old one",
+                 "topic %s was recreated, so the backup saves it separately, as a new history; any "
+                 "earlier restore points still have the old topic",
                  event->topic);
 }
 
@@ -219,10 +219,10 @@ static void report_purged_topics(struct backing_up *b, const krc_committed_list 
         if (b->round != NULL)
             b->round->was_purged(b->options->arg, row->topic);
         else if (krc_losses_excuse(&b->losses, row->topic))
-            krc_tell(
-                b->losses.findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(row->topic),
-                "the lost offsets of topic %s do not count: Kafka Streams purges what it has read",
-                row->topic);
+            krc_tell(b->losses.findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(row->topic),
+                     "the lost offsets of topic %s are expected: Kafka Streams purges records once "
+                     "it has read them",
+                     row->topic);
     }
 }
 
@@ -395,7 +395,7 @@ static int save_with_point(struct backing_up *b, int replayed, krc_error *error)
         b->round->point = (enum krc_point_outcome)outcome;
     if (lacks_point && !b->has_told_of_lack && replayed >= 0 && !goes_on_following(b))
         krc_tell(b->losses.findings, KRC_FOUND_NO_POINT, KRC_NOWHERE,
-                 "this run ends without a proven restore point");
+                 "this run ends without a restore point that is proven to be consistent");
     return omissions + (b->config->is_strict && lacks_point);
 }
 
@@ -426,19 +426,21 @@ static int check_backup(const krc_config *config, const krc_replay_options *opti
                         krc_error *error)
 {
     if (options == NULL || options->to == NULL || options->format != KRC_REPLAY_SEGMENT)
-        return krc_fail(error, KRC_E_INVALID,
-                        "a backup needs a place (`to`), and the format KRC_REPLAY_SEGMENT");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "a backup needs a place to write to (`to`), and the format KRC_REPLAY_SEGMENT");
     if (config->bootstrap_servers[0] == '\0')
         return krc_fail(error, KRC_E_INVALID,
                         "a backup is made from a cluster: set bootstrap.servers");
     if (options->recover)
         return krc_fail(error, KRC_E_INVALID,
-                        "a recovery saves no groups: run it as a plain replay");
+                        "the option `recover` cannot be combined with saving groups: recover with "
+                        "a plain replay");
     if (options->join && !krc_runs_as_backup(config) &&
         (!krc_location_has(options->to, KRC_HAS_MANY_WRITERS) || config->group_id[0] == '\0'))
         return krc_fail(error, KRC_E_INVALID,
-                        "a member shares a backup only in a bucket, and with a group.id; for a "
-                        "directory, use one writer with more jobs");
+                        "a member of a group can write a shared backup only in a bucket, and needs "
+                        "a group.id; for a directory, use one writer with more jobs");
     if (krc_config_skips_existing(config))
         return krc_fail(error, KRC_E_INVALID,
                         "auto.offset.reset=%s would leave existing records out of the "

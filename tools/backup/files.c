@@ -109,8 +109,8 @@ static int report_unlisted(krc_archive_file_list *files, const struct krc_manife
 {
     if (m->origin == KRC_FROM_NAMES && m->file_count > 0)
         return krc_report(&files->findings, KRC_FOUND_ARCHIVE_UNPROVEN, KRC_NOWHERE, error,
-                          "an earlier release wrote %s, and kept no list: a file that was "
-                          "removed would go unnoticed",
+                          "an earlier release wrote %s, and kept no list of its files, so krc "
+                          "cannot tell whether a file was removed",
                           archive);
     for (size_t i = 0; i < m->history_count; i++)
         if (krc_options_cover(options, m->histories[i].topic, m->histories[i].partition))

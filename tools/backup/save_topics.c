@@ -308,9 +308,9 @@ static int reload_topics(krc *source, const krc_committed_list *needed, krc_erro
 static int save(struct saving *s, const krc_committed_list *selection)
 {
     if (s->admin->store != NULL || !krc_admin_has_cluster(s->admin))
-        return krc_fail(
-            s->error, KRC_E_STATE,
-            "groups are saved from a cluster: set bootstrap.servers, and no offset.store.file");
+        return krc_fail(s->error, KRC_E_STATE,
+                        "groups are saved from a cluster: set bootstrap.servers, and do not set "
+                        "offset.store.file");
     if (s->directory == NULL || s->directory[0] == '\0' || selection == NULL)
         return krc_fail(s->error, KRC_E_INVALID,
                         "cannot save groups: name a directory, and select topics");

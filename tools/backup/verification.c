@@ -83,8 +83,8 @@ static int verify_open(krc_verification *v, struct krc_archives *set, const char
         add_verified,      v,       krc_option_number(options, KRC_OPTION_SAVE_RESULT)};
     if (set->count == 0 || set->other_count > 0)
         return krc_fail(error, KRC_E_NOT_FOUND,
-                        "%s is no archive, and has no files of one; if the replay kept its store "
-                        "elsewhere, set archive.store.file",
+                        "%s is not an archive, and contains no archive files; if the replay kept "
+                        "its store elsewhere, set archive.store.file",
                         set->other_count > 0 ? set->others[0] : archive);
     KRC_TRY(krc_check_archived(options, archive, set->manifests, set->count, error));
     KRC_TRY(krc_verify_archives(set, &checks, error));

@@ -180,8 +180,8 @@ static int add_change(struct planning *p, const struct krc_committed *row,
     const size_t *first = krc_partition_map_find(names, name, 0);
     const char *earlier = first != NULL ? p->m->entries[*first].found.topic : NULL;
     if (earlier != NULL && strcmp(earlier, row->topic) != 0)
-        return krc_fail(p->error, KRC_E_INVALID, "topics %s and %s would both be %s there", earlier,
-                        row->topic, name);
+        return krc_fail(p->error, KRC_E_INVALID, "topics %s and %s would both be %s in the target",
+                        earlier, row->topic, name);
     KRC_TRY(krc_partition_map_add(names, name, 0, p->plan->count, p->error));
     there.group = to_group != NULL ? to_group : row->group;
     there.topic = name;
@@ -451,8 +451,8 @@ static void check_members(const struct planning *p, const krc_group_list *groups
         p->plan->list[i].change.warning = active_in_source;
     else if (i == 0 || strcmp(p->m->entries[i - 1].found.group, found->group) != 0)
         krc_admin_warn(p->source,
-                       "group %s has %zu active members here: offsets that they commit from now on "
-                       "are not moved",
+                       "group %s has %zu active members in the source: offsets that they commit "
+                       "from now on are not moved",
                        found->group, members);
 }
 

@@ -47,13 +47,13 @@ static void sum_up_passing(krc_findings *findings, const struct search_totals *t
 {
     if (t->passing > 0)
         SUM_UP(findings,
-               "%zu of %zu offsets pass records that only the copy has, and that nobody has read: "
-               "use %s to continue before them",
+               "%zu of %zu offsets skip unread records that exist only in the target: use %s to "
+               "get earlier offsets that include those records",
                t->passing, t->all, advice->safe_offsets);
     if (t->maybe_passing > 0)
         SUM_UP(findings,
-               "cannot tell for %zu of %zu offsets whether they pass records that only the copy "
-               "has: see the evidence",
+               "cannot tell for %zu of %zu offsets whether they skip records that exist only in "
+               "the target: see the evidence for each partition",
                t->maybe_passing, t->all);
 }
 
@@ -73,10 +73,10 @@ static void sum_up_incomplete(krc_findings *findings, const struct search_totals
                               bool has_many_groups)
 {
     if (t->incomplete > 0 && has_many_groups)
-        SUM_UP(
-            findings,
-            "the copy is behind, or lacks unread records, for %zu of %zu offsets: see the evidence",
-            t->incomplete, t->all);
+        SUM_UP(findings,
+               "the copy is behind, or lacks unread records, for %zu of %zu offsets: see the "
+               "evidence for each partition",
+               t->incomplete, t->all);
     else if (t->missing > 0)
         SUM_UP(findings,
                "the copy is incomplete in %zu of %zu partitions: the group will miss %lld of its "
@@ -99,8 +99,9 @@ static void name_ahead(krc_findings *findings, const krc_plan *plan, bool has_ma
         if (has_many_groups)
             snprintf(group, sizeof group, "group %.280s: ", c->group);
         SUM_UP(findings,
-               "%s%s-%d stays at offset %lld there, beyond offset %lld; leave it if the group has "
-               "read those records there, because %s moves it back, so that it reads them again",
+               "%s%s-%d stays at offset %lld in the target, beyond the migrated offset %lld; that "
+               "is right if the group has already read the records in between; otherwise %s moves "
+               "it back, so that it reads them",
                group, c->topic, (int)c->partition, (long long)c->old_offset,
                (long long)c->new_offset, advice->force);
     }
@@ -152,11 +153,12 @@ void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct 
     name_skipped(findings, plan);
     if (changed > 0)
         SUM_UP(findings,
-               "%zu of %zu offsets have changed since the migration, and stay; check first whether "
-               "the groups have read on, because %s puts them back, and so discards that progress",
+               "%zu of %zu offsets have changed since the migration, and are not reverted; %s "
+               "reverts them anyway, which discards any progress that the groups have made since",
                changed, count, advice->force);
     if (unknown > 0)
-        SUM_UP(findings, "%zu of %zu offsets cannot be put back: see their status", unknown, count);
+        SUM_UP(findings, "%zu of %zu offsets cannot be reverted: see the status of each", unknown,
+               count);
 }
 
 void krc_sum_up_translation(krc_findings *findings, const struct krc_translated *rows, size_t count,

@@ -231,10 +231,10 @@ static int read_moves(struct undo *u, const char *to, const krc_options *options
         u->moves[u->count++] = move;
     }
     if (u->count == 0 && other != NULL)
-        return krc_fail(
-            error, KRC_E_MISMATCH,
-            "the report %s is of the target \"%s\", not \"%s\"; name it as the migration did",
-            u->report.path, other, to);
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "the report %s is for the target \"%s\", not \"%s\"; name the target as "
+                        "the migration did",
+                        u->report.path, other, to);
     KRC_TRY(check_selected_groups(u, options, error));
     if (u->count == 0)
         return krc_fail(error, KRC_E_NOT_FOUND, "nothing to undo: the report %s has no offset",

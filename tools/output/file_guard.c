@@ -80,10 +80,10 @@ int krc_file_guard_check_store(struct krc_file_guard *c, krc_error *error)
     if (strcmp(now.store, then->store) == 0 ||
         (rc = krc_lock_note_is_ahead(then, c->db, error)) <= 0)
         return rc;
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "%s lacks the last commit to %s, whose replay used %s: check --store",
-                    c->target->store, c->target->path,
-                    *then->store != '\0' ? then->store : "its krc.db");
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "%s lacks the last commit to %s, whose replay used %s as its store: check --store",
+        c->target->store, c->target->path, *then->store != '\0' ? then->store : "its krc.db");
 }
 
 int krc_file_guard_open(struct krc_file_guard **guard, const struct krc_target *target,
@@ -188,8 +188,9 @@ static int set_surplus_aside(const struct inspection *in, char *note, krc_error 
         KRC_TRY(rc);
         if (rc == 1 && x->origin == KRC_SURPLUS_COMMITTED && *note == '\0')
             snprintf(note, KRC_FILE_GUARD_NOTE_MAX,
-                     "%.150s is older than files such as %.120s, or of another archive: they are "
-                     "kept in " KRC_ASIDE "%ld, and the replay goes on from its last commit",
+                     "%.150s is older than files such as %.120s, or belongs to another archive: "
+                     "those files are kept in " KRC_ASIDE
+                     "%ld, and the replay continues from its last commit",
                      c->target->store, x->name, number);
     }
     return KRC_OK;
@@ -297,8 +298,8 @@ static int review_aside(const struct inspection *in, char *note, krc_error *erro
         }
     if (left > 0)
         snprintf(note, KRC_FILE_GUARD_NOTE_MAX,
-                 "%.300s/" KRC_ASIDE " has %zu files whose records the archive may lack: read "
-                 "them there, and then move or delete them",
+                 "%.300s/" KRC_ASIDE " has %zu files whose records the archive may lack: read them "
+                 "in that directory, and then move or delete them",
                  in->c->target->path, left);
     return KRC_OK;
 }

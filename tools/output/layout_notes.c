@@ -90,7 +90,7 @@ static int note_variants(const struct krc_output *out, const char *topic,
         krc_build(&list.names, " and %zu more", list.unnamed);
     int rc = krc_strbuf_check(&list.names, error);
     (void)krc_fail(&text, KRC_E_MISMATCH,
-                   "fields have changed their types; the values that their first columns cannot "
+                   "fields have changed their types; the values that their original columns cannot "
                    "hold are in %s",
                    krc_built(&list.names));
     if (rc >= 0 && list.names.buffer.len > 0)
@@ -147,7 +147,7 @@ void krc_note_foreign_type(const struct krc_output *out, const char *topic,
     char text[512];
     snprintf(text, sizeof text,
              "most %ss in a commit of \"%s\" get no columns, because the archive began with "
-             "another type; if theirs is the topic's type now, replay it into a new archive",
+             "another type; if the topic's type has changed for good, replay it into a new archive",
              side_names[which], topic);
     owner->note(owner->arg, KRC_KIND_OTHER, topic, text);
 }

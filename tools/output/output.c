@@ -72,7 +72,7 @@ static int name_store(struct krc_output *out, krc_error *error)
 {
     const char *named = out->kind.sink->is_in_store ? out->path : out->config->store_file;
     if (*out->path == '\0' || strlen(out->path) >= 4096)
-        return krc_fail(error, KRC_E_INVALID, "\"%s\" is neither a folder nor a SQLite file",
+        return krc_fail(error, KRC_E_INVALID, "\"%s\" is neither a directory nor a SQLite file",
                         out->options.to);
     snprintf(out->store, sizeof out->store, *named ? "%s" : "%s/krc.db",
              *named ? named : out->path);

@@ -45,7 +45,7 @@ static int change_cluster(struct krc_output *out, const struct setting *now, con
                           const struct krc_cluster_here *here, krc_error *error)
 {
     const char *hint = krc_policy_of(out->config)->advises_restore
-                           ? "; if the cluster was lost, restore it first; then go on with "
+                           ? "; if the cluster was lost, restore it first; then continue with "
                              "--moved-cluster, after which new restore points describe this cluster"
                            : "; --moved-cluster continues at the same offsets, and so skips or "
                              "repeats records unless the topics were moved with their offsets";

@@ -327,10 +327,10 @@ static int settle_layout(struct krc_topic_layouts *all, const struct krc_layout_
         if (rc != 0)
             return rc;
     }
-    return krc_fail(
-        error, KRC_E_IO,
-        "cannot store the columns of \"%s\" in %s: listings do not show their newest version",
-        request->spans.topic, all->out->path);
+    return krc_fail(error, KRC_E_IO,
+                    "cannot store the columns of \"%s\" in %s: the storage's file listing does not "
+                    "show the newest version of the columns",
+                    request->spans.topic, all->out->path);
 }
 
 static int find_layout(struct krc_topic_layouts *all, const struct krc_layout_request *request,

@@ -22,7 +22,8 @@ static int add_marker_at(struct krc_partition_writer *writer, struct krc_reader 
     KRC_TRY(krc_reader_seek(reader, offset, error));
     int rc = krc_reader_next(reader, &batch, error);
     if (rc == 0)
-        return krc_fail(error, KRC_E_CORRUPT, "the batch at offset %lld is gone: the log changed",
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "the batch at offset %lld is gone: the log changed while it was read",
                         (long long)offset);
     return rc < 0 ? rc
                   : krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header,
@@ -157,7 +158,7 @@ static void report_unfound(struct krc_partition_writer *writer, size_t count)
     int64_t end = writer->tracker.offsets.position;
     krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, end, end,
                   "the segments end inside %zu committed transactions whose markers were not "
-                  "found: these read as open until the replay goes on",
+                  "found: readers see these transactions as open until the replay continues",
                   count);
 }
 

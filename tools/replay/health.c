@@ -43,7 +43,8 @@ static void warn_of_setback(struct krc_health *h, const krc_error *why)
         return;
     s->reported_code = why->code;
     s->report_ms = krc_loop_now_ms() + REMINDERS_APART_MS;
-    (void)krc_fail(&text, why->code, "not archived until this passes: %s", why->message);
+    (void)krc_fail(&text, why->code, "new records are not archived until this passes: %s",
+                   why->message);
     struct krc_event note = krc_note_event(KRC_KIND_STALLED, h->place.topic, text.message);
     note.partition = h->place.partition;
     krc_run_report(h->run, &note);

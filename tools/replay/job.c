@@ -77,7 +77,7 @@ static int conclude(struct krc_replay_job *job, struct krc_partition_writer *wri
         result.result.topic != NULL)
         krc_run_event(
             writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
-            "stopped before all that was read was committed; the next run writes the rest");
+            "stopped before all fetched records were committed; the next run writes the rest");
     if (krc_health_step(h, event_of_end(writer, rc), error) == KRC_HEALTH_DO_back_off)
         return KRC_OK;
     if (rc < 0 && !krc_writer_fails_alone(writer, rc))
@@ -126,8 +126,8 @@ void krc_job_end_lost(struct krc_replay_job *job)
     while (job->count > 0)
         end_writer(job, job->writers[job->count - 1],
                    krc_fail(&error, KRC_E_FENCED,
-                            "the group has assigned it to another member, which writes what is "
-                            "not committed here"),
+                            "the group has assigned it to another member, which will write the "
+                            "records that this member has not committed"),
                    &error);
     int rc = job->run->protocol->fenced(job, NULL, &error);
     if (rc < 0)

@@ -246,7 +246,7 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
         writer->place.topic, (int)writer->place.partition, recreated ? "recreated" : "truncated",
         (long long)writer->committed.to,
         writer->run->options->join && !krc_output_is_shared(&writer->run->output.kind)
-            ? "use a new target to go on"
+            ? "use a new target to continue"
             : "use --new-history to go on in new files");
 }
 

@@ -94,8 +94,8 @@ static int check_place(const struct krc_replay_run *run, const struct krc_replay
 {
     const struct krc_log_place *place = krc_log_places_get(&run->places, p->topic, p->partition);
     if (place == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", p->topic,
-                        (int)p->partition);
+        return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no partition %s-%d",
+                        p->topic, (int)p->partition);
     return krc_place_expect(place, KRC_STORED, p->until, error);
 }
 
@@ -136,17 +136,17 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
         {options->rotate_hours > 0 && config->rotate_interval_ms > 0,
          "rotate_hours and rotate.interval.ms exclude each other: set one of them"},
         {options->max_records > 0 && has_jobs,
-         "a limit of records needs one job: with several, which records come first is left to "
-         "chance"},
+         "a record limit (-c) needs a single job: with several jobs, each run could write "
+         "different records"},
         {joins && (config->bootstrap_servers[0] == '\0' || config->group_id[0] == '\0'),
          "to join a group, set bootstrap.servers and group.id"},
         {is_shared && config->store_file[0] != '\0',
-         "a replay into a bucket keeps its offsets there: use no other store"},
+         "a replay into a bucket keeps its offsets in the bucket: use no other store"},
         {joins && config->store_file[0] != '\0',
          "a member's output has its own offsets: use no other store"},
         {joins && (has_jobs || options->max_records > 0 || (options->new_history && !is_shared)),
-         "a member of a group is one job: use neither more jobs, nor a limit of records, nor a new "
-         "history"},
+         "a member of a group runs as one job: leave out --jobs, -c and (except in a bucket) "
+         "--new-history"},
         {options->compression == KRC_REPLAY_LZ4 && !kind.format->compresses,
          "lz4 is only for Parquet: use gzip or zstd"},
         {config->portable_columns && !kind.format->has_columns,
@@ -210,10 +210,10 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
     if (run->config->ignored[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_PROPERTY_IGNORED, "", run->config->ignored);
     if (krc_cluster_id_here(&here)[0] == '\0')
-        krc_run_note(run, "",
-                     "the logs do not say which cluster they are of (there is no "
-                     "cluster.id in a meta.properties): whether later runs read the "
-                     "same one is known by topic ids alone");
+        krc_run_note(
+            run, "",
+            "the logs do not say which cluster they are of (there is no cluster.id in a "
+            "meta.properties): only topic ids can show whether a later run reads the same cluster");
     return KRC_OK;
 }
 
@@ -284,7 +284,9 @@ static int check_source(const krc_config *config, const krc_replay_options *opti
 {
     KRC_TRY(krc_config_check_source(config, error));
     if (config->log_dir_count > 0 && options->follow)
-        return krc_fail(error, KRC_E_INVALID, "cannot follow a log folder, which always ends");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "cannot follow a log directory: only a cluster can be followed for new records");
     return KRC_OK;
 }
 

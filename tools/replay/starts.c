@@ -43,17 +43,18 @@ static void explain_ignored_start(const struct krc_partition_writer *w, int64_t 
     long long asked = krc_greatest(w->start, log_start);
     long long from = w->committed.from, next = w->tracker.stored.offset;
     if (asked < from)
-        tell_of_start(w, KRC_ONCE_START_IGNORED, KRC_KIND_OTHER_START,
-                      "the start (-o, --from-beginning) is ignored in each partition that the "
-                      "output has: this one began at offset %lld and continues at %lld, so it "
-                      "lacks offsets %lld to %lld; to get them, replay into a new output",
-                      from, next, asked, from - 1);
+        tell_of_start(
+            w, KRC_ONCE_START_IGNORED, KRC_KIND_OTHER_START,
+            "the start (-o, --from-beginning) is ignored in each partition that the output already "
+            "has: this partition began at offset %lld and continues at %lld, so it lacks offsets "
+            "%lld to %lld; to get them, replay into a new output",
+            from, next, asked, from - 1);
     else if (w->start > log_start && asked != next)
         tell_of_start(w, asked > next ? KRC_ONCE_START_IGNORED : KRC_ONCE_START_PASSED,
                       asked > next ? KRC_KIND_OTHER_START : KRC_KIND_OTHER,
-                      "the start (-o) is ignored in each partition that the output has: this one "
-                      "began at offset %lld and continues at %lld; to start at %lld, replay into a "
-                      "new output",
+                      "the start (-o) is ignored in each partition that the output already has: "
+                      "this partition began at offset %lld and continues at %lld; to start at "
+                      "%lld, replay into a new output",
                       from, next, asked);
 }
 
@@ -92,7 +93,7 @@ void krc_warn_if_group_moves_back(const struct krc_partition_writer *w, int64_t 
         tell_of_start(w, KRC_ONCE_GROUP_MOVED_BACK, KRC_KIND_OTHER_START,
                       "--commit moves group %.150s back from offset %lld to %lld, and does so "
                       "wherever the output is behind the group; if an application uses that group, "
-                      "give the replay one of its own",
+                      "give the replay a group of its own",
                       w->run->config->group_id, (long long)w->group_offset, (long long)offset);
 }
 

@@ -162,7 +162,7 @@ int krc_group_commit_explain(const struct krc_group_commit *commit, krc_error *e
                         krc_kafka_error_name(request->error_code));
     if (commit->member == NULL && request->error_code == KRC_KAFKA_UNKNOWN_MEMBER_ID)
         return krc_fail(error, request->rc,
-                        "group %s has active members, and rejects commits by others",
+                        "group %s has active members, and rejects commits from non-members",
                         commit->coordinator->key);
     for (size_t i = 0; i < commit->count; i++) {
         const struct krc_commit_entry *e = &commit->entries[i];

@@ -85,7 +85,7 @@ static void note_pending(struct krc_queries *queries)
         queries->stall.note_ms = 0;
     if (!is_any || !krc_stall_is_due(&queries->stall, queries->link->now_ms))
         return;
-    snprintf(text, sizeof text, "%s; waiting for its end", queries->pending);
+    snprintf(text, sizeof text, "%s; waiting for the transaction to end", queries->pending);
     krc_note(queries->link, KRC_KIND_STALLED, "", text);
 }
 

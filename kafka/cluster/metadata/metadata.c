@@ -320,7 +320,8 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
         metadata->refresh = true;
         metadata->fault = krc_kafka_error_text(response->error_code);
         krc_backoff_repeat(metadata->link, &metadata->backoff);
-        rebootstrap(metadata, "the broker asks to begin with the bootstrap servers again");
+        rebootstrap(metadata,
+                    "the broker has asked krc to reconnect through the bootstrap servers");
         return;
     }
     if (response->error_code != 0 || response->broker_count <= 0) {

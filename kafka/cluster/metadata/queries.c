@@ -87,8 +87,8 @@ int krc_query_explain(const struct krc_partition_query *q, krc_error *error)
         (void)krc_fail(error, q->rc, "%s-%d: %s timed out: no leader", q->topic->name,
                        (int)q->partition, api);
     else
-        (void)krc_fail(error, q->rc, "%s-%d: %s timed out; the last answer was %s", q->topic->name,
-                       (int)q->partition, api, name);
+        (void)krc_fail(error, q->rc, "%s-%d: %s timed out; the last response was %s",
+                       q->topic->name, (int)q->partition, api, name);
     krc_error_at(error, q->topic->name, q->partition, -1, -1);
     return krc_error_set_kind(krc_refusal_kind(q->last_error), q->rc, error);
 }

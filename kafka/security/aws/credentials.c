@@ -161,7 +161,7 @@ static int from_anywhere(const struct krc_aws_credentials *c, struct krc_aws_sea
     else
         return krc_fail(error, KRC_E_REFUSED,
                         "no AWS credentials: with awsAddDefaultProviders=false, sasl.jaas.config "
-                        "needs awsRoleArn, or awsProfileName of a profile that has some");
+                        "needs awsRoleArn, or awsProfileName of a profile that has credentials");
     return found > 0 && c->role.arn != NULL ? krc_aws_from_role(s, &c->role, error) : found;
 }
 

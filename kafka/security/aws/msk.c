@@ -94,7 +94,8 @@ static int find_region(const struct krc_iam *iam, const char *host,
     if (set != NULL)
         snprintf(region, KRC_AWS_REGION_SIZE, "%s", set);
     else if (rc >= 0)
-        rc = krc_fail(error, KRC_E_REFUSED, "the name %s has no AWS region: set AWS_REGION", host);
+        rc = krc_fail(error, KRC_E_REFUSED, "the host name %s has no AWS region: set AWS_REGION",
+                      host);
     krc_aws_profiles_free(&profiles);
     return rc;
 }

@@ -108,7 +108,8 @@ class Assignment:
             return self.request(self.requested | {place: offset})
         self.refuse_unassigned(place)
         if offset == OFFSET_STORED:
-            raise failure(KafkaError._INVALID_ARG, "cannot seek to OFFSET_STORED: ask committed()")
+            raise failure(KafkaError._INVALID_ARG,
+                          "cannot seek to OFFSET_STORED: get the offset from committed()")
         self._move(place, self._start_of(place, offset))
         self.assigned[place].position, self.assigned[place].target = NO_OFFSET, offset
 

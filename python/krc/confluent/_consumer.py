@@ -155,7 +155,8 @@ class Consumer(Base):  # type: ignore[misc]
         if not all(one is None or callable(one) for one in given.values()):
             raise TypeError("on_assign, on_revoke and on_lost must be callable")
         if not topics or len(set(topics)) < len(topics):
-            raise failure(KafkaError._INVALID_ARG, "subscribe() needs topics, each of them once")
+            raise failure(KafkaError._INVALID_ARG,
+                          "subscribe() needs at least one topic, and no topic twice")
         reference = weakref.ref(self)
 
         def call(callback: Callback, places: Collection[Place]) -> None:

@@ -203,7 +203,7 @@ END_TEST
 START_TEST(a_folder_without_a_group_log_says_so)
 {
     ck_assert_int_eq(read_folder(FIXTURES "kafka-0.8.2", NULL), KRC_E_NOT_FOUND);
-    ck_assert_str_eq(error.message, "the log folders have no __consumer_offsets");
+    ck_assert_str_eq(error.message, "the log directories have no __consumer_offsets");
     forget();
 }
 END_TEST

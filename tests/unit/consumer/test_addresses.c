@@ -112,7 +112,7 @@ END_TEST
 START_TEST(the_error_is_that_of_the_address_that_accepted)
 {
     ck_assert_int_eq(load_behind_balancer(false), KRC_E_IO);
-    check_says(error.message, "closed without an answer");
+    check_says(error.message, "closed without a response");
 }
 END_TEST
 

@@ -265,7 +265,7 @@ static void unread_log(void)
 {
     struct krc_store *store;
     FAILS(krc_store_open(&store, path, KRC_STORE_READ_ONLY, &error), KRC_E_IO,
-          "copy both files to another folder");
+          "copy both files to another directory");
 }
 
 static void unreadable(void)

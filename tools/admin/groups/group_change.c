@@ -187,7 +187,8 @@ int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, bool *
 {
     struct change c = {handle, list, is_committed, error};
     if (handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
+        return krc_fail(error, KRC_E_STATE,
+                        "log directories have no coordinators, so this needs a cluster");
     KRC_TRY(krc_refresh_topics(handle, list, error));
     KRC_TRY(each_group(&c, check_group)); /* before anything is changed */
     KRC_TRY(krc_groups_check_idle(handle->client, list, error));

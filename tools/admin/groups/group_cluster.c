@@ -538,7 +538,8 @@ int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *o
 {
     struct reading r = {.client = handle->client, .offsets = offsets, .error = error};
     if (handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
+        return krc_fail(error, KRC_E_STATE,
+                        "log directories have no coordinators, so this needs a cluster");
     KRC_TRY(krc_refresh_topics(handle, NULL, error));
     int rc = group == NULL ? list_groups(&r) : add_named(&r, group);
     if (rc >= 0)

@@ -39,7 +39,8 @@ static int check_cluster(const krc *handle, krc_error *error)
 {
     return handle->client != NULL
                ? KRC_OK
-               : krc_fail(error, KRC_E_STATE, "log folders have no coordinators");
+               : krc_fail(error, KRC_E_STATE,
+                          "log directories have no coordinators, so this needs a cluster");
 }
 
 /* ---- Groups ---------------------------------------------------------------------------------- */

@@ -466,8 +466,8 @@ static int explain_archive(const krc_config *config, krc_error *error)
     for (size_t i = 0; i < config->log_dir_count; i++)
         if (krc_has_file(config->log_dirs[i], "krc-topics", NULL) == 1)
             return krc_fail(error, KRC_E_NOT_FOUND,
-                            "the log folders have no __consumer_offsets; the groups of this backup "
-                            "are in %s/krc-topics, and krc restore commits them",
+                            "the log directories have no __consumer_offsets; the groups of this "
+                            "backup are in %s/krc-topics, and krc restore commits them",
                             config->log_dirs[i]);
     return KRC_E_NOT_FOUND;
 }
@@ -483,7 +483,7 @@ int krc_group_log_read(const krc *handle, const char *group, krc_committed_list 
     if (rc >= 0)
         rc = gather(&fold, offsets, groups, error);
     if (rc >= 0 && group != NULL && !fold.found)
-        rc = krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no group %s", group);
+        rc = krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no group %s", group);
     if (rc >= 0 && group != NULL)
         rc = krc_group_check_offsets(krc_group_find(groups, group), error);
     krc_tree_free(&fold.offsets, free);

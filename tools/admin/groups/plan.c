@@ -383,8 +383,8 @@ static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
         return krc_fail(error, KRC_E_INVALID, "no plan to apply: it is NULL");
     if (plan->admin_id != admin->id)
         return krc_fail(error, KRC_E_INVALID,
-                        "the plan is not for this handle: use the one that has made it, or a "
-                        "migration's target");
+                        "the plan is not for this handle: apply it with the handle that made it, "
+                        "or for a migration with the target's handle");
     if (has_status(plan, KRC_CHANGE_APPLIED) && !has_status(plan, KRC_CHANGE_PLANNED))
         return krc_fail(error, KRC_E_STATE, "the plan was applied already: make a new one");
     struct krc_committed_place how = {.reason = plan->kind->reason};

@@ -9,12 +9,12 @@ static void add_change(krc_findings *findings, const struct krc_change *c)
     const struct krc_migration *m = c->migration;
     const struct krc_spot spot = KRC_IN_PARTITION(c->topic, c->partition, .group = c->group);
     if (c->status == KRC_CHANGE_SKIPPED)
-        krc_tell(findings, KRC_FOUND_GROUPS_MISSING, spot, "group %s is left alone in %s-%d: %s",
-                 c->group, c->topic, (int)c->partition,
-                 c->warning != NULL ? c->warning : "it has members");
+        krc_tell(findings, KRC_FOUND_GROUPS_MISSING, spot,
+                 "the offset of group %s in %s-%d is not changed: %s", c->group, c->topic,
+                 (int)c->partition, c->warning != NULL ? c->warning : "it has members");
     else if (c->status == KRC_CHANGE_AHEAD)
         krc_tell(findings, KRC_FOUND_GROUPS_MISSING, spot,
-                 "group %s stays at offset %lld of %s-%d, instead of %lld", c->group,
+                 "group %s stays at offset %lld of %s-%d, instead of moving back to %lld", c->group,
                  (long long)c->old_offset, c->topic, (int)c->partition, (long long)c->new_offset);
     else if (c->status == KRC_CHANGE_NOT_FOUND || (m != NULL && m->is_incomplete))
         krc_tell(findings, KRC_FOUND_OFFSET_UNSAFE, spot, "group %s in %s-%d: %s", c->group,

@@ -26,8 +26,8 @@ int krc_transaction_key_read(struct krc_bytes key, struct krc_bytes *id, krc_err
         return 0;
     krc_wire_string(&w, id);
     if (w.rc < 0)
-        return krc_fail(error, KRC_E_CORRUPT, "a key of %zu bytes is not a transactional id's",
-                        key.len);
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "a key of %zu bytes is not a valid transactional id key", key.len);
     return 1;
 }
 

@@ -274,8 +274,8 @@ int krc_list_transactions(const krc *handle, const char *topic, int32_t partitio
     struct krc_log *log;
     const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
     if (place == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", topic,
-                        (int)partition);
+        return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no partition %s-%d",
+                        topic, (int)partition);
     KRC_TRY(krc_log_open(&log, place, handle->config->format_07, error));
     struct listing l = {.log = log,
                         .skip_corrupt = handle->config->skip_corrupt,

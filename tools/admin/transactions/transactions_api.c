@@ -106,8 +106,8 @@ static int check_cluster(const struct listing *l, const krc *cluster)
     if (here[0] == '\0' || there[0] == '\0' || strcmp(here, there) == 0)
         return KRC_OK;
     return krc_fail(l->error, KRC_E_INVALID,
-                    "the log folders are of cluster %s, but %s names a broker of cluster %s", here,
-                    krc_option_label(l->options, KRC_OPTION_COORDINATORS), there);
+                    "the log directories belong to cluster %s, but %s names a broker of cluster %s",
+                    here, krc_option_label(l->options, KRC_OPTION_COORDINATORS), there);
 }
 
 static int ask_coordinators(const struct listing *l, const char *servers)
@@ -244,7 +244,7 @@ static int check_hanging(const struct listing *l, const struct krc_transaction *
         return KRC_OK;
     if (since_ms < 0 || krc_now_ms() - since_ms <= TRANSACTION_MAX_MS)
         return refuse_alive(
-            l, t, "it has records of the last 15 minutes, and no transactional id that we can see",
+            l, t, "it has records of the last 15 minutes, and no transactional id that krc can see",
             "");
     return KRC_OK;
 }

@@ -67,7 +67,8 @@ int krc_abort_transaction(krc *handle, const char *topic, int32_t partition,
                                .take = take_result};
     krc_error why;
     if (handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE, "log folders have no brokers");
+        return krc_fail(error, KRC_E_STATE,
+                        "log directories have no brokers, so this needs a cluster");
     call.topic = krc_topic_with_partition(&handle->client->cluster.metadata, topic, partition);
     if (call.topic == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", topic,

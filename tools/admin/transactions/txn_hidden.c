@@ -93,8 +93,9 @@ static int check_rights(struct krc_client *client, struct names *names, krc_erro
                                 .take = take_descriptions};
     rc = krc_client_request(client, &call, error);
     if (call.error_code == KRC_KAFKA_TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-        return krc_fail(error, rc,
-                        "we may not see all transactional ids: grant Describe on all of them");
+        return krc_fail(
+            error, rc,
+            "krc is not authorized to see all transactional ids: grant Describe on all of them");
     return rc;
 }
 

@@ -325,5 +325,5 @@ int krc_storage_open_directory(struct krc_storage **storage, const char *path, k
     struct krc_directory *d = (struct krc_directory *)*storage;
     krc_fd_pool_init(&d->pool);
     d->root = open(path, KRC_AS_DIRECTORY);
-    return d->root >= 0 ? KRC_OK : krc_fail_errno(error, "cannot open the folder %s", path);
+    return d->root >= 0 ? KRC_OK : krc_fail_errno(error, "cannot open the directory %s", path);
 }

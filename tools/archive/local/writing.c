@@ -58,7 +58,7 @@ static int open_staging_directory(const struct krc_file *file, bool makes, krc_e
 {
     const struct open_file *f = file->state;
     int fd = krc_open_directory_of(file->storage, written_name(file), makes);
-    return fd >= 0 ? fd : krc_fail_errno(error, "cannot open the folder of %s", f->path);
+    return fd >= 0 ? fd : krc_fail_errno(error, "cannot open the directory of %s", f->path);
 }
 
 static int make_staging_directory(const struct krc_file *file, krc_error *error)
@@ -93,7 +93,7 @@ static int explain_open(const struct krc_file *file, krc_error *error)
     if (errno == ENOENT)
         return krc_fail(error, KRC_E_CORRUPT,
                         "%s is gone, but %lld bytes of it were committed: restore the file, or "
-                        "start again in an empty folder",
+                        "start again in an empty directory",
                         f->path, (long long)file->length);
     if (errno == ENAMETOOLONG)
         return krc_fail(error, KRC_E_IO,
@@ -128,7 +128,7 @@ static int reopen(const struct krc_file *file, krc_error *error)
     else if (rc == KRC_E_CORRUPT || (rc >= 0 && status.st_size < file->length))
         rc = krc_fail(error, KRC_E_IO,
                       "%s was removed or shortened during the replay: restore the file, or start "
-                      "again in an empty folder",
+                      "again in an empty directory",
                       f->path);
     if (rc < 0 && f->pooled.fd >= 0) {
         close(f->pooled.fd);
@@ -171,10 +171,10 @@ static int truncate_held(struct krc_file *file, int64_t length, krc_error *error
     if (status.st_size < length)
         return krc_fail(error, KRC_E_CORRUPT,
                         "%s has %lld bytes, but %lld were committed: restore the file, or start "
-                        "again in an empty folder",
+                        "again in an empty directory",
                         f->path, (long long)status.st_size, (long long)length);
     if (status.st_size > length && (ftruncate(fd, length) != 0 || krc_sync_file(fd) != 0))
-        return krc_fail_errno(error, "cannot cut %s back to %lld bytes", f->path,
+        return krc_fail_errno(error, "cannot truncate %s to %lld bytes", f->path,
                               (long long)length);
     if (lseek(fd, length, SEEK_SET) < 0)
         return krc_fail_errno(error, "cannot seek in %s", f->path);
@@ -262,7 +262,7 @@ static int flush_entry(const struct krc_file *file, krc_error *error)
     KRC_TRY(parent);
     int rc = krc_sync_folder(parent) == 0
                  ? KRC_OK
-                 : krc_fail_errno(error, "cannot flush the folder of %s", f->path);
+                 : krc_fail_errno(error, "cannot flush the directory of %s", f->path);
     close_parent(file, parent);
     return rc;
 }

@@ -166,7 +166,7 @@ static int take_place(struct krc_json_record *r, krc_error *error)
         return krc_fail(error, KRC_E_CORRUPT, "\"topic\" is missing, or not a valid topic name");
     if (r->partition < 0)
         return krc_fail(error, KRC_E_CORRUPT,
-                        "\"partition\" is missing, or not a number from 0 on");
+                        "\"partition\" is missing, or not a number that is 0 or greater");
     return take_integer(r->tree, "offset", &r->record.offset, error);
 }
 
@@ -175,9 +175,9 @@ static int take_kcat_record(struct krc_json_record *r, bool is_base64, krc_error
     const char *type = krc_json_text_of(r->tree, "tstype");
     r->dialect = KRC_JSON_OF_KCAT;
     if (is_base64)
-        return krc_fail(
-            error, KRC_E_CORRUPT,
-            "\"payload\" shows a dump of kcat, which has no base64: leave out --encoding");
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "\"payload\" shows that kcat wrote this file, and kcat writes no base64: "
+                        "leave out --encoding");
     if (krc_json_member(r->tree, "timestamp") != NULL)
         return krc_fail(error, KRC_E_CORRUPT,
                         "use \"timestamp\" with \"value\", or \"ts\" with \"payload\"");

@@ -28,6 +28,6 @@ int krc_json_record_parse(struct krc_json_record *record, struct krc_bytes line,
                           krc_error *error) KRC_MUST_USE;
 void krc_json_record_free(struct krc_json_record *record);
 
-#define KRC_ARRAY_OF_RECORDS "this is an array: jq -c '.[]' makes lines of its records"
+#define KRC_ARRAY_OF_RECORDS "this is an array: jq -c '.[]' converts its records to JSON lines"
 
 #endif

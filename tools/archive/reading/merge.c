@@ -90,7 +90,8 @@ static int parse_next_line(struct krc_merged_file *f, krc_error *error)
             return f->offset < f->extent->to;
     }
     if (rc == 0 && file->row.records >= 0 && f->taken != file->row.records)
-        return krc_fail(error, KRC_E_CORRUPT, "the file ends, but %s counts %lld records in it",
+        return krc_fail(error, KRC_E_CORRUPT,
+                        "the file ends too early: %s counts %lld records in it",
                         file->manifest->path, (long long)file->row.records);
     return rc;
 }
@@ -148,8 +149,10 @@ static int take_next_record(struct krc_merge *m, const struct krc_json_record **
     struct krc_merged_file *f = m->files[m->count - 1];
     bool may_repeat = f->parsed.timestamp_type == KRC_NO_TIMESTAMP && f->taken > 0;
     if (f->offset < m->last_offset || (f->offset == m->last_offset && !may_repeat))
-        return krc_fail(error, KRC_E_CORRUPT, "offset %lld follows offset %lld of its partition",
-                        (long long)f->offset, (long long)m->last_offset);
+        return krc_fail(
+            error, KRC_E_CORRUPT,
+            "offset %lld follows offset %lld of its partition, so the records are out of order",
+            (long long)f->offset, (long long)m->last_offset);
     m->last_offset = f->offset;
     f->taken++;
     f->has_record = false;

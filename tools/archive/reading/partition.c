@@ -174,8 +174,8 @@ int krc_archived_open_log(struct krc_log **log, const struct krc_archived_partit
     *log = NULL;
     if (!m->settings.has_segments)
         return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "%s was written with --format %s, which keeps no batches and markers: "
-                        "this needs segments",
+                        "%s was written with --format %s, which keeps no batches and markers: this "
+                        "operation needs an archive written with --format segment",
                         m->storage->location, m->settings.format);
     for (size_t i = 0; i < p->extents.count && p->extents.list[i].truncated_at <= wanted.to; i++)
         range.from = p->extents.list[i].truncated_at;

@@ -115,9 +115,11 @@ static int choose_in_partition(struct choosing *c, const struct krc_manifest_his
         c->choice->pin != NULL ? c->choice->pin(c->choice->pin_arg, h) : NULL;
     while (!h++->is_newest) {
         if (h->is_named && chosen->is_named)
-            return krc_fail(error, KRC_E_AMBIGUOUS,
-                            "the paths have two histories of %s-%d: name only one, or all of %s",
-                            h->topic, (int)h->partition, h->manifest->storage->location);
+            return krc_fail(
+                error, KRC_E_AMBIGUOUS,
+                "the paths have two histories of %s-%d (from before and after a truncation or "
+                "recreation): name only one history, or the whole archive %s",
+                h->topic, (int)h->partition, h->manifest->storage->location);
         if (rank_history(c, h) >= rank_history(c, chosen))
             chosen = h;
     }

@@ -29,8 +29,8 @@ static int parse_url(struct krc_s3 *s3, const char *url, krc_error *error)
     size_t len = strspn(bucket, HOST_LETTERS "._ABCDEFGHIJKLMNOPQRSTUVWXYZ");
     if (len < 3 || len >= sizeof s3->bucket || (bucket[len] != '/' && bucket[len] != '\0'))
         return krc_fail(error, KRC_E_INVALID,
-                        "invalid name of a bucket: write s3://BUCKET/PREFIX, and name another "
-                        "server than AWS in AWS_ENDPOINT_URL");
+                        "invalid bucket name: write s3://BUCKET/PREFIX; for a server other than "
+                        "AWS, set AWS_ENDPOINT_URL");
     memcpy(s3->bucket, bucket, len);
     const char *prefix = bucket + len + (bucket[len] == '/');
     for (len = strlen(prefix); len > 0 && prefix[len - 1] == '/';)
@@ -52,8 +52,8 @@ static int choose_encryption(struct krc_s3 *s3, krc_error *error)
     const char *tier = krc_config_text(s3->config, "s3.storage.class");
     if (strpbrk(kind, " \t\r\n") || strpbrk(key, " \t\r\n") || strpbrk(tier, " \t\r\n"))
         return krc_fail(error, KRC_E_INVALID,
-                        "s3.sse, s3.sse.kms.key.id and s3.storage.class are one word each: remove "
-                        "the blanks");
+                        "s3.sse, s3.sse.kms.key.id and s3.storage.class must each be one word: "
+                        "remove the spaces");
     if (*kind != '\0' || *key != '\0')
         krc_build(&s3->encryption, "x-amz-server-side-encryption:%s\n", *kind ? kind : "aws:kms");
     if (*key != '\0')

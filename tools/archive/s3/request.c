@@ -229,12 +229,13 @@ static const char *advice_for(const struct krc_s3_request *r)
         {" SignatureDoesNotMatch ", "check AWS_SECRET_ACCESS_KEY or the profile"},
         {" ExpiredToken InvalidToken InvalidTokenId TokenRefreshRequired ",
          "get new credentials, best from a role or from credential_process, which krc renews"},
-        {" NoSuchUpload ", "the server has dropped it before its commit, so run the replay again"},
+        {" NoSuchUpload ",
+         "the server has dropped the upload before it was committed, so run the replay again"},
         {" NoSuchKey ", "restore the object, or check that AWS_ENDPOINT_URL names no bucket"},
         {" InvalidObjectState ", "restore the object from its storage class"},
         {" RequestTimeTooSkewed ", "set this machine's clock"},
-        {" NotImplemented ", "krc needs a server with conditional writes and CRC-32 checksums, "
-                             "and s3.sse one with encryption"},
+        {" NotImplemented ", "krc needs a server with conditional writes and CRC-32 checksums, and "
+                             "with encryption if s3.sse is set"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
         if (has_code(r, rows[i][0]))

@@ -32,8 +32,8 @@ static int add_archived_places(struct krc_log_places *places, int64_t history, k
     }
     if (!is_found)
         return krc_fail(error, KRC_E_NOT_FOUND,
-                        "archive.history=%d: no partition has that history; krc files lists those "
-                        "of an archive",
+                        "archive.history=%d: no partition has that history; krc files lists the "
+                        "histories of an archive",
                         (int)history);
     return krc_log_places_sort(places, error);
 }

@@ -187,8 +187,8 @@ static int take_archived(struct archive_source *s, struct krc_buffer *scratch,
     bool taken = false;
     if (s->batch.header.magic == KRC_MAGIC_07 && s->base.filter.whole_batches)
         return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "records of Kafka 0.7 share offset %lld, so no segment can have them: use "
-                        "another format",
+                        "several records of Kafka 0.7 share offset %lld, which a log segment "
+                        "cannot represent: use another format",
                         (long long)s->batch.header.base_offset);
     int rc = krc_item_of_batch(&s->base.filter, &s->base, &s->batch, s->limit, scratch, item,
                                &taken, error);
@@ -224,8 +224,9 @@ static int check_history_of(const struct krc_archived_partition *p, int64_t offs
             offset <= h[-1].account.to &&
             krc_same_or_unknown(&h[-1].topic_id, &p->history->topic_id))
             return krc_fail(error, KRC_E_AMBIGUOUS,
-                            "offset %lld of %s-%d may be from history %d, which has expired: read "
-                            "from the beginning, or set archive.history=%d to use it there",
+                            "offset %lld of %s-%d may be from history %d (the log before a "
+                            "truncation), which has expired: read from the beginning, or set "
+                            "archive.history=%d to use the offset in that history",
                             (long long)offset, h->topic, (int)h->partition, (int)h[-1].number,
                             (int)p->history->number);
     return KRC_OK;
@@ -435,7 +436,7 @@ static bool remark_count(const struct archive_source *s, struct krc_event *event
         return false;
     event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message,
-             "%.300s counts %lld records, but the files have %lld: one is missing or damaged",
+             "%.300s counts %lld records, but the files have %lld: a file is missing or damaged",
              p->history->manifest->path, (long long)p->delivered, (long long)s->delivered);
     return true;
 }
@@ -455,7 +456,7 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
         return false;
     event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
-             "this is the log before it was %s: set archive.history=%d to read the current one",
+             "this is the log from before it was %s: set archive.history=%d for the current log",
              word_for_beginning(h + 1), (int)krc_number_for_newest(h));
     krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
     return true;
@@ -464,11 +465,11 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
 static bool remark_expired_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->partition->history;
-    snprintf(event->message, sizeof event->message, "this is history %d, because %s",
-             (int)h->number,
+    snprintf(event->message, sizeof event->message,
+             "krc has read history %d of this partition, because %s", (int)h->number,
              krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY
                  ? "it is the newest full copy; archive.history chooses an earlier one"
-                 : "the earlier ones have expired");
+                 : "the earlier histories have expired");
     return s->partition->is_default_history && h->cause != KRC_HISTORY_FIRST;
 }
 

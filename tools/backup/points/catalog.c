@@ -164,8 +164,8 @@ int krc_points_check_current(struct krc_storage *storage, int64_t id, krc_error 
     if (mark.id != id || *mark.why_outdated == '\0')
         return KRC_OK;
     return krc_fail(error, KRC_E_INCOMPLETE,
-                    "the backup went on after its latest point, %lld, and what it saved then is "
-                    "left out (%s); to accept that, choose the point by its id",
+                    "the backup went on after its latest point, %lld, and the records that it "
+                    "saved since are left out (%s); to accept that, choose the point by its id",
                     (long long)id, mark.why_outdated);
 }
 
@@ -338,7 +338,9 @@ static int put_point(struct krc_point_catalog *s, struct krc_storage *storage,
 {
     char *text;
     if (point->id > KRC_LAST_POINT)
-        return krc_fail(error, KRC_E_TOO_LARGE, "no id is left: check the clock, and remove %s/%s",
+        return krc_fail(error, KRC_E_TOO_LARGE,
+                        "cannot create a restore point, because the highest possible id is in use: "
+                        "check this machine's clock, and remove %s/%s",
                         storage->location, krc_point_name(KRC_LAST_POINT).text);
     int rc = krc_point_print(point, &text, error);
     if (rc >= 0)

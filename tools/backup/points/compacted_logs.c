@@ -81,12 +81,11 @@ static bool check_records_of_no_point(const struct krc_recorder *r, struct krc_w
     if (may_have_lost_doubts(r) && may_have_earlier_records(r, log, saved))
         return log->may_lack_tombstones = true;
     if (saved->had_records && saved->absent > 0 && earliest_look_ms(r) == 0)
-        krc_admin_report(
-            r->config, KRC_FOUND_WARNING, KRC_IN_PARTITION(log->topic, log->partition),
-            "%s-%d was compacted, and the archive does not say when its earlier records were "
-            "saved: "
-            "if that is longer ago than delete.retention.ms, back up into a new archive",
-            log->topic, (int)log->partition);
+        krc_admin_report(r->config, KRC_FOUND_WARNING, KRC_IN_PARTITION(log->topic, log->partition),
+                         "%s-%d was compacted, and the archive does not say when its earlier "
+                         "records were saved: if that was longer ago than delete.retention.ms, "
+                         "tombstones may be lost, so back up into a new archive",
+                         log->topic, (int)log->partition);
     return log->may_lack_tombstones = has_late_gaps(r, w, index);
 }
 

@@ -55,12 +55,13 @@ static void extend_deleted_log(struct krc_recorder *r, struct krc_point_log *log
         log->leader_epoch = -1;
         return;
     }
-    krc_admin_report(r->config, KRC_FOUND_LEFT_OUT,
-                     KRC_IN_OFFSETS(log->topic, log->partition, log->until, report->to),
-                     "offsets %lld to %lld of %s-%d are saved, but the topic was gone before a "
-                     "restore point had them; to get them, restore it with --history %d",
-                     (long long)log->until, (long long)report->to - 1, log->topic,
-                     (int)log->partition, (int)log->history);
+    krc_admin_report(
+        r->config, KRC_FOUND_LEFT_OUT,
+        KRC_IN_OFFSETS(log->topic, log->partition, log->until, report->to),
+        "offsets %lld to %lld of %s-%d are saved, but the topic was deleted before a restore point "
+        "included them; to get them, restore the topic with --history %d",
+        (long long)log->until, (long long)report->to - 1, log->topic, (int)log->partition,
+        (int)log->history);
 }
 
 /* Another run may have added a point while `next` waited.  What `next` lacks of it is new, not deleted. */

@@ -137,7 +137,7 @@ int krc_point_print(const struct krc_saved_point *point, char **text, krc_error 
 
 static int refuse_object(const struct krc_json *object, krc_error *error)
 {
-    return krc_fail(error, KRC_E_CORRUPT, "a member is missing or not valid at line %u",
+    return krc_fail(error, KRC_E_CORRUPT, "a JSON field is missing or not valid at line %u",
                     (unsigned)object->line);
 }
 
@@ -358,7 +358,7 @@ static int parse_part(struct krc_saved_point *point, int64_t id, enum krc_point_
 {
     struct krc_json *root;
     KRC_TRY(krc_json_parse_prefix(&root, text, error));
-    int rc = root == NULL ? krc_fail(error, KRC_E_CORRUPT, "it is not the file of a point")
+    int rc = root == NULL ? krc_fail(error, KRC_E_CORRUPT, "it is not a restore point file")
                           : read_point_head(point, root, id, error);
     if (rc >= 0 && part == KRC_POINT_LOGS)
         rc = read_point_logs(point, root, error);

@@ -101,11 +101,11 @@ static int is_as_committed(const struct prune_planner *p, const struct krc_manif
     if (rc == 1 && !krc_storage_has(file->storage, KRC_HAS_SERVER))
         rc = krc_has_checksum(file->storage, file->name, row->bytes, row->checksum, p->error);
     if (rc == 0)
-        KRC_TRY(
-            PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(row->topic, .file = file->path),
-                          "%s is kept: it is not the file that the manifest describes, so its "
-                          "age is unknown; check it with krc verify first, because %s deletes it",
-                          file->path, force_label(p)));
+        KRC_TRY(PRUNE_FINDING(
+            p, FILES_SPARED, KRC_IN_TOPIC(row->topic, .file = file->path),
+            "%s is kept: it is not the file that the manifest describes, so its age is unknown; "
+            "check it with krc verify before you use %s, which deletes it",
+            file->path, force_label(p)));
     return rc;
 }
 
@@ -129,7 +129,7 @@ static int spare_for_point(const struct prune_planner *p, const struct krc_manif
     if (!krc_was_begun_by_backup(h->manifest))
         return PRUNE_FINDING(p, WARNING, KRC_IN_TOPIC(h->topic),
                              "the newest restore point loses records of topic %s that the cluster "
-                             "still had; to expire by points, use %s",
+                             "still had at that point; to expire only whole restore points, use %s",
                              h->topic, krc_option_label(p->request->options, KRC_OPTION_KEEP_MS));
     KRC_TRY(PRUNE_FINDING(
         p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
@@ -163,16 +163,16 @@ static int is_old_enough(const struct prune_planner *p, const struct krc_manifes
     KRC_TRY(age);
     if (age == AGE_UNKNOWN)
         KRC_TRY(PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
-                              "topic %s keeps files whose times are unknown; once they are gone, "
-                              "%s expires them",
+                              "topic %s keeps files whose record times are unknown; to expire "
+                              "them, move or delete them yourself, and then prune with %s",
                               h->topic, force_label(p)));
     if (age != AGE_OLD)
         return 0;
     if (p->policy == POLICY_COMPACT && !p->forces)
         return PRUNE_FINDING(p, FILES_SPARED, KRC_IN_TOPIC(h->topic),
-                             "topic %s is spared: it is compacted, so an old file may have a key's "
-                             "only value; a backup with --full-every frees old files safely, "
-                             "whereas %s deletes such values",
+                             "topic %s is spared from pruning: it is compacted, so an old file may "
+                             "have a key's only value; a backup with --full-every frees old files "
+                             "safely, whereas %s deletes such values",
                              h->topic, force_label(p));
     int is_spared = spare_for_point(p, h, file);
     KRC_TRY(is_spared);
@@ -297,8 +297,8 @@ static int name_slow_groups(const struct prune_planner *p, const struct krc_mani
         if (group->partition == h->partition && group->offset >= 0 && group->offset < end)
             KRC_TRY(PRUNE_FINDING(p, GROUP_OFFSET,
                                   KRC_IN_PARTITION(h->topic, h->partition, .group = group->group),
-                                  "group %s has not read what expires in %s-%d: it is at "
-                                  "offset %lld, and offsets up to %lld expire",
+                                  "group %s has not read the records that expire in %s-%d: it is "
+                                  "at offset %lld, and offsets up to %lld expire",
                                   group->group, h->topic, (int)h->partition,
                                   (long long)group->offset, (long long)end - 1));
     return KRC_OK;
@@ -317,10 +317,11 @@ static int plan_history(const struct prune_planner *p, struct krc_manifest_histo
     if (p->request->retention != NULL)
         return KRC_OK;
     if (p->policy == POLICY_UNKNOWN && !p->forces && !p->takes_only_missing)
-        KRC_TRY(PRUNE_FINDING(p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
-                              "nothing in the archive shows that topic %s is compacted; to be "
-                              "sure, name its cluster (-b)",
-                              h->topic));
+        KRC_TRY(PRUNE_FINDING(
+            p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
+            "nothing in the archive shows that topic %s is compacted, but if it is, pruning may "
+            "delete a key's only value; name its cluster (-b), so that krc can check",
+            h->topic));
     return name_slow_groups(p, h, row.last_offset);
 }
 
@@ -397,7 +398,8 @@ int krc_prune_plan(const struct krc_prune_request *r, struct krc_manifest *m, kr
         r->retention != NULL ? 0 : krc_pruned_topics_open(&topics, m->storage, r->config, error);
     if (rc == 1)
         rc = krc_report(&result->findings, KRC_FOUND_GROUP_OFFSET, KRC_NOWHERE, error,
-                        "groups that are behind may be hidden: grant Describe on the cluster");
+                        "groups that have yet to read the expiring records may be hidden from krc: "
+                        "grant Describe on the cluster");
     for (size_t first = 0, end; rc >= 0 && first < m->history_count; first = end) {
         struct prune_planner p = {r,
                                   result,

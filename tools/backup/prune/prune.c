@@ -69,7 +69,7 @@ static int remove_old_records(const struct krc_manifest *m, krc_error *error)
     KRC_TRY(krc_series_find(m->storage, KRC_EXPIRY, 0, &newest, error));
     if (newest > m->expiry + RECORDS_KEPT)
         return krc_fail(error, KRC_E_BUSY,
-                        "other prunes have changed %s since the plan: run this one again",
+                        "other prunes have changed %s since this prune was planned: run it again",
                         m->storage->location);
     return m->expiry <= RECORDS_KEPT
                ? KRC_OK
@@ -134,7 +134,8 @@ static int prune_by_points(const struct krc_prune_request *r, struct krc_manifes
                            krc_pruning *result, krc_error *error)
 {
     if (!is_whole)
-        return krc_fail(error, KRC_E_INVALID, "%s expires whole points: select no topics",
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s expires whole restore points, so it cannot be limited to some topics",
                         krc_option_label(r->options, KRC_OPTION_KEEP_MS));
     KRC_TRY(expire_points(r, m, result, error));
     return result->points < r->retention->expiring_count ? KRC_OK
@@ -151,7 +152,8 @@ static int prune_manifest(const struct krc_prune_request *r, struct krc_manifest
     KRC_TRY(krc_check_archived(r->options, r->archive, &m, 1, error));
     if (selected == 0 && m->history_count > 0)
         return krc_fail(error, KRC_E_NOT_FOUND,
-                        "%s has none of the selected partitions: krc topics -d lists those it has",
+                        "%s has none of the selected partitions: krc topics -d lists the "
+                        "partitions that it has",
                         r->archive);
     if (r->retention != NULL)
         return prune_by_points(r, m, selected == m->history_count, result, error);
@@ -213,9 +215,10 @@ static int find_retention(const struct krc_prune_request *r, struct krc_retentio
         rc = spare_good_points(r, retention, storage, error);
     krc_storage_close(storage);
     for (size_t i = 0; rc >= 0 && i < retention->spared_count; i++)
-        rc = krc_report(&result->findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
-                        "restore point %lld is kept: no later one restores all its topics in full",
-                        (long long)retention->spared[i].id);
+        rc =
+            krc_report(&result->findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
+                       "restore point %lld is kept: no later point restores all its topics in full",
+                       (long long)retention->spared[i].id);
     if (rc < 0 || krc_point_knows_what_it_lacks(&retention->oldest))
         return rc;
     if (retention->oldest.id == 0 || !krc_point_knows_what_it_lacks(&retention->newest))
@@ -223,10 +226,9 @@ static int find_retention(const struct krc_prune_request *r, struct krc_retentio
     return krc_report(
         &result->findings, KRC_FOUND_FILES_SPARED, KRC_NOWHERE, error, "no file expires: %s",
         retention->newest.id == 0 ? "the archive has no proven restore point; krc backup saves one"
-        : retention->oldest.id == 0
-            ? "the oldest restore point that is kept is damaged"
-            : "the oldest restore point that is kept is of an earlier release, and has "
-              "no log start offsets");
+        : retention->oldest.id == 0 ? "the oldest restore point that is kept is damaged"
+                                    : "the oldest restore point that is kept was written by an "
+                                      "earlier release, and has no log start offsets");
 }
 
 static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_error *error)
@@ -239,7 +241,7 @@ static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_er
         return load_and_prune(&r, result, error);
     if (r.before_ms != 0 || krc_option_number(r.options, KRC_OPTION_MISSING_ONLY) ||
         krc_option_number(r.options, KRC_OPTION_IGNORE_POINTS))
-        return krc_fail(error, KRC_E_INVALID, "%s excludes a time, %s and %s",
+        return krc_fail(error, KRC_E_INVALID, "%s cannot be combined with a cutoff time, %s or %s",
                         krc_option_label(r.options, KRC_OPTION_KEEP_MS),
                         krc_option_label(r.options, KRC_OPTION_MISSING_ONLY),
                         krc_option_label(r.options, KRC_OPTION_IGNORE_POINTS));

@@ -21,7 +21,7 @@ static int refuse_running_backup(struct krc_repairing *r)
     if (!is_running)
         return rc == KRC_E_CORRUPT ? KRC_OK : rc;
     return krc_fail(r->error, KRC_E_BUSY,
-                    "a backup is writing to %s: stop it, or wait for its end, and repair again",
+                    "a backup is writing to %s: stop it, or wait until it ends, and repair again",
                     r->storage->location);
 }
 
@@ -54,11 +54,13 @@ static int leave_unselected(struct krc_repairing *r)
         left += p->is_left = !krc_options_cover(r->options, p->topic, p->partition);
     if (left > 0 && left == r->count)
         return krc_fail(r->error, KRC_E_NOT_FOUND,
-                        "%s has none of the selected partitions: krc topics -d lists those it has",
+                        "%s has none of the selected partitions: krc topics -d lists the "
+                        "partitions that it has",
                         r->storage->location);
     if (left > 0 && !krc_repair_has_journals(r))
         return krc_fail(r->error, KRC_E_INVALID,
-                        "all topics of %s have one list of files: repair it without a selection",
+                        "all topics of %s share one list of files, so they can only be repaired "
+                        "together: repair without a selection",
                         r->storage->location);
     return KRC_OK;
 }
@@ -69,9 +71,10 @@ static int report_unknown_partition(struct krc_repairing *r)
     for (size_t i = 0; (row = krc_committed_at(krc_options_selection(r->options), i)) != NULL; i++)
         if (row->partition != KRC_ALL_PARTITIONS &&
             krc_partition_map_find(&r->by_name, row->topic, row->partition) == NULL)
-            return KRC_REPAIR_FINDS(r, WARNING, KRC_IN_PARTITION(row->topic, row->partition),
-                                    "%s has no partition %s-%d: krc topics -d lists those it has",
-                                    r->storage->location, row->topic, (int)row->partition);
+            return KRC_REPAIR_FINDS(
+                r, WARNING, KRC_IN_PARTITION(row->topic, row->partition),
+                "%s has no partition %s-%d: krc topics -d lists the partitions that it has",
+                r->storage->location, row->topic, (int)row->partition);
     return KRC_OK;
 }
 

@@ -98,10 +98,10 @@ static int copy_as(enum krc_file_mode mode, struct krc_repairing *r, struct krc_
     krc_strbuf_free(&text);
     return rc <= KRC_PUBLISHED
                ? rc
-               : krc_fail(r->error, KRC_E_IO,
-                          "cannot create %s/%s: stop all backups to that place, and "
-                          "repair it again",
-                          r->storage->location, new_name);
+               : krc_fail(
+                     r->error, KRC_E_IO,
+                     "cannot create %s/%s: stop all backups to that location, and repair it again",
+                     r->storage->location, new_name);
 }
 
 int krc_repair_copy(struct krc_repairing *r, struct krc_storage *from, const char *name,

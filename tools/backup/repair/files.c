@@ -79,7 +79,7 @@ static int report_piece(const struct history_walk *w, const struct krc_scanned_s
 {
     return krc_repair_step(
         w->r, KRC_IN_OFFSETS(w->h->topic, w->h->partition, found->row.first_offset, found->to),
-        "put the sound offsets %lld to %lld of %s into a file of their own",
+        "put the intact offsets %lld to %lld of %s into a file of their own",
         (long long)found->row.first_offset, (long long)found->to - 1, path);
 }
 
@@ -146,7 +146,7 @@ static int scan_orphan(struct history_walk *w, struct adoption *a, const struct 
         return krc_repair_set_aside(r, entry->name, "it is damaged");
     return sound_bytes == entry->bytes
                ? KRC_OK
-               : krc_repair_shorten(r, entry->name, sound_bytes, "its end is not sound");
+               : krc_repair_shorten(r, entry->name, sound_bytes, "its end is damaged");
 }
 
 /* A point counts the offsets that compaction had removed.  If that explains all gaps, none is a hole. */
@@ -465,8 +465,8 @@ static int begin_unlisted(const struct history_walk *w)
     if (has_start || h->account.from == 0 || h->cause == KRC_HISTORY_TRUNCATED)
         return KRC_OK;
     return KRC_REPAIR_FINDS(w->r, ARCHIVE_UNPROVEN, KRC_IN_PARTITION(h->topic, h->partition),
-                            "%s-%d begins at offset %lld, and nothing says whether it had earlier "
-                            "files",
+                            "%s-%d begins at offset %lld, and krc cannot tell whether earlier "
+                            "files are missing from the backup",
                             h->topic, (int)h->partition, (long long)h->account.from);
 }
 

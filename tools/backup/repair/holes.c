@@ -328,9 +328,8 @@ int krc_renew_history(struct krc_repairing *r, struct krc_mended_partition *p)
     rc = begin_successor(r, p, log, &x);
     krc_reread_free(&x);
     KRC_TRY(rc);
-    return krc_repair_step(
-        r, KRC_IN_PARTITION(p->topic, p->partition),
-        "read all of %s-%d again, as a new history, because its log has changed; "
-        "the next backup takes a point with it",
-        p->topic, (int)p->partition);
+    return krc_repair_step(r, KRC_IN_PARTITION(p->topic, p->partition),
+                           "read all of %s-%d again, as a new history, because its log has "
+                           "changed; the next backup includes it in a restore point",
+                           p->topic, (int)p->partition);
 }

@@ -164,8 +164,10 @@ static int check_is_backup(const struct krc_repairing *r, const char *store)
     if (!has_name_below(r, "_krc/") && !has_name_below(r, KRC_SAVED_DIRECTORY "/") &&
         !has_name_below(r, KRC_STORE_NAME) && lock_note.state == KRC_LOCK_NOTE_NO_LOCK &&
         store == NULL)
-        return krc_fail(r->error, KRC_E_NOT_FOUND, "%s is no backup: name the --to of krc backup",
-                        r->storage->location);
+        return krc_fail(
+            r->error, KRC_E_NOT_FOUND,
+            "%s holds no backup: name the directory or bucket that krc backup --to has written",
+            r->storage->location);
     if (store == NULL && krc_lock_note_has_store(&lock_note, r->storage->location) &&
         !has_name_below(r, KRC_COMMITS))
         return krc_fail(r->error, KRC_E_INVALID,
@@ -207,8 +209,8 @@ static int copy_settings(struct krc_repairing *r, const char *store)
     int rc = krc_archive_open_settings(&own, r->manifest->storage, store, r->config, r->error);
     if (rc == 0)
         rc = krc_fail(r->error, KRC_E_UNSUPPORTED,
-                      "%s is the copy of a directory with " KRC_STORE_NAME
-                      ": download it, and repair it there",
+                      "%s is an uploaded copy of a backup directory with " KRC_STORE_NAME
+                      ": download it, and repair the local copy",
                       r->storage->location);
     if (rc >= 0)
         rc = krc_snapshot_take(own, NULL, &text, r->error);
@@ -253,8 +255,8 @@ static int assume_settings(struct krc_repairing *r)
         {"backup", has_store_or_lock(r) ? "no" : "yes"}};
     if (!has_name_below(r, KRC_POINTS) && !has_name_below(r, KRC_SAVED_DIRECTORY "/"))
         return krc_fail(r->error, KRC_E_UNSUPPORTED,
-                        "%s has neither a list of its files nor a restore point, so nothing says "
-                        "how it was written: replay into a new directory",
+                        "%s has neither a list of its files nor a restore point, so krc cannot "
+                        "tell how it was written: replay into a new directory",
                         r->storage->location);
     KRC_TRY(krc_store_begin(r->store, r->error));
     int rc = KRC_OK;
@@ -270,7 +272,7 @@ static int check_is_repairable(const struct krc_repairing *r)
         (m->origin == KRC_FROM_JOURNAL || !m->settings.is_shared))
         return KRC_OK;
     return krc_fail(r->error, KRC_E_UNSUPPORTED,
-                    "%s is no backup, but a replay with %s%s: only backups can be repaired",
+                    "%s is not a backup, but a replay with %s%s: only backups can be repaired",
                     r->storage->location,
                     !m->settings.has_segments  ? "--format "
                     : m->settings.is_committed ? "--join"

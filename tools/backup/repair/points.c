@@ -250,9 +250,10 @@ static int report_lost_points(struct krc_repairing *r)
     for (size_t i = 0; i <= r->damaged.count; i++) {
         int64_t id = i < r->damaged.count ? krc_point_id_of(r->damaged.entries[i].name) : mark.id;
         if (id > 0 && (i < r->damaged.count || id > newest_listed_point(r, false)))
-            KRC_TRY(KRC_REPAIR_FINDS(r, POINT_DAMAGED, KRC_NOWHERE,
-                                     "restore point %lld is gone; its records are not",
-                                     (long long)id));
+            KRC_TRY(KRC_REPAIR_FINDS(
+                r, POINT_DAMAGED, KRC_NOWHERE,
+                "restore point %lld is gone, but its records are still in the backup",
+                (long long)id));
     }
     if (newest_listed_point(r, true) > 0 || (r->manifest != NULL && mark.id == 0))
         return KRC_OK;

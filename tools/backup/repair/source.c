@@ -35,8 +35,8 @@ static int require_own_cluster(struct krc_repairing *r, const struct krc_mended_
         return KRC_OK;
     return krc_fail(
         r->error, KRC_E_MISMATCH,
-        "cannot read topic %s again: %s is a backup of the cluster \"%.63s\", and these "
-        "brokers are of \"%.63s\"; name those of the backup, or none",
+        "cannot read topic %s again: %s is a backup of the cluster \"%.63s\", and these brokers "
+        "belong to \"%.63s\"; name the original cluster's brokers, or repair without brokers",
         h->topic, r->storage->location, then, now);
 }
 

@@ -59,8 +59,8 @@ int krc_workspace_make(struct krc_workspace *s, krc_error *error)
     snprintf(s->parent, sizeof s->parent, "%s/" PARENT_PREFIX "XXXXXX", temporary);
     if (mkdtemp(s->parent) == NULL) {
         s->parent[0] = '\0';
-        return krc_fail_errno(error, "cannot make a directory in %s (TMPDIR chooses another)",
-                              temporary);
+        return krc_fail_errno(
+            error, "cannot create a temporary directory in %s (TMPDIR chooses another)", temporary);
     }
     snprintf(s->path, sizeof s->path, "%s/" SCRATCH_NAME, s->parent);
     if ((s->lock = open_parent(s->parent)) < 0)

@@ -79,16 +79,17 @@ static int report_disagreement(struct krc_restore_input *b, bool has_evidence, c
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
     if (b->point.id == 0)
         return krc_report(b->findings, kind, KRC_NOWHERE, error,
-                          "%s, unless the applications stood still; the backup has no "
-                          "restore point for %s",
+                          "%s, unless the applications were idle during the backup; the backup has "
+                          "no restore point that %s could select",
                           what, label);
     if (b->range.until_ms >= 0 && b->point.time_ms > b->range.until_ms)
         return krc_report(b->findings, kind, KRC_NOWHERE, error,
                           "%s; all points that %s could restore are after that time", what, label);
     return krc_report(b->findings, kind, KRC_NOWHERE, error, "%s; %s %lld restores a state %s",
                       what, label, (long long)b->point.id,
-                      b->point.reason[0] == '\0' ? "in which they agree"
-                                                 : "that is not proven either (see krc points)");
+                      b->point.reason[0] == '\0'
+                          ? "in which they agree"
+                          : "that is not proven to be consistent either (see krc points)");
 }
 
 /* 1: a backup has tried to take a point, and has recorded why it has none. */
@@ -119,11 +120,11 @@ static int check_transactions_agree(struct krc_restore_input *b, const struct re
                                     krc_error *error)
 {
     if (!b->groups.were_saved && b->point.id == 0) /* such a source promises only partitions */
-        return krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
-                          "a transaction that was ending when these partitions were saved "
-                          "may be restored in part; a backup with groups has restore "
-                          "points for %s",
-                          krc_option_label(b->options, KRC_OPTION_POINT));
+        return krc_report(
+            b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
+            "a transaction that was ending when these partitions were saved may be restored in "
+            "part; a backup with groups has restore points, which avoid this: select one with %s",
+            krc_option_label(b->options, KRC_OPTION_POINT));
     int rc = s->has_end ? krc_input_report_torn(b, error) : 0;
     if (rc != 0)
         return rc;
@@ -152,7 +153,8 @@ static int name_point_without_loss(struct krc_restore_input *b, krc_error *error
     if (!has_loss || !krc_point_is_good(&b->point, &evidence, &(struct krc_flaw){0}))
         return KRC_OK;
     return krc_report(b->findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
-                      "%s %lld does not need the lost offsets, which had expired by then",
+                      "a restore with %s %lld does not need the lost offsets, which had expired "
+                      "before that point",
                       krc_option_label(b->options, KRC_OPTION_POINT), (long long)b->point.id);
 }
 
@@ -165,12 +167,13 @@ int krc_input_check_agreement(struct krc_restore_input *b, krc_error *error)
     if (s.has_transactions && may_start_in_transaction(b))
         KRC_TRY(krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
                            "a transaction that began before the chosen start may be restored in "
-                           "part; to rule that out, give no start"));
+                           "part; to rule that out, restore from the beginning"));
     if (s.has_transactions && !is_the_point && (s.parts > 1 || b->groups.offsets > 0))
         return check_transactions_agree(b, &s, error);
     if (s.topics > 1 && (b->groups.ahead > 0 || (s.is_short && b->groups.offsets > 0)))
-        return report_disagreement(b, b->point.id > 0 && !s.has_end,
-                                   "groups may be past records whose results the other topics lack",
-                                   error);
+        return report_disagreement(
+            b, b->point.id > 0 && !s.has_end,
+            "restored groups may skip input records whose output is missing from the other topics",
+            error);
     return KRC_OK;
 }

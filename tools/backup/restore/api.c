@@ -187,9 +187,9 @@ static int plan(krc_restore *r)
                           KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
-        return krc_fail(
-            r->error, KRC_E_STATE,
-            "a restore writes to a cluster: set bootstrap.servers, and no offset.store.file");
+        return krc_fail(r->error, KRC_E_STATE,
+                        "a restore writes to a cluster: set bootstrap.servers, and do not set "
+                        "offset.store.file");
     r->admin_id = r->admin->id;
     KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
@@ -292,8 +292,8 @@ static int execute(krc_restore *r)
     KRC_TRY(krc_restore_refuse_obstacle(r));
     if (r->needs_point)
         return krc_fail(r->error, KRC_E_INCOMPLETE,
-                        "nothing changed: name the point of the unfinished restore, or another "
-                        "by its id to go on without it");
+                        "nothing changed: name the point of the unfinished restore to finish it, "
+                        "or name another point by its id to restore that one instead");
     KRC_TRY(krc_restore_open_store(r, true));
     if (r->logs == NULL)
         KRC_TRY(connect_to_target(r));

@@ -18,8 +18,8 @@ static int report_choice(const struct krc_restore_input *b, const struct krc_man
     const char *label = krc_option_label(b->options, KRC_OPTION_HISTORY);
     if (!h->is_newest)
         return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
-                          "topic %s is restored as it was before it was %s; for its "
-                          "current records, name %s without %s",
+                          "topic %s is restored as it was before it was %s; for its current "
+                          "records, restore from %s without %s",
                           h->topic, h[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated",
                           path, label);
     bool is_chosen = krc_option_number(b->options, KRC_OPTION_HISTORY) > 0;
@@ -34,8 +34,8 @@ static int report_choice(const struct krc_restore_input *b, const struct krc_man
         return KRC_OK;
     return krc_report(
         b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_PARTITION(h->topic, h->partition), error,
-        "%s-%d was truncated, and went on at offset %lld; all of %s restores "
-        "its current log, and %s %d the one before",
+        "%s-%d was truncated, and continued at offset %lld; restoring from the whole archive %s "
+        "gives its current log, and %s %d gives the one before the truncation",
         h->topic, (int)h->partition, (long long)h->account.from, path, label, (int)h[-1].number);
 }
 

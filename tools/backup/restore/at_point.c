@@ -87,7 +87,7 @@ static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
     return minutes < 2 ? KRC_OK
                        : krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_NOWHERE, error,
                                     "the backup has records up to %lld minutes after its latest "
-                                    "point, which are left out",
+                                    "point; those newer records are left out of the restore",
                                     minutes);
 }
 
@@ -123,7 +123,9 @@ static int load_chosen_point(struct krc_restore_input *b, const char *choice, kr
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
     if (has_limits(&b->range))
         return krc_fail(error, KRC_E_INVALID,
-                        "%s says which records are restored: give no start and no end", label);
+                        "%s already determines which records are restored, so it cannot be "
+                        "combined with a start or an end",
+                        label);
     int64_t number =
         strcmp(choice, "latest") == 0 ? -1 : strtoll(choice + (*choice == '@'), NULL, 10);
     int rc = *choice == '@' ? load_last_point(b, -1, number, error)
@@ -159,11 +161,12 @@ static int refuse_other_history(const struct krc_restore_input *b,
                                 const struct krc_input_part *part, int32_t history,
                                 krc_error *error)
 {
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "point %lld is of another history of %s-%d, which was truncated or recreated: "
-                    "try %s %d, or choose another point; if metadata is lost, run krc repair",
-                    (long long)b->point.id, part->topic, (int)part->partition,
-                    krc_option_label(b->options, KRC_OPTION_HISTORY), (int)history);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "point %lld belongs to another history of %s-%d, which was truncated or recreated: try %s "
+        "%d, or choose another point; if metadata is lost, run krc repair",
+        (long long)b->point.id, part->topic, (int)part->partition,
+        krc_option_label(b->options, KRC_OPTION_HISTORY), (int)history);
 }
 
 static bool is_part_named(const struct krc_restore_input *b, const struct krc_input_part *part)
@@ -303,7 +306,7 @@ int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
     if (!b->keeps_to_point && krc_option_number(b->options, KRC_OPTION_AS_IT_WAS))
         return krc_fail(
             error, KRC_E_INVALID,
-            "%s needs a restore point: choose one with %s, and give no start and no end",
+            "%s needs a restore point: choose one with %s, and do not set a start or an end",
             krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
             krc_option_label(b->options, KRC_OPTION_POINT));
     if (b->keeps_to_point && b->archives->count == 0 &&
@@ -382,10 +385,11 @@ int krc_input_adjust_settings(struct krc_restore_input *b, const struct krc_inpu
     }
     if (b->keeps_to_point && then == NULL && part->in_point != NULL && part->in_point->start >= 0 &&
         krc_point_doubt_of(&b->point, part->topic) == NULL)
-        KRC_TRY(POINT_FINDING(TARGET_WEAKER, KRC_IN_TOPIC(part->topic),
-                              "point %lld lacks the settings of topic %s, so check those that it "
-                              "gets; a backup needs DescribeConfigs on it",
-                              (long long)b->point.id, part->topic));
+        KRC_TRY(POINT_FINDING(
+            TARGET_WEAKER, KRC_IN_TOPIC(part->topic),
+            "point %lld lacks the settings of topic %s, so check the settings of the restored "
+            "topic; to save them, a backup needs DescribeConfigs on the topic",
+            (long long)b->point.id, part->topic));
     if (part->in_point == NULL || !compacts(&saved->settings))
         return KRC_OK;
     if (then == NULL)
@@ -409,11 +413,11 @@ static int take_point_offsets(struct krc_restore_input *b, const char *topic,
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
         if (row_in_point(b, row) == NULL && krc_input_wants_groups(b))
-            KRC_TRY(POINT_FINDING(
-                GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
-                "group %s lacked offsets in topic %s at point %lld: its consumers start "
-                "there by their auto.offset.reset",
-                row->group, topic, (long long)b->point.id));
+            KRC_TRY(
+                POINT_FINDING(GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
+                              "group %s lacked offsets in topic %s at point %lld: "
+                              "auto.offset.reset decides where its consumers start in that topic",
+                              row->group, topic, (long long)b->point.id));
     krc_committed_list_free(saved->offsets);
     saved->offsets = NULL;
     return krc_saved_add_offsets(saved, topic, b->point.offsets, error);
@@ -424,10 +428,10 @@ static int take_group_back(struct krc_restore_input *b, struct krc_committed *ro
                            krc_error *error)
 {
     row->offset = offset;
-    return POINT_FINDING(GROUP_OFFSET, KRC_IN_GROUP(row->group),
-                         "group %s goes back to where it was at point %lld, the last before %s",
-                         row->group, (long long)b->point.id,
-                         krc_option_label(b->options, KRC_OPTION_UNTIL_MS));
+    return POINT_FINDING(
+        GROUP_OFFSET, KRC_IN_GROUP(row->group),
+        "group %s goes back to its offsets at point %lld, the last restore point before %s",
+        row->group, (long long)b->point.id, krc_option_label(b->options, KRC_OPTION_UNTIL_MS));
 }
 
 /* A single partition cannot have the results of its own readers. */

@@ -26,10 +26,11 @@ static bool is_target_compacted(const struct comparison *c)
 static const char *explain_difference(const struct comparison *c)
 {
     if (c->mismatch.there > c->mismatch.records && is_target_compacted(c))
-        return "somebody else has written there, or an earlier restore was compacted (then delete "
-               "the topic, and begin again)";
-    return c->mismatch.records == 0 ? "a restore cannot append to other records"
-                                    : "somebody else has written there, or records were deleted";
+        return "another producer has written to the partition, or an earlier restore was compacted "
+               "(then delete the topic, and begin again)";
+    return c->mismatch.records == 0
+               ? "a restore cannot append to records that are not from the backup"
+               : "another producer has written to the partition, or records were deleted";
 }
 
 static int fail_different(const struct comparison *c, const struct krc_restored *row)
@@ -77,7 +78,7 @@ static int check_append_time(krc_restore *r, const struct krc_restore_topic *t)
         return KRC_OK;
     return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
                       "topic %s has replaced timestamps of restored records (LogAppendTime); to "
-                      "get the saved ones, delete it and begin again",
+                      "get the saved timestamps, delete the topic and restore again",
                       t->to_name);
 }
 
@@ -182,8 +183,8 @@ static int check_start(krc_restore *r, const struct krc_restore_topic *t,
                         p->row.to_topic, (int)p->row.partition, (long long)start);
     p->done.target = krc_greatest(p->done.target, start);
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(p->row.topic),
-                      "topic %s has had records that are deleted now; if an earlier restore wrote "
-                      "them, they are written again",
+                      "topic %s in the target once had records, which are deleted now; if an "
+                      "earlier restore wrote them, they are written again",
                       p->row.to_topic);
 }
 
@@ -269,8 +270,8 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
                           t->to_name, index, (long long)p->end_offset);
     if (log.last_stable_offset != log.high_watermark)
         return krc_fail(r->error, KRC_E_BUSY,
-                        "%s-%d: somebody else writes there, or has a transaction open at offset "
-                        "%lld (see krc txns)",
+                        "%s-%d: another producer is writing to the partition, or has a transaction "
+                        "open at offset %lld (see krc txns)",
                         t->to_name, index, (long long)log.last_stable_offset);
     return KRC_OK;
 }

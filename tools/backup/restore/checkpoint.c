@@ -337,8 +337,8 @@ static int report_late_records(krc_restore *r, const struct krc_restore_topic *t
     p->leaves_checkpoint = rc == 0;
     return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_TARGET_DIFFERS,
                       KRC_IN_PARTITION(t->name, part->partition), r->error,
-                      "%s-%d gets a transaction that was open at the last restore after other "
-                      "producers' later records%s",
+                      "%s-%d gets records out of order: a transaction that was open at the last "
+                      "restore is written after other producers' later records%s",
                       t->to_name, (int)part->partition,
                       rc ? ", so a key ends with an outdated value; restore into a new topic" : "");
 }

@@ -94,7 +94,7 @@ static int make_offer(krc_restore *r, struct negotiation *n)
     if (!has_offer)
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
                           "cannot create topic %s: %s; create it yourself, with settings that the "
-                          "cluster allows, or choose its replicas with %s",
+                          "cluster allows, or choose its replication factor with %s",
                           t->to_name, n->rejection,
                           krc_option_label(r->options, KRC_OPTION_REPLICATION_FACTOR));
     queue_validation(t, &t->initial, &t->preview);

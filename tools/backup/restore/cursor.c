@@ -144,8 +144,8 @@ static void report_event(void *arg, const struct krc_event *event,
         if (event->type != KRC_EVENT_NOTE &&
             krc_findings_first(c->backup->findings, KRC_SEVERITY_INCOMPLETE) == NULL)
             krc_fail(&c->failure, KRC_E_MISMATCH,
-                     "%s-%d of the backup has changed since the plan: %s", c->part->topic,
-                     (int)c->part->partition, event->message);
+                     "%s-%d of the backup has changed since the restore was planned: %s",
+                     c->part->topic, (int)c->part->partition, event->message);
         return;
     }
     enum krc_found kind = krc_found_of_event(event);
@@ -221,12 +221,12 @@ static int report_undecided(struct krc_input_cursor *c, krc_error *error)
     long long undecided = c->tracker.source->ops->undecided(c->tracker.source);
     if (undecided <= 0)
         return KRC_OK;
-    return krc_report(
-        c->backup->findings, c->part->was_truncated ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_LEFT_OUT,
-        KRC_IN_PARTITION(c->part->topic, c->part->partition), error,
-        "%s-%d: the last %lld offsets are left out, because a transaction that begins there has "
-        "not ended",
-        c->part->topic, (int)c->part->partition, undecided);
+    return krc_report(c->backup->findings,
+                      c->part->was_truncated ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_LEFT_OUT,
+                      KRC_IN_PARTITION(c->part->topic, c->part->partition), error,
+                      "%s-%d: the last %lld offsets are left out, because a transaction that "
+                      "begins at the first of them has not ended",
+                      c->part->topic, (int)c->part->partition, undecided);
 }
 
 bool krc_input_is_in_point(const struct krc_input_cursor *c)

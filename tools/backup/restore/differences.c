@@ -142,7 +142,7 @@ static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic
     if (gets < 1 && had > 1 && asked == 0 && krc_restore_creates(t))
         return KRC_REPORT(
             r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
-            "topic %s had %d replicas, and gets the target's default; %s -1 accepts that",
+            "topic %s had %d replicas, and gets the target's default; to accept that, use %s -1",
             t->to_name, had, label);
     if (asked > 0 && gets > 0 && gets != asked)
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
@@ -152,13 +152,15 @@ static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic
         return KRC_OK;
     if (gets > had || (asked != 0 && gets >= asked))
         return KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name),
-                          "topics that had a replication factor of %d get %d", had, gets);
+                          "topics that had a replication factor of %d get %d in the target", had,
+                          gets);
     return KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
                       "topic %s had %d replicas, and gets %d, %s, or accept that with %s %d",
                       t->to_name, had, gets,
-                      !krc_restore_creates(t) ? "because it exists; reassign its partitions"
-                      : t->replicas == gets   ? "one for each broker that is up; start the others"
-                                              : "as the target dictates; change its policy",
+                      !krc_restore_creates(t)
+                          ? "because the topic already exists; reassign its partitions"
+                      : t->replicas == gets ? "one for each broker that is up; start the others"
+                                            : "as the target dictates; change its policy",
                       label, gets);
 }
 

@@ -60,7 +60,7 @@ static int add_unlisted(struct krc_restore_input *b, struct krc_input_part *part
                      b->findings, KRC_FOUND_HISTORY_CHANGED,
                      KRC_IN_PARTITION(part->topic, part->partition), error,
                      "%s-%d has several histories, and only %s is restored; put the replay's store "
-                     "there as krc.db, or name another history's directory",
+                     "into the archive as krc.db, or name another history's directory",
                      part->topic, (int)part->partition, place->folder);
 }
 
@@ -88,7 +88,8 @@ static int add_lost(struct krc_restore_input *b, const struct krc_lost_folder *l
                ? KRC_OK
                : krc_report(b->findings, KRC_FOUND_PARTITION_MISSING,
                             KRC_IN_PARTITION(lost->topic, lost->partition), error,
-                            "%s-%d has no directory, but the checkpoints list records there",
+                            "%s-%d has no directory, but the broker's checkpoints list records for "
+                            "it, so they may be lost",
                             lost->topic, (int)lost->partition);
 }
 

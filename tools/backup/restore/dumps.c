@@ -28,11 +28,11 @@ static int remark_on_replaced_bytes(struct krc_restore_input *b, const struct kr
                                     krc_error *error)
 {
     if (!krc_option_number(b->options, KRC_OPTION_FORCE))
-        return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "rpk has written \\ufffd for bytes that are not UTF-8, so they are lost; "
-                        "dump the topic again if you can, because %s "
-                        "restores such records with the wrong bytes",
-                        krc_option_label(b->options, KRC_OPTION_FORCE));
+        return krc_fail(
+            error, KRC_E_UNSUPPORTED,
+            "rpk has written \\ufffd for bytes that are not UTF-8, so they are lost; dump the "
+            "topic again if you can; %s restores such records anyway, but with the wrong bytes",
+            krc_option_label(b->options, KRC_OPTION_FORCE));
     return krc_report(b->findings, KRC_FOUND_RECORDS_DIFFER,
                       KRC_IN_PARTITION(line->topic, line->partition), error,
                       "rpk has replaced bytes that are not UTF-8, first at offset %lld of %s-%d",
@@ -44,11 +44,10 @@ int krc_dump_remark(struct krc_restore_input *b, struct krc_dump_remarks *said,
 {
     if (line->dialect == KRC_JSON_OF_RPK && !said->names_rpk) {
         said->names_rpk = true;
-        KRC_TRY(krc_report(
-            b->findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,
-            "this looks like a dump of rpk: a missing key or value is restored as null, although "
-            "it "
-            "may have been empty, and unless rpk had --read-committed, aborted records return"));
+        KRC_TRY(krc_report(b->findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,
+                           "this looks like a dump of rpk: a missing key or value is restored as "
+                           "null, although it may have been empty, and unless rpk had "
+                           "--read-committed, aborted records are restored too"));
     }
     if (line->has_replaced_bytes && !said->names_replaced_bytes) {
         said->names_replaced_bytes = true;

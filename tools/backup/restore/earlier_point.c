@@ -139,7 +139,7 @@ static int report_half_restored(krc_restore *r, krc_restore *trial)
             KRC_TRY(
                 KRC_REPORT(r, HISTORY_CHANGED, KRC_IN_TOPIC(t->name),
                            "topic %s seems to have an unfinished restore, which the newest point "
-                           "cannot continue: use %s %s, or whichever that restore had",
+                           "cannot continue: use %s %s, or whichever point that restore used",
                            t->to_name, label, fitting.ids));
     }
     return KRC_OK;
@@ -184,8 +184,8 @@ static int report_other_points(krc_restore *r)
             "the target has an unfinished restore of point %s: choose the point with %s",
             fitting.ids, krc_option_label(r->options, KRC_OPTION_POINT));
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
-                      "the target may have an unfinished restore of point %s; this one goes on to "
-                      "the newest, unless you give %s",
+                      "the target may have an unfinished restore of point %s; this run continues "
+                      "to the newest point, unless you choose a point with %s",
                       fitting.ids, krc_option_label(r->options, KRC_OPTION_POINT));
 }
 

@@ -77,10 +77,11 @@ static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
                       struct krc_restore_partition *p, const struct krc_committed *row)
 {
     if (p->part->is_doubtful || krc_is_other_topic(&row->topic_id, &p->part->topic_id))
-        return KRC_REPORT(r, GROUPS_MISSING, KRC_IN_TOPIC(t->name, .group = row->group),
-                          "group %s is not restored in topic %s: its saved offsets may belong to "
-                          "another history; set them with krc offsets reset",
-                          row->group, t->name);
+        return KRC_REPORT(
+            r, GROUPS_MISSING, KRC_IN_TOPIC(t->name, .group = row->group),
+            "group %s is not restored in topic %s: its saved offsets may belong to another history "
+            "(the log before a truncation or recreation); set them with krc offsets reset",
+            row->group, t->name);
     int64_t source = shared_offset(&r->backup, p->part, row, &t->saved);
     if (source < p->part->expired_until)
         KRC_TRY(KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(t->name, .group = row->group),
@@ -210,11 +211,11 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
                 : c->old_offset > c->new_offset && !r->forces ? KRC_CHANGE_AHEAD
                                                               : KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_AHEAD)
-        return KRC_REPORT(
-            r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
-            "group %s is further on in topic %s, and stays there; krc offsets reset moves this "
-            "group alone, whereas %s rewinds it and all others that are further on",
-            c->group, c->topic, r->force_label);
+        return KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
+                          "group %s is further on in topic %s in the target than in the backup, so "
+                          "it keeps its offsets; krc offsets reset moves only this group, whereas "
+                          "%s rewinds it and every other group that is ahead",
+                          c->group, c->topic, r->force_label);
     if (c->status != KRC_CHANGE_PLANNED && members > 0)
         return KRC_OK;
     const struct krc_committed *same =
@@ -423,8 +424,8 @@ int krc_restore_check_groups_ahead(krc_restore *r)
             &r->findings, is_sure ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN,
             KRC_IN_TOPIC(g->topic->name, .group = g->change.group), r->error,
             "group %s is further on in topic %s than in the backup, so topic %s would lack what it "
-            "has made of those records; krc offsets reset moves this group alone, whereas %s "
-            "rewinds it and all others that are further on",
+            "has made of the records in between (its output); krc offsets reset moves only this "
+            "group, whereas %s rewinds it and every other group that is ahead",
             g->change.group, g->topic->to_name, lost->to_name, r->force_label));
     }
     return KRC_OK;

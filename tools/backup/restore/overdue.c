@@ -50,7 +50,8 @@ static int count_if_overdue(void *arg, const struct krc_batch_header *header,
     s->topic->overdue.records++;
     s->partition->overdue_until = record->offset + 1;
     if (!is_overdue_at(s, record->timestamp_ms, s->point_ms + OVERDUE_GRACE_MS))
-        s->topic->overdue.objection = "they were not overdue within a day of a restore point";
+        s->topic->overdue.objection =
+            "they were not past their retention within a day of a restore point";
     else if (record->offset >= s->first_unread)
         s->topic->overdue.objection = "a saved group has yet to read them";
     return s->topic->overdue.objection != NULL;

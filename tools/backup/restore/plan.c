@@ -37,12 +37,15 @@ static int name_topic(krc_restore *r, struct krc_restore_topic *t)
     krc_name_in_target(r->options, t->name, name);
     KRC_TRY(krc_check_topic_name(name, r->error));
     if (is_written_by_brokers(name))
-        return krc_fail(r->error, KRC_E_INVALID, "cannot restore %s: only its brokers write there",
-                        name);
+        return krc_fail(
+            r->error, KRC_E_INVALID,
+            "cannot restore %s: it is internal to a cluster, and only its brokers may write to it",
+            name);
     for (const struct krc_restore_topic *other = r->topics; other < t; other++)
         if (strcmp(other->to_name, name) == 0)
-            return krc_fail(r->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
-                            other->name, t->name, name);
+            return krc_fail(r->error, KRC_E_INVALID,
+                            "topics %s and %s would both be %s in the target", other->name, t->name,
+                            name);
     KRC_TRY(join(r, "", name, &t->to_name));
     return krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS)
                ? KRC_OK
@@ -77,10 +80,10 @@ static int check_purged(krc_restore *r, const struct krc_restore_topic *t,
             r, OFFSETS_PURGED, KRC_IN_TOPIC(t->name),
             "topic %s lacks records that Kafka Streams had read and purged; no group needs them",
             t->name);
-    return KRC_REPORT(
-        r, OFFSETS_LOST, KRC_IN_PARTITION(t->name, part->partition),
-        "%s-%d: offsets before %lld are lost, and a group may need them; krc verify names them",
-        t->name, (int)part->partition, (long long)part->purged_until);
+    return KRC_REPORT(r, OFFSETS_LOST, KRC_IN_PARTITION(t->name, part->partition),
+                      "%s-%d: offsets before %lld are lost, and a group may need them; krc verify "
+                      "lists the missing offsets",
+                      t->name, (int)part->partition, (long long)part->purged_until);
 }
 
 /* `parts`: all that the backup has of one topic. */
@@ -219,8 +222,8 @@ static int forgo_transactions(krc_restore *r, const struct krc_api *lacking)
     if (krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS))
         return KRC_OK;
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_NOWHERE,
-                      "the target lacks %s: topics are written without transactions, so a delayed "
-                      "request can spoil them",
+                      "the target does not support %s: topics are written without transactions, so "
+                      "a delayed request could write duplicate records",
                       lacking->name);
 }
 
@@ -232,18 +235,18 @@ static int check_apis(krc_restore *r)
     int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
     struct krc_conn *conn;
     while ((conn = krc_any_conn(&r->client->cluster.nodes)) == NULL)
-        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no answer", r->error));
+        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no response", r->error));
     for (size_t i = 0; writing[i] != NULL; i++)
         if (krc_conn_version(conn, writing[i]) < 0)
             KRC_TRY(KRC_REPORT(r, TARGET_REFUSES, KRC_NOWHERE,
-                               "the target lacks %s in a version that krc can use",
+                               "the target does not support %s in a version that krc can use",
                                writing[i]->name));
     for (size_t i = 0; atomic[i] != NULL; i++)
         if (krc_conn_version(conn, atomic[i]) < 0)
             KRC_TRY(forgo_transactions(r, atomic[i]));
     if (r->group_count > 0 && krc_conn_version(conn, &krc_offset_commit_api) < 0)
         KRC_TRY(KRC_REPORT(r, GROUPS_MISSING, KRC_NOWHERE,
-                           "the target lacks OffsetCommit: no group is restored"));
+                           "the target does not support OffsetCommit: no group is restored"));
     r->has_alter_api = krc_conn_version(conn, &krc_incremental_alter_configs_api) >= 0;
     return KRC_OK;
 }
@@ -255,8 +258,8 @@ static int await_probe(krc_restore *r, struct krc_restore_topic *t, struct krc_r
         return rc;
     t->transactional_id = NULL;
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                      "topic %s is written without transactions, so a delayed request can spoil "
-                      "it; grant Write on transactional id %s",
+                      "topic %s is written without transactions, so a delayed request could write "
+                      "duplicate records; grant Write on transactional id %s",
                       t->to_name, txn->id);
 }
 
@@ -288,14 +291,14 @@ static int report_other_records(krc_restore *r, const struct krc_restore_partiti
     const struct krc_point_log *log = p->part->in_point;
     if (p->part->is_saved_anew && r->store_path != NULL)
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic),
-                          "%s-%d was saved anew, so a standby with its earlier copy must delete "
-                          "topic %s first: %s",
+                          "%s-%d was backed up again in full, so a standby cluster that has the "
+                          "earlier copy must delete topic %s first: %s",
                           p->row.topic, (int)p->row.partition, p->row.to_topic, r->error->message);
     if (!r->backup.keeps_to_point || log == NULL || log->start <= p->part->from ||
         p->row.found > 0 || krc_option_number(r->options, KRC_OPTION_AS_IT_WAS))
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic), "%s", r->error->message);
     return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic),
-                      "%s; if an earlier restore had %s, give that again", r->error->message,
+                      "%s; if an earlier restore used %s, use that option again", r->error->message,
                       krc_option_label(r->options, KRC_OPTION_AS_IT_WAS));
 }
 
@@ -315,8 +318,8 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
             return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name), "%s", r->error->message);
         if (rc == KRC_E_BUSY)
             rc = KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                            "topic %s has an open transaction; the restore ends it if it is that "
-                            "of an earlier run",
+                            "topic %s has an open transaction; the restore aborts it if it was "
+                            "left by an earlier run",
                             t->to_name);
         KRC_TRY(rc);
         if (p->part->checkpoint.is_deleted &&
@@ -327,10 +330,11 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
                 "retention, and delete the topic to begin again",
                 t->to_name, (int)p->row.partition, (long long)p->log_start));
         if (p->has_earlier_copy)
-            KRC_TRY(KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
-                               "topic %s was saved anew, and the standby may keep keys that were "
-                               "deleted; delete topic %s there, and restore again",
-                               t->name, t->to_name));
+            KRC_TRY(KRC_REPORT(
+                r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
+                "topic %s was backed up again in full, and the standby may keep keys that were "
+                "deleted; delete topic %s in the standby cluster, and restore again",
+                t->name, t->to_name));
     }
     return KRC_OK;
 }

@@ -79,9 +79,8 @@ static enum krc_producer_stop take_offset(struct krc_producer *p, struct krc_que
     }
     if (offset != queue->first->offset) {
         krc_fail(&p->error, KRC_E_MISMATCH,
-                 "%s-%d: a batch was appended at offset %lld instead of %lld: somebody else writes "
-                 "there, "
-                 "or a delayed request has arrived",
+                 "%s-%d: a batch was appended at offset %lld instead of %lld: another producer is "
+                 "writing to the partition, or a delayed request has arrived",
                  p->topic->name, (int)queue->partition, (long long)offset,
                  (long long)queue->first->offset);
         return KRC_PRODUCER_SURPRISED;

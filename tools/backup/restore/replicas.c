@@ -157,15 +157,15 @@ static int report_other_end(struct krc_findings *findings, const struct disk_rep
     if (differs)
         return krc_report(findings, KRC_FOUND_RECORDS_DIFFER,
                           KRC_IN_PARTITION(p->topic, p->partition), error,
-                          "%s is restored, but %s has another record at offset %lld", p->folder,
-                          other->place->folder, (long long)other->end - 1);
+                          "%s is restored, but the replica %s has another record at offset %lld",
+                          p->folder, other->place->folder, (long long)other->end - 1);
     if (seen > p->high_watermark)
         p->high_watermark = seen;
     return other->end == best->end
                ? KRC_OK
                : krc_report(findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(p->topic, p->partition),
                             error,
-                            "the replicas of %s-%d differ in length: krc takes %s, which ends "
+                            "the replicas of %s-%d differ in length: krc restores %s, which ends "
                             "at offset %lld",
                             p->topic, (int)p->partition, p->folder, (long long)best->end);
 }

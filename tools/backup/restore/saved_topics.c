@@ -118,14 +118,15 @@ int krc_input_load_saved(struct krc_restore_input *b, const struct krc_input_par
     if (saved->may_lack_groups && krc_input_wants_groups(b) &&
         (log == NULL || log->partitions == 0)) /* else its reason says so */
         KRC_TRY(krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_NOWHERE, error,
-                           "the backup may lack groups: it was saved without the rights to "
-                           "see all; check the target's with krc offsets groups"));
+                           "the backup may lack groups: it was saved without the permission to see "
+                           "all groups; check the target's groups with krc offsets groups"));
     int32_t lacking = krc_input_lacking_partition(b, parts, count, saved);
     return lacking < 0 ? KRC_OK
                        : krc_report(b->findings, KRC_FOUND_PARTITION_MISSING,
                                     KRC_IN_PARTITION(parts->topic, lacking), error,
                                     "the backup lacks %s-%d, and has only %zu of the topic's %d "
-                                    "partitions; add the others, or select those that it has",
+                                    "partitions; add the archives or directories with the other "
+                                    "partitions, or select only the partitions that it has",
                                     parts->topic, (int)lacking, count, (int)saved->partitions);
 }
 

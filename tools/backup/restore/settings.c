@@ -453,14 +453,14 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
     if (t->overdue.objection != NULL)
         return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                           "topic %s does not get its saved %s=%s, which would delete restored "
-                          "records at once, although %s; set it after they are read",
+                          "records at once, although %s; set it after the records are consumed",
                           t->to_name, s->name, s->value, t->overdue.objection);
-    return KRC_REPORT(
-        r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-        "topic %s does not get its saved %s=%s, which would delete restored "
-        "records at once; set it after they are read; %s sets it if they were overdue and read at "
-        "the point; %s sets it now, and also rewinds groups that are further on",
-        t->to_name, s->name, s->value, r->retention_label, r->force_label);
+    return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                      "topic %s does not get its saved %s=%s, which would delete restored records "
+                      "at once; set it after the records are consumed; %s sets it if they were "
+                      "already past retention, and consumed, at the restore point; %s sets it now, "
+                      "and also rewinds groups that are further on in the target",
+                      t->to_name, s->name, s->value, r->retention_label, r->force_label);
 }
 
 int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
@@ -528,23 +528,25 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
 {
     const char *value = krc_settings_find(&t->settings, name)->value;
     if (!r->forces && r->wants_saved_retention && stage_of(name) == STAGE_RETENTION)
-        return KRC_REPORT(
-            r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
-            "topic %s has %s=%s, which would %s, although %s; set it to -1 until they are read",
-            t->to_name, name, value, harm,
-            t->overdue.objection != NULL ? t->overdue.objection : "the saved retention keeps more");
+        return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                          "topic %s has %s=%s, which would %s, although %s; set it to -1 until the "
+                          "records are consumed",
+                          t->to_name, name, value, harm,
+                          t->overdue.objection != NULL ? t->overdue.objection
+                                                       : "the saved retention keeps more records");
     if (!r->forces && stage_of(name) == STAGE_RETENTION && has_setting(&t->wanted, name, value))
         KRC_TRY(KRC_REPORT(r, NOTE, KRC_NOWHERE,
                            "%s accepts a topic's saved retention, if the records that it deletes "
-                           "were overdue and read at the point",
+                           "were already past retention, and consumed, at the restore point",
                            r->retention_label));
     return r->forces
                ? KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                             "topic %s has %s=%s, which will %s", t->to_name, name, value, harm)
-               : KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
-                            "topic %s has %s=%s, which would %s; change that setting; %s accepts "
-                            "this harm, and also rewinds groups that are further on",
-                            t->to_name, name, value, harm, r->force_label);
+               : KRC_REPORT(
+                     r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                     "topic %s has %s=%s, which would %s; change that setting; %s accepts this "
+                     "effect, and also rewinds groups that are further on in the target",
+                     t->to_name, name, value, harm, r->force_label);
 }
 
 int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t)

@@ -43,8 +43,8 @@ static void note_markers(krc_restore *r)
             continue;
         if (is_registry_topic(t))
             RESTORE_NOTE(r, t->name,
-                         "topic %s will end in a transaction marker, at which a registry such as "
-                         "an older Karapace waits for a record; " WITHOUT_MARKERS,
+                         "topic %s will end in a transaction marker, which can make a registry "
+                         "such as an older Karapace hang, waiting for a record; " WITHOUT_MARKERS,
                          t->to_name, label);
         if (puts_markers_among_records(t) && count++ == 0)
             first = t;
@@ -67,8 +67,8 @@ static void note_deleted_records(krc_restore *r)
         if (p->row.found == 0 && p->row.records > 0 && p->part->in_point != NULL &&
             p->part->from < p->part->in_point->start) {
             RESTORE_NOTE(r, p->row.topic,
-                         "records that Kafka had deleted before the point come back, too, such as "
-                         "those of %s-%d before offset %lld; %s leaves them out",
+                         "records that Kafka had deleted before the point are restored too, such "
+                         "as those of %s-%d before offset %lld; %s leaves them out",
                          p->row.topic, (int)p->row.partition, (long long)p->part->in_point->start,
                          krc_option_label(r->options, KRC_OPTION_AS_IT_WAS));
             return;
@@ -84,7 +84,7 @@ static void note_drill(krc_restore *r)
         if (g->change.old_offset < 0 && g->reads_original) {
             RESTORE_NOTE(r, g->topic->name,
                          "groups keep their names, so group %s gets offsets in topic %s; for a "
-                         "drill, use %s",
+                         "test restore that changes no group, use %s",
                          g->change.group, g->topic->to_name,
                          krc_option_label(r->options, KRC_OPTION_NO_GROUPS));
             return;
@@ -120,9 +120,9 @@ static int report_groups_past(krc_restore *r, const struct krc_restore_topic *t,
             krc_committed_find(now, row->group, row->topic, row->partition);
         if (later != NULL && later->offset > row->offset)
             KRC_TRY(KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(row->topic, .group = row->group),
-                               "group %s is further on in topic %s than at point %lld, and stays "
-                               "there; if it writes to a restored topic such as %s, its results "
-                               "since then are lost: rewind it with krc offsets reset",
+                               "group %s is further on in topic %s than at point %lld, and keeps "
+                               "its offsets; if it writes to a restored topic such as %s, its "
+                               "output since that point is lost: rewind it with krc offsets reset",
                                row->group, row->topic, (long long)r->backup.point.id, t->to_name));
     }
     return KRC_OK;

@@ -236,8 +236,8 @@ static int require_history(const struct krc_restore_input *b, krc_error *error)
         is_found |= b->parts[i].history == wanted;
     return is_found ? KRC_OK
                     : krc_fail(error, KRC_E_NOT_FOUND,
-                               "%s %d: no selected partition has that history; krc files lists "
-                               "those of a replay",
+                               "%s %d: no selected partition has that history; krc files lists the "
+                               "histories of a replay",
                                krc_option_label(b->options, KRC_OPTION_HISTORY), (int)wanted);
 }
 

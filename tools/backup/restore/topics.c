@@ -57,7 +57,7 @@ static int await_leaders(krc_restore *r, const char *name, uint64_t old_generati
     const struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(name));
     int rc = KRC_OK;
     while (metadata->generation == old_generation)
-        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no answer", r->error));
+        KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no response", r->error));
     while (rc >= 0 && krc_topic_is_missing(topic) && !krc_topic_is_refused(topic))
         rc = krc_client_wait(r->client, deadline_ms, "a topic is missing", r->error);
     if (rc == KRC_E_TIMEOUT || (rc >= 0 && !krc_source_has(r->logs, name, 0, NULL)))
@@ -241,7 +241,7 @@ static int check_changes(krc_restore *r, struct krc_restore_topic *t,
     if (t->changes.count > 0 && !r->has_alter_api)
         KRC_TRY(KRC_REPORT(r, SETTINGS_MISSING, KRC_IN_TOPIC(t->name),
                            "topic %s does not get all its saved settings, such as %s: the target "
-                           "lacks IncrementalAlterConfigs",
+                           "does not support IncrementalAlterConfigs",
                            t->to_name, t->changes.list->name));
     return KRC_OK;
 }
@@ -258,10 +258,11 @@ static int check_new(krc_restore *r, struct krc_restore_topic *t)
 int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
 {
     if (t->overdue.are_given_up && t->overdue.records > 0)
-        KRC_TRY(KRC_REPORT(
-            r, NOTE, KRC_IN_TOPIC(t->name),
-            "topic %s has %lld overdue record%s, which its saved retention may delete at once",
-            t->to_name, (long long)t->overdue.records, t->overdue.records == 1 ? "" : "s"));
+        KRC_TRY(KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name),
+                           "topic %s has %lld overdue record%s (older than its retention), which "
+                           "its saved retention may delete at once",
+                           t->to_name, (long long)t->overdue.records,
+                           t->overdue.records == 1 ? "" : "s"));
     if (krc_restore_creates(t))
         return check_new(r, t);
     if (krc_restore_lacks_records(t) && !may_alter(r, t)) {
@@ -288,7 +289,7 @@ static int adopt_created(krc_restore *r, struct krc_restore_topic *t)
         return KRC_OK;
     if (!krc_source_has(r->logs, t->to_name, t->partition_count - 1, &t->facts.id))
         return krc_fail(r->error, KRC_E_MISMATCH,
-                        "somebody else has created topic %s meanwhile, with too few partitions",
+                        "another client has created topic %s meanwhile, with too few partitions",
                         t->to_name);
     t->facts.partitions = t->partition_count;
     return krc_restore_compare_inherited(r, t); /* the target may not have told the plan */

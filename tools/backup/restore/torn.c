@@ -190,14 +190,14 @@ static int report_pair(struct krc_restore_input *b, const struct krc_commit_mark
                        krc_error *error)
 {
     const struct krc_commit_marker *in = &pair[!pair->is_restored], *out = &pair[pair->is_restored];
-    KRC_TRY(krc_report(b->findings, KRC_FOUND_NOT_CONSISTENT,
-                       KRC_IN_PARTITION(out->part->topic, out->part->partition), error,
-                       "a transaction is restored in part: its records in %s-%d (marker at offset "
-                       "%lld) are, and those in %s-%d (marker at %lld) are not; choose another "
-                       "end, or use %s",
-                       in->part->topic, (int)in->part->partition, (long long)in->offset,
-                       out->part->topic, (int)out->part->partition, (long long)out->offset,
-                       krc_option_label(b->options, KRC_OPTION_POINT)));
+    KRC_TRY(krc_report(
+        b->findings, KRC_FOUND_NOT_CONSISTENT,
+        KRC_IN_PARTITION(out->part->topic, out->part->partition), error,
+        "a transaction is restored in part: its records in %s-%d (marker at offset %lld) are "
+        "restored, but those in %s-%d (marker at %lld) are not; choose another end, or use %s",
+        in->part->topic, (int)in->part->partition, (long long)in->offset, out->part->topic,
+        (int)out->part->partition, (long long)out->offset,
+        krc_option_label(b->options, KRC_OPTION_POINT)));
     return 1;
 }
 
@@ -224,7 +224,7 @@ int krc_input_report_torn(struct krc_restore_input *b, krc_error *error)
             continue;
         KRC_TRY(krc_report(b->findings, KRC_FOUND_NOT_CONSISTENT,
                            KRC_IN_PARTITION(part->topic, part->partition), error,
-                           "%s-%d ends inside a transaction, at offset %lld, so that is "
+                           "%s-%d ends inside a transaction, at offset %lld, so the transaction is "
                            "restored in part; choose another end, or use %s",
                            part->topic, (int)part->partition, (long long)part->read_until,
                            krc_option_label(b->options, KRC_OPTION_POINT)));

@@ -142,7 +142,7 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
             krc_findings_add_error(findings, error);
         rc = krc_fail(error, KRC_E_NOT_FOUND,
                       "the cluster has no topic %s\"%s\", or hides it: check the name, and the "
-                      "right to describe it",
+                      "Describe permission on the topic",
                       is_name ? "" : "that matches ", text);
         if (found->count > 0)
             krc_findings_add_error(findings, error);
@@ -150,8 +150,8 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
     if (found->count > 0 || rc < 0 || may_come)
         return found->count > 0 ? KRC_OK : rc;
     return krc_fail(error, KRC_E_NOT_FOUND,
-                    "nothing to back up: the cluster shows no topic that is selected; check the "
-                    "rights to describe them, and whether the cluster was wiped or replaced");
+                    "nothing to back up: the cluster shows none of the selected topics; check the "
+                    "Describe permission on them, and whether the cluster was wiped or replaced");
 }
 
 bool krc_covered_keeps(const struct krc_covered_partitions *before,

@@ -32,7 +32,8 @@ int krc_archive_layout_of(struct krc_archive_layout *layout, struct krc_store *s
         return rc;
     if (strcmp(format, "segment") != 0)
         return krc_fail(error, KRC_E_MISMATCH,
-                        "%s is an archive of --format %s, which is no backup: use another place",
+                        "%s is an archive of --format %s, which is not a backup: back up to "
+                        "another directory or prefix",
                         location, format);
     layout->exists = true;
     KRC_TRY(krc_store_get_setting(store, "compression", &compression, error));

@@ -50,7 +50,8 @@ static int compare_moved_topic(struct cluster_move *m, const struct krc_input_pa
                                       (size_t)parts[i].history, error));
     krc_tell(m->findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(parts->topic),
              is_same ? "topic %s has the same offsets in this cluster, so its backup continues"
-                     : "topic %s does not match its backup in this cluster, so it is saved anew",
+                     : "topic %s does not match its backup in this cluster, so it is backed up "
+                       "again in full",
              parts->topic);
     return KRC_OK;
 }

@@ -184,7 +184,7 @@ int krc_outcome_check_losses(struct krc_backup_outcome *o, struct krc_loss_tally
             krc_partition_map_find(&o->explained, loss->topic, KRC_ALL_PARTITIONS) == NULL)
             krc_tell(o->findings, kind, KRC_IN_PARTITION(loss->topic, loss->partition),
                      "%s-%d: the backup lacks %lld offsets, which were gone before they were "
-                     "saved; krc verify names them",
+                     "saved; krc verify lists the missing offsets",
                      loss->topic, (int)loss->partition, more);
         KRC_TRY(krc_loss_tally_put(reported, *loss, error));
     }

@@ -185,7 +185,7 @@ static void choose_compression(struct backup_run *run)
     bool compresses = asked == NULL || strcmp(asked, "zstd") == 0;
     if (layout->exists && asked != NULL && compresses != layout->is_compressed)
         krc_tell(run->outcome.findings, KRC_FOUND_WARNING, KRC_NOWHERE,
-                 "%s %s has no effect: %s stays %s, as it was begun",
+                 "%s %s has no effect: %s stays %s, as it was when it was created",
                  krc_option_label(run->options, KRC_OPTION_COMPRESS), asked, run->replay.to,
                  layout->is_compressed ? "compressed" : "uncompressed");
     if (layout->exists ? layout->is_compressed : compresses)
@@ -198,8 +198,9 @@ static int adopt_layout(struct backup_run *run, krc_error *error)
     const struct krc_archive_layout *layout = &run->maintenance.layout;
     char period[24];
     if (!layout->exists && run->config->store_file[0] != '\0')
-        return krc_fail(error, KRC_E_INVALID,
-                        "a new backup keeps its offsets in its own files: use no offset store");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "a new backup keeps its offsets in its own files: do not name an offset store");
     snprintf(period, sizeof period, "%lld", (long long)layout->rotate_ms);
     run->replay.rotate_bytes = layout->rotate_bytes;
     KRC_TRY(krc_config_set(run->config, "rotate.interval.ms", period, error));
@@ -310,7 +311,8 @@ static void summarise_run(const struct backup_run *run)
                  proven);
     else if (run->replay.follow && newest == 0 && run->outcome.worst.code == KRC_OK)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
-                 "stopped before this run had a restore point; the next run continues the backup");
+                 "stopped before this run could create a restore point; the next run continues the "
+                 "backup");
     else if (!run->replay.follow && newest > 0)
         krc_tell(run->outcome.findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "saved %lld new record%s of %zu topic%s; restore point %lld is %s", records,
@@ -329,14 +331,17 @@ static int check_backup_call(const krc_config *config, const char *archive,
                                   KRC_USES(FOLLOW) | KRC_USES(JOIN) | KRC_USES(PROGRESS),
                               "krc_run_backup", error));
     if (archive == NULL || archive[0] == '\0' || strncmp(archive, "sqlite:", 7) == 0)
-        return krc_fail(error, KRC_E_INVALID,
-                        "a backup needs a place: name a directory, or s3://BUCKET/PREFIX");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "a backup needs a place to write to: name a directory, or s3://BUCKET/PREFIX");
     if (config->bootstrap_servers[0] == '\0' || config->log_dir_count > 0)
-        return krc_fail(error, KRC_E_INVALID,
-                        "a backup is made from a cluster: set bootstrap.servers, and no log.dirs");
+        return krc_fail(
+            error, KRC_E_INVALID,
+            "a backup is made from a cluster: set bootstrap.servers, and do not set log.dirs");
     if (krc_option_number(options, KRC_OPTION_JOIN) &&
         (config->group_id[0] == '\0' || krc_option_number(options, KRC_OPTION_JOBS) > 1))
-        return krc_fail(error, KRC_E_INVALID, "%s needs a group, and only one job",
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s needs a group.id, and cannot be used with more than one job",
                         krc_option_label(options, KRC_OPTION_JOIN));
     return KRC_OK;
 }

@@ -104,7 +104,7 @@ static int check_last_run(struct backup_check *c)
     return STATUS_FINDING(
         c, RUN_FAILED, KRC_NOWHERE, "the last run failed: %s%s", r->failure,
         s->is_running && r->loss_ms >= r->begun_ms
-            ? "; a following backup reports a loss for a day, or until it is restarted"
+            ? "; a backup with --follow reports a loss for a day, or until it is restarted"
             : "");
 }
 
@@ -200,8 +200,8 @@ static int report_no_points(struct backup_check *c)
         KRC_TRY(krc_archive_layout_read(&layout, c->storage, c->config, c->error));
     if (!layout.exists)
         return krc_fail(c->error, KRC_E_NOT_FOUND,
-                        "%s holds no backup: it is not the --to of krc backup, or no run has saved "
-                        "anything there yet; if its _krc/ is lost, run krc repair",
+                        "%s holds no backup: it is not the output (--to) of krc backup, or no run "
+                        "has saved anything there yet; if its _krc/ is lost, run krc repair",
                         c->storage->location);
     return STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE, "%s has no restore point yet",
                           c->storage->location);
@@ -222,8 +222,9 @@ static int check_points_of_backup(struct backup_check *c)
                                c->storage->location, krc_point_name(named).text));
     if (mark.id == newest && mark.why_outdated[0] != '\0' && !has_failed_by_itself(r))
         KRC_TRY(STATUS_FINDING(c, RUN_FAILED, KRC_NOWHERE, "%s: %s",
-                               c->result->status.is_running ? "the backup goes on without a point"
-                                                            : "the last run failed",
+                               c->result->status.is_running
+                                   ? "the backup is running, but cannot create a restore point"
+                                   : "the last run failed",
                                mark.why_outdated));
     if (newest == 0)
         return report_no_points(c);
@@ -244,16 +245,16 @@ static int check_age(struct backup_check *c)
     if (age_ms < -CLOCKS_DIFFER_MS)
         return STATUS_FINDING(
             c, BACKUP_STALE, KRC_NOWHERE,
-            "the newest point is dated %s ahead, so its age is unknown: check the "
-            "clocks of this machine and of the backup",
+            "the newest point is dated %s in the future, so its age is unknown: check the clocks "
+            "of this machine and of the machine that runs the backup",
             describe_age(-age_ms).text);
-    return age_ms <= limit_ms
-               ? KRC_OK
-               : STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE,
-                                "no run has confirmed the newest point for %s, and %s allows %s",
-                                describe_age(age_ms).text,
-                                krc_option_label(c->options, KRC_OPTION_MAX_AGE_MS),
-                                describe_age(limit_ms).text);
+    return age_ms <= limit_ms ? KRC_OK
+                              : STATUS_FINDING(c, BACKUP_STALE, KRC_NOWHERE,
+                                               "the backup is too old: no run has confirmed the "
+                                               "newest point for %s, and %s allows %s",
+                                               describe_age(age_ms).text,
+                                               krc_option_label(c->options, KRC_OPTION_MAX_AGE_MS),
+                                               describe_age(limit_ms).text);
 }
 
 static int check_whole_backup(struct backup_check *c, const char *archive)

@@ -192,7 +192,8 @@ static int report_lacks(struct proving *v)
             KRC_TRY(FINDING(
                 v, OFFSETS_LOST,
                 KRC_IN_OFFSETS(p->place.topic, p->place.partition, at, krc_least(to, p->end)),
-                "%s lacks offsets %lld to %lld of %s-%d: the replay did not get them",
+                "%s lacks offsets %lld to %lld of %s-%d: the replay that wrote the archive did not "
+                "read them",
                 p->place.folder, (long long)at, (long long)krc_least(to, p->end) - 1,
                 p->place.topic, (int)p->place.partition));
     if (p->unpublished != NULL)

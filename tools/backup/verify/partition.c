@@ -20,8 +20,8 @@ int krc_verify(const krc *handle, const char *topic, int32_t partition,
     };
     const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
     if (place == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the log folders have no partition %s-%d", topic,
-                        (int)partition);
+        return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no partition %s-%d",
+                        topic, (int)partition);
     return krc_verify_log(place, &limits, options, summary, error);
 }
 

@@ -147,7 +147,8 @@ static int sum_up_points(const struct point_proving *p)
     const char *location = p->m->storage->location;
     char newest[60] = "";
     if (p->newest_restoring > 0)
-        snprintf(newest, sizeof newest, "; the newest that does is %lld", p->newest_restoring);
+        snprintf(newest, sizeof newest, "; the newest that restores in full is %lld",
+                 p->newest_restoring);
     if (p->failing > 0)
         return POINTS_FINDING(
             p, KRC_FOUND_WARNING, KRC_NOWHERE,
@@ -156,11 +157,12 @@ static int sum_up_points(const struct point_proving *p)
             p->failing, p->count, newest, p->newest_failing, p->why.text);
     if (!krc_is_run_by_backup(p->m) || !p->m->is_whole)
         return KRC_OK;
-    return p->count == 0 ? POINTS_FINDING(p, KRC_FOUND_BACKUP_STALE, KRC_NOWHERE,
-                                          "%s has no restore point yet", location)
-                         : POINTS_FINDING(p, KRC_FOUND_NOTE, KRC_NOWHERE,
-                                          "all restore points restore (%lld); the newest is %lld",
-                                          p->count, p->newest_restoring);
+    return p->count == 0
+               ? POINTS_FINDING(p, KRC_FOUND_BACKUP_STALE, KRC_NOWHERE,
+                                "%s has no restore point yet", location)
+               : POINTS_FINDING(p, KRC_FOUND_NOTE, KRC_NOWHERE,
+                                "all restore points can be restored (%lld); the newest is %lld",
+                                p->count, p->newest_restoring);
 }
 
 int krc_verify_points(const struct krc_point_evidence *e, const krc_config *config,

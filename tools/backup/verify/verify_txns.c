@@ -193,7 +193,7 @@ int krc_verify_list_snapshots(struct krc_verify *v, krc_error *error)
         return KRC_OK;
     DIR *dir = opendir(folder);
     if (dir == NULL)
-        return krc_fail_errno(error, "cannot read the folder %s", folder);
+        return krc_fail_errno(error, "cannot read the directory %s", folder);
     int rc = KRC_OK;
     for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, folder, &entry, error)) > 0;) {
         int64_t offset = krc_segment_name(entry, ".snapshot");

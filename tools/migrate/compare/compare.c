@@ -106,7 +106,7 @@ static void warn_of_same_topic(const struct krc_comparing *c)
     if (row != NULL && krc_is_one_cluster(c->logs[KRC_ORIGINAL], c->logs[KRC_COPY]))
         krc_admin_warn(c->admins[KRC_ORIGINAL],
                        "source and target have the same cluster id, so topic %s is compared with "
-                       "itself: name another cluster, or the copy with %s",
+                       "itself: name another cluster, or name the copied topic with %s",
                        row->topic, krc_option_label(c->options, KRC_OPTION_MAP_TOPIC));
 }
 
@@ -121,8 +121,9 @@ static int list_target(struct krc_comparing *c)
         KRC_TRY(krc_check_topic_name(name, c->error));
         const char *first = original_of(c, name);
         if (first != NULL && strcmp(first, row->topic) != 0)
-            return krc_fail(c->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
-                            first, row->topic, name);
+            return krc_fail(c->error, KRC_E_INVALID,
+                            "topics %s and %s would both be %s in the target", first, row->topic,
+                            name);
         KRC_TRY(add_name(c->names[KRC_COPY], name, KRC_ALL_PARTITIONS, row->topic, c->error));
     }
     KRC_TRY(check_pairs(c));

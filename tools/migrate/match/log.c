@@ -84,7 +84,7 @@ static int refuse_filtered(const struct krc_migrate_log *side, krc_error *error)
         return KRC_OK;
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "%s has only the records that a filter has selected, so it cannot show what a "
-                    "group has read: name a whole copy",
+                    "group has read: name a whole copy of the topic",
                     place->folder);
 }
 

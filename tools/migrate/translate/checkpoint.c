@@ -59,10 +59,10 @@ static int add_batch_id(void *arg, const char *name)
         return krc_fail(ids->error, KRC_E_CORRUPT, "%s: \"%s\" is not the number of a batch",
                         ids->path, name);
     if (ids->count == BATCHES_MAX)
-        return krc_fail(
-            ids->error, KRC_E_TOO_LARGE,
-            "%s has more than %d batches: delete the oldest in a copy of the checkpoint", ids->path,
-            BATCHES_MAX);
+        return krc_fail(ids->error, KRC_E_TOO_LARGE,
+                        "%s has more than %d batches: copy the checkpoint, and delete the oldest "
+                        "batches in the copy",
+                        ids->path, BATCHES_MAX);
     KRC_TRY(KRC_GROW(ids->list, ids->count, ids->error));
     ids->list[ids->count++] = strtoll(name, NULL, 10);
     return KRC_OK;

@@ -52,7 +52,8 @@ static int read_checkpoint_positions(const krc_admin *admin, const char *path,
     int rc = krc_spark_checkpoint_read(&checkpoint, &all, in->error);
     if (rc >= 0 && checkpoint.unstarted != NULL)
         rc = krc_fail(in->error, KRC_E_CORRUPT,
-                      "%s is damaged: sources/%s/0 is missing, where its planned batch begins",
+                      "%s is damaged: sources/%s/0 is missing, which holds the start offsets of "
+                      "the planned batch",
                       path, checkpoint.unstarted);
     if (rc >= 0)
         rc = add_positions(admin, &all, in);
@@ -103,8 +104,8 @@ static int resolve_log_ends(krc_admin *admin, const char *path, krc_committed_li
         rc = krc_admin_has_logs(admin)
                  ? krc_admin_measure_lag(admin, ends, NULL, &lags, error)
                  : krc_fail(error, KRC_E_STATE,
-                            "%s: %s-%d has -1 or -2, an end of its log: name a cluster or a log "
-                            "directory",
+                            "%s: %s-%d has the offset -1 (latest) or -2 (earliest), which krc must "
+                            "look up: name a cluster or a log directory",
                             krc_location_name(path), row->topic, (int)row->partition);
     if (rc >= 0)
         rc = take_log_ends(list, lags, error);

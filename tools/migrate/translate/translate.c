@@ -112,7 +112,8 @@ static int new_translation(krc_translation **t, const char *name, krc_error *err
 static int list_input_partitions(krc_translation *t, krc_error *error)
 {
     if (t->documents.site_count == 0)
-        return krc_fail(error, KRC_E_INVALID, "%s has no offsets of Kafka to translate", t->name);
+        return krc_fail(error, KRC_E_INVALID, "%s has no offsets of Kafka topics to translate",
+                        t->name);
     for (struct krc_site *s = t->documents.sites; s < end_of_sites(t); s++) {
         struct krc_committed row =
             krc_committed_of("", s->from.topic, s->partition < 0 ? 0 : s->partition, 0);
@@ -199,7 +200,7 @@ static int rename_site(struct translating *g, struct krc_site *s)
                        s->from.topic);
     }
     if ((first = krc_partition_map_find(&g->names, s->to.topic, NEW_NAME)) != NULL)
-        return krc_fail(g->error, KRC_E_INVALID, "topics %s and %s would both be %s there",
+        return krc_fail(g->error, KRC_E_INVALID, "topics %s and %s would both be %s in the target",
                         all->sites[*first].from.topic, s->from.topic, s->to.topic);
     KRC_TRY(krc_partition_map_add(&g->names, s->from.topic, OLD_NAME, (size_t)(s - all->sites),
                                   g->error));
@@ -226,7 +227,7 @@ static int check_named_topics(const struct translating *g)
     for (size_t i = 0; i < count; i++) {
         snprintf(topic, sizeof topic, "%.*s", (int)strcspn(pairs[i], "="), pairs[i]);
         if (krc_partition_map_find(&g->names, topic, OLD_NAME) == NULL)
-            krc_admin_warn(g->source, "%s %s: %s has no offset of it",
+            krc_admin_warn(g->source, "%s %s: %s has no offset for that topic",
                            krc_option_label(g->options, KRC_OPTION_MAP_TOPIC), topic, g->t->name);
     }
     return KRC_OK;
@@ -332,9 +333,8 @@ static int translate_history(const struct translating *g)
     if (example != NULL)
         krc_admin_warn(
             g->source,
-            "%zu offsets of finished batches have no exact place in the copy, and get an earlier "
-            "one. "
-            "Spark does not resume from them; do not rewind the query. For example, %s: %s",
+            "%zu offsets of finished batches have no exact match in the copy, and get an earlier "
+            "offset. Spark does not resume from them; do not rewind the query. For example, %s: %s",
             count, example->group, example->evidence);
     return KRC_OK;
 }

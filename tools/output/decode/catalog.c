@@ -233,9 +233,9 @@ static void note_other_subject(struct assembly *a, const char *path, const char 
         return;
     c->has_noted_subject = true;
     (void)krc_fail(&text, KRC_E_NOT_FOUND,
-                   "schema %lld is not registered for the topic \"%s\", so that of the subject "
-                   "\"%s\" is used; if the records are from another context, add /contexts/.NAME "
-                   "to schema.registry.url",
+                   "schema %lld is not registered for the topic \"%s\", so the schema with that id "
+                   "in the subject \"%s\" is used; if the records are from another context, add "
+                   "/contexts/.NAME to schema.registry.url",
                    (long long)a->query->frame->id, a->query->topic, subject);
     note(c, &text);
 }
@@ -386,9 +386,10 @@ int krc_catalog_parse(struct krc_catalog *c, const struct krc_schema_query *quer
     a.depth = 1;
     pthread_mutex_lock(&c->mutex);
     c->source.registry.is_impatient = true;
-    int rc = c->schemas.total + c->pools.bytes > SCHEMAS_BYTES / 2
-                 ? krc_fail(error, KRC_E_TOO_LARGE, "they need over %d bytes", SCHEMAS_BYTES / 2)
-                 : flatten(&a, description, &text, error);
+    int rc =
+        c->schemas.total + c->pools.bytes > SCHEMAS_BYTES / 2
+            ? krc_fail(error, KRC_E_TOO_LARGE, "the schemas need over %d bytes", SCHEMAS_BYTES / 2)
+            : flatten(&a, description, &text, error);
     if (rc == 1)
         rc = parse_or_share(&a, "the schema", &text, error);
     c->source.registry.is_impatient = false;

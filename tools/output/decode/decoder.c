@@ -27,8 +27,8 @@ int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owne
     pthread_mutex_init(&d->mutex, NULL);
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
         owner->note(owner->arg, KRC_KIND_OTHER, "",
-                    "protobuf shows only the frame: to decode the message, use protobuf:registry "
-                    "or protobuf:FILE");
+                    "protobuf shows only the schema id and message indexes: to decode the message, "
+                    "use protobuf:registry or protobuf:FILE");
     KRC_TRY(krc_rule_set(d, &d->key, key, error));
     return krc_rule_set(d, &d->value, value, error);
 }

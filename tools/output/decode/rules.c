@@ -30,9 +30,10 @@ static void take_frame(struct krc_decode_task *t)
     krc_schema_id_take(&t->frame, &t->d, (enum krc_framing)decoder->owner.config->decode_frame,
                        t->rule == &decoder->key, t->record->headers);
     if (t->frame.may_be_apicurio)
-        krc_decoder_note_once(decoder, KRC_NOTE_APICURIO,
-                              "a record has a header of Apicurio, or the schema id 0, which is how "
-                              "its ids of 8 bytes begin; if Apicurio wrote it, set decode.frame");
+        krc_decoder_note_once(
+            decoder, KRC_NOTE_APICURIO,
+            "a record has an Apicurio header, or the schema id 0, which may be the first half of "
+            "an 8-byte Apicurio id; if Apicurio wrote it, set decode.frame");
     if (t->frame.is_compressed)
         krc_schema_id_inflate(&t->d, &t->inflated);
 }

@@ -113,8 +113,8 @@ static void count_miss(const struct krc_schema_saver *s, struct saved_field *fie
                        name, q->topic);
     else if (field->misses == MISSES_MAX && !field->has_schemas)
         (void)krc_fail(&note, KRC_E_NOT_FOUND,
-                       "the %s of topic %s seem to have no schemas: only one a minute is looked up "
-                       "from now on",
+                       "the %s of topic %s seem to have no schemas: from now on, krc looks up at "
+                       "most one schema id a minute for them",
                        name, q->topic);
     else
         return;

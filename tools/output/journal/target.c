@@ -17,8 +17,8 @@ static int check_empty(const struct krc_target *target, krc_error *error)
         return KRC_OK;
     if (target->storage->ops->stat(target->storage, "krc.db", &bytes, error) == 1)
         return krc_fail(error, KRC_E_MISMATCH,
-                        "%s is the copy of a replay's directory, which can be read here, but not "
-                        "continued: continue it in a directory, or use an empty prefix",
+                        "%s is the copy of a replay's directory, which can be read in the bucket, "
+                        "but not continued: continue it in a directory, or use an empty prefix",
                         target->path);
     if (krc_storage_has(target->storage, KRC_HAS_PATHS) &&
         target->storage->ops->stat(target->storage, "krc.lock", &bytes, error) == 1)

@@ -56,7 +56,7 @@ int krc_set_aside(struct krc_storage *s, const char *name, const char *new_name,
         rc = krc_close_after(from, rc);
     return rc == 0
                ? 1
-               : krc_fail_errno(error, "cannot keep %s, which the store does not know, as %s/%s",
+               : krc_fail_errno(error, "cannot keep %s, which the store does not list, as %s/%s",
                                 name, s->location, new_name);
 }
 

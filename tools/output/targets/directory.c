@@ -76,8 +76,8 @@ static int walk(const struct walk *w, const char *directory, krc_error *error)
         return KRC_OK; /* no directory of that name, so no files */
     DIR *dir = fd < 0 ? NULL : fdopendir(fd);
     if (dir == NULL)
-        rc = krc_fail_errno(error, "cannot read the folder %s%s%s", t->path, *directory ? "/" : "",
-                            directory);
+        rc = krc_fail_errno(error, "cannot read the directory %s%s%s", t->path,
+                            *directory ? "/" : "", directory);
     for (const char *entry; rc >= 0 && (rc = krc_next_entry(dir, t->path, &entry, error)) > 0;)
         rc = visit(w, directory, fd, entry, error);
     if (fd >= 0)
@@ -107,7 +107,7 @@ static int refuse_foreign(void *target, char name[KRC_FILE_NAME_MAX], krc_error 
             return KRC_FILE_IGNORED;
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s has %s, but no replay was started there (%s has none, or krc.lock is "
-                    "missing): use an empty folder",
+                    "missing): use an empty directory",
                     t->path, name, t->store);
 }
 
@@ -151,9 +151,10 @@ static int open_directory(struct krc_target *t, krc_error *error)
         t->lock->new_directory = t->path;
     else if (errno == ENOENT)
         return krc_fail_errno(
-            error, "cannot make the folder %s (create its parent first, with mkdir -p)", t->path);
+            error, "cannot make the directory %s (create its parent first, with mkdir -p)",
+            t->path);
     else if (errno != EEXIST)
-        return krc_fail_errno(error, "cannot make the folder %s", t->path);
+        return krc_fail_errno(error, "cannot make the directory %s", t->path);
     t->scratch = t->path;
     KRC_TRY(krc_storage_open_directory(&t->storage, t->path, error));
     KRC_TRY(check_begun_or_empty(t, error));

@@ -33,8 +33,8 @@ static int compare_with_group(const struct founding *f, struct krc_topic *topic,
     if (group.offset <= offset && lineage.count == (reach >= 0))
         return 1;
     return krc_fail(f->error, KRC_E_MISMATCH,
-                    "group %s cannot continue %s: others have read %s-%d in it, up to offset %lld; "
-                    "use a new group, and start this member first",
+                    "group %s cannot continue %s: other members have already read %s-%d in that "
+                    "group, up to offset %lld; use a new group, and start this member first",
                     run->config->group_id, run->output.path, topic->name, (int)partition,
                     (long long)group.offset);
 }
@@ -78,7 +78,7 @@ static int hand_positions_over(struct founding *f, krc_error *error)
         return krc_fail_nomem(error, 1);
     int rc = f->count > 0 ? krc_client_commit(run->client, &commit, error) : KRC_OK;
     if (rc < 0)
-        krc_error_in(error, "%s must give its offsets to the group before other members start",
+        krc_error_in(error, "%s must commit its offsets to the group before other members start",
                      run->output.path);
     return rc;
 }

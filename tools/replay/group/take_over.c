@@ -27,24 +27,25 @@ static int refuse_back(const struct krc_partition_writer *writer, int64_t stored
                         "with krc offsets reset --to-offset",
                         id, writer->place.topic, (int)writer->place.partition, to,
                         (long long)stored);
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "group %s was set back to offset %lld of %s-%d, and %s has records up to %lld: "
-                    "they would be written again; set it forward, or use another target and group",
-                    id, (long long)group->offset, writer->place.topic, (int)writer->place.partition,
-                    to, (long long)stored);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "group %s was set back to offset %lld of %s-%d, and %s has records up to %lld: they would "
+        "be written again; move the group forward, or use another target and group",
+        id, (long long)group->offset, writer->place.topic, (int)writer->place.partition, to,
+        (long long)stored);
 }
 
 /* The output was restored from an older copy, or the disk has lost data that it had confirmed. */
 static int refuse_hole(const struct krc_partition_writer *writer, int64_t stored, int64_t reach,
                        krc_error *error)
 {
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "group %s has offsets of %s-%d up to %lld as written to %s, which ends at "
-                    "%lld: no other member has the records between; replay them without the group "
-                    "into another target, and go on in a new one",
-                    writer->run->config->group_id, writer->place.topic,
-                    (int)writer->place.partition, (long long)reach, writer->run->output.path,
-                    (long long)(stored > 0 ? stored : 0));
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "group %s has offsets of %s-%d up to %lld as written to %s, which ends at %lld: no other "
+        "member has the records in between, so they are missing; replay them without the group "
+        "into another target, and restart this member with a new target",
+        writer->run->config->group_id, writer->place.topic, (int)writer->place.partition,
+        (long long)reach, writer->run->output.path, (long long)(stored > 0 ? stored : 0));
 }
 
 /* The group was set back or deleted, and another member has read on from there. */
@@ -84,7 +85,7 @@ static void report_moved(const struct krc_partition_writer *writer, int64_t from
     int64_t to = writer->joined.start.offset;
     krc_run_event(writer->run, KRC_EVENT_RESET, &writer->place, from, to,
                   "offsets %lld to %lld are not written here: group %.200s was moved past them, "
-                  "and it is not known who has them",
+                  "and krc cannot tell whether another member has written them",
                   (long long)from, (long long)to - 1, writer->run->config->group_id);
 }
 

@@ -154,8 +154,9 @@ static void compare(struct krc_replay_run *run, struct commit *l,
     }
     if (now->offset >= 0)
         snprintf(why, sizeof why, "it is now at %lld, and %s", (long long)now->offset,
-                 lineage.count > 0 ? "no longer records who has offsets so far back"
-                                   : "the commit does not say who has the offsets before");
+                 lineage.count > 0
+                     ? "no longer records which member wrote offsets that old"
+                     : "the commit does not say which member wrote the earlier offsets");
     cannot_decide(run, l, KRC_E_MISMATCH, why);
 }
 
@@ -241,9 +242,9 @@ static void report(struct krc_replay_run *run, const struct commit *l)
     int64_t from = krc_pending_from(p);
     struct krc_topic_partition place = {.topic = p->topic, .partition = p->partition};
     krc_run_event(run, KRC_EVENT_NOTE, &place, from, p->to,
-                  l->rc > 0
-                      ? "the group has the commit of offsets %lld to %lld: they stay"
-                      : "the group does not have the commit of offsets %lld to %lld: they are cut",
+                  l->rc > 0 ? "the group has the commit of offsets %lld to %lld: they stay"
+                            : "the group does not have the commit of offsets %lld to %lld: they "
+                              "are removed from this output",
                   (long long)from, (long long)p->to);
 }
 

@@ -472,7 +472,7 @@ START_TEST(log_dirs)
     ck_assert_int_eq(set("log.dirs", "/d"), KRC_OK); /* replaces them */
     ck_assert_uint_eq(config->log_dir_count, 1);
     ck_assert_int_eq(krc_config_add_log_dir(config, "", &error), KRC_E_INVALID);
-    check_says(error.message, "folder is empty");
+    check_says(error.message, "directory is empty");
 }
 END_TEST
 

@@ -433,7 +433,7 @@ START_TEST(a_deleted_folder)
     rmdir(tempdir_path("t-0"));
     struct krc_log *log;
     ck_assert_int_eq(krc_log_open(&log, &places.list[0], false, &error), KRC_E_NOT_FOUND);
-    ck_assert_ptr_nonnull(strstr(error.message, "cannot read the folder"));
+    ck_assert_ptr_nonnull(strstr(error.message, "cannot read the directory"));
     krc_log_places_free(&places);
 }
 END_TEST

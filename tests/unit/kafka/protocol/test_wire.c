@@ -393,8 +393,9 @@ START_TEST(values_that_a_version_does_not_support)
     check_refused(KRC_API_OFFSET_FETCH, 1, &all);
     check_refused(KRC_API_FIND_COORDINATOR, 0, &longest);
     check_refused(KRC_API_FIND_COORDINATOR, 6, &longest);
-    ck_assert_str_eq(error.message, "a FindCoordinator request of version 6 does not support a "
-                                    "name, list or null in it");
+    ck_assert_str_eq(error.message,
+                     "a FindCoordinator request of version 6 cannot be encoded: that version does "
+                     "not support one of its names, lists or null values");
 }
 END_TEST
 

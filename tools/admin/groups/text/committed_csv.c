@@ -155,7 +155,7 @@ static int take_header(struct table *t)
     for (enum krc_file_field field = KRC_FIELD_TOPIC; field <= KRC_FIELD_OFFSET; field++)
         if (t->columns[field] == NONE)
             return krc_fail(t->in->error, KRC_E_INVALID,
-                            "%s: the header has no column \"%s\": give that name to one",
+                            "%s: the header has no column \"%s\": rename the column that holds it",
                             place_of(t, 0), krc_field_name(field));
     krc_cells_begin(&t->header, (const char *)t->row.data, t->row.len, c->separator);
     return krc_cells_next(&t->header, t->in->error);
@@ -307,8 +307,8 @@ static int check_first_row(struct table *t)
         if (!is_plain_number(&t->cells, i, i))
             return KRC_OK;
     return krc_fail(t->in->error, KRC_E_INVALID,
-                    "%s: these may be the numbers of the columns: put the columns' names there, or "
-                    "above it if this is an offset",
+                    "%s: these may be the numbers of the columns: replace them with the columns' "
+                    "names, or add a header line above if this line is data",
                     place_of(t, 0));
 }
 

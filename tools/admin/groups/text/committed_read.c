@@ -117,10 +117,11 @@ static int refuse_log_end(void *arg, const struct krc_mention *mention, krc_erro
     (void)arg;
     if (mention->row.offset >= 0 || mention->row.offset == KRC_NO_OFFSET)
         return KRC_OK;
-    return krc_fail(error, KRC_E_INVALID,
-                    "line %zu, column %zu: %d means an end of the log, which is not known here: "
-                    "read the file with a handle that has the log",
-                    mention->line, mention->column, (int)mention->row.offset);
+    return krc_fail(
+        error, KRC_E_INVALID,
+        "line %zu, column %zu: %d stands for an end of the log (earliest or latest), which krc "
+        "must look up: read the file with a handle that has a cluster or a log directory",
+        mention->line, mention->column, (int)mention->row.offset);
 }
 
 int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
