@@ -298,7 +298,7 @@ static int report_other_records(krc_restore *r, const struct krc_restore_partiti
         p->row.found > 0 || krc_option_number(r->options, KRC_OPTION_AS_IT_WAS))
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic), "%s", r->error->message);
     return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(p->row.topic),
-                      "%s; if an earlier restore used %s, use that option again", r->error->message,
+                      "%s; if an earlier restore had %s, use that option again", r->error->message,
                       krc_option_label(r->options, KRC_OPTION_AS_IT_WAS));
 }
 

@@ -110,11 +110,12 @@ static int judge_by_name(struct krc_unknown_topics *u, const char *topic, enum l
         return LOG_OTHER;
     if (others == LOG_SAME)
         return LOG_SAME;
-    krc_tell(u->config->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(topic),
-             "topic %s has no saved id and no record left to compare, so krc cannot tell whether "
-             "it was recreated, and its backup continues; if its saved records belong to a deleted "
-             "topic, restore it with --as-it-was",
-             topic);
+    krc_tell(
+        u->config->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(topic),
+        "topic %s has no saved id and no record left to compare, so krc cannot tell whether it is "
+        "still the same topic, and its backup continues; if its saved records belong to a deleted "
+        "topic, restore it with --as-it-was",
+        topic);
     return LOG_WITHOUT_EVIDENCE;
 }
 
