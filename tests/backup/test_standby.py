@@ -100,3 +100,15 @@ def test_a_deleted_topic_does_not_stop_it(s: Scene) -> None:
     s.back_up()
     s.cluster.delete("c")
     assert "unfinished" not in update(s)
+
+
+def test_progress_after_a_checkpoint_does_not_count_without_it(s: Scene) -> None:
+    for _ in range(2):
+        update(s)
+        s.cluster.produce(A0, "xy")
+    s.cluster.produce(A0)
+    s.back_up()
+    s.cluster.truncate(A0, 6)
+    s.cluster.trim(A0, 2)
+    s.back_up(status=3)
+    assert "a-0 is not empty" in update(s, "--as-it-was", status=1)

@@ -4,7 +4,8 @@
  *
  *     KEY           "SOURCE TARGET RECORDS": where the last restored item begins
  *     KEY OFFSET    the translation of a group's offset before that
- *     KEY history   the history of the backup that those rows count in; without this row, the first
+ *     KEY history   "HISTORY RECORDS": the backup's history in that run, and the records of its checkpoint;
+ *                   earlier releases do not write this row
  */
 #include "backup/restore/restore.h"
 #include "base/uuid.h"
@@ -45,13 +46,14 @@ int krc_restore_stored_history(krc_restore *r, const struct krc_restore_topic *t
                  : krc_restore_load_numbers(r, key_of(t, p, NULL).text, n, 3);
     if (rc <= 0)
         return rc;
-    KRC_TRY(rc = krc_restore_load_numbers(r, history_key_of(t, p).text, n, 1));
+    KRC_TRY(rc = krc_restore_load_numbers(r, history_key_of(t, p).text, n, 2));
     return rc == 1 ? (int)krc_least(*n, INT32_MAX) : 1;
 }
 
-/* A new copy of a log has fewer records before the stored progress than the copy that was restored. */
-static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
-                               struct krc_restore_place *place)
+/* Returns 1 if the progress of another history is usable.  A wrong count would end the restore early.  A
+ * new copy is expected to have another count, and is reported. */
+static int recount_in_new_history(krc_restore *r, struct krc_restore_partition *p,
+                                  struct krc_restore_place *place)
 {
     struct krc_input_cursor c;
     int64_t records = 0;
@@ -59,22 +61,29 @@ static int recount_in_new_copy(krc_restore *r, struct krc_restore_partition *p,
     while (rc >= 0 && (rc = krc_input_next(&c, r->error)) == 1 && c.item.from < place->source)
         records += c.item.count;
     krc_input_end(&c);
-    place->records = records;
-    return rc;
+    KRC_TRY(rc);
+    if (p->has_earlier_copy)
+        place->records = records;
+    return place->records == records;
 }
 
 int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
                               struct krc_restore_partition *p)
 {
-    int64_t n[3];
+    int64_t n[3], basis[2] = {1, p->part->checkpoint.records};
     int rc = r->store == NULL ? 0 : krc_restore_load_numbers(r, key_of(t, p, NULL).text, n, 3);
     if (rc <= 0)
         return rc;
+    KRC_TRY(krc_restore_load_numbers(r, history_key_of(t, p).text, basis, 2));
     struct krc_restore_place place = {
         .source = n[0], .target = n[1], .records = n[2], .stops = p->done.stops};
     if (place.source < p->part->from || place.source >= p->part->until ||
-        place.records >= p->part->records || place.records < p->done.records)
+        place.records >= p->part->records || place.records < p->done.records ||
+        basis[1] != p->part->checkpoint.records)
         return 0;
+    if (basis[0] < p->part->history && !krc_has_checkpoint(p->part) &&
+        (rc = recount_in_new_history(r, p, &place)) <= 0)
+        return rc;
     for (; place.stops < p->stop_count && p->stops[place.stops].source < place.source;
          place.stops++)
         if ((rc = krc_restore_load_numbers(r, key_of(t, p, &p->stops[place.stops]).text,
@@ -84,8 +93,6 @@ int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
         KRC_TRY(rc = krc_restore_load_mappings(r, t, p));
         p->leaves_checkpoint = rc == 1 || place.source < p->part->checkpoint.records_end;
     }
-    if (p->has_earlier_copy)
-        KRC_TRY(recount_in_new_copy(r, p, &place));
     p->done = place;
     return 1;
 }
@@ -98,9 +105,9 @@ static int put_partition(krc_restore *r, const struct krc_restore_topic *t,
         const struct krc_group_stop *stop = &p->stops[p->stored_stops];
         KRC_TRY(krc_restore_put_numbers(r, key_of(t, p, stop).text, &stop->target, 1));
     }
-    if (p->part->history > 1)
-        KRC_TRY(
-            krc_restore_put_numbers(r, history_key_of(t, p).text, &(int64_t){p->part->history}, 1));
+    KRC_TRY(krc_restore_put_numbers(
+        r, history_key_of(t, p).text,
+        (const int64_t[]){p->part->history, p->part->checkpoint.records}, 2));
     return krc_restore_put_numbers(r, key_of(t, p, NULL).text,
                                    (const int64_t[]){last->source, last->target, last->records}, 3);
 }
