@@ -19,7 +19,7 @@
 
 #include "tests/lives/files.h"
 
-enum { CPU_SECONDS_MAX = 60, SEEDS_FOR_ALL_EFFECTS = 50 };
+enum { CPU_SECONDS_MAX = 60, SEEDS_FOR_ALL_EFFECTS = 40 };
 
 static char directory[PATH_BYTES];
 static uint64_t known_names;
