@@ -149,7 +149,9 @@ static void produce(void)
     batch.base_timestamp = batch.max_timestamp = number();
     for (; rest != NULL; batch.count++) {
         records[batch.count] = (struct build_record){batch.count, .key = build_text(word())};
-        records[batch.count].value = build_text(word());
+        const char *value = word();
+        if (strcmp(value, "TOMBSTONE") != 0)
+            records[batch.count].value = build_text(value);
     }
     build_batch(&p->log, &batch);
     p->end += batch.count;

@@ -112,3 +112,37 @@ def test_progress_after_a_checkpoint_does_not_count_without_it(s: Scene) -> None
     s.cluster.trim(A0, 2)
     s.back_up(status=3)
     assert "a-0 is not empty" in update(s, "--as-it-was", status=1)
+
+
+def test_a_group_in_a_gap_is_not_ahead_of_a_new_copy(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    for _ in range(3):
+        s.cluster.produce(B0, "x")
+        s.cluster.commit(B0, 3)
+        update(s)
+    s.target.tell("drop", *B0, 0)
+    s.target.tell("drop", *B0, 3)
+    for _ in range(2):
+        s.cluster.produce(B0, "y")
+    for offset in 0, 2, 5:
+        s.source.tell("drop", *B0, offset)
+    assert "anew" in s.back_up("--full-every", "30d").stderr
+    assert "further on" not in update(s)
+
+
+def test_a_gap_does_not_explain_a_tombstone_that_it_never_got(s: Scene) -> None:
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.source.tell("produce b 0 1 1 k TOMBSTONE")
+    s.source.tell("ongoing 1")
+    for _ in range(2):
+        s.cluster.produce(B0, "x")
+        update(s)
+    s.target.tell("drop", *B0, 0)
+    s.source.tell("mark b 0 1 1")
+    s.source.tell("ongoing")
+    for _ in range(2):
+        s.cluster.produce(B0, "y")
+    for offset in 0, 3, 6:
+        s.source.tell("drop", *B0, offset)
+    assert "anew" in s.back_up("--full-every", "30d").stderr
+    assert "delete topic b" in update(s, status=1)

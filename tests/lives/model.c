@@ -338,7 +338,7 @@ bool is_superseded(const struct log *log, const struct entry *e)
     return false;
 }
 
-/* The standby compacts by itself, so it need not have a record that a later one has replaced. */
+/* The standby compacts by itself, so neither it nor its group needs a record that a later one has replaced. */
 const char *compare_standby(const struct log *got, const struct log *log, bool is_compacted)
 {
     int found = 0;
@@ -346,7 +346,7 @@ const char *compare_standby(const struct log *got, const struct log *log, bool i
         const struct entry *copy = find_record(got, e->record);
         found += copy != NULL && may_be_restored(e, log);
         if (e->fate != COMMITTED || e->offset < log->start ||
-            (copy == NULL && is_compacted && is_superseded(log, e)))
+            (is_compacted && is_superseded(log, e)))
             continue;
         if (copy == NULL)
             return "a missing record";
@@ -357,6 +357,9 @@ const char *compare_standby(const struct log *got, const struct log *log, bool i
     for (int key = 0; is_compacted && key < KEYS; key++)
         if (value_of(key, got) != value_of(key, log))
             return "a wrong value of a key";
+    for (const struct entry *e = got->entries; e < got->entries + got->count; e++)
+        found +=
+            e->fate == COMPACTED && find_record(log, e->record) == NULL; /* neither side has it */
     if (got->group_offset < 0 && log->group_offset >= 0)
         return "a missing group";
     return found < got->count ? "an extra record" : NULL;

@@ -12,7 +12,7 @@
 
 /* ---- What Kafka does to a target ---- */
 
-static void compact_target(struct world_partition *p, const struct log *log)
+static void compact_target(struct world_partition *p, struct log *log)
 {
     p->log.len = 0;
     for (int i = 0; i < log->count; i++) {
@@ -23,7 +23,9 @@ static void compact_target(struct world_partition *p, const struct log *log)
         struct build_record one = {.key = build_text(key)};
         if (!r->is_tombstone)
             one.value = build_text(value);
-        if (!is_superseded(log, &log->entries[i]))
+        if (is_superseded(log, &log->entries[i]))
+            log->entries[i].fate = COMPACTED;
+        else
             build_batch(&p->log, &(struct build_batch){i, .base_timestamp = r->timestamp_ms,
                                                        .max_timestamp = r->timestamp_ms,
                                                        .records = &one, .count = 1});

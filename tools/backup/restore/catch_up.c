@@ -3,6 +3,7 @@
  */
 #include "backup/restore/overdue.h"
 #include "backup/restore/settings.h"
+#include "backup/restore/standby.h"
 #include "base/crc64.h"
 #include "consumer/scan.h"
 
@@ -54,7 +55,10 @@ static uint64_t hash_of_key(const struct krc_record *record)
 
 /* Passes a saved record that the target lacks, if Kafka may have removed it there.  Compaction leaves an
  * unused offset, and removes only a tombstone or a record whose key comes again.  Retention moves the
- * log start past the record. */
+ * log start past the record.
+ *
+ * A target with an earlier copy may never have got the tombstone.  Its gaps also had records that the
+ * new copy lacks, so a group may already be anywhere in a gap, and continues after it. */
 static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
                                const struct krc_record *wanted, krc_error *error)
 {
@@ -64,11 +68,15 @@ static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
         return krc_restore_walk_pass(w, wanted->offset, w->at.records, 1, error);
     if (w->at.target >= c->mismatch.there || wanted->key.data == NULL || !is_target_compacted(c))
         return fail_different(c, &w->partition->row);
-    if (wanted->value.data == NULL)
+    if (wanted->value.data == NULL && !p->has_earlier_copy)
         krc_index_remove(&c->unexplained, hash_of_key(wanted));
     else
         KRC_TRY(krc_index_put_number(&c->unexplained, hash_of_key(wanted), 0, error));
-    return krc_restore_walk_pass(w, wanted->offset, w->at.target, 1, error);
+    size_t stop = w->at.stops;
+    KRC_TRY(krc_restore_walk_pass(w, wanted->offset, w->at.target, 1, error));
+    for (; p->has_earlier_copy && stop < w->at.stops; stop++)
+        p->stops[stop].target = c->mismatch.there;
+    return KRC_OK;
 }
 
 /* Force accepts an append time.  If the holds should have prevented it, the user has not chosen it. */
@@ -276,6 +284,15 @@ int krc_restore_catch_up(krc_restore *r, const struct krc_restore_topic *t,
     return KRC_OK;
 }
 
+/* If all records agree, it no longer matters which copy they came from. */
+static int compare_all(krc_restore *r, const struct krc_restore_topic *t,
+                       struct krc_restore_partition *p)
+{
+    int rc = krc_restore_catch_up(r, t, p);
+    p->has_earlier_copy &= rc == KRC_E_MISMATCH;
+    return rc;
+}
+
 /* Progress in an earlier history proves nothing about this one, so all records are compared first.  If
  * another copy differs, the target may have keys for which no tombstone will ever come. */
 int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
@@ -287,11 +304,11 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
     KRC_TRY(history);
     if (history > 0 && history < p->part->history && p->part->place != NULL) {
         p->was_stored = true;
-        if ((rc = krc_restore_catch_up(r, t, p)) != KRC_E_MISMATCH)
-            return rc;
-        p->done = beginning.done;
         p->has_earlier_copy =
             history < krc_first_of_log(krc_archived(p->part->place)->history)->number;
+        if ((rc = compare_all(r, t, p)) != KRC_E_MISMATCH)
+            return rc;
+        p->done = beginning.done;
     }
     KRC_TRY(rc = krc_restore_load_progress(r, t, p));
     if (rc == 1) {
@@ -307,6 +324,9 @@ int krc_restore_find_progress(krc_restore *r, const struct krc_restore_topic *t,
         p->leaves_checkpoint = beginning.leaves_checkpoint;
         p->earlier_mappings = beginning.earlier_mappings;
     }
-    p->has_earlier_copy = false;
-    return krc_restore_catch_up(r, t, p);
+    if (history == 0 && p->part->is_saved_anew && !krc_has_checkpoint(p->part)) {
+        KRC_TRY(rc = krc_restore_was_completed(r, t)); /* that copy began at another offset */
+        p->has_earlier_copy = rc == 1;
+    }
+    return compare_all(r, t, p);
 }
