@@ -53,11 +53,27 @@ static void clean_target(struct state *written)
     }
 }
 
+static bool has_restore_mark(void)
+{
+    for (int i = 0; i < world.topic_count; i++)
+        if (*world.topics[i].partitions->restore_mark != '\0')
+            return true;
+    return false;
+}
+
+/* Mostly after it has marked its point, because until then it has written no record. */
 static void kill_restore(unsigned flags)
 {
+    enum { WRITING_EFFECTS = 20 };
     struct command restore = {RESTORE, .flags = flags};
     command_start(&restore);
-    command_run_in_part(&restore);
+    if (one_in(4)) {
+        command_run_in_part(&restore);
+    } else {
+        while (restore.process.threads > 0 && !has_restore_mark())
+            run_until_effect(&restore.process, restore.process.effects + 1);
+        run_until_effect(&restore.process, restore.process.effects + 1 + any(WRITING_EFFECTS));
+    }
     command_kill(&restore);
 }
 
@@ -90,8 +106,10 @@ static void visit_standby(void)
 static bool may_need_operator(int topic)
 {
     const struct topic *has = &standby.written.topics[topic];
-    if (has->partitions == 0 || model.topics[topic].partitions == 0 || standby.point == NULL)
+    if (has->partitions == 0 || standby.point == NULL)
         return false;
+    if (model.topics[topic].partitions == 0) /* only an interrupted point still has it */
+        return has->is_compacted && standby.had_open_transaction;
     if (losses_count_incidents(topic) > standby.incidents[topic] ||
         has->partitions < model.topics[topic].partitions)
         return true;
