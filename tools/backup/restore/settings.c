@@ -573,9 +573,7 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
             KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
     if (is_compacting(s) && !has_setting(s, LAG_MIN, NO_LIMIT))
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                           "topic %s is compacted: it rejects records without a key, and an "
-                           "interrupted restore may not be able to continue",
-                           t->to_name));
+                           "topic %s is compacted: it rejects records without a key", t->to_name));
     return KRC_OK;
 }
 
