@@ -137,6 +137,8 @@ static void consume(void)
     at.log->group_peak = (int)krc_greatest(at.log->group_peak, at.log->group_offset);
     at.log->group_offset = at.log->start + any((int)world_stable(at.replica) - at.log->start + 1);
     at.replica->committed = at.log->group_offset;
+    for (const struct entry *e = at.log->entries; e < at.log->entries + at.log->count; e++)
+        records[e->record].was_read |= e->offset < at.log->group_offset;
 }
 
 /* ---- Brokers ---- */

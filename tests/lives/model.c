@@ -350,7 +350,7 @@ const char *compare_standby(const struct log *got, const struct log *log, bool i
             continue;
         if (copy == NULL)
             return "a missing record";
-        if (e->offset >= log->group_offset && e->offset >= log->group_peak &&
+        if (e->offset >= log->group_offset && !records[e->record].was_read &&
             copy->offset < got->group_offset)
             return "a group that skips a record";
     }

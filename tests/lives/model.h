@@ -18,6 +18,7 @@ extern const char *const topic_names[TOPICS];
 extern struct record {
     int key;
     bool is_tombstone;
+    bool was_read; /* by the group, at any time and in any cluster */
     int64_t timestamp_ms;
     int64_t stable_ms;  /* since when the cleaner can see it; 0: not yet */
     int64_t cleaned_ms; /* when it has removed it; the same */
