@@ -88,10 +88,10 @@ endef
 $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 	$(COMPILE)
 
-# Everything is optimised for speed.  These directories mostly wait for servers or print tables, so
-# they get -O1, which compiles a fifth faster.  A level in CFLAGS holds for all files.
-LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) tools/admin \
-                  $(addprefix tools/backup/,points prune repair run)
+# Everything is optimised for speed.  These directories parse settings, wait for servers or print
+# tables, so they get -O1, which compiles a third faster.  A level in CFLAGS holds for all files.
+LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) consumer/config kafka/security/aws \
+                  $(addprefix tools/,admin archive/s3 backup migrate/translate)
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
 $(LESS_OPTIMISED:%=$(BUILD)/%/%.o): ALL_CFLAGS += -O1
 endif
