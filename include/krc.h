@@ -318,7 +318,7 @@ KRC_API int krc_config_load(krc_config *config, const char *path, krc_ignored_fn
 
 /*
  * Lets the application interrupt long calls.  Calls that wait for a cluster or the offset store,
- * read a log or list folders call `interrupt` several times a second, in the calling thread
+ * read a log or list log directories call `interrupt` several times a second, in the calling thread
  * (krc_commit_async: in another thread; a replay with several `jobs`: in any thread, one
  * at a time).  Once it returns true:
  *
@@ -354,7 +354,7 @@ KRC_API void krc_use_work_between_polls(void);
 KRC_API void krc_use_archives(void);
 
 /*
- * Sets a function that receives notes (KRC_EVENT_NOTE) about the cluster, the folders or whole
+ * Sets a function that receives notes (KRC_EVENT_NOTE) about the cluster, the log directories or whole
  * topics at once, even while a call is waiting, instead of through krc_event_next.  They include
  * what blocks progress: after five seconds, then twice a minute.  `note` must not call functions of
  * the handle.  Applies to handles that are opened with this configuration later (krc_replay has a
@@ -479,9 +479,9 @@ typedef struct krc krc;
 /*
  * Opens a consumer of log directories ("log.dirs") or of a cluster ("bootstrap.servers"), without
  * connecting to it yet.  The configuration is copied.
- * KRC_E_INVALID: neither or both are configured, or a folder has no valid topic name.
- * KRC_E_NOT_FOUND, KRC_E_IO: a folder cannot be read.  KRC_E_AMBIGUOUS: a partition is in two
- * folders.  KRC_E_CORRUPT: a checkpoint file is not valid.  KRC_E_STORE, KRC_E_BUSY: the offset
+ * KRC_E_INVALID: neither or both are configured, or a directory has no valid topic name.
+ * KRC_E_NOT_FOUND, KRC_E_IO: a directory cannot be read.  KRC_E_AMBIGUOUS: a partition is in two
+ * log directories.  KRC_E_CORRUPT: a checkpoint file is not valid.  KRC_E_STORE, KRC_E_BUSY: the offset
  * store cannot be opened.  KRC_E_STATE: the offset store belongs to a replay.
  */
 KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_MUST_USE;
@@ -529,7 +529,7 @@ struct krc_partition {
     int32_t partition;
     struct krc_uuid topic_id;
     const char *path;       /* its log directory; NULL: it is in a cluster */
-    int64_t high_watermark; /* the checkpointed one of a folder; -1: none, or a cluster */
+    int64_t high_watermark; /* the checkpointed one of a log directory; -1: none, or a cluster */
     /* only in a cluster; valid until the next call that waits or polls: */
     bool is_internal;
     int32_t leader;                              /* broker id; -1: none */
@@ -557,14 +557,14 @@ KRC_API const char *krc_cluster_name(const krc *krc);
 enum krc_offset_kind {
     KRC_LOG_START_OFFSET,
     KRC_LAST_STABLE_OFFSET, /* where read_committed ends */
-    KRC_HIGH_WATERMARK,     /* the checkpointed one of a folder */
-    KRC_LOG_END_OFFSET,     /* only of folders: clusters do not report it to clients */
+    KRC_HIGH_WATERMARK,     /* the checkpointed one of a log directory */
+    KRC_LOG_END_OFFSET,     /* only of log directories: clusters do not report it to clients */
     KRC_OFFSET_FOR_TIME,    /* of `timestamp_ms`, as krc_offset_for_time */
     /* of the first record with the largest timestamp (brokers: Kafka 3.0 and later) */
     KRC_MAX_TIMESTAMP_OFFSET,
     /* where the local log begins; earlier records are in tiered storage (Kafka 3.5 and later) */
     KRC_EARLIEST_LOCAL_OFFSET,
-    /* of the last record in tiered storage; not of folders (Kafka 3.9 and later) */
+    /* of the last record in tiered storage; not of log directories (Kafka 3.9 and later) */
     KRC_LATEST_TIERED_OFFSET,
 };
 struct krc_offset_query {
@@ -587,7 +587,7 @@ KRC_API int krc_list_offsets(krc *krc, struct krc_offset_query *queries, size_t 
 struct krc_log_offsets {
     int64_t log_start_offset;
     int64_t last_stable_offset; /* where read_committed ends */
-    int64_t high_watermark;     /* the checkpointed one of a folder; -1: none */
+    int64_t high_watermark;     /* the checkpointed one of a log directory; -1: none */
     int64_t log_end_offset;
 };
 
@@ -639,7 +639,7 @@ enum {
  * offset without reading, call krc_set_commit_offset first, or use krc_admin_set_offsets
  * (krc-admin.h), which needs no consumer.
  *
- * KRC_E_NOT_FOUND: the folders have no such partition.  KRC_E_INVALID: not a valid topic name,
+ * KRC_E_NOT_FOUND: the log directories have no such partition.  KRC_E_INVALID: not a valid topic name,
  * partition or start.  KRC_E_STATE: it is assigned already, or KRC_STORED without an offset store
  * and without "group.id" in a cluster.
  */
@@ -701,7 +701,7 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
  * partitions of these topics.  All events and calls of a member apply.  It commits to the offset
  * store; log directories without one get a store in memory.  Their partitions begin at the log
  * start if nothing is committed, and end as usual.  KRC_E_STATE: a cluster without an offset store.
- * KRC_E_NOT_FOUND: the folders have none of the topics.
+ * KRC_E_NOT_FOUND: the log directories have none of the topics.
  */
 KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
                            krc_error *error) KRC_MUST_USE;
@@ -1333,7 +1333,7 @@ struct krc_replay_result {
 KRC_API int64_t krc_replay_filtered(const struct krc_replay_result *result);
 
 typedef struct krc_replay_options {
-    const char *to; /* a folder, created if missing; "sqlite:FILE"; or "s3://BUCKET/PREFIX" */
+    const char *to; /* a directory, created if missing; "sqlite:FILE"; or "s3://BUCKET/PREFIX" */
     enum krc_replay_format format;
     enum krc_replay_compression compression;
     int compression_level; /* gzip: 1 to 9, zstd: 1 to 19; 0: the fastest, which is 1.  It may differ from that of earlier calls */
@@ -1381,7 +1381,7 @@ typedef void krc_caught_up_fn(void *arg, bool is_caught_up);
 KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caught_up);
 
 /*
- * Runs a replay.  Offsets are stored in "offset.store.file", or in krc.db in the output folder, or
+ * Runs a replay.  Offsets are stored in "offset.store.file", or in krc.db in the output directory, or
  * in the SQLite file itself.  If a partition fails, the others continue; the first error is
  * returned.
  *

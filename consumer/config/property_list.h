@@ -207,7 +207,7 @@ enum {
         "log directories to read: that of a broker, one TOPIC-PARTITION directory, or one .log " \
         "file; or archives of segments or JSON lines, also at s3://BUCKET/PREFIX"), \
     P_CHOICE("log.format", "current, 0.7", "current", krc_value_choice, format_07, "current 0.7", \
-        "0.7: the folders hold Kafka 0.7 logs; the format cannot be detected"), \
+        "0.7: the directories hold Kafka 0.7 logs; the format cannot be detected"), \
     P_CHOICE("log.gaps", "auto, compacted, lost", "auto", krc_value_choice, log_gaps, \
         "auto compacted lost", \
         "what missing offsets are where krc cannot know, for example without the right to " \
@@ -422,7 +422,7 @@ enum {
         "trusted certificate authorities, instead of a file; may be file:PATH or env:NAME, see " \
         "sasl.password"), \
     P_KEPT("ssl.truststore.location", "path", "", \
-        "file with the trusted certificate authorities, or a folder of PEM files (librdkafka's " \
+        "file with the trusted certificate authorities, or a directory of PEM files (librdkafka's " \
         "ssl.ca.location); empty: the system's"), \
     P_SECRET("ssl.truststore.password", "text", \
         "password of a JKS or PKCS12 file; a secret, see sasl.password"), \
