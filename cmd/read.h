@@ -1,5 +1,5 @@
 /*
- * krc read: what its files share.
+ * Declares what the source files of krc read share.
  */
 #ifndef KRC_CMD_READ_H
 #define KRC_CMD_READ_H
@@ -11,7 +11,8 @@
 #include "cmd/metrics/metrics.h"
 #include "cmd/read_latest.h"
 
-enum { READ_OUT_BYTES = 256 << 10 }; /* written at once */
+/* How much output is buffered before it is written. */
+enum { READ_OUT_BYTES = 256 << 10 };
 
 enum read_output { READ_DELIMITED, READ_FORMAT, READ_JSON, READ_CSV, READ_DIGEST, READ_COUNT };
 
@@ -19,8 +20,10 @@ struct read_options {
     struct cmd_source source;
     struct metrics_options metrics;
     enum read_output output;
-    struct cmd_format format;                            /* of DELIMITED and FORMAT */
-    const char *format_text, *delimiter, *key_delimiter; /* as typed; NULL: not given */
+    /* The record format, for READ_DELIMITED and READ_FORMAT. */
+    struct cmd_format format;
+    /* The flags' values as the user typed them, or NULL for a flag that is not given. */
+    const char *format_text, *delimiter, *key_delimiter;
     bool counts; /* --count, which replaces any other output of records */
     enum krc_json_encoding encoding;
     bool has_short_json; /* -J, as kcat spells it */
@@ -45,38 +48,47 @@ struct read_tally {
 struct reading {
     const struct read_options *options;
     krc *krc;
-    struct krc_selection *selection; /* NULL: all records */
-    krc_text *out;                   /* not yet written to stdout */
+    /* The record filter, or NULL to print all records. */
+    struct krc_selection *selection;
+    krc_text *out; /* not yet written to stdout */
     struct krc_replay_partition *parts;
     struct krc_partition_map indexes; /* partition -> its index in `parts` */
-    struct cmd_account *ended;        /* of histories that have ended, and revoked partitions */
+    /* The final accounts of partitions that were revoked, or whose log was truncated or
+     * recreated. */
+    struct cmd_account *ended;
     size_t ended_count;
     struct read_tally *tallies; /* one for each of `parts` */
     size_t count;
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
     bool commits, decodes;
-    bool watches_for_binary; /* values go to a terminal as they are, and all were text so far */
+    /* Values are printed unescaped to a terminal, and no binary value has been seen yet. */
+    bool watches_for_binary;
     /* The range starts or ends at a time, and no late record was reported yet. */
     bool watches_for_late;
     int csv_changes; /* the krc_csv_changes that were reported */
     bool failed;     /* an error was reported: exit status 1 */
     bool is_misused; /* the error is in the flags: exit status 2 */
 
-    bool stopped;           /* by -c or a failure to decode, in partition `at` */
-    bool is_group_store;    /* commits go to a cluster's group only */
-    bool is_last_commit;    /* wait for this commit to complete */
-    krc_error commit_error; /* of an asynchronous commit; code 0: none */
-    int64_t commit_at_ms;   /* when to commit next */
+    /* Reading has stopped in partition `at`, because -c was reached or a record could not be
+     * decoded. */
+    bool stopped;
+    bool is_group_store; /* commits go to a cluster's group only */
+    bool is_last_commit; /* wait for this commit to complete */
+    /* The error of an asynchronous commit.  Its code is 0 if no commit has failed. */
+    krc_error commit_error;
+    int64_t commit_at_ms; /* when to commit next */
     int64_t commit_interval_ms;
     int64_t last_data_ms; /* when data last arrived */
     bool gave_up;         /* no data for --timeout-ms */
     bool ending;          /* everything is read and committed */
 
-    bool watches_start;       /* the start is -o N, and was not yet found beyond a log end */
-    bool watches_group;       /* it is not yet known whether the group has any offset to start at */
-    size_t without_commit;    /* how many leading `parts` have no committed offset */
-    int64_t hint_deadline_ms; /* of a query that only serves a hint; 0: none is in progress */
+    bool watches_start;    /* the start is -o N, and was not yet found beyond a log end */
+    bool watches_group;    /* it is not yet known whether the group has any offset to start at */
+    size_t without_commit; /* how many leading `parts` have no committed offset */
+    /* The deadline of a query that is made only to print a hint, or 0 if no such query is in
+     * progress. */
+    int64_t hint_deadline_ms;
 };
 
 /* Prints the selected records of a batch of partition `at`, up to -c, and acknowledges the batch. */
@@ -91,22 +103,23 @@ int read_print_count(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_digests(struct reading *r, krc_error *error) KRC_MUST_USE;
 int read_print_offsets(struct reading *r, krc_error *error) KRC_MUST_USE;
 
-/* Hands `out` to stdout. */
+/* Writes the buffered output to stdout. */
 int read_flush(struct reading *r, krc_error *error) KRC_MUST_USE;
 
 /* Runs krc read with a struct read_options.  Returns an enum cmd_status. */
 int read_all(void *options);
 
-/* read_group.c */
+/* Hints about the consumer group, in read_group.c. */
 void read_explain_commits(struct reading *r);
 bool read_explain_empty_group(struct reading *r); /* false: the group has not answered yet */
 
-/* read_hints.c */
+/* Hints about the output, in read_hints.c. */
 void read_explain_output(const struct read_options *options);
 bool read_shows_bytes_on_terminal(const struct read_options *options);
-bool read_explain_binary(const char *topic, struct krc_bytes value); /* false: it is text */
+/* Prints a hint, and returns true, if the value is binary rather than text. */
+bool read_explain_binary(const char *topic, struct krc_bytes value);
 
-/* read_start.c */
+/* Hints about the start offset, in read_start.c. */
 void read_explain_start(const struct read_options *options, size_t partitions);
 void read_explain_shortfall(const struct cmd_offset_spec *from, const struct cmd_account *accounts,
                             size_t count);

@@ -1,4 +1,6 @@
 /*
+ * Keeps the latest record of each key, for krc read --latest-per-key.
+ *
  * A tree finds the keys, so no choice of keys makes it slow.  A list keeps the order of offsets.
  */
 #include "cmd/read_latest.h"

@@ -12,14 +12,14 @@ struct read_kept {
     struct read_kept *older, *newer;
 };
 
-/* Starts zeroed. */
+/* The latest record of each key.  A zeroed struct is empty. */
 struct read_latest {
     void *tree;
     struct read_kept *oldest, *newest;
 };
 
-/* Forgets the record that has the same key, and if asked to, keeps a copy of this one.  A null key
- * is ignored, and a tombstone is not kept. */
+/* Drops the kept record with the same key as `record`, and stores a copy of `record` if `keeps` is
+ * set.  A null key is ignored, and a tombstone is not stored. */
 int read_latest_take(struct read_latest *latest, const struct krc_record *record,
                      enum krc_timestamp_type type, bool keeps, krc_error *error) KRC_MUST_USE;
 void read_latest_free(struct read_latest *latest);

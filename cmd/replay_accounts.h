@@ -6,7 +6,7 @@
 
 #include "cmd/common/account.h"
 
-/* All zero: empty. */
+/* The accounts of offsets that were collected so far.  A zeroed struct is empty. */
 struct replay_accounts {
     struct cmd_account *rows;
     size_t count;

@@ -18,7 +18,7 @@ struct txns_rows {
 };
 
 /* Opens the source, and adds the partitions that -t and -p select to `*options`; `*count` is their
- * number.  Those that do not exist are reported as errors. */
+ * number.  Partitions that do not exist are reported as errors. */
 int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **options,
               size_t *count, krc_error *error) KRC_MUST_USE;
 
@@ -26,7 +26,8 @@ int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **
 void txns_begin(struct txns_rows *rows);
 void txns_end(struct txns_rows *rows);
 
-/* JSON is printed at once, tables at the end. */
+/* These functions add a row to the output.  JSON rows are printed at once, and table rows by
+ * txns_print. */
 void txns_add(struct txns_rows *rows, const struct krc_transaction *transaction);
 void txns_add_partition(struct txns_rows *rows, const krc_transaction_list *list,
                         const struct krc_transaction_summary *summary);

@@ -1,5 +1,6 @@
 /*
- * Reports on stderr what became of the offsets: events as they happen, and accounts at the end.
+ * Reports on stderr what happened while partitions were read: events as they occur, and at the end
+ * each partition's account, which counts its delivered, aborted and lost offsets.
  */
 #ifndef KRC_CMD_ACCOUNT_H
 #define KRC_CMD_ACCOUNT_H
@@ -8,9 +9,10 @@
 
 /* Which messages the user wants. */
 struct cmd_messages {
-    bool quiet;          /* print neither notes nor the table of accounts */
-    bool verbose;        /* also print where each partition ends */
-    bool account_json;   /* the account as the last line of stderr */
+    bool quiet;   /* print neither notes nor the table of accounts */
+    bool verbose; /* also print where each partition ends */
+    /* Print the accounts of offsets as JSON, on the last line of stderr. */
+    bool account_json;
     bool shows_filtered; /* a filter is set, so accounts show the filtered records */
 };
 
@@ -31,10 +33,11 @@ void cmd_report_caught_up(const struct cmd_messages *messages, const struct krc_
 /* Remembers a transaction that was decided wrongly, for the accounts.  Ignores other events, and NULL. */
 void cmd_note_misjudged(const struct krc_event *event);
 
-/* Drops a handle's events: an offset look-up reads records that belong to no account. */
+/* Discards a consumer's pending events.  Use it after an offset lookup, whose reads must not be
+ * reported as part of the command's result. */
 void cmd_drop_events(krc *handle);
 
-/* Reports the accounts as the flags say. */
+/* Prints the partitions' accounts of offsets, in the form that `messages` selects. */
 int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
                         size_t count, krc_error *error) KRC_MUST_USE;
 

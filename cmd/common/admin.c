@@ -1,5 +1,5 @@
 /*
- * From flags to the handle and the options of krc-admin.h.
+ * Builds the handle and the options of krc-admin.h from a command's flags.
  */
 #include "cmd/common/admin.h"
 

@@ -14,12 +14,15 @@ int cmd_open_admin(krc_config *config, const char *store, bool has_log, krc_admi
                    krc_error *error) KRC_MUST_USE;
 
 struct cmd_option {
-    const char *name;  /* NULL ends a list */
-    const char *value; /* NULL: it is not set */
-    const char *flag;  /* its name in the library's messages; NULL: never mentioned */
+    const char *name; /* NULL ends a list */
+    /* The option's value, or NULL to leave the option unset. */
+    const char *value;
+    /* The flag by which the library's messages refer to the option, or NULL if they never mention
+     * it. */
+    const char *flag;
 };
 
-/* The value of a switch. */
+/* Converts a condition to the value of a boolean option. */
 #define CMD_IF(condition) ((condition) ? "true" : NULL)
 
 /* Sets options; `*options` is created if it is NULL, and the caller frees it in any case. */
@@ -31,7 +34,8 @@ int cmd_set_options(krc_options **options, const struct cmd_option *list,
 int cmd_select_option(krc_options **options, const char *topic, int32_t partition,
                       krc_error *error) KRC_MUST_USE;
 
-/* Selects all that the user has named, so that a call checks whether it exists. */
+/* Adds the topics and partitions that the user has named to `*options`, so that the library checks
+ * whether they exist. */
 int cmd_select_named(krc_options **options, const struct cmd_selection *selection,
                      krc_error *error) KRC_MUST_USE;
 

@@ -1,5 +1,5 @@
 /*
- * The list of commands.
+ * Looks up commands and their actions in the list of all commands.
  */
 #include "cmd/common/command.h"
 

@@ -7,26 +7,33 @@
 
 #include "cmd/common/flags.h"
 
-/* A paragraph after the flags. */
+/* A paragraph of --help that follows the list of flags. */
 struct cmd_note {
     const char *title;
-    const char *text; /* wrapped; lines that begin with a blank stay as they are */
+    /* The text is word-wrapped, except for lines that begin with a space. */
+    const char *text;
 };
 
 struct cmd_command {
-    const char *name;                   /* "offsets reset": a command, or an action of one */
-    const char *summary;                /* in one line, as a verb phrase */
-    const char *usage;                  /* what follows the name, a line for each way to call it */
-    const char *text;                   /* what it does: paragraphs, wrapped as notes are */
-    const char *examples;               /* lines: "# what it does", and the command line */
+    /* The command's name.  The name of an action has two words, such as "offsets reset". */
+    const char *name;
+    const char *summary; /* in one line, as a verb phrase */
+    /* The arguments in the usage text, with one line for each way to call the command. */
+    const char *usage;
+    /* The description of the command, which is word-wrapped like a cmd_note. */
+    const char *text;
+    /* Example command lines, each after a "# ..." line that explains it. */
+    const char *examples;
     const struct cmd_section *sections; /* the list ends with an empty entry */
     const struct cmd_note *notes;       /* the list ends with an empty entry */
-    size_t operand; /* offsetof a const char * in the arguments for the one operand; 0: none */
+    /* The offset, in the arguments struct, of the string that receives the positional argument, or
+     * 0 if the command takes no positional argument. */
+    size_t operand;
 
     /* Runs the command, with the last word of its name as argv[0].  Returns an enum cmd_status. */
     int (*main)(const struct cmd_command *self, int argc, char **argv);
 
-    /* for cmd_run (cmd/common/run.h): */
+    /* cmd_run (cmd/common/run.h) calls the next two functions. */
     /* Checks the flags; returns CMD_DONE, or the status of the reported error. */
     int (*check)(void *arguments);
     int (*run)(void *arguments);
@@ -38,7 +45,8 @@ struct cmd_command {
  */
 void cmd_know_commands(const struct cmd_command *const *all);
 
-const struct cmd_command *cmd_named(const char *name); /* NULL: there is none */
+/* Returns the command with this name, or NULL if there is no such command. */
+const struct cmd_command *cmd_named(const char *name);
 
 /*
  * Iterates over the actions of the command `of` ("offsets reset" is an action of "offsets"), or

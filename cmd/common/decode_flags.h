@@ -6,6 +6,7 @@
 
 #include "cmd/common/flags.h"
 
-extern const struct cmd_flag cmd_decode_flags[]; /* of a struct cmd_source */
+/* These flags store their values in a struct cmd_source. */
+extern const struct cmd_flag cmd_decode_flags[];
 
 #endif

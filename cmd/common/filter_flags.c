@@ -1,4 +1,6 @@
 /*
+ * Defines the flags that filter records.
+ *
  * Each flag adds a term of its own name to the property record.filter.
  */
 #include "cmd/common/filter_flags.h"

@@ -1,5 +1,6 @@
 /*
- * The flags that select records, for krc read and krc replay.  Their target is a krc_config *.
+ * The flags that select records, for krc read and krc replay.  They store their values in a
+ * krc_config *.
  */
 #ifndef KRC_CMD_FILTER_FLAGS_H
 #define KRC_CMD_FILTER_FLAGS_H

@@ -1,6 +1,6 @@
 /*
- * The flags of a command line as tables: what getopt takes, what --help, the manual and the shells'
- * completions list, where each value goes, and which values are valid.
+ * Describes command-line flags as tables, which say where each value is stored and which values are
+ * valid.  The parser, --help, the manual and the shell completions all use these tables.
  */
 #ifndef KRC_CMD_FLAGS_H
 #define KRC_CMD_FLAGS_H
@@ -11,39 +11,48 @@
 
 struct cmd_flag;
 
-/*
- * Stores a value in the target of its section.  `typed` is the flag as the user wrote it.  Returns
- * CMD_DONE or CMD_ANSWERED, or reports an error and returns CMD_USAGE or CMD_FAILED.
- */
+/* Stores a flag's value in `target`, the struct that the flag's section fills.  `typed` is the flag
+ * as the user wrote it.  Returns CMD_DONE or CMD_ANSWERED, or reports an error and returns
+ * CMD_USAGE or CMD_FAILED. */
 typedef int cmd_flag_fn(void *target, const struct cmd_flag *flag, const char *typed, char *value);
 
 /* What happens if a flag is given again with another value.  The same value is always accepted. */
 enum cmd_repeat {
-    CMD_REPEAT_SETS,    /* the setter gets each value: it adds them up, or the last one wins */
-    CMD_REPEAT_WARNS,   /* the last one wins, with a warning */
-    CMD_REPEAT_REFUSED, /* an error; for flags that name a group, a cluster, a store or an output */
-    CMD_REPEAT_BY_NAME, /* the value is NAME=VALUE, and counts as the flag with that `property` */
+    /* The setter is called for each value, and either collects the values or keeps the last. */
+    CMD_REPEAT_SETS,
+    /* The last value is used, and a warning is printed. */
+    CMD_REPEAT_WARNS,
+    /* Repeating the flag is an error.  This is for flags that name a group, a cluster, a store or
+     * an output. */
+    CMD_REPEAT_REFUSED,
+    /* The value is NAME=VALUE, and counts as a use of the flag whose `property` is NAME. */
+    CMD_REPEAT_BY_NAME,
 };
 
 struct cmd_flag {
-    char letter;      /* 0: none */
-    const char *name; /* the long option; NULL: none */
-    const char
-        *value;       /* what --help calls the value, or all that it may be, as "a|b"; NULL: none */
-    const char *help; /* wrapped by --help */
+    /* The short option, or 0 if the flag has no short form. */
+    char letter;
+    /* The long option, or NULL if the flag has no long form. */
+    const char *name;
+    /* The value's placeholder in --help, or the allowed values as "a|b".  It is NULL if the flag
+     * takes no value. */
+    const char *value;
+    /* The flag's description, which --help word-wraps. */
+    const char *help;
     cmd_flag_fn *set;
-    size_t at; /* offsetof in the target, for the setters below */
+    /* The offset of the field in the target struct that the generic setters write to. */
+    size_t at;
     int64_t least, most;
-    const char *property; /* Kafka's name */
+    /* The name of the Kafka property that the flag sets. */
+    const char *property;
     enum cmd_repeat repeat;
     /*
      * A prefix of `name` that newer flags share.  This prefix and all shorter ones keep meaning
      * this flag.  May be NULL.
      */
     const char *abbreviation;
-    /*
-     * For a new flag of many commands: a prefix that already means another flag keeps that meaning.
-     */
+    /* An abbreviation that also matches another flag means the other flag.  Set this on a new flag
+     * that many commands share, so that existing abbreviations keep working. */
     bool yields_abbreviations;
 
     /*
@@ -56,11 +65,12 @@ struct cmd_flag {
     const char *widest; /* the values, as "a|b", with which the flag does not narrow anything */
 };
 
-/* Flags of one target, under a heading of --help. */
+/* A group of flags that fill the same struct, and appear under one heading of --help. */
 struct cmd_section {
     const char *title;            /* NULL: the flags continue the previous section */
     const struct cmd_flag *flags; /* the list ends with an empty entry */
-    size_t at;                    /* offsetof their target in the arguments of the command */
+    /* The offset, in the command's arguments, of the struct that these flags fill. */
+    size_t at;
 };
 
 /* Whether `typed` is the flag, "-x" or "--name". */
@@ -72,12 +82,18 @@ bool cmd_is_listed(const char *list, const char *word);
 
 /* ---- Setters, of what is `at` in the target --------------------------------------------- */
 
-cmd_flag_fn cmd_set_true;     /* a bool */
-cmd_flag_fn cmd_set_text;     /* a const char * */
-cmd_flag_fn cmd_set_number;   /* an int64_t from `least` to `most` (0: INT64_MAX) */
-cmd_flag_fn cmd_set_period;   /* an int64_t of milliseconds, from "30d" */
-cmd_flag_fn cmd_set_choice;   /* an enum: `least` plus the place of the value in "a|b" */
-cmd_flag_fn cmd_set_constant; /* a bool: the flag has one value only */
+/* Sets a bool to true. */
+cmd_flag_fn cmd_set_true;
+/* Stores the value as a string pointer. */
+cmd_flag_fn cmd_set_text;
+/* Parses an int64_t between the flag's `least` and `most`.  A `most` of 0 means INT64_MAX. */
+cmd_flag_fn cmd_set_number;
+/* Parses a period such as "30d" into an int64_t of milliseconds. */
+cmd_flag_fn cmd_set_period;
+/* Sets an enum to the flag's `least` plus the index of the value in the flag's "a|b" list. */
+cmd_flag_fn cmd_set_choice;
+/* Sets a bool, for a flag that accepts only one value. */
+cmd_flag_fn cmd_set_constant;
 
 /* Returns the index of a value in the flag's "a|b", or reports an error and returns -1. */
 int cmd_choice(const struct cmd_flag *flag, const char *typed, const char *value);

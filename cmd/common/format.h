@@ -12,14 +12,15 @@ struct cmd_format {
     struct cmd_piece *pieces;
     size_t count;
     bool says_null; /* print NULL for null keys and values */
-    char *literals; /* the texts of the pieces */
+    /* The buffer that holds the literal text of all pieces. */
+    char *literals;
 };
 
 /* Resolves \n, \t, \r, \xNN and \NNN in place and returns the new length: the result may have NUL
  * bytes.  A backslash before anything else is dropped. */
 size_t cmd_unescape(char *text);
 
-/* Parses a format string; false: `reason` says why not. */
+/* Parses a format string.  On failure, returns false and sets `*reason`. */
 bool cmd_format_parse(struct cmd_format *format, const char *text, const char **reason);
 
 /*

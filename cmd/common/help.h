@@ -9,11 +9,9 @@
 /* Prints the help of a command, or of krc for NULL.  Returns CMD_ANSWERED or CMD_FAILED. */
 int cmd_help(const struct cmd_command *self);
 
-/*
- * cmd_help_finding prints the cause and the cure of a kind of finding; for "findings", the list of
- * all kinds.  No command has a dash or an underscore, so cmd_means_finding takes such a word for a
- * mistyped finding.
- */
+/* cmd_help_finding explains the cause of a kind of finding and what to do about it, or lists all
+ * kinds if `name` is "findings". cmd_means_finding returns whether `name` is meant as a finding.
+ * It accepts any word with a dash or an underscore, because no command has these characters. */
 bool cmd_means_finding(const char *name);
 int cmd_help_finding(const char *name);
 

@@ -1,5 +1,5 @@
 /*
- * Topics that a command leaves out, for one note.
+ * Collects the topics that a command leaves out, and reports them in one note.
  */
 #include "cmd/common/left_out.h"
 

@@ -3,12 +3,13 @@
 #define KRC_CMD_LEFT_OUT_H
 
 struct cmd_left_out {
-    char names[300]; /* "a, b" */
+    /* The topics' names, separated by commas. */
+    char names[300];
     char last[256];
     int more; /* how many more topics did not fit into `names` */
 };
 
-/* Adds a topic; its partitions come one after another. */
+/* Adds a topic to the list.  Consecutive calls for the same topic add it only once. */
 void cmd_leave_out(struct cmd_left_out *left_out, const char *topic);
 
 /* Prints "left out a, b: WHY", unless no topic was left out. */

@@ -1,6 +1,7 @@
 /*
- * What the command uses of the library besides its public headers; other files of cmd/ may only
- * include those of base/.  docs/internals/design.md says why these are not public.
+ * Includes the private headers of the library that the command uses.  Other files of cmd/ may
+ * include only the public headers and the headers of base/. docs/internals/design.md says why these
+ * headers are not public.
  */
 #ifndef KRC_CMD_LIBRARY_H
 #define KRC_CMD_LIBRARY_H

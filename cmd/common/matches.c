@@ -1,5 +1,6 @@
 /*
- * The library asks its filter about every partition that it has.
+ * Detects -t flags that match nothing.  The library calls the filter for each of its partitions, so
+ * the filter records which flags have matched.
  */
 #include "cmd/common/matches.h"
 

@@ -1,5 +1,6 @@
 /*
- * Finds each -t that selects nothing, for a command whose partitions only the library lists.
+ * Detects -t flags that match no partition, for commands that leave the listing of partitions to
+ * the library.
  */
 #ifndef KRC_CMD_MATCHES_H
 #define KRC_CMD_MATCHES_H

@@ -1,5 +1,5 @@
 /*
- * Explains what is missing, and suggests the nearest name.
+ * Explains that a topic or partition does not exist, and suggests the nearest name.
  */
 #include "cmd/common/missing.h"
 

@@ -26,11 +26,12 @@ struct cmd_offset_spec {
 /* Parses a decimal number that is the whole text. */
 bool cmd_parse_number(const char *text, int64_t *number);
 
-/* Parse the argument of -o and of --until; false: not valid. kcat's `e@TIME` in -o sets `until`. */
+/* These functions parse the values of -o and --until, and return false for an invalid value. kcat's
+ * `-o e@TIME` sets `until`. */
 bool cmd_parse_from(const char *text, struct cmd_offset_spec *from, struct cmd_offset_spec *until);
 bool cmd_parse_until(const char *text, struct cmd_offset_spec *until);
 
-/* Reports an argument of -o that is not valid.  CMD_USAGE. */
+/* Reports an invalid value of -o, and returns CMD_USAGE. */
 int cmd_refuse_from(const char *typed, const char *text);
 
 /* Parses @TIME, or a date or an ISO time without the @. */

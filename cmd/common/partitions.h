@@ -37,7 +37,8 @@ krc_wants_fn cmd_wants;
 /* Reports selected partitions that have no directory, although the checkpoints list them. */
 void cmd_report_absent(const struct cmd_source *source, const krc *handle);
 
-/* Says once that --until keeps the command waiting, if the event shows that. */
+/* Prints a hint, only once, if the event shows that the command is waiting for a partition to reach
+ * --until. */
 void cmd_explain_waiting(const struct cmd_source *source, const struct krc_event *event);
 
 #endif

@@ -9,7 +9,8 @@
 
 /* What a command returns.  After CMD_DONE, its findings decide the exit status (verdict.h). */
 enum cmd_status {
-    CMD_ANSWERED = -1, /* it has printed all that was asked for, as --help does: status 0 */
+    /* The command has only printed information, such as --help, and exits with status 0. */
+    CMD_ANSWERED = -1,
     CMD_DONE,
     CMD_FAILED,
     CMD_USAGE,
@@ -37,37 +38,41 @@ struct cmd_log_line {
     const char *const *names; /* the names of `count` numbers; negative numbers are omitted */
     const int64_t *numbers;
     size_t count;
-    const struct krc_finding *finding; /* in place of `topic`; NULL: a general one, by the level */
+    /* The finding to log, which replaces `topic`.  If it is NULL, a generic finding is derived from
+     * `level`. */
+    const struct krc_finding *finding;
 };
 void cmd_log(const struct cmd_log_line *line, const char *format, ...) KRC_PRINTF(2, 3);
 
-/* Prints a line of the trace, from any thread.  A listener does not get it. */
+/* Prints a line of --trace output, from any thread.  The line bypasses the cmd_listen callback. */
 krc_trace_fn cmd_print_trace;
 
-/* Says that nothing has changed: a note that -q does not hide. */
+/* Prints a note that a dry run has changed nothing. -q does not hide this note. */
 void cmd_say_dry_run(const char *format, ...) KRC_PRINTF(1, 2);
 
 /* Prints a finding as a line of JSON. */
 void cmd_print_finding(const struct krc_finding *finding, FILE *out);
 
-/* The progress line on a terminal.  Each message wipes it first. */
+/* These functions draw and erase the progress line on a terminal.  The line is also erased before
+ * each message. */
 void cmd_draw_progress(const char *line);
 void cmd_wipe_progress(void);
 
-/* Passes each message of this thread to `listen` (NULL: nobody), which returns whether it is
- * printed, too. */
+/* Installs a callback that receives each message of this thread, and returns whether the message
+ * should also be printed.  NULL removes the callback. */
 void cmd_listen(bool (*listen)(void *arg, const char *text), void *arg);
 
-/* Reports a wrong command line: CMD_USAGE. */
+/* Reports an invalid command line, and returns CMD_USAGE. */
 int cmd_usage(const char *format, ...) KRC_PRINTF(1, 2);
 
-/* Fills an error that is the command's own, and returns its code. */
+/* Fills `error` for a failure in the command rather than in the library, and returns `code`. */
 int cmd_error(krc_error *error, int code, const char *format, ...) KRC_PRINTF(3, 4);
 
-/* Flushes stdout: CMD_DONE, or CMD_FAILED, which is reported unless the reader has gone. */
+/* Flushes stdout, and returns CMD_DONE or CMD_FAILED.  A failure is reported unless the reader has
+ * closed the pipe. */
 int cmd_flush(void);
 
-/* cmd_flush after --help and -X list: CMD_ANSWERED or CMD_FAILED. */
+/* Like cmd_flush, but returns CMD_ANSWERED on success.  It is used after --help and -X list. */
 int cmd_flush_answer(void);
 
 /*
@@ -77,7 +82,8 @@ int cmd_flush_answer(void);
 bool cmd_output_is_closed(void);
 bool cmd_output_was_closed(void);
 
-/* cmd_output_is_closed for krc_config_set_interrupt, where nothing has to be cleaned up. */
+/* A callback for krc_config_set_interrupt that returns true once stdout is closed.  Use it only in
+ * commands that need no cleanup. */
 bool cmd_stop_when_closed(void *arg);
 
 #endif

@@ -13,7 +13,8 @@
 int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *source, int argc,
             char **argv);
 
-/* The flags of a struct cmd_source, `field` of the arguments. */
+/* Expands to the flag sections that fill a struct cmd_source, which is the member `field` of the
+ * arguments struct `type`. */
 #define CMD_SOURCE(type, field)                                                 \
     {"Where records come from (without -t: all topics but __*)", cmd_log_flags, \
      offsetof(type, field)},                                                    \

@@ -14,14 +14,17 @@ struct cmd_topic;
 
 struct cmd_selection {
     struct cmd_topic *topics;
-    size_t count; /* 0: every topic */
+    /* The number of entries in `topics`.  If it is 0, every topic is selected. */
+    size_t count;
     /* The index in `topics` of the first entry with each name, and of the first regex. */
     struct krc_partition_map chains;
-    const char *partitions; /* NULL: every partition */
-    char why[400];          /* what is wrong with a regular expression */
+    /* The partition list of -p, or NULL to select every partition. */
+    const char *partitions;
+    char why[400]; /* what is wrong with a regular expression */
 };
 
-/* Both return NULL, or what is wrong.  The texts must outlive the selection. */
+/* These functions add a value of -t or -p to the selection.  They return NULL on success, or else
+ * an error text.  The strings must outlive the selection. */
 const char *cmd_select_topic(struct cmd_selection *selection, const char *text);
 const char *cmd_select_partitions(struct cmd_selection *selection, const char *list);
 
@@ -31,7 +34,8 @@ bool cmd_selects(const struct cmd_selection *selection, const char *topic, int32
 void cmd_mark_selecting(const struct cmd_selection *selection, const char *topic, int32_t partition,
                         bool *found);
 
-/* cmd_selects for the i-th topic alone; and its name, or regular expression. */
+/* The first function returns whether the i-th -t selects the partition.  The second returns the
+ * topic name or regular expression of the i-th -t. */
 bool cmd_selects_by(const struct cmd_selection *selection, size_t i, const char *topic,
                     int32_t partition);
 const char *cmd_selected_topic(const struct cmd_selection *selection, size_t i);
@@ -45,8 +49,8 @@ const char **cmd_selected_topics(const struct cmd_selection *selection);
 /* Whether a topic is selected by its name, not by a regular expression. */
 bool cmd_selects_by_name(const struct cmd_selection *selection, const char *topic);
 
-/* Whether the i-th topic is selected with all its partitions, future ones too; and whether any
- * topic is. */
+/* The first function returns whether the i-th -t selects all partitions of its topic, including
+ * partitions that are added later.  The second returns whether any -t does. */
 bool cmd_selects_all_of(const struct cmd_selection *selection, size_t i);
 bool cmd_selects_more(const struct cmd_selection *selection);
 

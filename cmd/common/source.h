@@ -15,17 +15,21 @@ struct cmd_source {
     krc_config *config;
     struct cmd_selection selection;
     struct cmd_offset_spec from, until;
-    int64_t max_messages; /* 0: no limit */
-    int64_t timeout_ms;   /* -1: for ever */
-    const char *log_dir;  /* the last one that a flag names; NULL: none */
-    bool has_servers;     /* -b is given */
-    bool has_registry;    /* --registry is given */
-    bool has_file;        /* a properties file was loaded */
-    bool has_exit;        /* -e is given */
-    bool follows;         /* read a cluster past its current end offsets */
-    bool any_topic;       /* -t may be absent */
-    bool may_be_empty;    /* accept a cluster without topics */
-    bool only_folders;    /* a cluster is an error */
+    /* The maximum number of records to read, or 0 for no limit. */
+    int64_t max_messages;
+    /* The value of --timeout-ms, or -1 to wait indefinitely. */
+    int64_t timeout_ms;
+    /* The last log directory on the command line, or NULL if no flag names a log directory. */
+    const char *log_dir;
+    bool has_servers;  /* -b is given */
+    bool has_registry; /* --registry is given */
+    bool has_file;     /* a properties file was loaded */
+    bool has_exit;     /* -e is given */
+    bool follows;      /* read a cluster past its current end offsets */
+    bool any_topic;    /* -t may be absent */
+    bool may_be_empty; /* accept a cluster without topics */
+    /* The command reads only log directories, and refuses a cluster. */
+    bool only_folders;
     struct cmd_messages messages;
 };
 
@@ -56,7 +60,8 @@ int cmd_configure(krc_config *config, const char *name, const char *value);
  */
 int cmd_check_value(const char *typed, const char *value, const char *fault);
 
-/* Makes --timeout-ms limit the wait for all other responses, too. */
+/* Lowers default.api.timeout.ms to the value of --timeout-ms, so that the flag limits the wait for
+ * every response. */
 int cmd_limit_timeout(krc_config *config, int64_t timeout_ms);
 
 /*
@@ -72,7 +77,7 @@ bool cmd_source_is_cluster(const struct cmd_source *source);
 /* Whether a cluster is read until a time in the future. */
 bool cmd_awaits_time(const struct cmd_source *source);
 
-/* Whether all the flags together make sense, and name a source. */
+/* Checks that the flags are consistent with each other, and that they name a source of records. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 
 /*
@@ -81,10 +86,8 @@ int cmd_source_check(struct cmd_source *source, const char *command);
  */
 int cmd_announce_whole_logs(const struct cmd_source *source);
 
-/*
- * Returns CMD_USAGE if flags choose partitions or start offsets, which with --join the group
- * assigns.  `end` describes until when partitions are read.
- */
+/* Refuses, with CMD_USAGE, flags that choose partitions or start offsets, because with --join the
+ * group decides these.  `end` is the message's phrase for how long partitions are read. */
 int cmd_source_check_join(const struct cmd_source *source, const char *command, const char *end);
 
 /* Reports an error like cmd_fail.  With `gave_up`, first says that --timeout-ms has expired. */

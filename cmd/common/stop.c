@@ -1,5 +1,5 @@
 /*
- * Signal handlers, and the watch over a command that should end.
+ * Handles the stop signals, and runs the watchdog that ends a command which does not stop in time.
  */
 #include "cmd/common/stop.h"
 

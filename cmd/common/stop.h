@@ -7,11 +7,12 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Call it first.  Lets these signals end process 1 of a container, for which the kernel drops any
- * signal that has no handler. */
+/* Lets the stop signals end krc when it is process 1 of a container, for which the kernel drops any
+ * signal without a handler.  Call this function first. */
 void cmd_stop_init(void);
 
-/* Begins to handle these signals. A second one ends the process at once. */
+/* Installs the handlers for SIGINT, SIGTERM and SIGHUP.  A second signal ends the process at
+ * once. */
 void cmd_stop_begin(void);
 
 /*
@@ -22,8 +23,9 @@ void cmd_stop_allow_backlog(void);
 
 bool cmd_stop_asked(void);
 
-/* Whether the command should end: a signal has come, or no data since `last_data_ms` for
- * `timeout_ms` (0 or less: no limit), which sets `*gave_up`. */
+/* Returns whether the command should end, because a signal has arrived or because `timeout_ms` has
+ * passed since `last_data_ms`.  A timeout sets `*gave_up`.  A `timeout_ms` of 0 or less means no
+ * limit. */
 bool cmd_stop_is_due(int64_t last_data_ms, int64_t timeout_ms, bool *gave_up);
 
 /*
@@ -38,7 +40,8 @@ void cmd_stop_watch(void);
  */
 void cmd_stop_goes_on(const char *doing);
 
-/* Whether optional steps should be skipped by now: the last necessary one was seconds ago. */
+/* Returns whether the shutdown should skip optional steps, because several seconds have passed
+ * since its last necessary step. */
 bool cmd_stop_is_late(void);
 
 #endif

@@ -17,10 +17,13 @@ enum { CMD_COLUMNS_MAX = 16 };
 struct cmd_table {
     const struct cmd_column *columns;
     size_t width; /* the number of columns */
-    char *cells;  /* row by row, each with its NUL */
+    /* The NUL-terminated texts of all cells, row by row. */
+    char *cells;
     size_t len, capacity;
-    size_t count;                /* of cells */
-    int widths[CMD_COLUMNS_MAX]; /* of the widest cell of each column */
+    /* The number of cells. */
+    size_t count;
+    /* The width of the widest cell in each column. */
+    int widths[CMD_COLUMNS_MAX];
     enum { CMD_TABLE_KEEPS, CMD_TABLE_MEASURES, CMD_TABLE_STREAMS } mode;
     FILE *out;   /* only for CMD_TABLE_STREAMS */
     bool failed; /* out of memory */

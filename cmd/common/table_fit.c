@@ -1,4 +1,6 @@
 /*
+ * Fits a wide table to the terminal.
+ *
  * Takes these steps until the table fits:
  *
  *   1. Break the titles into two lines, at a hyphen.

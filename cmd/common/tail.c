@@ -1,4 +1,6 @@
 /*
+ * Finds where the last records of each partition begin.
+ *
  * --tail N: reads from N offsets before the end; partitions with fewer records there are read again
  * from eight times as far.
  */

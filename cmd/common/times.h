@@ -7,10 +7,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/*
- * Parses ISO 8601, YYYY-MM-DD[Thh:mm[:ss[.f...]]] and Z, +hh, +hh:mm, +hhmm or nothing, which is
- * UTC; or now, or relative to now: -90s, -10m, +2h, -7d.
- */
+/* Parses a time.  It may be "now", a time relative to now (-90s, -10m, +2h, -7d), or ISO 8601:
+ * YYYY-MM-DD[Thh:mm[:ss[.f...]]] with an optional zone (Z, +hh, +hh:mm or +hhmm).  The default zone
+ * is UTC. */
 bool cmd_parse_moment(const char *text, int64_t *ms);
 
 /* Parses an ISO 8601 duration of days and less: P1D, PT1H30M, P2DT0.5S. */

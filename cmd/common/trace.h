@@ -11,12 +11,14 @@
 /* Sends the trace of a configuration to stderr.  Call it before the flags are parsed. */
 void cmd_trace_config(krc_config *config);
 
-/* Call it before the configuration is freed. */
+/* Stops applying --trace to a configuration.  Call this function before the configuration is
+ * freed. */
 void cmd_untrace_config(const krc_config *config);
 
-cmd_flag_fn cmd_set_trace; /* it needs no target */
+/* The setter of --trace, which ignores its `target` argument. */
+cmd_flag_fn cmd_set_trace;
 
-/* The row for a table of flags. */
+/* The entry for --trace in a table of flags. */
 #define CMD_TRACE_FLAG                                                                            \
     {0,                                                                                           \
      "trace",                                                                                     \

@@ -1,5 +1,7 @@
 /*
- * The list calls print_finding in any thread, one at a time.
+ * Prints a command's findings, and derives its exit status from them.
+ *
+ * The list of findings may call print_finding from any thread, but from only one thread at a time.
  */
 #include "cmd/common/verdict.h"
 

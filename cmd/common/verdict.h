@@ -16,16 +16,17 @@ krc_findings *cmd_findings(void);
  */
 krc_findings *cmd_findings_of_table(void);
 
-/* Adds a finding of the command's own. */
+/* Adds a finding that comes from the command rather than from the library. */
 #define CMD_FIND(kind, spot, ...) krc_tell(cmd_findings(), KRC_FOUND_##kind, spot, __VA_ARGS__)
 
 /* Reports an error in one line, unless a closed output caused it.  Returns CMD_FAILED. */
 int cmd_fail(const krc_error *error);
 
-/* Adds an event of a consumer. */
+/* Adds a consumer's event to the command's findings. */
 void cmd_report_event(const struct krc_event *event);
 
-/* Adds the losses that only these accounts show, and prints them. */
+/* Adds findings for lost offsets that only the partitions' accounts show, and prints the
+ * accounts. */
 int cmd_end_accounts(const struct cmd_account *accounts, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
@@ -42,24 +43,25 @@ enum cmd_finding_style {
 };
 void cmd_set_finding_style(enum cmd_finding_style style);
 
-/* Prints a line of a report that is no finding. */
+/* Prints a line of a report that is plain text rather than a finding. */
 void cmd_report_line(const char *text);
 
 /* Whether findings go to a terminal, which gets only the first few of each kind. */
 bool cmd_sums_up(void);
 
-/* Keeps findings back, so that they follow a table.  Events and errors do not wait. */
+/* Delays the printing of findings, so that they appear after a table.  Events and errors are still
+ * printed at once. */
 void cmd_hold_findings(void);
 void cmd_release_findings(void);
 
 bool cmd_has_failed(void);
 bool cmd_is_strict(void);
 
-/* Lets a terminal's last line say what was done, such as "checked 3 partitions". */
+/* Sets the summary for the last line on a terminal, such as "checked 3 partitions". */
 void cmd_set_summary(const char *format, ...) KRC_PRINTF(1, 2);
 
-/* Ends a command that has returned `status`: prints the rest, checks stdout, and returns the exit
- * status. */
+/* Ends a command that has returned `status`: prints the remaining findings, checks stdout, and
+ * returns the exit status. */
 int cmd_end(int status);
 
 #endif

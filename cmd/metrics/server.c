@@ -1,4 +1,6 @@
 /*
+ * Serves metrics over HTTP.
+ *
  * One request for each connection, and no call that blocks.  If all places are taken, a new client
  * replaces the oldest one.  So silent and slow clients cannot keep others out, and need no timer.
  */

@@ -8,8 +8,8 @@
 
 struct metrics_server;
 
-/* Listens at `host` and `*port`; port 0 is replaced by a free one.  NULL: it failed, which is
- * reported. */
+/* Listens on `host` and `*port`.  If `*port` is 0, it is set to a free port.  On failure, reports
+ * the error and returns NULL. */
 struct metrics_server *metrics_server_open(const char *host, int *port);
 void metrics_server_close(struct metrics_server *server);
 

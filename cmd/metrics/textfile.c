@@ -1,4 +1,6 @@
 /*
+ * Writes metrics to a file for the textfile collector of node_exporter.
+ *
  * Writes PATH.PID.tmp, which the collector ignores, and renames it.
  */
 #include "cmd/metrics/textfile.h"

@@ -1,15 +1,16 @@
 /*
- * krc offsets migrate: what its files share.
+ * Declares what the source files of krc offsets migrate share.
  */
 #ifndef KRC_CMD_MIGRATE_H
 #define KRC_CMD_MIGRATE_H
 
 #include "cmd/offsets/offsets.h"
 
-/* One side: where its offsets and logs are. */
+/* The source or the target of a migration: where its committed offsets and its logs are. */
 struct migrate_place {
     const char *store;
-    struct cmd_source source; /* the logs */
+    /* Where this side's records are read from. */
+    struct cmd_source source;
     /* The cluster that has the logs; NULL: they are in directories, or there are no logs. */
     const char *servers;
     krc_admin *admin;
@@ -21,7 +22,9 @@ struct migrate {
     size_t group_count;
     bool all_groups;
     const char *to_group, *undo;
-    krc_options *options; /* first only the repeatable flags, later all flags */
+    /* The options for the library.  Repeatable flags are added during parsing, and the other flags
+     * afterwards. */
+    krc_options *options;
     bool renames_topics;
     const char *report;
     int64_t window_ms, unread_max; /* -1: not given */
@@ -33,7 +36,8 @@ struct migrate {
  * struct migrate; krc compare uses them too. */
 extern const struct cmd_flag migrate_name_flags[], migrate_ignore_flags[];
 extern const struct cmd_flag migrate_search_flags[];
-extern const struct cmd_flag migrate_copy_flags[]; /* of a target's cmd_source that is only read */
+/* The flags that fill the cmd_source of a target that is read but not changed. */
+extern const struct cmd_flag migrate_copy_flags[];
 
 /* Checks that both sides name their logs.  Returns an exit status. */
 int migrate_check_places(const struct migrate *m, const char *command);

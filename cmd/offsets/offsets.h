@@ -40,13 +40,17 @@ enum offsets_target {
 struct offsets_options {
     const struct offsets_action *action;
     const char *store;
-    const char *group;   /* NULL: none is named, or several */
-    const char **groups; /* all that -g names, where it is repeatable */
+    /* The group of -g, or NULL unless exactly one group is named. */
+    const char *group;
+    /* All values of -g, for actions that accept the flag several times. */
+    const char **groups;
     size_t group_count;
     bool all_groups;
-    const char *file;         /* of import or lag; "-": standard input */
-    const char *where;        /* the operand of `krc offsets at`; NULL: all offsets */
-    struct cmd_source source; /* the logs; has_servers: -b, or a properties file */
+    /* The input file of krc offsets import or lag. "-" means standard input. */
+    const char *file;
+    const char *where; /* the operand of `krc offsets at`; NULL: all offsets */
+    /* Where the logs are.  Here, a properties file also sets `has_servers`, as -b does. */
+    struct cmd_source source;
     bool json, execute, dry_run, exact;
     enum offsets_target target;
     const char *target_flag, *target_value;
@@ -65,17 +69,20 @@ int offsets_groups(const struct offsets_options *options);
 /* Whether the flags name logs: a cluster, or directories. */
 bool offsets_have_log(const struct offsets_options *options);
 
-/* What the logs have, for messages. */
+/* Describes which partitions exist, for error messages about missing topics. */
 struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin);
 
-/* Opens what the flags name.  Close the handle whatever it returns. */
+/* Opens an admin handle for the store, cluster or log directory that the flags name.  Close the
+ * handle even after an error. */
 int offsets_open(const struct offsets_options *options, krc_admin **admin,
                  krc_error *error) KRC_MUST_USE;
 
 /* Committed offsets, and their groups. */
 struct offsets_rows {
     krc_committed_list *list;
-    krc_group_list *groups;  /* for a store: only those left out, with the reason */
+    /* The groups' descriptions.  For an offset store, the list has only the groups that were left
+     * out, each with the reason. */
+    krc_group_list *groups;
     krc_committed_list *all; /* like `list`, but including the offsets that are not selected */
 };
 
@@ -91,11 +98,12 @@ int offsets_load(const struct offsets_options *options, krc_admin *admin, const 
 int offsets_fetch(krc_admin *admin, const char *store, const char *group, struct offsets_rows *rows,
                   krc_error *error) KRC_MUST_USE;
 
-/* offsets_load_known, with a note if the user's rights may hide groups. */
+/* Like offsets_load_known, but also prints a note if the user's ACLs may hide groups. */
 int offsets_load_to_show(const struct offsets_options *options, krc_admin *admin,
                          struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 
-/* offsets_load of the group that -g names, which must exist in a store, too. */
+/* Like offsets_load for the group that -g names, but a group that an offset store lacks is also an
+ * error. */
 int offsets_load_known(const struct offsets_options *options, krc_admin *admin,
                        struct offsets_rows *rows, krc_error *error) KRC_MUST_USE;
 void offsets_free(struct offsets_rows *rows);
@@ -111,7 +119,7 @@ int offsets_add_owned(const struct offsets_options *options, const struct offset
 /* Reports topics that were left out of a list. */
 void offsets_report_left_out(const krc_committed_list *list);
 
-/* Prints a hint if these plans of --shift-by pass fewer records than offsets. */
+/* Prints a hint if --shift-by moves these groups by fewer records than offsets. */
 void offsets_explain_shift(const struct offsets_options *options, krc_plan *const *plans,
                            size_t count);
 
@@ -145,14 +153,15 @@ int offsets_select(const struct cmd_selection *selection, const krc_committed_li
 int offsets_copy_group(krc_committed_list *to, const krc_committed_list *from, const char *group,
                        krc_error *error) KRC_MUST_USE;
 
-/* Reads the selected rows of a file or a checkpoint; it is an error if there are none.  `purpose`
- * is for that message: "import". */
+/* Reads the selected offsets from a file or a Spark checkpoint, and fails if it finds no offsets.
+ * `purpose` is the verb for this error's message, such as "import". */
 int offsets_read(const struct offsets_options *options, krc_admin *admin, const char *path,
                  const char *purpose, krc_committed_list **list, krc_error *error) KRC_MUST_USE;
 
 /* ---- plan.c ---------------------------------------------------------------------------------- */
 
-/* Plans to commit the rows of a file.  `is_reset`: as krc offsets reset. */
+/* Plans to commit the offsets from a file.  With `is_reset`, the plan behaves like krc offsets
+ * reset instead of an import. */
 int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
                       krc_plan **plan, krc_error *error) KRC_MUST_USE;
 

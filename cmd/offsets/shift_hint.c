@@ -1,4 +1,6 @@
 /*
+ * Prints a hint if --shift-by moves a group by fewer records than offsets.
+ *
  * People shift a group to skip or repeat records, but markers and gaps have offsets, too.  Only a person at
  * a terminal is told, because that needs a consumer and the right to read.  A failure only costs the note.
  */

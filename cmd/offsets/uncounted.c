@@ -1,4 +1,6 @@
 /*
+ * Reports the partitions that a group's lag does not include.
+ *
  * A partition without a committed offset has no row, so a group may seem to have read all of a topic.
  */
 #include <string.h>

@@ -12,8 +12,11 @@ struct gather {
     struct offsets_options options;
     struct view_text title; /* names the source */
     bool has_log;
-    bool is_live;     /* messages only go to the snapshot, and a cluster is read less */
-    krc_admin *admin; /* a cluster's stays open between snapshots; see gather_close */
+    /* The snapshots feed a live display: messages go into the snapshot instead of to stderr, and
+     * less is read from a cluster. */
+    bool is_live;
+    /* For a cluster, the handle stays open between snapshots, until gather_close. */
+    krc_admin *admin;
 };
 
 extern const struct cmd_flag gather_flags[];

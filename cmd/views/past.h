@@ -32,7 +32,8 @@ struct past_list {
     size_t count, total;
 };
 
-/* Ended transactions: [0] committed, [1] aborted. */
+/* One row of the timeline of ended transactions.  Index 0 counts committed transactions, and index
+ * 1 aborted transactions. */
 struct past_lane {
     struct view_text name;
     int64_t bins[PAST_BINS][2]; /* a time is in bin (ms >> shift) % PAST_BINS */
@@ -40,13 +41,16 @@ struct past_lane {
 };
 
 struct past {
-    bool has_store, has_folders, has_transactions; /* what was read */
+    /* Which kinds of data were read for the report. */
+    bool has_store, has_folders, has_transactions;
     bool lacks_open; /* the open transactions of some partitions could not be listed */
 
     bool has_times;
-    int64_t first_ms, last_ms; /* of the time line */
+    /* The start and the end of the timeline. */
+    int64_t first_ms, last_ms;
     int shift;
-    /* The last lane sums up all that have no lane of their own. */
+    /* The rows of the timeline.  The extra last row sums up everything that did not get its own
+     * row. */
     struct past_lane lanes[PAST_LANES + 1];
     size_t lane_count;
 

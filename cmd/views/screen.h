@@ -7,13 +7,15 @@
 #include "cmd/views/snapshot.h"
 
 struct screen {
-    int width, height; /* height 0: print all rows, and no keys */
-    bool may_widen;    /* exceed `width` rather than truncate names */
+    /* The terminal's size.  A height of 0 prints all rows, and omits the help for keys. */
+    int width, height;
+    bool may_widen; /* exceed `width` rather than truncate names */
     bool has_colour, has_utf8;
     const char *title;
-    const struct snapshot *snapshot; /* NULL: none yet */
-    int64_t stale_s;                 /* the snapshot's age; 0: it is fresh */
-    const char *problem;             /* why there is no newer snapshot; NULL: unknown */
+    /* The snapshot to draw, or NULL before the first snapshot is taken. */
+    const struct snapshot *snapshot;
+    int64_t stale_s;     /* the snapshot's age; 0: it is fresh */
+    const char *problem; /* why there is no newer snapshot; NULL: unknown */
 
     enum view_kind kind;
     enum view_order order;
@@ -29,7 +31,7 @@ struct screen {
 bool screen_arrange(struct screen *screen);
 void screen_draw(struct screen *screen, FILE *out);
 
-/* Applies what a terminal has sent.  False: quit. */
+/* Handles the keys that the user has pressed.  Returns false if the user wants to quit. */
 bool screen_press(struct screen *screen, const char *keys);
 
 #endif

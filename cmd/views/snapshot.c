@@ -1,5 +1,5 @@
 /*
- * Bars, rates, sums and their order.
+ * Computes the lag bars, rates and sums that krc watch and krc report show, and sorts the rows.
  */
 #include "cmd/views/snapshot.h"
 

@@ -32,13 +32,16 @@ struct view_mark {
 
 /* A group in a partition, or a sum of such rows. */
 struct view_row {
-    const char *group, *topic; /* NULL: none, or several */
+    /* Each name is NULL if the row has no group or topic, or sums up several. */
+    const char *group, *topic;
     int32_t partition;
-    /* offsets; in a sum of rows, they only tell whether `end` is known. */
+    /* The partition's offsets.  In a row that sums up other rows, they only tell whether `end` is
+     * known. */
     int64_t start, committed, stable, end;
-    struct view_mark older, newer; /* rates are measured from the older one */
-    int64_t lag_since_ms;          /* when the row last had no lag, or was first seen */
-    size_t count;                  /* how many rows this row sums up */
+    /* Two samples of the offsets.  Rates are measured from the older sample. */
+    struct view_mark older, newer;
+    int64_t lag_since_ms; /* when the row last had no lag, or was first seen */
+    size_t count;         /* how many rows this row sums up */
     double parts[PARTS], lag;
     bool is_upper_bound; /* the true lag may be less than `lag` */
     double in, out;      /* offsets per second */
@@ -58,14 +61,16 @@ enum { SNAPSHOT_NOTES = 8 };
 struct snapshot {
     int64_t time_ms, clock_ms;
     struct view_rows rows[VIEW_KINDS]; /* sorted by name */
-    struct view_rows logs;             /* each partition once: slowest group, worst state */
-    double lag, undecided;             /* totals */
-    bool is_upper_bound;               /* the true total may be less than `lag` */
-    bool has_log;                      /* a cluster or directories were named */
-    bool is_incomplete;                /* a note says why */
-    char notes[SNAPSHOT_NOTES][400];   /* only the first notes are kept */
-    size_t note_count;                 /* also counts the notes that were not kept */
-    krc_committed_list *names;         /* owns the texts of the rows */
+    /* One row for each partition, with its slowest group and the worst state of its groups. */
+    struct view_rows logs;
+    double lag, undecided; /* totals */
+    bool is_upper_bound;   /* the true total may be less than `lag` */
+    bool has_log;          /* a cluster or directories were named */
+    /* Some data could not be read, and `notes` says why. */
+    bool is_incomplete;
+    char notes[SNAPSHOT_NOTES][400]; /* only the first notes are kept */
+    size_t note_count;               /* also counts the notes that were not kept */
+    krc_committed_list *names;       /* owns the texts of the rows */
 };
 
 /* Builds a row.  `group` may be NULL.  If no log was named, the log offsets in `lag` are -1. */
@@ -78,7 +83,7 @@ struct view_row view_row_of(const char *group, const struct krc_lag *lag);
 bool snapshot_finish(struct snapshot *snapshot, const struct snapshot *before);
 void snapshot_free(struct snapshot *snapshot);
 
-/* Names ascend, numbers descend. */
+/* Sorts rows: in ascending order by name, or in descending order by a number. */
 void view_sort(struct view_rows rows, enum view_order order);
 double view_undecided(const struct view_row *row);
 double view_size(const struct view_row *row);
@@ -90,11 +95,15 @@ struct view_text {
 };
 
 struct view_text view_format(const char *format, ...) KRC_PRINTF(1, 2);
-struct view_text view_count(size_t count, const char *noun); /* "2 groups" */
-struct view_text view_number(double number);                 /* "999", "12.3k", "-" */
-struct view_text view_lag(double lag, bool is_upper_bound);  /* "40", "<=40" */
+/* Formats a count with its noun, such as "2 groups". */
+struct view_text view_count(size_t count, const char *noun);
+/* Formats a number briefly, such as "999" or "12.3k", or "-" if it is unknown. */
+struct view_text view_number(double number);
+/* Formats a lag, such as "40", or "<=40" for an upper bound. */
+struct view_text view_lag(double lag, bool is_upper_bound);
 struct view_text view_duration(double seconds);
-struct view_text view_partition(const char *topic, int32_t partition); /* below 0: the topic */
+/* Formats a partition's name, or only the topic if `partition` is negative. */
+struct view_text view_partition(const char *topic, int32_t partition);
 struct view_text view_state(const struct view_row *row);
 extern const char *const view_part_names[PARTS];
 

@@ -16,7 +16,8 @@ void terminal_close(void);
 /* Draws the screen, unless the terminal shows it already.  False: out of memory. */
 bool terminal_show(struct screen *screen);
 
-/* Waits a moment for keys; "": none.  False: a signal asks to end, or the terminal is gone. */
+/* Waits briefly for key presses, and sets `keys` to "" if no key was pressed.  Returns false after
+ * a stop signal, or if the terminal is gone. */
 bool terminal_read(char *keys, size_t size);
 
 #endif
