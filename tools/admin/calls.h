@@ -32,7 +32,8 @@ int krc_finish_calls(struct krc_client *client, struct krc_request *calls, size_
 int krc_pause_calls(struct krc_client *client, int64_t until_ms, const char *why,
                     krc_error *error) KRC_MUST_USE;
 
-/* Allocates a copy of the `count` requests for each broker, and returns how many that makes. */
+/* Allocates a copy of the `count` requests for each broker, and returns the total number of
+ * copies. */
 int krc_copy_for_brokers(struct krc_client *client, const struct krc_request *calls, size_t count,
                          struct krc_request **copies, krc_error *error) KRC_MUST_USE;
 

@@ -19,17 +19,19 @@ struct krc_committed_list {
     void *tree;            /* the unsorted rows (tsearch) */
     char *left_out;        /* first topic with an invalid name; NULL: none */
     bool is_of_all_groups; /* it covers all groups that a cluster has listed */
-    char *text;            /* the result of krc_committed_to_text */
+    /* The text that krc_committed_to_text has last returned. */
+    char *text;
 };
 
 /* The order of lists: by group, topic and partition. */
 int krc_committed_compare(const struct krc_committed *a, const struct krc_committed *b);
 
-/* A row whose other fields are not known. */
+/* Builds a row from these fields, and marks all other fields as unknown. */
 struct krc_committed krc_committed_of(const char *group, const char *topic, int32_t partition,
                                       int64_t offset);
 
-/* A copy of the row and its strings, one allocation to be freed.  NULL: out of memory. */
+/* Copies a row and its strings into one allocation, which the caller frees.  Returns NULL if out of
+ * memory. */
 struct krc_committed *krc_committed_copy(const struct krc_committed *row);
 
 /* Like krc_committed_at, but the row may be changed, except for its sort key. */
@@ -38,12 +40,12 @@ struct krc_committed *krc_committed_row(krc_committed_list *list, size_t i);
 /* The group that all rows have; NULL: there are several, or no rows. */
 const char *krc_committed_only_group(const krc_committed_list *list);
 
-/* Copies a row into the list. 1: the list already has the partition, and is unchanged. Rows
- * whose topic name is not valid are left out. */
+/* Copies a row into the list.  Returns 1, and changes nothing, if the list already has the group's
+ * partition.  Rows whose topic name is not valid are left out. */
 int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
                       krc_error *error) KRC_MUST_USE;
 
-/* The group of rows that name none. */
+/* The group that is assumed for offsets that do not name a group. */
 #define KRC_DEFAULT_GROUP "default"
 
 /* As krc_committed_from_text, but adds to a list; on an error, free it.  `group` may be NULL. */

@@ -15,30 +15,38 @@
 #include "base/findings/findings.h"
 #include "consumer/config/config.h"
 
-/* A consumer's isolation level is fixed, and jobs need different ones. */
+/* An admin handle keeps a consumer for each isolation level, because a consumer cannot change its
+ * level. */
 enum krc_isolation { KRC_READ_COMMITTED, KRC_READ_UNCOMMITTED, KRC_ISOLATIONS };
 
 struct krc_admin {
-    uint64_t id;        /* random; plans know their handle by it, because addresses are reused */
-    krc_config *config; /* for the consumers: it has no store, and its notes come here */
-    char *store;        /* NULL: none */
+    /* A random id by which a plan recognises the handle that made it.  An address could be
+     * reused. */
+    uint64_t id;
+    /* The configuration of the internal consumers.  It has no offset store, and forwards notes to
+     * this handle. */
+    krc_config *config;
+    /* The path of the offset store, or NULL if the handle has no store. */
+    char *store;
     enum krc_isolation isolation; /* the level that the application has configured */
     /* The consumer for `isolation` is opened at once, the other on demand. */
     krc *logs[KRC_ISOLATIONS];
 
-    struct krc_log_tails *tails; /* NULL: lag was not measured with "read-max" yet */
+    /* A cache of the ends of logs, or NULL until lag is measured with the option "read-max". */
+    struct krc_log_tails *tails;
     void (*free_tails)(struct krc_log_tails *tails);
 
     /* whether the cluster may hide transactional ids from us, and when that was checked (0: never) */
     krc_error hidden_ids;
     int64_t hidden_ids_ms;
 
-    /* the partition that was last listed for an abort, when, and its first row that is not used yet */
+    /* The transactions of the partition that was last listed for an abort, the time of the listing,
+     * and the index of the first unused row. */
     krc_transaction_list *listed;
     int64_t listed_ms;
     size_t listed_next;
 
-    /* unread notes, if the application has no function for them */
+    /* The queue of unread notes, which is used if the application has set no note callback. */
     struct krc_event *notes;
     size_t note_count, notes_read, notes_dropped;
     struct krc_arena note_topics;
@@ -78,7 +86,7 @@ int krc_admin_ask_group_listing(krc_admin *admin, krc_error *error) KRC_MUST_USE
 void krc_admin_tell_group_listing(const krc_admin *admin, enum krc_group_listing listing,
                                   enum krc_found kind);
 
-/* Calls both functions above: like krc_admin_may_hide_groups, with a finding of this kind. */
+/* Like krc_admin_may_hide_groups, but adds a finding of the given kind. */
 int krc_admin_check_hidden_groups(krc_admin *admin, enum krc_found kind,
                                   krc_error *error) KRC_MUST_USE;
 

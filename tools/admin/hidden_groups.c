@@ -1,4 +1,6 @@
 /*
+ * Finds out whether the client's ACLs may hide groups from a listing.
+ *
  * Brokers list all groups only to those who may describe the cluster.  Others get the groups that
  * they may describe, and no sign of the rest.
  */

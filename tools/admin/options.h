@@ -1,6 +1,7 @@
 /*
- * The options of the calls of krc-admin.h.  A new one is a constant here, a row in options.c, and a
- * line in the comment of each function that uses it.  All functions accept NULL for no options.
+ * The options of the calls of krc-admin.h.  A new option needs a constant here, a row in options.c,
+ * and a line in the comment of each function that uses it.  All functions accept NULL for no
+ * options.
  */
 #ifndef KRC_ADMIN_OPTIONS_H
 #define KRC_ADMIN_OPTIONS_H
@@ -65,7 +66,7 @@ enum krc_option {
     KRC_OPTION_MAX_AGE_MS,
     KRC_OPTION_IGNORE_POINTS,
     KRC_OPTION_SAVE_RESULT,
-    /* these have setters of their own */
+    /* The following options are set by their own functions, not by krc_options_set. */
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,
     KRC_OPTION_FILTER,
@@ -79,16 +80,16 @@ _Static_assert(KRC_OPTION_COUNT <= 64, "KRC_USES needs one bit of a uint64_t for
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,
                       krc_error *error) KRC_MUST_USE;
 
-/* Copies options that are not NULL.  Free the copy after an error, too. */
+/* Copies `options`, which must not be NULL.  Free the copy even after an error. */
 int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *error) KRC_MUST_USE;
 
-/*
- * A filter's argument is valid only during the call that got it.  This gives a copy the filter of a
- * later call, and returns false if the copy needs a filter but `from` has none.
- */
+/* Replaces the partition filter in `copy` with the filter of `from`, because a filter's argument is
+ * valid only during the call that received it.  Returns false if `copy` needs a filter but `from`
+ * has no filter. */
 bool krc_options_renew_filter(krc_options *copy, const krc_options *from);
 
-/* A number, or 0 or 1 for a switch; its default if it is not set. */
+/* Returns the value of a numeric option, or 0 or 1 for a boolean option.  Returns the default if
+ * the option is not set. */
 int64_t krc_option_number(const krc_options *options, enum krc_option option);
 const char *krc_option_text(const krc_options *options, enum krc_option option); /* NULL: not set */
 const char *const *krc_option_values(const krc_options *options, enum krc_option option,

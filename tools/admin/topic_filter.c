@@ -1,4 +1,6 @@
 /*
+ * Matches topics against names and regular expressions.
+ *
  * A filter has a few entries, so they are tried one by one.
  */
 #include "admin/topic_filter.h"

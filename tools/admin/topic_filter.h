@@ -1,5 +1,5 @@
 /*
- * The topics that a repeatable option names.
+ * Matches topics against the values of a repeatable option, such as "exclude".
  */
 #ifndef KRC_ADMIN_TOPIC_FILTER_H
 #define KRC_ADMIN_TOPIC_FILTER_H
@@ -10,7 +10,8 @@
 /* Names, and regular expressions with a leading ^. */
 struct krc_topic_filter {
     const char *const *texts;
-    krc_pattern **patterns; /* NULL for a name */
+    /* The compiled regular expression of each entry, or NULL if the entry is a plain name. */
+    krc_pattern **patterns;
     size_t count;
 };
 
@@ -19,7 +20,8 @@ int krc_topic_filter_open(struct krc_topic_filter *filter, const krc_options *op
                           enum krc_option option, krc_error *error) KRC_MUST_USE;
 void krc_topic_filter_close(struct krc_topic_filter *filter);
 
-/* Whether the i-th entry matches; whether any does.  One thread at a time may ask. */
+/* The first function returns whether the i-th entry matches the topic, and the second whether any
+ * entry does.  They are not thread-safe. */
 bool krc_topic_filter_matches_at(const struct krc_topic_filter *filter, size_t i,
                                  const char *topic);
 bool krc_topic_filter_matches(const struct krc_topic_filter *filter, const char *topic,

@@ -1,5 +1,5 @@
 /*
- * What a source has, and when to ask a cluster again.
+ * Looks up a source's partitions, and refreshes a cluster's metadata when it is too old.
  */
 #include "admin/topics.h"
 

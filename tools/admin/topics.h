@@ -41,10 +41,9 @@ KRC_MUST_USE krc_refresh_fn krc_refresh_topics, krc_refresh_named_topics;
 int krc_explain_missing(int rc, krc *source, const krc_committed_list *needed,
                         krc_error *error) KRC_MUST_USE;
 
-/*
- * Makes a Metadata authorization error ask for Read, and returns `rc`.  Metadata needs only
- * Describe, but searches and commits need Read, which implies Describe.
- */
+/* Changes a Metadata authorization error so that it recommends the Read permission, and returns
+ * `rc`.  Metadata needs only Describe, but searches and commits need Read, which implies
+ * Describe. */
 int krc_advise_read(int rc, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -55,7 +54,7 @@ int krc_advise_read(int rc, krc_error *error) KRC_MUST_USE;
 int krc_expand_selection(const krc *source, const krc_committed_list *selection, const char *group,
                          krc_committed_list *to, krc_error *error) KRC_MUST_USE;
 
-/* Whether both read from brokers, and these have the same cluster id. */
+/* Returns whether both consumers read from brokers that have the same cluster id. */
 bool krc_is_one_cluster(krc *source, krc *target);
 
 #endif

@@ -1,5 +1,6 @@
 /*
- * Who serves each partition of __consumer_offsets.
+ * Checks that a list of groups is complete, by finding out which broker serves each partition of
+ * __consumer_offsets.
  */
 #include "admin/groups/coordinators.h"
 

@@ -9,7 +9,7 @@
 int krc_group_check_idle(struct krc_client *client, const char *group,
                          krc_error *error) KRC_MUST_USE;
 
-/* The same for all groups of a list, whose requests are sent together. */
+/* Like krc_group_check_idle, for all groups in a list.  The requests are sent together. */
 int krc_groups_check_idle(struct krc_client *client, const krc_committed_list *list,
                           krc_error *error) KRC_MUST_USE;
 

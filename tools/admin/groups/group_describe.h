@@ -1,5 +1,5 @@
 /*
- * The types of groups.  Each has its own request for a description.
+ * Lists the types of groups, each with the API that describes a group of this type.
  */
 #ifndef KRC_ADMIN_GROUPS_GROUP_DESCRIBE_H
 #define KRC_ADMIN_GROUPS_GROUP_DESCRIBE_H
@@ -23,8 +23,9 @@ union krc_group_describe_request {
 union krc_group_describe_request krc_group_describe_request(const struct krc_api *api,
                                                             struct krc_bytes *group);
 
-/* Sets `code` to the group's error code.  If that is 0, fills type, state, assignor and members,
- * with texts in the arena.  KRC_E_NOMEM. */
+/* Reads a group's description from a response, and sets `*code` to its Kafka error code.  If the
+ * code is 0, fills the type, state, assignor and members, with strings in the arena.  Can fail with
+ * KRC_E_NOMEM. */
 int krc_group_describe(struct krc_group *group, const struct krc_api *api, const void *response,
                        struct krc_arena *arena, int16_t *code) KRC_MUST_USE;
 

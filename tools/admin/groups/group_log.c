@@ -1,4 +1,6 @@
 /*
+ * Reads groups and their offsets from __consumer_offsets in log directories.
+ *
  * Folds the group log as a loading coordinator does: the newest record per key wins, null deletes.
  * A transactional commit counts at its record's position, not its marker's: of two, the later
  * record wins, and a later null deletes it, even while the transaction is open.

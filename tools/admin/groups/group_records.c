@@ -1,4 +1,6 @@
 /*
+ * Parses the records of __consumer_offsets.
+ *
  * Source of the formats: the message definitions in Kafka's group-coordinator; numbers are
  * big-endian, and strings, arrays and tagged fields are those of kafka/protocol/wire.h.
  */

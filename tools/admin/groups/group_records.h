@@ -1,9 +1,9 @@
 /*
- * Parses records of the group log, __consumer_offsets. Results are views into the record; arrays
+ * Parses records of the group log, __consumer_offsets.  Results are views into the record; arrays
  * are in the arena.
  *
- * A value begins with its version. KRC_E_UNSUPPORTED: a newer one; KRC_E_CORRUPT: not valid for its
- * version.
+ * A value begins with its version.  The functions fail with KRC_E_UNSUPPORTED if the version is too
+ * new, and with KRC_E_CORRUPT if the value is not valid for its version.
  */
 #ifndef KRC_ADMIN_GROUPS_GROUP_RECORDS_H
 #define KRC_ADMIN_GROUPS_GROUP_RECORDS_H
@@ -36,9 +36,11 @@ enum krc_group_record {
 struct krc_group_key {
     int16_t type;
     struct krc_bytes group;
-    struct krc_bytes topic; /* of a commit */
+    /* The topic and the partition are set only in the key of an offset commit. */
+    struct krc_bytes topic;
     int32_t partition;
-    struct krc_bytes member; /* of a member's record; else empty */
+    /* The member id if the record describes a member, and otherwise empty. */
+    struct krc_bytes member;
 };
 
 /* Parses a key.  Returns 1 if its type is an enum krc_group_record, and 0 otherwise. */
@@ -57,8 +59,9 @@ int krc_offset_commit_read(struct krc_bytes value, struct krc_offset_commit *com
 
 struct krc_classic_member {
     struct krc_bytes id, client_id, host;
-    struct krc_bytes instance_id; /* data NULL: none */
-    struct krc_bytes assignment;  /* for consumers, see kafka/groups/subscription.h */
+    /* The group.instance.id.  Its `data` is NULL unless the member is static. */
+    struct krc_bytes instance_id;
+    struct krc_bytes assignment; /* for consumers, see kafka/groups/subscription.h */
 };
 struct krc_classic_group {
     struct krc_bytes protocol_type; /* "consumer", "connect", ... */
@@ -82,7 +85,8 @@ int krc_group_epochs_read(struct krc_bytes value, struct krc_group_epochs *epoch
 
 struct krc_consumer_member {
     struct krc_bytes client_id, host;
-    struct krc_bytes instance_id; /* data NULL: none */
+    /* The group.instance.id.  Its `data` is NULL unless the member is static. */
+    struct krc_bytes instance_id;
 };
 /* Parses a member of a "consumer" group or of a streams group. */
 int krc_consumer_member_read(struct krc_bytes value, struct krc_consumer_member *member,
@@ -92,8 +96,10 @@ int krc_share_member_read(struct krc_bytes value, struct krc_consumer_member *me
 
 struct krc_consumer_assignment {
     int32_t member_epoch;
-    int8_t state;                            /* 0: it owns its target assignment */
-    struct krc_consumer_group_topic *topics; /* without names */
+    /* The member's reconciliation state, which is 0 once it owns its target assignment. */
+    int8_t state;
+    /* The assigned partitions.  Their topics have ids, but no names. */
+    struct krc_consumer_group_topic *topics;
     int32_t topic_count;
 };
 int krc_consumer_assignment_read(struct krc_bytes value, struct krc_consumer_assignment *assignment,
@@ -101,7 +107,8 @@ int krc_consumer_assignment_read(struct krc_bytes value, struct krc_consumer_ass
 
 struct krc_assigned_tasks {
     int32_t member_epoch;
-    int8_t state; /* 1: it owns its target assignment */
+    /* The member's reconciliation state, which is 1 once it owns its target assignment. */
+    int8_t state;
     struct krc_streams_assignment active;
 };
 int krc_assigned_tasks_read(struct krc_bytes value, struct krc_assigned_tasks *assigned,

@@ -14,7 +14,7 @@ int krc_group_check_offsets(const struct krc_group *group, krc_error *error) KRC
 
 krc_group_list *krc_group_list_new(void); /* NULL: out of memory */
 
-/* The error of the first group that has one. */
+/* Returns the error of the first group in the list that could not be read. */
 int krc_groups_first_error(const krc_group_list *groups, krc_error *error) KRC_MUST_USE;
 
 /* Copies a group, whose `members` is an array of struct krc_member; the list must not have it yet. */

@@ -17,8 +17,8 @@ int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **off
 int krc_admin_check_rows(const krc_admin *admin, const krc_committed_list *offsets,
                          const krc_options *options, krc_error *error) KRC_MUST_USE;
 
-/* Commits a list.  For a store, `how` has the reason, `before` and `replaces`.  For a cluster,
- * `is_committed` is that of krc_group_cluster_commit. */
+/* Commits a list of offsets.  An offset store uses the `reason`, `before` and `replaces` of `how`.
+ * For a cluster, `is_committed` is filled as by krc_group_cluster_commit. */
 int krc_admin_write(krc_admin *admin, const krc_committed_list *offsets,
                     struct krc_committed_place how, bool *is_committed,
                     krc_error *error) KRC_MUST_USE;

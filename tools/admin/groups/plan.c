@@ -1,5 +1,5 @@
 /*
- * Plans, and applying them.
+ * Stores plans, which are lists of changes to committed offsets, and applies them.
  */
 #include "admin/groups/plan.h"
 

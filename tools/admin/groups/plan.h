@@ -8,9 +8,11 @@
 
 #include "admin/groups/offsets_api.h"
 
-/* Applying it commits `new_offset`, or deletes the offset if that is -1. */
+/* A planned change of one offset.  Applying it commits `new_offset`, or deletes the committed
+ * offset if `new_offset` is -1. */
 struct krc_planned {
-    struct krc_change change; /* first, because the plan is searched for changes */
+    /* This must be the first member, because lookups treat the struct as a krc_change. */
+    struct krc_change change;
     const char *metadata;
     int32_t leader_epoch;
     /* The id of the topic that the offset and the epoch belong to; all zero: unknown. */
@@ -19,13 +21,15 @@ struct krc_planned {
     struct krc_uuid topic_id;
 };
 
-/* Each function may be NULL. */
+/* The callbacks that distinguish one kind of plan, such as a reset or a migration.  Each may be
+ * NULL. */
 struct krc_plan_kind {
     const char *reason; /* what a store records as the reason for the resets */
-    /* Before the commit: may change statuses, and fills `before` and `replaces`. */
+    /* Called before the commit.  It may update the statuses of changes, and fills `how->before` and
+     * `how->replaces`. */
     int (*prepare)(krc_admin *admin, krc_plan *plan, struct krc_committed_place *how,
                    krc_error *error);
-    /* After the commit, also if that has failed for some changes. */
+    /* Called after the commit, even if some changes could not be committed. */
     int (*applied)(krc_plan *plan, krc_error *error);
     void (*free)(void *state);
     void (*sum_up)(const krc_plan *plan, krc_findings *findings);
@@ -39,10 +43,11 @@ struct krc_plan {
     krc_group_list *groups;
     /* Earlier values of `old_offsets` and `groups`, which the caller may still use. */
     struct krc_replaced_lists *replaced;
-    struct krc_arena arena; /* has the texts */
-    size_t sorted;          /* this many leading changes are sorted */
-    void *tree;             /* the unsorted changes (tsearch) */
-    bool lacks_groups;      /* the brokers may have hidden some groups */
+    /* Owns the plan's strings. */
+    struct krc_arena arena;
+    size_t sorted;     /* this many leading changes are sorted */
+    void *tree;        /* the unsorted changes (tsearch) */
+    bool lacks_groups; /* the brokers may have hidden some groups */
     size_t count;
     struct krc_planned list[];
 };
@@ -87,7 +92,8 @@ int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error) KRC
  */
 void krc_plan_set_groups(krc_plan *plan, krc_committed_list *old_offsets, krc_group_list *groups);
 
-/* Whether a group's offsets could be read, so that an `old_offset` of -1 means: none. */
+/* Returns whether the group's offsets could be read.  Only then does an `old_offset` of -1 mean
+ * that no offset is committed. */
 bool krc_plan_has_read(const krc_plan *plan, const char *group);
 
 /* Returns why a group cannot be changed, judged by its last read state, or NULL if it can. */
@@ -96,7 +102,8 @@ const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
 /* The group of all changes; NULL: there are several.  The plan is not empty. */
 const char *krc_plan_only_group(const krc_plan *plan);
 
-/* As krc_admin_read, for at least the plan's groups, also if the cluster cannot list all. */
+/* Like krc_admin_read, but reads at least the plan's groups, even if the cluster cannot list all
+ * its groups. */
 int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_list **offsets,
                           krc_group_list **groups, krc_error *error) KRC_MUST_USE;
 

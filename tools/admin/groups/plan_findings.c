@@ -1,5 +1,5 @@
 /*
- * What keeps a plan from being complete.
+ * Reports why a plan of offset changes is incomplete.
  */
 #include "admin/groups/plan.h"
 #include "base/findings/findings.h"

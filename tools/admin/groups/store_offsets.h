@@ -8,12 +8,18 @@
 
 struct krc_committed_place {
     const char *store; /* a file, created if missing */
-    const krc *source; /* the log of these offsets, with its topics loaded; NULL: none */
-    bool replaces;     /* move the whole groups to the source's cluster */
-    const krc_committed_list *before; /* the rows that the list was made from; NULL: no check */
-    const char *reason;               /* what the store records as the reason for the resets */
+    /* A consumer of the logs that the offsets refer to, with its topics loaded.  May be NULL. */
+    const krc *source;
+    /* The offsets replace all offsets of their groups, which then belong to the cluster of
+     * `source`. */
+    bool replaces;
+    /* The offsets that the store must still have for the write to succeed, or NULL to skip this
+     * check. */
+    const krc_committed_list *before;
+    const char *reason; /* what the store records as the reason for the resets */
     int64_t now_ms;
-    const krc_config *config; /* for its interrupt and note functions; NULL: none */
+    /* The configuration that supplies the interrupt and note callbacks.  May be NULL. */
+    const krc_config *config;
 };
 
 /*
@@ -38,9 +44,9 @@ int krc_committed_load(krc_committed_list *list, krc_group_list *groups, const c
 int krc_committed_save(const krc_committed_list *list, const struct krc_committed_place *to,
                        krc_error *error) KRC_MUST_USE;
 
-/* Deletes the offsets of a list from a store, in one transaction.  KRC_E_STATE: as above.
- * KRC_E_NOT_FOUND: the store lacks the group of the first row.  KRC_E_MISMATCH: a row has an offset,
- * and the store has another. */
+/* Deletes the offsets of a list from a store, in one transaction.  KRC_E_STATE: the store belongs
+ * to a replay's output.  KRC_E_NOT_FOUND: the store lacks the group of the first row.
+ * KRC_E_MISMATCH: a row has an offset, and the store has another. */
 int krc_committed_delete(const krc_committed_list *list, const struct krc_committed_place *from,
                          krc_error *error) KRC_MUST_USE;
 

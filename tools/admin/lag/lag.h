@@ -24,7 +24,7 @@ int krc_measure_lag_again(krc *krc, krc_log_tails *tails, int64_t read_max, stru
                           size_t count, krc_error *error) KRC_MUST_USE;
 
 /* Only fills `range`, `is_recreated`, `error`, and the start and end in `log`, without reading
- * it. */
+ * records. */
 int krc_locate_committed(krc *krc, struct krc_lag *lags, size_t count,
                          krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Reads the ends of logs, to tell whether groups have records left.
+ *
  * Markers, aborted transactions and compacted records have offsets, too, so only reading shows
  * whether a group has lag.  It has if it is at or before the last record of the log.  So one search
  * backwards from the last stable offset serves all groups, and usually ends in the last batch.

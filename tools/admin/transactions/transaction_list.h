@@ -12,7 +12,8 @@ struct krc_transaction_list {
     krc_transactional_ids *ids;
     struct krc_transaction *rows;
     size_t count;
-    krc_error id_errors[2]; /* of the transaction log, and of the cluster */
+    /* The errors from looking up transactional ids, in __transaction_state and in the cluster. */
+    krc_error id_errors[2];
     size_t id_error_count;
 };
 

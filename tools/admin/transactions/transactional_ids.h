@@ -15,13 +15,15 @@ int krc_transaction_key_read(struct krc_bytes key, struct krc_bytes *id,
 
 struct krc_transaction_note {
     int64_t producer_id;
-    int64_t previous_producer_id; /* of the previous transaction; -1: the same, or not known */
-    int64_t next_producer_id;     /* of the next one; -1: the same, or not known */
+    /* The producer id of the previous transaction, or -1 if it is unchanged or unknown. */
+    int64_t previous_producer_id;
+    /* The producer id of the next transaction, or -1 if it is unchanged or unknown. */
+    int64_t next_producer_id;
 };
 int krc_transaction_note_read(struct krc_bytes value, struct krc_transaction_note *note,
                               struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
 
-/* Adds the transactional id of a producer id, unless it has one. */
+/* Records the transactional id of a producer id, unless this producer id is already known. */
 int krc_transactional_ids_put(krc_transactional_ids *ids, int64_t producer_id,
                               struct krc_bytes name, struct krc_transactional_id **id,
                               krc_error *error) KRC_MUST_USE;

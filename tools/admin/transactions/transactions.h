@@ -46,8 +46,10 @@ struct krc_open_transactions {
     const char *topic;
     int32_t partition;
 
-    /* results */
-    struct krc_transaction *list; /* in the order of their start; see krc_open_transactions_free */
+    /* krc_list_open_transactions fills the remaining fields. */
+    /* The open transactions, in the order in which they began.  krc_open_transactions_free frees
+     * the list. */
+    struct krc_transaction *list;
     size_t count;
     struct krc_transaction_summary summary;
     krc_error error; /* why the transactions are unknown; code KRC_OK: they are known */

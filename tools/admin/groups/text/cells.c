@@ -1,5 +1,5 @@
 /*
- * Rows and cells of a text.
+ * Splits CSV and similar text into rows and cells.
  */
 #include "admin/groups/text/cells.h"
 

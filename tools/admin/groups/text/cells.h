@@ -9,23 +9,28 @@
 enum { KRC_CELLS_MAX = 64 };
 
 struct krc_cell {
-    size_t at; /* in `text` */
+    /* Where the cell's content begins in the `text` buffer of the current row. */
+    size_t at;
     size_t line, column;
-    struct krc_bytes written; /* in the whole text: with its quotes, without blanks */
+    /* The cell as it appears in the input, with its quotes but without surrounding blanks. */
+    struct krc_bytes written;
     bool is_quoted;
 };
 
 struct krc_cells {
     const char *p, *end;
-    char separator; /* ' ': any number of blanks */
+    /* The cell separator.  A space stands for any number of blanks. */
+    char separator;
     size_t line;
     const char *line_start;
 
     /* The current row: */
     struct krc_buffer text; /* each cell ends with a NUL */
     struct krc_cell list[KRC_CELLS_MAX];
-    size_t count;      /* without empty cells at the end */
-    const char *fault; /* why the row cannot be split; NULL: it can */
+    /* The number of cells in the row, not counting empty cells at its end. */
+    size_t count;
+    /* Why the row cannot be split into cells, or NULL if it is valid. */
+    const char *fault;
     struct krc_cell fault_at;
 };
 

@@ -1,5 +1,5 @@
 /*
- * Names, numbers and rows of offset files.
+ * Parses the field names and numbers in files of offsets, and checks their rows.
  */
 #include "admin/groups/text/committed_fields.h"
 

@@ -22,8 +22,8 @@ enum krc_file_field {
 /* Returns the field for the name of a column or JSON member.  It knows other tools' names, too. */
 enum krc_file_field krc_field_named(const char *name);
 
-/* The same for a name with Kafka Connect's prefix, as in kafka_partition.  It counts only where no
- * other name has that field. */
+/* Like krc_field_named, for a name with Kafka Connect's prefix, such as kafka_partition.  Such a
+ * name is used only if no other column or member supplies the field. */
 enum krc_file_field krc_field_prefixed(const char *name);
 
 /* Whether spreadsheets give this name to a row of totals. */
@@ -43,10 +43,14 @@ enum { KRC_SPARK_LATEST = -1, KRC_SPARK_EARLIEST = -2, KRC_NO_OFFSET = -3 };
 
 /* A place where a text names a partition, or only a topic (partition -1). */
 struct krc_mention {
-    struct krc_committed row; /* its offset may be one of the three above */
-    size_t line, column;      /* of the offset */
+    /* The row's offset may also be KRC_SPARK_LATEST, KRC_SPARK_EARLIEST or KRC_NO_OFFSET. */
+    struct krc_committed row;
+    /* The position of the offset in the text. */
+    size_t line, column;
     bool is_json;
-    struct krc_bytes topic, offset, epoch, topic_id; /* in the text, with quotes; empty: none */
+    /* The ranges of the text that hold these values, including quotes.  A range is empty if the
+     * value is absent. */
+    struct krc_bytes topic, offset, epoch, topic_id;
     /*
      * If this is not empty, the text stores the offset of the last record, which is one less than
      * the offset in `row`.  A null at this position means "no record".
@@ -65,23 +69,27 @@ struct krc_offsets_file {
     enum {
         KRC_GROUPS_NEEDED,
         KRC_GROUPS_UNUSED, /* the caller ignores groups, so an ambiguous group is not an error */
-        /* As UNUSED, and a group was ambiguous: a partition may have several rows. */
+        /* Like KRC_GROUPS_UNUSED, but an ambiguous group was found, so a partition may have several
+         * rows. */
         KRC_GROUPS_UNKNOWN
     } groups;
-    size_t mentions;           /* so far */
-    krc_mention_fn *mentioned; /* NULL: none */
+    /* How many mentions of a partition or topic have been read so far. */
+    size_t mentions;
+    /* Called for each mention of a partition or topic.  May be NULL. */
+    krc_mention_fn *mentioned;
     void *arg;
     krc_error *error;
 };
 
-/* Converts `file` to UTF-8, which becomes the `text`, and reads that.  The list also gets rows with
- * Spark's -1 and -2. */
+/* Converts `file` to UTF-8, sets `in->text` to the result, and parses the offsets in it.  The list
+ * also gets rows with Spark's special offsets -1 (latest) and -2 (earliest). */
 int krc_offsets_file_read(struct krc_offsets_file *in, struct krc_buffer *file) KRC_MUST_USE;
 
 /* Whether the text itself must leave no doubt about the group. */
 bool krc_offsets_file_needs_group(const struct krc_offsets_file *in);
 
-/* Adds a row whose `group` may be NULL.  `place`: "line 3, column 1" or "entry 3". */
+/* Adds a row whose `group` may be NULL.  `place` locates the row in error messages, such as "line
+ * 3, column 1" or "entry 3". */
 int krc_offsets_file_add(struct krc_offsets_file *in, struct krc_mention *mention,
                          const char *place) KRC_MUST_USE;
 

@@ -5,15 +5,17 @@
 #include "admin/groups/text/committed_fields.h"
 #include "base/json.h"
 
-/* {"orders": {"0": 23, "1": -2}} */
+/* These functions recognise and read Spark's form: {"orders": {"0": 23, "1": -2}} */
 bool krc_is_spark_map(const struct krc_json *object);
 int krc_read_spark_map(struct krc_offsets_file *in, const struct krc_json *object) KRC_MUST_USE;
 
-/* {"partition": {"kafka_topic": "orders", "kafka_partition": 0}, "offset": {"kafka_offset": 23}} */
+/* These functions recognise and read Kafka Connect's form: {"partition": {"kafka_topic": "orders",
+ * "kafka_partition": 0}, "offset": {"kafka_offset": 23}} */
 bool krc_is_connect_entry(const struct krc_json *object, bool is_in_array);
 int krc_read_connect_entry(struct krc_offsets_file *in, const struct krc_json *object) KRC_MUST_USE;
 
-/* The string with its quotes, the number or the word that begins at a byte of valid JSON. */
+/* Returns the token that begins at byte `at` of valid JSON: a string with its quotes, a number or a
+ * literal. */
 struct krc_bytes krc_json_token(struct krc_bytes text, size_t at);
 
 struct krc_mention krc_json_mention(const struct krc_offsets_file *in, struct krc_committed row,
