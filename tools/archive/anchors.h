@@ -14,21 +14,27 @@
 
 enum { KRC_ANCHORS_MAX = 6, KRC_ANCHORS_TEXT_SIZE = 112 * KRC_ANCHORS_MAX };
 
-/* All zero: none. */
+/* The anchors of a partition: facts about saved batches, which later show whether the log still has
+ * the same records.  A zeroed struct has no anchors. */
 struct krc_anchors {
     struct krc_anchor {
-        int64_t first, last; /* offsets */
+        /* The first and the last offset of the batch. */
+        int64_t first, last;
         int32_t epoch;
         enum krc_anchor_kind {
             KRC_ANCHOR_PLAIN,
             KRC_ANCHOR_TRANSACTIONAL,
             KRC_ANCHOR_CLEANED,
-            KRC_ANCHOR_EXPIRED /* no batch, but the offset before the log's start */
+            /* The anchor describes no batch, but marks the offset just before the log start
+             * offset. */
+            KRC_ANCHOR_EXPIRED
         } kind;
         int64_t time_ms;
         uint32_t crc;
-        int64_t newest_ms;   /* of a batch that is too large to fetch at each run; else -1 */
-    } list[KRC_ANCHORS_MAX]; /* ascending */
+        /* The batch's largest timestamp if the batch is too large to fetch in every run, and
+         * otherwise -1. */
+        int64_t newest_ms;
+    } list[KRC_ANCHORS_MAX]; /* in ascending order of offsets */
     int count;
 };
 

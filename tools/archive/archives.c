@@ -1,4 +1,6 @@
 /*
+ * Finds and opens the archives among the paths that the user gave.
+ *
  * Each archive is loaded once, however many paths lead into it.
  */
 #include "archive/archives.h"

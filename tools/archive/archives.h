@@ -14,8 +14,9 @@ struct krc_archives {
     const char **others; /* the local paths that are not read through a manifest */
     size_t count, other_count;
 
-    struct krc_storage **annexes;       /* the places to which archived files were moved */
-    struct krc_manifest_file **by_name; /* sorted by the last part of their names */
+    struct krc_storage **annexes; /* the places to which archived files were moved */
+    /* The archives' files, sorted by base name. */
+    struct krc_manifest_file **by_name;
     size_t annex_count, file_count;
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Embeds a small file in a commit object, and later writes it as an object of its own.
+ *
  * The content is the commit's fourth line, a JSON string in base64.
  */
 #include "archive/carried.h"

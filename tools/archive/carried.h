@@ -11,24 +11,30 @@
 
 enum { KRC_CARRIED_MAX = 64 << 10 };
 
-/* Completes the commit's only item of `files`, which krc_commit_begin_file has begun. */
+/* Embeds a small file's content in the commit.  This completes the only entry of `commit->files`,
+ * which krc_commit_begin_file has begun. */
 int krc_carry(struct krc_commit_object *commit, const char *name, struct krc_bytes content,
               krc_error *error) KRC_MUST_USE;
 
 enum krc_carried_state {
-    KRC_CARRIED_SETTLED, /* the object exists, or the commit carries nothing */
+    /* The embedded file also exists as an object, or the commit embeds no file. */
+    KRC_CARRIED_SETTLED,
     KRC_CARRIED_EXPIRED,
     KRC_CARRIED_DUE,
 };
-/* Returns an enum krc_carried_state.  A name among `known`, which may be NULL, costs no request. */
+/* Checks whether the file that a commit embeds still has to be written as an object, and returns an
+ * enum krc_carried_state.  No request is made if the listing `known`, which may be NULL, has the
+ * file. */
 int krc_carried_state(const struct krc_commit_object *commit, const struct krc_listing *known,
                       krc_error *error) KRC_MUST_USE;
 
-/* Copies the row's file into the empty `content` and returns 1, if the commit carries it. */
+/* If the commit embeds the file that `row` describes, copies the file into the empty buffer
+ * `content`, and returns 1. */
 int krc_carried_read(const struct krc_commit_object *commit, const struct krc_stored_file *row,
                      struct krc_buffer *content, krc_error *error) KRC_MUST_USE;
 
-/* Creates the object from `content`.  KRC_E_MISMATCH: another file has the name. */
+/* Writes an embedded file as an object of its own.  Fails with KRC_E_MISMATCH if a different file
+ * has the same name. */
 int krc_carried_put(struct krc_storage *storage, const struct krc_stored_file *row,
                     const struct krc_buffer *content, krc_error *error) KRC_MUST_USE;
 

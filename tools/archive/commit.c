@@ -1,4 +1,6 @@
 /*
+ * Reads and writes the commit objects of a partition.
+ *
  * A commit object is three lines of JSON, so that the last two can be copied as they are:
  *
  *     {"version":2,"number":7,"published":6,"owner":"...",...}             archive/sealed.h

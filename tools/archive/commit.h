@@ -14,7 +14,8 @@
 
 /* What all commits of a journal have in common. */
 struct krc_journal_origin {
-    /* The journal's first owner, which distinguishes it from a deleted journal; "": unknown. */
+    /* The id of the journal's first writer, which distinguishes the journal from an earlier journal
+     * that was deleted.  It is "" if unknown. */
     char id[17];
     /*
      * The journal's first commit with a summary; 0: none yet.  The writers of earlier commits would
@@ -27,17 +28,23 @@ struct krc_commit_object {
     struct krc_storage *storage;
     char topic[256];
     int32_t partition;
-    int version;    /* the version that the next commit gets */
-    int64_t number; /* from 1; 0: there is none yet */
-    /* The newest commit, up to this one, whose files were all published when it was written. */
+    /* The format version with which the next commit is written. */
+    int version;
+    /* The commit's sequence number, starting at 1.  It is 0 if the partition has no commit yet. */
+    int64_t number;
+    /* The number of the newest commit whose files all had their final names when this commit was
+     * written.  It may be this commit's own number. */
     int64_t published;
     char owner[17];
     struct krc_journal_origin origin;
     struct krc_summary summary;
-    const struct krc_strbuf *settings; /* the writer's, of which each commit gets a copy; or NULL */
+    /* The writer's settings, which are copied into each commit.  May be NULL. */
+    const struct krc_strbuf *settings;
     /* JSON text: the items of the array of files, and the members of the state object. */
     struct krc_strbuf files, state;
-    struct krc_buffer content; /* of the file that it carries (archive/carried.h); empty: none */
+    /* The content of the small file that the commit embeds (archive/carried.h), or empty if it
+     * embeds no file. */
+    struct krc_buffer content;
 };
 
 struct krc_commit_object krc_no_commit(struct krc_storage *storage, const char *topic,
@@ -75,10 +82,11 @@ int krc_commit_append(struct krc_commit_object *commit, enum krc_files_state fil
 int krc_commit_require_newest(const struct krc_commit_object *commit,
                               krc_error *error) KRC_MUST_USE;
 
-/* Moves the files of a published commit into the summary, for the next one. */
+/* Moves the files of a published commit into the summary, to prepare the next commit. */
 int krc_commit_summarise(struct krc_commit_object *commit, krc_error *error) KRC_MUST_USE;
 
-/* Begins an item of `files`; its receipt and a "}" follow. */
+/* Begins a file's JSON object in `files`.  The caller appends the file's upload receipt and the
+ * closing "}". */
 void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_file *row);
 
 /*
@@ -90,18 +98,21 @@ int krc_commit_files(const struct krc_commit_object *commit, struct krc_json **f
 struct krc_stored_file krc_commit_row(const struct krc_commit_object *commit,
                                       const struct krc_json *file);
 
-/* Finds the partition's file that begins last.  Without files, sets "" and an offset of -1. */
+/* Finds the partition's file with the latest start.  If the partition has no files, sets `name` to
+ * "" and the offset to -1. */
 int krc_commit_newest_file(const struct krc_commit_object *commit, struct krc_stored_sink *at,
                            char name[KRC_FILE_NAME_MAX], krc_error *error) KRC_MUST_USE;
 
-/* How far a history had come with this commit; -1: it does not say. */
+/* The end offset and the record count that a history had reached at a commit.  A field is -1 if the
+ * commit does not record it. */
 struct krc_commit_progress {
     int64_t end, records;
 };
 int krc_commit_progress_of(const struct krc_commit_object *commit, int32_t history,
                            struct krc_commit_progress *progress, krc_error *error) KRC_MUST_USE;
 
-/* Replaces the partition's rows in the store.  `cluster_id` gets that of their source, or "". */
+/* Replaces the partition's rows in the store with the state in the commit.  Sets `cluster_id` to
+ * the id of the source cluster, or to "" if it is unknown. */
 int krc_commit_restore(const struct krc_commit_object *commit, struct krc_store *store,
                        const char *group, char cluster_id[256], krc_error *error) KRC_MUST_USE;
 

@@ -1,6 +1,8 @@
 /*
- * Each span begins as a stand-in.  A round replaces those in the scope by what their last commits have,
- * for all partitions at once.
+ * Finds the files that a reader needs, by descending through the summaries in the commits.
+ *
+ * Each span of commits begins as a placeholder row.  Each pass replaces the needed placeholders
+ * with the contents of their last commits, for all partitions at once.
  */
 #include "archive/descent.h"
 

@@ -8,10 +8,9 @@
 #include "archive/manifest.h"
 #include "archive/survey.h"
 
-/*
- * Adds the expired ranges and the files, in order, to a manifest that already has its histories.
- * Without `newest`, continues from the manifest's stand-ins.
- */
+/* Adds the expired ranges and the files, in order, to a manifest that already has its histories.
+ * If `newest` is NULL, the search continues from the manifest's placeholder rows for files that
+ * were not looked up yet. */
 int krc_manifest_descend(struct krc_manifest *manifest, const struct krc_newest_commits *newest,
                          krc_error *error) KRC_MUST_USE;
 

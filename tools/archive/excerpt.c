@@ -1,5 +1,6 @@
 /*
- * Copies the rows, and lets the descent go on in the copy.
+ * Makes a manifest of one log with more files looked up.  It copies the original's rows, and
+ * continues the search for files in the copy.
  */
 #include "archive/excerpt.h"
 

@@ -7,10 +7,9 @@
 
 #include "archive/manifest.h"
 
-/*
- * Makes an excerpt of `last` and the histories that `last` continues.  The excerpt borrows from
- * their manifest, which a path must name as a whole.  Free it after an error, too.
- */
+/* Makes a partial manifest of the history `last` and the earlier histories of the same log.  The
+ * result borrows from the original manifest, which must have been opened as a whole archive.  Free
+ * the result even after an error. */
 int krc_excerpt_make(struct krc_manifest *excerpt, const struct krc_manifest_history *last,
                      const struct krc_manifest_scope *scope, krc_error *error) KRC_MUST_USE;
 void krc_excerpt_free(struct krc_manifest *excerpt);

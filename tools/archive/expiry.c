@@ -1,4 +1,6 @@
 /*
+ * Reads and writes the expiry records, which list the files that were pruned.
+ *
  * A record is the head of a sealed object.  tests/models/spin/prune.pml checks how it is used.
  */
 #include "archive/expiry.h"

@@ -12,8 +12,8 @@
 
 struct krc_expired_range {
     int64_t from, to; /* files whose first offset is in this range have expired */
-    /* Where the offsets of the expired files end; beyond `to` if files in directories by time
-     * overlap. */
+    /* The end of the offsets in the expired files.  It can exceed `to`, because files that are
+     * partitioned by time have overlapping offsets. */
     int64_t reach;
 };
 
@@ -26,11 +26,12 @@ struct krc_expired {
 /* Returns the first offset at or after `offset` at which an unexpired file may begin. */
 int64_t krc_expired_skip(const struct krc_expired *expired, int64_t offset);
 
-/* Whether a file with the offsets [from, to) has expired.  Its end counts, too: a row that a later
- * prune has joined may have more than this record explains. */
+/* Whether a file with the offsets [from, to) has expired.  The file's end is checked too, because a
+ * later prune may have merged its manifest row with files that this expiry record does not
+ * cover. */
 bool krc_expired_has_file(const struct krc_expired *expired, int64_t from, int64_t to);
 
-/* Adds the files that begin from `from` on and before the file at `next`. */
+/* Marks the files whose first offset is in [from, next) as expired. */
 int krc_expired_add(struct krc_expired *expired, int64_t from, int64_t next, int64_t reach,
                     krc_error *error) KRC_MUST_USE;
 
@@ -38,10 +39,12 @@ int krc_expired_add(struct krc_expired *expired, int64_t from, int64_t next, int
 struct krc_expiry_key {
     const char *topic;
     int32_t partition, history;
-    const char *origin; /* krc_journal_origin.id */
+    /* The id of the partition's journal, as in krc_journal_origin. */
+    const char *origin;
 };
 
-/* Reads a record, unless the number is 0.  `find` says where a history's ranges go, or returns NULL. */
+/* Reads the expiry record with this number, or nothing if the number is 0.  `find` returns the list
+ * that receives a history's expired ranges, or NULL to skip the history. */
 typedef struct krc_expired *krc_expired_fn(void *arg, const struct krc_expiry_key *key);
 int krc_expiry_read(struct krc_storage *storage, int64_t number, krc_expired_fn *find, void *arg,
                     krc_error *error) KRC_MUST_USE;

@@ -1,4 +1,6 @@
 /*
+ * Formats and parses the names of output files.
+ *
  * The parsers read the numbers leniently, and then compare the text with the name that these give.
  */
 #include "archive/file_names.h"

@@ -12,9 +12,11 @@
 
 enum { KRC_OFFSET_DIGITS = 20 };
 
-#define KRC_COMPRESSED_SEGMENT ".log.zst" /* archive/frames.h */
+/* The extension of a compressed segment, whose format archive/frames.h describes. */
+#define KRC_COMPRESSED_SEGMENT ".log.zst"
 
-/* Beside the records: backup/points/saved_names.h. */
+/* Where an archive keeps the saved topic settings and group offsets
+ * (backup/points/saved_names.h). */
 #define KRC_SAVED_DIRECTORY "krc-topics"
 #define KRC_SAVED_MARKERS "_krc/saved/"
 
@@ -59,14 +61,15 @@ int krc_load_naming(struct krc_store *store, struct krc_naming *naming,
 struct krc_file_id {
     char topic[256];
     int32_t partition, history;
-    int64_t first_offset; /* -1: none in the name */
+    /* The file's first offset, or -1 if its name contains no offset. */
+    int64_t first_offset;
     int32_t period;
 };
 
 struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
                                   int64_t first_offset);
 
-/* Whether the file comes after the newest that its partition has committed. */
+/* Returns whether the file comes after the newest committed file of its partition. */
 static inline bool krc_file_is_beyond(const struct krc_file_id *id,
                                       const struct krc_stored_sink *at)
 {
@@ -78,8 +81,9 @@ static inline bool krc_file_is_beyond(const struct krc_file_id *id,
 void krc_format_file_name(const struct krc_naming *naming, const struct krc_file_id *id,
                           char text[KRC_FILE_NAME_MAX]);
 
-/* Both return false unless the text is exactly what krc would write.  With
- * KRC_TOPIC_DIRECTORY, only the last part of the name is read, so the id has no period. */
+/* These functions parse a file name or its TOPIC-PARTITION part.  They return false unless the text
+ * is exactly what krc would write.  With KRC_TOPIC_DIRECTORY, only the last part of the name is
+ * read, so the id has no period. */
 bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id);
 bool krc_parse_file_name(const struct krc_naming *naming, const char *text, struct krc_file_id *id);
 

@@ -14,9 +14,12 @@
 enum krc_identity {
     KRC_LOG_UNKNOWN,
     KRC_LOG_SAME,
-    KRC_LOG_TRUNCATED, /* it ends before offsets that were saved */
-    KRC_LOG_RECREATED, /* it belongs to another topic of the same name */
-    KRC_LOG_REPLACED,  /* it has other records at offsets that were saved */
+    /* The log ends before offsets that the archive has saved. */
+    KRC_LOG_TRUNCATED,
+    /* The log belongs to another topic with the same name. */
+    KRC_LOG_RECREATED,
+    /* The log has different records at offsets that the archive has saved. */
+    KRC_LOG_REPLACED,
 };
 
 static inline bool krc_is_other_log(enum krc_identity identity)
@@ -93,8 +96,11 @@ struct krc_file_evidence {
     enum {
         KRC_BYTES_UNCHECKED, /* no checksum is saved, or the log has only a part of the offsets */
         KRC_BYTES_EQUAL,
-        KRC_BYTES_DIFFER, /* perhaps only because of zstd's version, the cleaner, or a marker */
-        /* With the same records, this happens only after a move to another cluster. */
+        /* The bytes differ, perhaps only because of another zstd version, the log cleaner or a
+         * transaction marker. */
+        KRC_BYTES_DIFFER,
+        /* The batches differ.  If the records are the same, the topic must have moved to another
+         * cluster. */
         KRC_BATCHES_DIFFER,
     } bytes;
     /* The records differ in their number, offsets, timestamps or leader epochs. */
@@ -109,14 +115,16 @@ enum krc_identity krc_identity_by_file(const struct krc_file_evidence *evidence)
 
 /* ---- Why a history began --------------------------------------------------------------------- */
 
-/* A manifest stores the last four alike, as KRC_HISTORY_RECREATED. */
+/* Why a partition's history began.  A manifest stores each of the last four causes as
+ * KRC_HISTORY_RECREATED. */
 enum krc_beginning {
     KRC_BEGAN_FIRST,
     KRC_BEGAN_BY_TRUNCATION,
     KRC_BEGAN_BY_RECREATION,
     KRC_BEGAN_AS_FULL_COPY, /* the same log is saved again, so offsets keep their meaning */
     KRC_BEGAN_AS_REPAIR,    /* the same topic is saved again after a loss; its records may differ */
-    KRC_BEGAN_UNKNOWN,      /* a topic id is missing */
+    /* The cause cannot be determined, because a topic id is missing. */
+    KRC_BEGAN_UNKNOWN,
 };
 
 enum krc_beginning krc_beginning_of(const struct krc_manifest_history *history);

@@ -1,4 +1,6 @@
 /*
+ * Finds and reports the files that exist in an archive but are not read.
+ *
  * Only names and sizes are compared, so this costs no request.
  */
 #include "archive/left_out.h"

@@ -15,7 +15,7 @@
 int krc_manifest_open(struct krc_manifest **manifest, const char *location, const char *store,
                       const krc_config *config, krc_error *error) KRC_MUST_USE;
 
-/* Like krc_manifest_open, with stand-ins for the files outside the scope. */
+/* Like krc_manifest_open, but files outside the scope are represented only by placeholder rows. */
 int krc_manifest_open_part(struct krc_manifest **manifest, const char *location, const char *store,
                            const krc_config *config, const struct krc_manifest_scope *scope,
                            krc_error *error) KRC_MUST_USE;

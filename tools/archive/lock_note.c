@@ -1,4 +1,6 @@
 /*
+ * Reads and prints the lines in which a replay's lock file records the last commit.
+ *
  * The lines are overwritten in place, so a checksum ends them.  docs/reference/archive.md lists them.
  */
 #include "archive/lock_note.h"

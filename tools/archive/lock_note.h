@@ -21,8 +21,9 @@ struct krc_lock_note {
         KRC_LOCK_NOTE_RUNNING,
         KRC_LOCK_NOTE_ENDED, /* all that was written is committed */
     } state;
-    struct krc_file_id newest; /* the file that a commit has last extended; topic "": none */
-    int64_t length;            /* the committed length of `newest` */
+    /* The file that was last extended by a commit.  Its topic is "" if there is no such file. */
+    struct krc_file_id newest;
+    int64_t length; /* the committed length of `newest` */
     /* The paths of the store and of the directory, if the store is kept elsewhere; else "". */
     char store[PATH_MAX], directory[PATH_MAX];
 };
@@ -35,7 +36,8 @@ int krc_lock_note_read_in(struct krc_lock_note *lock_note, const char *directory
 /* Prints the note, as the lines that follow the lock file's first line. */
 void krc_lock_note_print(const struct krc_lock_note *lock_note, struct krc_strbuf *text);
 
-/* Whether the store lacks the lock note's commit: 1 or 0.  Read the lock note first. */
+/* Returns 1 if the lock file records a commit that the store lacks, and otherwise 0.  Read the lock
+ * file before the store. */
 int krc_lock_note_is_ahead(const struct krc_lock_note *lock_note, struct krc_store *store,
                            krc_error *error) KRC_MUST_USE;
 
@@ -47,10 +49,8 @@ int krc_lock_note_is_ahead(const struct krc_lock_note *lock_note, struct krc_sto
 int krc_lock_note_bypass_log(const struct krc_lock_note *lock_note, struct krc_store *store,
                              struct krc_store **main_file, krc_error *error) KRC_MUST_USE;
 
-/*
- * Whether the noted store exists, and describes this directory.  If the directory is a copy, the
- * store may have advanced since.
- */
+/* Returns whether the store that the lock file names exists, and describes this directory.  If the
+ * directory is a copy, the store may have advanced since. */
 bool krc_lock_note_has_store(const struct krc_lock_note *lock_note, const char *directory);
 
 #endif

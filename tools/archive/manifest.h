@@ -28,10 +28,14 @@ struct krc_manifest_history;
 struct krc_manifest_scope {
     struct krc_offset_range offsets;
     int64_t from_ms, until_ms; /* as in -o @TIME and --until @TIME */
-    bool (*selects)(const void *selection, const char *topic, int32_t partition); /* NULL: all */
+    /* Chooses the partitions whose files are needed.  NULL selects all partitions. */
+    bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
-    bool has_expired; /* also the expired files that the manifest still knows */
-    int64_t enough;   /* only about this many leading files of each history; 0: all */
+    /* Also look up the expired files that the manifest still lists. */
+    bool has_expired;
+    /* Look up only about this many files from the start of each history, or all files if it is
+     * 0. */
+    int64_t enough;
     /*
      * Also look up each history's last files, and all files of a journal that is short or has no
      * summaries.
@@ -43,7 +47,8 @@ struct krc_manifest_scope {
      */
     int64_t (*until_in)(const void *bounds, const struct krc_manifest_history *history);
     const void *bounds;
-    /* The same for the start offset.  It is called only for histories with files to look up. */
+    /* Returns the start offset for one history.  It is called only for histories with files to look
+     * up. */
     int64_t (*from_in)(void *starts, const struct krc_manifest_history *history);
     void *starts;
     bool
@@ -56,31 +61,43 @@ struct krc_manifest_scope {
 #define KRC_NO_FILES ((struct krc_manifest_scope){.until_ms = 0})
 
 enum krc_file_state {
-    KRC_ARCHIVED_PRESENT, /* it may have more than its committed bytes */
-    KRC_ARCHIVED_STAGED,  /* committed; this run or the next will give it its name */
-    KRC_ARCHIVED_MISSING, /* it was moved or deleted */
-    KRC_ARCHIVED_SHORT,   /* it has fewer bytes than were committed */
+    /* The file exists, and may be longer than its committed size. */
+    KRC_ARCHIVED_PRESENT,
+    /* The file is committed, and this run or the next will give it its final name. */
+    KRC_ARCHIVED_STAGED,
+    /* The file was moved or deleted. */
+    KRC_ARCHIVED_MISSING,
+    /* The file has fewer bytes than were committed. */
+    KRC_ARCHIVED_SHORT,
 
-    /* A *stand-in* is a row for all files of a span.  It has the name of their last commit. */
-    KRC_ARCHIVED_SKIPPED,  /* a stand-in for files outside the scope */
-    KRC_ARCHIVED_UNLISTED, /* a stand-in for files whose commits are gone */
+    /* The next two states mark a *stand-in*: a placeholder row for all files of some consecutive
+     * commits.  The row has the name of the last of these commits. */
+    /* The row stands for files that were not looked up, because the reader does not need them. */
+    KRC_ARCHIVED_SKIPPED,
+    /* The row stands for files whose commit objects are gone. */
+    KRC_ARCHIVED_UNLISTED,
 };
 
 struct krc_manifest_file {
     struct krc_stored_file row;
     struct krc_manifest *manifest;
-    struct krc_file_span span; /* its commit number is 0 if the manifest comes from a store */
+    /* The commits, offsets and times that the row covers.  The commit number is 0 if the manifest
+     * comes from a SQLite store. */
+    struct krc_file_span span;
     enum krc_file_state state;
-    const char *path; /* for people: a location and a name */
+    /* The file's full path or URL, for messages. */
+    const char *path;
 
-    /* Where its bytes are, which may be another place than the manifest's. */
+    /* The storage that has the file's bytes, which may differ from the manifest's storage. */
     struct krc_storage *storage; /* NULL: nowhere */
     const char *name;
     int64_t size;
 
-    bool is_doomed;   /* a prune has chosen to delete the file */
-    bool is_selected; /* by the paths that were given (archive/archives.h) */
-    /* How many leading stretches have matched their checksums (archive/reading/checked.h). */
+    bool is_doomed; /* a prune has chosen to delete the file */
+    /* The paths that the user gave include this file (archive/archives.h). */
+    bool is_selected;
+    /* How many checksummed sections at the start of the file have been verified
+     * (archive/reading/checked.h). */
     atomic_int proven_stretches;
 };
 
@@ -97,14 +114,16 @@ struct krc_manifest_history {
     enum krc_stored_policy policy;
     bool is_named; /* a given path names one of the history's files, or its directory of segments */
     struct krc_uuid topic_id;
-    /* For a group member, it covers only the last range that the member has read. */
+    /* What became of the history's offsets.  For a group member, the account covers only the last
+     * range that the member has read. */
     struct krc_account account;
-    int32_t leader_epoch; /* at the end of the account; -1: unknown */
+    /* The leader epoch at the last offset of `account`, or -1 if it is unknown. */
+    int32_t leader_epoch;
     bool has_anchor;
     struct krc_anchor anchor; /* the last batch that a backup has seen of the log */
 
-    /* What the replay has read, ascending: the account's range without its losses, and without what
-     * other members of a group have. */
+    /* The offset ranges that the replay has read, in ascending order.  They exclude lost offsets,
+     * and offsets that other members of the group have read. */
     struct krc_offset_range *read;
     size_t read_count;
     /* Lost or skipped offsets within `read`; earlier releases only counted them. */
@@ -117,7 +136,8 @@ struct krc_manifest_history {
     int64_t published_commit; /* the journal's newest commit whose files are all published */
     /* Describes the damage that `defers_damage` has put off; NULL: the history is readable. */
     const char *unreadable;
-    const char *stray; /* a file whose commit the manifest lacks; NULL: none */
+    /* The name of a file that exists although the manifest lacks its commit, or NULL. */
+    const char *stray;
     /* The manifest lists none of the history's files, so their directory is read as a log
      * directory. */
     bool is_read_as_log;
@@ -132,28 +152,38 @@ struct krc_archive_settings {
     const char *cluster_id; /* "": unknown */
     bool has_segments, has_lines;
     bool is_base64, is_decoded, is_filtered, is_by_time;
-    bool is_committed; /* it was read in read_committed */
-    bool is_shared;    /* the members of a group write to the archive together */
+    /* The records were read with isolation.level=read_committed. */
+    bool is_committed;
+    bool is_shared; /* the members of a group write to the archive together */
     bool is_compressed;
-    bool is_backup; /* krc_run_backup has begun it */
+    /* krc_run_backup has created the archive. */
+    bool is_backup;
 };
 
 struct krc_manifest {
     struct krc_storage *storage;
     enum {
         KRC_FROM_STORE,
-        KRC_FROM_NAMES, /* a store without a list of files (archive/unlisted.h) */
+        /* The files were found by their names, because the store has no list of files
+         * (archive/unlisted.h). */
+        KRC_FROM_NAMES,
         KRC_FROM_JOURNAL,
     } origin;
     const char *path; /* the store or the journal that the manifest was loaded from */
     struct krc_archive_settings settings;
-    struct krc_manifest_history *histories; /* by topic, partition and number */
-    struct krc_manifest_file *files;        /* by history and first offset */
+    /* Sorted by topic, partition and history number. */
+    struct krc_manifest_history *histories;
+    /* Sorted by history and first offset. */
+    struct krc_manifest_file *files;
     size_t history_count, file_count;
-    bool is_own_store; /* it is from the directory's krc.db, and no file contradicts it */
-    bool is_whole;     /* a given path names the whole archive */
-    struct krc_manifest_scope scope; /* its selection is valid only while it is loaded */
-    int64_t expiry;                  /* the number of the expiry record */
+    /* The manifest comes from the directory's own krc.db, and no file contradicts this store. */
+    bool is_own_store;
+    bool is_whole; /* a given path names the whole archive */
+    /* Which files were looked up.  The scope's `selection` is valid only while the manifest is
+     * being loaded. */
+    struct krc_manifest_scope scope;
+    /* The sequence number of the expiry record, which lists the pruned files (archive/expiry.h). */
+    int64_t expiry;
     /*
      * Everything in the storage.  If files were skipped, it may have only the files in the scope
      * and the saved groups (archive/presence.h).
@@ -220,10 +250,12 @@ static inline int64_t krc_readable_bytes(const struct krc_manifest_file *file)
     return file->size < file->row.bytes ? file->size : file->row.bytes;
 }
 
-/* Returns the rest of a sentence that says why committed bytes are missing, or else NULL. */
+/* Returns a phrase that says why some of the file's committed bytes are missing, or NULL if no
+ * bytes are missing. */
 const char *krc_file_lack(const struct krc_manifest_file *file);
 
-/* The message for a history's `stray`.  It takes the manifest's path and the file's name. */
+/* The message about a file whose commit the manifest lacks.  It takes the manifest's path and the
+ * file's name. */
 #define KRC_STRAY_FORMAT                                                                        \
     "%.150s lacks the commit of %.150s, which is left out: if you copied the archive during a " \
     "replay, copy it again; otherwise put back the deleted metadata"

@@ -1,5 +1,7 @@
 /*
- * A store's pages have no checksums, so whatever it says twice is compared.
+ * Fills a manifest from the rows of a store.
+ *
+ * A store's pages have no checksums, so every fact that is stored twice is cross-checked.
  */
 #include "archive/manifest_rows.h"
 

@@ -8,10 +8,8 @@
 int krc_manifest_take_settings(struct krc_manifest *manifest, struct krc_store *store,
                                krc_error *error) KRC_MUST_USE;
 
-/*
- * The remaining steps follow, in the order in which to call them.  KRC_E_STORE: rows contradict
- * each other.
- */
+/* Call the following functions in this order to fill the rest of the manifest.  They fail with
+ * KRC_E_STORE if rows contradict each other. */
 int krc_manifest_take_histories(struct krc_manifest *manifest, struct krc_store *store,
                                 krc_error *error) KRC_MUST_USE;
 int krc_manifest_take_expiry(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
@@ -25,7 +23,8 @@ int krc_manifest_add_file(struct krc_manifest *manifest, const struct krc_manife
 /* Sorts the files, and gives them to their histories.  It may be repeated. */
 int krc_manifest_order_files(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
-/* Records a history's `stray`.  The name must live as long as the manifest. */
+/* Records that a file exists although the manifest lacks its commit.  The name must live as long as
+ * the manifest. */
 int krc_manifest_add_stray(struct krc_manifest *manifest, const char *name,
                            const struct krc_file_id *id, krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Runs blocking requests (errands) in a pool of threads.
+ *
  * A thread of the pool that waits for a queued errand runs it itself, so there is no deadlock with any
  * number of threads.
  */

@@ -7,22 +7,26 @@
 
 #include "base/error.h"
 
-/* The owner sets `run`, `arg` and `weight`, and zeroes the rest. */
+/* A task for the thread pool.  The caller sets `run`, `arg` and `weight`, and zeroes the other
+ * fields. */
 struct krc_errand {
     int (*run)(void *arg, krc_error *error);
     void *arg;
-    int64_t weight; /* the bytes that it holds until it ends */
+    /* How many bytes the task holds until it ends. */
+    int64_t weight;
     enum { KRC_ERRAND_IDLE, KRC_ERRAND_QUEUED, KRC_ERRAND_RUNNING } state;
     int rc;
     char *message;
     struct krc_errand *next;
 };
 
-/* While a thread of the owner waits, it calls `watch` (which may be NULL) now and then. */
+/* A pool of threads.  While a thread of the pool's owner waits for a task, it periodically calls
+ * `watch`, which may be NULL. */
 struct krc_pool;
 int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), void *arg,
                  krc_error *error) KRC_MUST_USE;
-void krc_pool_free(struct krc_pool *pool); /* all errands have ended; NULL is fine */
+/* Frees a pool whose tasks have all ended.  `pool` may be NULL. */
+void krc_pool_free(struct krc_pool *pool);
 
 /* Calls the pool's `watch` function, for an owner that does not wait. */
 void krc_pool_watch(struct krc_pool *pool);

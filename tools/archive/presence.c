@@ -1,4 +1,6 @@
 /*
+ * Checks which of a manifest's files exist in the storage.
+ *
  * A *run* is a history's consecutive files in one directory.  Their names follow each other, so one
  * request lists a thousand of them.
  */

@@ -6,11 +6,9 @@
 
 #include "archive/manifest.h"
 
-/*
- * Makes the listing for the files that a descent has found.  If the descent has skipped files in a
- * large bucket, the listing has only the files that were found, the names that follow them, and the
- * saved groups.
- */
+/* Lists the storage, to check the files that were found in the journals.  If the search has skipped
+ * files in a large bucket, the listing has only the files that were found, the names that follow
+ * them, and the saved groups. */
 int krc_manifest_list(struct krc_manifest *manifest, krc_error *error) KRC_MUST_USE;
 
 /* Adds the files that have no path yet to the listing, if the storage needs one to find them. */

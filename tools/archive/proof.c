@@ -1,4 +1,6 @@
 /*
+ * Computes a file's checksum, and the intermediate checksums (marks) after each stretch of bytes.
+ *
  * When a file outgrows its marks, the stretch doubles and every other mark goes.  So the marks depend
  * only on the bytes, however many runs have written them.
  */

@@ -12,20 +12,23 @@
 
 enum { KRC_MARKS_MAX = 64, KRC_MARK_DIGITS = 16 };
 
-/* The bytes between two marks in a file of this size. */
+/* Returns the number of bytes between two intermediate checksums (marks) in a file of this size. */
 int64_t krc_stretch_of(int64_t bytes);
 
-/* Whether a file of this size can have these marks.  NULL: none. */
+/* Returns whether `marks` is a valid list of intermediate checksums for a file of this size.  NULL
+ * stands for no checksums. */
 bool krc_are_marks_of(const char *marks, int64_t bytes);
 
-/* The checksum of the first `index` + 1 stretches. */
+/* Returns the running checksum after the first `index` + 1 sections (stretches) of a file. */
 uint64_t krc_mark_at(const char *marks, size_t index);
 
 /* The checksums of a file that is being written.  A checksum that starts unknown stays unknown. */
 struct krc_proof {
     struct krc_checksum checksum;
     int64_t bytes;
-    char *marks; /* NULL: none; its owner frees them */
+    /* The intermediate checksums, or NULL if the file has none.  The struct's owner frees the
+     * string. */
+    char *marks;
 };
 #define KRC_EMPTY_PROOF ((struct krc_proof){.checksum.is_known = true})
 

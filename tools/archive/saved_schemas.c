@@ -1,4 +1,6 @@
 /*
+ * Stores a schema registry's responses in an archive, and loads them.
+ *
  * A file has the checksum of its rest, the path and the response, with newlines between them.  Its name
  * is the checksum of the path.
  */

@@ -9,7 +9,7 @@
 
 #define KRC_SAVED_SCHEMAS "_krc/registry/"
 
-/* All zero: none. */
+/* The archives that have saved schemas.  A zeroed struct is an empty list. */
 struct krc_schema_archives {
     struct krc_storage **list;
     size_t count;

@@ -1,4 +1,6 @@
 /*
+ * Reads and writes checksummed metadata objects, and numbered series of such objects.
+ *
  * The names of a series count down, so a listing begins with the newest.  A directory has at most
  * 1,000, because servers that keep objects as files read a whole directory.
  */

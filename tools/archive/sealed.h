@@ -10,7 +10,9 @@
 
 enum {
     KRC_BUCKET_VERSION = 2,
-    KRC_COMPRESSED_VERSION = 3, /* of the settings and the commits of compressed segments */
+    /* The format version of the settings and commit objects in an archive of compressed
+     * segments. */
+    KRC_COMPRESSED_VERSION = 3,
 };
 
 /*
@@ -43,7 +45,7 @@ int krc_sealed_refuse(const struct krc_storage *storage, const char *name,
 
 /* ---- Series ----------------------------------------------------------------------------------- */
 
-/* The objects of a *series* have a directory, and numbers from 1. */
+/* The highest number in a *series*, which is a directory of objects that are numbered from 1. */
 #define KRC_SERIES_MAX INT64_C(999999999999)
 
 struct krc_object_name {

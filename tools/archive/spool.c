@@ -1,4 +1,6 @@
 /*
+ * Implements queues of bytes (spools) that overflow into a temporary file.
+ *
  * Blocks have numbers: the low ones are in memory, the others in the file.  One table links the
  * blocks of each spool, and the free ones.  So a gigabyte in the file costs 256 KiB of memory.
  */

@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 
-/* What the spools of all threads share. */
+/* The memory budget and the temporary file that the byte queues of all threads share. */
 struct krc_scratch;
 
 /* Returns the scratch directory for an output that has no directory of its own: TMPDIR. */
@@ -23,7 +23,8 @@ int krc_open_nameless(const char *directory);
 struct krc_scratch *krc_scratch_new(const char *directory, int64_t memory_bytes);
 void krc_scratch_free(struct krc_scratch *scratch);
 
-/* Starts zeroed, except for `scratch`.  It holds at most one block of memory of its own. */
+/* A spool is a queue of bytes.  Set its `scratch`, and zero the other fields.  A spool holds at
+ * most one block of memory of its own. */
 enum { KRC_SPOOL_BLOCK = 16 << 10 };
 struct krc_spool {
     struct krc_scratch *scratch;

@@ -1,5 +1,6 @@
 /*
- * No topic has a "+" or a "~" in its name.
+ * Formats and parses the names of staged files.  These names use "+" and "~", which no topic name
+ * contains.
  */
 #include "archive/staged_name.h"
 

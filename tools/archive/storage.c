@@ -1,5 +1,5 @@
 /*
- * What all back ends share.
+ * The functions that all storage back ends share.
  */
 #include "archive/storage.h"
 

@@ -30,60 +30,74 @@ static inline bool krc_is_staged_name(const char *name)
 
 /* The features of a storage.  Code outside the back ends tests these, never the storage's kind. */
 enum krc_feature {
-    /* Its names are paths, which SQLite and the reader of brokers' logs can open. */
+    /* The storage's files are local paths, which SQLite and the reader of log directories can
+     * open. */
     KRC_HAS_PATHS = 1 << 0,
     /*
      * Each lookup and each read is a request, which `pool` makes.  Avoid them, or make many at
      * once.
      */
     KRC_HAS_SERVER = 1 << 1,
-    /* Writers on several machines may share it, so it keeps their commits itself, in journals. */
+    /* Writers on several machines may share the storage, so commits are kept in journals inside the
+     * storage instead of in SQLite. */
     KRC_HAS_MANY_WRITERS = 1 << 2,
 };
 
 /* How long a failing request is retried. */
 enum krc_patience {
-    KRC_WAITS_FOR_TIMEOUT, /* default.api.timeout.ms */
+    /* Retry for up to default.api.timeout.ms. */
+    KRC_WAITS_FOR_TIMEOUT,
     KRC_WAITS_FOREVER,
-    KRC_WAITS_FOR_SERVER, /* forever, but not for a name that fails while others work: KRC_E_IO */
+    /* Retry indefinitely, but fail with KRC_E_IO if one object keeps failing while other objects
+     * work. */
+    KRC_WAITS_FOR_SERVER,
 };
 
 /* Values of `stop_silence_ms`, for the writers of records and of metadata. */
 enum { KRC_RECORDS_SILENCE_MS = 10000, KRC_METADATA_SILENCE_MS = 5000 };
 
-/* The first member of a back end's own struct. */
+/* The state that all storage back ends have.  It is the first member of each back end's struct. */
 struct krc_storage {
     const struct krc_storage_ops *ops;
-    char *location;             /* its path or URL, without a slash at the end */
-    enum krc_patience patience; /* set by the owner */
+    char *location; /* its path or URL, without a slash at the end */
+    /* How long failing requests are retried.  The storage's user sets this field. */
+    enum krc_patience patience;
     /*
      * Set by an owner that finishes its work after an interrupt: requests then go on until none has
      * made progress for this long.  0: they fail a few seconds after the interrupt.
      */
     int64_t stop_silence_ms;
-    /* Set by the owner: `stage` may hold back a file of up to this many bytes; see `take_held`. */
+    /* `stage` may keep a file of up to this many bytes locally instead of uploading it (see
+     * `take_held`).  The storage's user sets this field. */
     int64_t held_max;
-    struct krc_pool *pool;      /* the threads that wait for its server; NULL: it has none */
+    /* The threads that make requests to the server, or NULL if the storage has no server. */
+    struct krc_pool *pool;
     int connections;            /* how many requests the pool makes at once */
     atomic_bool keeps_versions; /* the bucket is versioned: a removal has only hidden its file */
 };
 
 struct krc_entry {
     const char *name;
-    const char *upload; /* tells staged files of one name apart */
-    int64_t bytes;      /* of a file */
+    /* The upload id, which distinguishes staged files with the same name. */
+    const char *upload;
+    /* The size, if the entry is a file. */
+    int64_t bytes;
 };
 
 /* Set `kind`, `prefix`, `after` and `enough`, and zero the rest. */
 struct krc_listing {
     enum {
-        KRC_LIST_FILES,       /* at any depth */
-        KRC_LIST_DIRECTORIES, /* right below the prefix, each with a slash at its end */
-        KRC_LIST_STAGED,      /* files that were begun, but neither published nor abandoned */
+        /* List the files at any depth below the prefix. */
+        KRC_LIST_FILES,
+        /* List the directories directly below the prefix.  Each name ends with a slash. */
+        KRC_LIST_DIRECTORIES,
+        KRC_LIST_STAGED, /* files that were begun, but neither published nor abandoned */
     } kind;
-    const char *prefix; /* of the names; may be "" */
-    const char *after;  /* only greater names; NULL: all */
-    size_t enough;      /* listing may stop after this many entries, without gaps; 0: no limit */
+    /* List only names with this prefix, which may be "". */
+    const char *prefix;
+    /* List only names that sort after this name, or all names if it is NULL. */
+    const char *after;
+    size_t enough; /* listing may stop after this many entries, without gaps; 0: no limit */
     struct krc_entry *entries; /* sorted by their names */
     size_t count;
     struct krc_arena texts;
@@ -95,18 +109,26 @@ enum { KRC_READ_MAX = 256 << 20 }; /* bytes that one call may yield */
 enum krc_put_condition { KRC_IF_ABSENT, KRC_REPLACE };
 
 enum krc_file_mode {
-    KRC_FILE_WHOLE,     /* it appears when it is published; the last part of its name is unique */
-    KRC_FILE_SHARED,    /* like WHOLE, but others may stage that name too; the usual mode of S3 */
-    KRC_FILE_GROWING,   /* readers see it grow; only where there is `truncate` */
-    KRC_FILE_REPLACING, /* as SHARED, but it takes the place of a file in one step; only in S3 */
+    /* The file becomes visible only when it is published.  Its base name must be unique. */
+    KRC_FILE_WHOLE,
+    /* Like KRC_FILE_WHOLE, but other writers may stage a file with the same name.  This is the
+     * usual mode in S3. */
+    KRC_FILE_SHARED,
+    /* Readers can see the file while it grows.  This needs a back end that implements
+     * `truncate`. */
+    KRC_FILE_GROWING,
+    /* Like KRC_FILE_SHARED, but the file atomically replaces an existing file.  Only S3 supports
+     * this. */
+    KRC_FILE_REPLACING,
 };
 
 /* A file that is written in steps: begin, write, stage, end, publish. */
 struct krc_file {
     struct krc_storage *storage;
     char name[KRC_FILE_NAME_MAX];
-    int64_t length;       /* the back end keeps it up to date */
-    int64_t plain_length; /* set by the file's owner; see krc_stored_file.plain_bytes */
+    int64_t length; /* the back end keeps it up to date */
+    /* The file's uncompressed length, which its writer sets (see krc_stored_file.plain_bytes). */
+    int64_t plain_length;
     enum krc_file_mode mode;
     /*
      * Only for KRC_FILE_SHARED.  For `publish`, the file's own receipt.  For `begin`, NULL or the
@@ -114,13 +136,17 @@ struct krc_file {
      */
     const struct krc_json *receipt;
     struct krc_file *next; /* `stage` and `publish` take a list, which may be empty */
-    void *state;           /* the back end's; begins as NULL */
+    /* The back end's private state, initially NULL. */
+    void *state;
 };
 
 enum krc_publication {
-    KRC_PUBLISHED,      /* now, or by an earlier call */
-    KRC_STAGED_GONE,    /* it has expired, or was published and taken away */
-    KRC_STAGED_DAMAGED, /* it never was published, and lacks a part */
+    /* The file was published by this call or an earlier call. */
+    KRC_PUBLISHED,
+    /* The staged file has expired, or was published and then removed. */
+    KRC_STAGED_GONE,
+    /* The staged file was never published, and a part of it is missing. */
+    KRC_STAGED_DAMAGED,
     KRC_NAME_TAKEN, /* for KRC_FILE_SHARED: a file has the name, and may or may not be this file */
 };
 
@@ -140,7 +166,8 @@ struct krc_storage_ops {
      */
     int (*put)(struct krc_storage *s, const char *name, struct krc_bytes content,
                enum krc_put_condition condition, krc_error *error);
-    int (*remove)(struct krc_storage *s, const char *name, krc_error *error); /* if it exists */
+    /* Removes a file.  A missing file is not an error. */
+    int (*remove)(struct krc_storage *s, const char *name, krc_error *error);
 
     /* Opens a file for writing.  If its length is 0, it is new; otherwise `truncate` follows. */
     int (*begin)(struct krc_file *file, krc_error *error);
@@ -152,10 +179,8 @@ struct krc_storage_ops {
      */
     int (*stage)(struct krc_file *files, krc_error *error);
     int (*receipt)(struct krc_file *file, struct krc_strbuf *json, krc_error *error);
-    /*
-     * Frees the `state`, also after a failed `begin`.  `abandons`: a shared file is no longer
-     * needed.
-     */
+    /* Frees the file's `state`, even after a failed `begin`.  With `abandons`, also discards a
+     * KRC_FILE_SHARED upload. */
     void (*end)(struct krc_file *file, bool abandons);
     /*
      * Publishes staged files.  It needs no `state`, and may be repeated.  Returns an enum
@@ -240,7 +265,8 @@ enum {
     KRC_S3_FEATURES = KRC_HAS_SERVER | KRC_HAS_MANY_WRITERS
 };
 
-/* Allocates `size` bytes, all zero but for the common part. */
+/* Allocates a back end's struct of `size` bytes, initialises its krc_storage member, and zeroes the
+ * rest. */
 int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_storage_ops *ops,
                     const char *location, krc_error *error) KRC_MUST_USE;
 
@@ -249,7 +275,8 @@ int krc_storage_new(struct krc_storage **storage, size_t size, const struct krc_
  * back end.
  */
 void krc_begin_receipt(struct krc_strbuf *json, const char *name, const char *upload);
-const char *krc_upload_of(const struct krc_file *file); /* "": it has no receipt */
+/* Returns the upload id in the file's receipt, or "" if the file has no receipt. */
+const char *krc_upload_of(const struct krc_file *file);
 
 /* Copies the entry, if the listing asks for its name. */
 int krc_listing_add(struct krc_listing *listing, struct krc_entry entry,

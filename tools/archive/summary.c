@@ -1,4 +1,6 @@
 /*
+ * Builds, prints and parses the summary in which a commit describes the files of earlier commits.
+ *
  * In JSON, a span is an array of its numbers.
  */
 #include "archive/summary.h"

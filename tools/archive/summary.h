@@ -13,16 +13,19 @@
 
 /* The files that some commits have published in one history. */
 struct krc_file_span {
-    /* How many commits; 0: all commits up to `last_commit`, which have no summaries. */
+    /* The number of commits in the span. 0 stands for all commits up to `last_commit`, which were
+     * written without summaries. */
     int64_t commits;
     int64_t last_commit; /* the number of the span's last commit */
     int64_t history, from, to;
-    /* 0 and INT64_MAX if the times of a file are unknown; INT64_MAX and 0 without records. */
+    /* The range of the records' timestamps.  It is [0, INT64_MAX] if a file's times are unknown,
+     * and [INT64_MAX, 0] if the files have no records. */
     int64_t min_time_ms, max_time_ms;
     int64_t lost; /* how many records were in files that were given up as lost */
 };
 
-/* Ascending.  All zero: empty. */
+/* Describes the files of all earlier commits, as spans in ascending order.  A zeroed struct is
+ * empty. */
 struct krc_summary {
     struct krc_file_span *spans;
     size_t count;

@@ -1,4 +1,6 @@
 /*
+ * Finds the files and bytes in a directory that its store has not committed (the surplus).
+ *
  * A crash leaves at most one surplus in a partition, and only in files that grow: the others appear
  * after their commits.
  */

@@ -8,18 +8,23 @@
 
 #include "archive/lock_note.h"
 
-/* A replay keeps a surplus as ASIDE/NUMBER/NAME, with a new number in each run. */
+/* A replay moves uncommitted files and bytes to KRC_ASIDE/NUMBER/NAME, with a new number in each
+ * run. */
 #define KRC_ASIDE "_krc/aside/"
 
 struct krc_surplus {
-    const char *name; /* in the listing */
+    /* The file's name, which points into the listing. */
+    const char *name;
     struct krc_file_id id;
     int64_t committed; /* how many committed bytes precede the surplus in the file */
-    bool has_records;  /* it begins as records of its format do */
+    /* The uncommitted bytes begin like records of the archive's format. */
+    bool has_records;
     enum {
-        KRC_SURPLUS_OF_CRASH,  /* left by a crash, or written by the replay that is running */
-        KRC_SURPLUS_IN_DOUBT,  /* there is no lock note */
-        KRC_SURPLUS_COMMITTED, /* a crash does not explain it */
+        KRC_SURPLUS_OF_CRASH, /* left by a crash, or written by the replay that is running */
+        /* The origin is unknown, because the lock file does not record the last commit. */
+        KRC_SURPLUS_IN_DOUBT,
+        /* A crash cannot explain the extra data, so the store probably lacks a commit. */
+        KRC_SURPLUS_COMMITTED,
     } origin;
 };
 
@@ -32,7 +37,8 @@ struct krc_surplus_search {
     struct krc_buffer checkpoint;
 
     struct krc_naming naming;
-    bool is_store_behind; /* the store lacks the lock note's commit */
+    /* The store lacks the commit that the lock file records. */
+    bool is_store_behind;
     struct krc_surplus *list;
     size_t count;
 };

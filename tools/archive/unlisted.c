@@ -1,5 +1,6 @@
 /*
- * Finds files by the names that those releases gave them.
+ * Finds the files of an archive by their names, for the early releases whose stores did not list
+ * all files.
  */
 #include "archive/unlisted.h"
 

@@ -22,7 +22,8 @@ static inline int krc_root_of(const struct krc_storage *s)
 
 /* ---- subdirectories.c: these return -1 and errno for an error -------------------------------- */
 
-int krc_close_after(int fd, int result); /* returns that result, and keeps errno */
+/* Closes `fd` without changing errno, and returns `result`. */
+int krc_close_after(int fd, int result);
 
 /*
  * Opens the directory that contains `name`, without following symbolic links.  With `makes`,

@@ -1,4 +1,6 @@
 /*
+ * Lets many files share a limited number of descriptors.
+ *
  * Closes the descriptors that were used last: a replay visits its partitions in turn, so it needs
  * those again last.
  */

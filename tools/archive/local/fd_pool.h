@@ -11,22 +11,26 @@
 #include <pthread.h>
 #include <stddef.h>
 
-/* Begins as {.fd = -1}, and held.  Only its holder may use the fields. */
+/* A file whose descriptor the pool may close.  Initialise it as {.fd = -1}; the creating thread
+ * then holds it.  Only the thread that holds the file may use the fields. */
 struct krc_pooled_fd {
     int fd; /* -1: closed */
     enum { KRC_FD_AS_FOUND, KRC_FD_WRITTEN, KRC_FD_FLUSHED } content;
-    int flush_errno; /* of the first flush that failed */
-    size_t unsent;   /* bytes that the kernel was not yet asked to write to disk */
+    /* The errno of the first flush that failed. */
+    int flush_errno;
+    size_t unsent; /* bytes that the kernel was not yet asked to write to disk */
     struct krc_pooled_fd *next, **back;
 };
 
 struct krc_fd_pool {
     pthread_mutex_t mutex;
-    struct krc_pooled_fd *clean, *written; /* open and not held; the last one used comes first */
-    size_t count, limit; /* how many files both lists have together, and may have */
+    /* Lists of the open files that no thread holds, with the most recently used file first. */
+    struct krc_pooled_fd *clean, *written;
+    /* The current and the maximum number of files in both lists together. */
+    size_t count, limit;
 };
 
-/* Takes about half of the descriptors that the process may have. */
+/* Initialises a pool that may use about half of the process's descriptor limit. */
 void krc_fd_pool_init(struct krc_fd_pool *pool);
 void krc_fd_pool_free(struct krc_fd_pool *pool);
 
@@ -38,7 +42,8 @@ void krc_fd_release(struct krc_fd_pool *pool, struct krc_pooled_fd *file);
 /* Records a write.  Call it after each write. */
 void krc_fd_note_written(struct krc_pooled_fd *file, size_t bytes);
 
-/* Lets the disk work while krc continues.  This is only a hint: a flush reports the errors. */
+/* Asks the kernel to start writing the file to disk in the background.  This is only a hint; a
+ * later flush reports any error. */
 void krc_fd_start_writeback(struct krc_pooled_fd *file);
 
 /*

@@ -1,4 +1,6 @@
 /*
+ * Publishes staged files in a local directory, by giving them their final names.
+ *
  * Each step is done for all files before the next one, so that they share the work of the file
  * system's journal.  A directory is flushed even if it existed: a run that crashed may have made it.
  */

@@ -15,9 +15,11 @@ struct krc_batches_plan {
     const struct krc_log_place *place;
     const krc_config *config;
     struct krc_prefetch *prefetch;
-    struct krc_extents extents; /* of files that exist; for segments, all of one history */
+    /* The files to read, which must exist.  Segments must all belong to one history. */
+    struct krc_extents extents;
     struct krc_codecs *codecs;
-    int codec; /* for large new batches */
+    /* The compression codec for large batches that are built from JSON lines. */
+    int codec;
 };
 
 struct krc_batches {
@@ -37,12 +39,13 @@ struct krc_batches_ops {
      */
     int (*skip)(struct krc_batches *batches, int64_t *to, krc_error *error);
 
-    /* Adds the place of the last batch to an error. */
+    /* Adds the file and position of the last batch to an error's message. */
     void (*explain)(const struct krc_batches *batches, krc_error *error);
     void (*close)(struct krc_batches *batches);
 };
 
-/* These take over the list of extents, which is not empty.  Close `*batches` after an error, too. */
+/* These functions open a reader, and take ownership of the plan's list of files, which must not be
+ * empty.  Close `*batches` after an error, too. */
 int krc_segment_batches_open(struct krc_batches **batches, const struct krc_batches_plan *plan,
                              krc_error *error) KRC_MUST_USE;
 int krc_line_batches_open(struct krc_batches **batches, const struct krc_batches_plan *plan,

@@ -1,4 +1,6 @@
 /*
+ * Reads archived files, and verifies the checksum of each section (stretch) before returning it.
+ *
  * A stretch is read twice, to check it and to hand it out.  In between, the fetcher or the kernel keeps
  * it; only a stretch of a very large file is fetched again.
  */

@@ -13,11 +13,14 @@
 struct krc_checked_reader {
     struct krc_fetcher fetcher;
     const struct krc_interrupt *interrupt;
-    int *checked; /* for each file: how many stretches, from its start */
+    /* For each file, how many checksummed sections from its start have been verified. */
+    int *checked;
 
-    /* For salvaging batches by their own CRCs: a mismatch is noted here, and reading goes on. */
+    /* If this is set, a checksum mismatch is recorded in `damage` and reading continues, so that
+     * batches can be salvaged by their own CRCs. */
     bool tolerates_damage;
-    krc_error damage; /* code 0: none */
+    /* The checksum mismatch that was tolerated.  Its code is 0 if no mismatch was found. */
+    krc_error damage;
 };
 
 /* Opens the reader.  Close it after an error, too. */
@@ -26,7 +29,8 @@ int krc_checked_open(struct krc_checked_reader *reader, struct krc_prefetch *sha
                      krc_error *error) KRC_MUST_USE;
 void krc_checked_close(struct krc_checked_reader *reader);
 
-/* Copies bytes within krc_readable_bytes.  KRC_E_CORRUPT names the file. */
+/* Copies verified bytes of a file.  The range must end within krc_readable_bytes.  A checksum
+ * mismatch is KRC_E_CORRUPT, with the file's name in the message. */
 int krc_checked_read(struct krc_checked_reader *reader, size_t file, int64_t at, void *to,
                      size_t len, krc_error *error) KRC_MUST_USE;
 

@@ -1,5 +1,6 @@
 /*
- * A file is decompressed from its start, as a plain one is read from there.
+ * Reads the decompressed bytes of compressed segments.  Each file is decompressed from its start,
+ * just as an uncompressed file is read from its start.
  */
 #include "archive/reading/frame_reader.h"
 

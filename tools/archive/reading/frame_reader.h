@@ -9,8 +9,10 @@
 #include "kafka/records/codec.h"
 
 struct krc_plain_frame {
-    int64_t from, to;        /* in the decompressed segment */
-    struct krc_buffer bytes; /* empty: they are zeros */
+    /* The frame's byte range in the decompressed segment. */
+    int64_t from, to;
+    /* The decompressed bytes.  If the buffer is empty, the range reads as zeros. */
+    struct krc_buffer bytes;
 };
 
 /* Set `source` and `batch_max`, and zero the rest. */
@@ -21,15 +23,17 @@ struct krc_frame_reader {
     struct krc_codecs *codecs;
     struct krc_buffer packed;
     size_t file; /* the file that the fields below describe */
+    /* The positions of the frame headers that were read so far, and of the next frame header. */
     struct krc_frame_place {
         int64_t at, plain_at;
-    } *places; /* where each label read so far is, and the next label */
+    } *places;
     size_t count;
-    /* The most recently decompressed frame is first.  Cursors look ahead, and then come back. */
+    /* A cache of two decompressed frames, the most recent first.  Two are needed because cursors
+     * read ahead and then return. */
     struct krc_plain_frame frames[2];
 };
 
-/* Copies bytes within the file's `plain_bytes`. */
+/* Copies decompressed bytes of a file.  The range must end within the file's `plain_bytes`. */
 int krc_frame_reader_read(struct krc_frame_reader *reader, size_t file, int64_t at, void *to,
                           size_t len, krc_error *error) KRC_MUST_USE;
 void krc_frame_reader_close(struct krc_frame_reader *reader);

@@ -1,4 +1,6 @@
 /*
+ * Parses a JSON line of krc, kcat or rpk back into a record.
+ *
  * A line needs a topic, a partition and a value.  kcat -J calls that "payload" and the time "ts", and
  * lists the names and values of headers in turn.  rpk has krc's names, but omits a null value.
  */

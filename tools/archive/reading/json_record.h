@@ -6,7 +6,8 @@
 
 #include "base/json.h"
 
-/* Starts zeroed; each line replaces the one before. */
+/* The record that was parsed from a JSON line.  Zero the struct before its first use; each parse
+ * replaces its contents. */
 struct krc_json_record {
     const char *topic;
     int32_t partition;

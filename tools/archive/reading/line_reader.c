@@ -1,4 +1,6 @@
 /*
+ * Reads the lines of a plain or compressed file.
+ *
  * Decompresses as a stream, unlike kafka/records/: a file may be one frame of any size.
  */
 #include "archive/reading/line_reader.h"

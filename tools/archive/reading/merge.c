@@ -1,4 +1,6 @@
 /*
+ * Merges the records of several files of JSON lines in offset order.
+ *
  * A file is begun when the merge reaches its first offset.  If very many overlap, those that are needed
  * last are closed, and later read again up to their line.
  */

@@ -11,8 +11,10 @@
 struct krc_merge {
     struct krc_extents extents;
     struct krc_checked_reader bytes;
-    size_t begun;                   /* how many leading extents were opened */
-    struct krc_merged_file **files; /* begun and not ended; the last has the next record */
+    /* How many files at the start of `extents` have been opened. */
+    size_t begun;
+    /* The files that are partly read.  The last entry has the next record. */
+    struct krc_merged_file **files;
     size_t count, open;
     int64_t last_offset;
 };

@@ -1,4 +1,6 @@
 /*
+ * Quickly parses a JSON line that has exactly the layout that krc writes:
+ *
  *     {"topic":"t","partition":0,"offset":4,"timestamp":17,"timestampType":"CreateTime",
  *      "leaderEpoch":0,"key":null,"valueBase64":"/w==","headers":[{"key":"h","value":"1"}]}
  *

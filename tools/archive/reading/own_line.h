@@ -8,7 +8,8 @@
 #include "base/buffer.h"
 
 struct krc_line_fields {
-    const char *topic; /* not checked */
+    /* The topic's name, which the parser does not validate. */
+    const char *topic;
     int32_t partition;
     enum krc_timestamp_type timestamp_type;
     struct krc_record record;

@@ -15,28 +15,33 @@ struct krc_archived_partition {
     struct krc_log_place place;
     const krc_config *config;
     struct krc_prefetch *prefetch;
-    const struct krc_manifest_history *history; /* the one that was chosen */
-    /* It belongs to a topic with the same name as the chosen topic, but another id. */
+    /* The history that was chosen for reading. */
+    const struct krc_manifest_history *history;
+    /* The partition belongs to a topic with the same name as the chosen topic, but another id. */
     bool is_of_other_topic;
     bool is_default_history; /* the history was not chosen explicitly */
 
     int64_t start, end;
     struct krc_extents extents;
-    struct krc_offset_range *read; /* as in a history; the other offsets are lost */
+    /* The offset ranges that the replay has read.  All other offsets are lost. */
+    struct krc_offset_range *read;
     size_t read_count;
     struct krc_expired expired; /* the offsets that the expired files had */
     int64_t unplaced;
-    int64_t delivered; /* by the account, how many offsets have records; -1: unknown */
+    /* How many offsets have records according to the replay's account, or -1 if unknown. */
+    int64_t delivered;
 
-    /* Why there may be more after the end; NULL: no such reason. */
+    /* A file that does not have its final name yet, so that more records may follow `end`; or
+     * NULL. */
     const struct krc_manifest_file *unpublished;
-    const struct krc_manifest_history *outdated; /* it has a `stray` */
+    /* A history that has a file whose commit the manifest lacks, or NULL. */
+    const struct krc_manifest_history *outdated;
 
     /* The same log with all its files looked up; NULL until it is needed. */
     struct krc_archive_window *whole;
 };
 
-/* The same log, with the files of a scope in place of their stand-ins. */
+/* A view of an archived partition in which the files of a given range have been looked up. */
 struct krc_archive_window {
     struct krc_manifest excerpt;
     struct krc_archived_partition log;
@@ -76,11 +81,11 @@ int krc_archived_add(struct krc_archived_partition *partition,
 int krc_archived_finish(struct krc_archived_partition *partition, krc_error *error) KRC_MUST_USE;
 void krc_archived_free(struct krc_archived_partition *partition);
 
-/* krc_prefetch_expect for the files of a range. */
+/* Announces that the files of an offset range will be read, as krc_prefetch_expect does. */
 int krc_archived_expect(const struct krc_archived_partition *partition,
                         struct krc_offset_range range, krc_error *error) KRC_MUST_USE;
 
-/* krc_prefetch_begin for the file that has this offset, or the next. */
+/* Starts to download the file that has this offset, or else the next file. */
 int krc_archived_read_ahead(const struct krc_archived_partition *partition, int64_t offset,
                             krc_error *error) KRC_MUST_USE;
 
@@ -92,7 +97,7 @@ int krc_archived_plan(const struct krc_archived_partition *partition, const krc_
                       struct krc_offset_range *range, struct krc_batches_plan *plan,
                       krc_error *error) KRC_MUST_USE;
 
-/* Whether a marker may follow this offset, by the manifest. */
+/* Returns whether, according to the manifest, a transaction marker may follow this offset. */
 bool krc_archived_may_have_markers(const struct krc_archived_partition *partition, int64_t offset);
 
 /*
@@ -117,7 +122,8 @@ struct krc_archive_gap {
     const struct krc_manifest_file *file; /* the file that should have the offsets; NULL: none */
 };
 
-/* Expired offsets after the start are a loss only for a reader that has named an offset. */
+/* Whether a reader needs every offset.  Pruned offsets count as a loss only for a reader that asked
+ * for a specific offset. */
 enum krc_reader_wish { KRC_WANTS_WHAT_IS_KEPT, KRC_WANTS_EACH_OFFSET };
 
 /* Classifies the first offsets of a range in which a reader has found no batch. */

@@ -1,4 +1,6 @@
 /*
+ * Downloads archived files in pieces, ahead of their readers.
+ *
  * A piece begins at a multiple of PIECE_BYTES, and is one errand of its storage's pool.  A directory
  * has no pieces, because the kernel reads ahead.
  */

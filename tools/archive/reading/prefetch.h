@@ -15,19 +15,26 @@
 struct krc_extent {
     struct krc_manifest_file *file;
     int64_t from, to;
-    int64_t reach;        /* the highest `to` of this and all earlier ones in its list */
-    int64_t truncated_at; /* where the files of a later history take over; KRC_NO_END: nowhere */
+    /* The highest `to` of this extent and all earlier extents in the list. */
+    int64_t reach;
+    /* The offset from which the files of a later history replace this file, or KRC_NO_END if the
+     * log was not truncated. */
+    int64_t truncated_at;
 };
 
-/* Sorted by `from`.  Files in directories by time overlap. */
+/* A list of files with their offset ranges, sorted by `from`.  The ranges can overlap if the files
+ * are partitioned by time. */
 struct krc_extents {
     struct krc_extent *list;
     size_t count;
 };
 
-enum { KRC_PREFETCH_BYTES = 24 << 20 }; /* for all readers together; a few get a piece each */
+/* The prefetch budget that all readers share.  If there are only a few readers, each gets at least
+ * one piece of a file. */
+enum { KRC_PREFETCH_BYTES = 24 << 20 };
 
-/* What readers in any threads share.  Starts zeroed, except for the mutex. */
+/* The prefetch state that the readers of all threads share.  Initialise the mutex, and zero the
+ * other fields. */
 struct krc_prefetch {
     pthread_mutex_t mutex;
     size_t readers, depth; /* the number of readers, and how many pieces each may prefetch */
@@ -44,12 +51,14 @@ int krc_prefetch_begin(struct krc_prefetch *prefetch, const struct krc_manifest_
                        krc_error *error) KRC_MUST_USE;
 void krc_prefetch_free(struct krc_prefetch *prefetch);
 
-/* One thread at a time uses it.  Files are named by their index in `extents`. */
+/* Fetches the bytes of one reader's files, which are identified by their index in `extents`.  It is
+ * not thread-safe. */
 struct krc_fetcher {
     struct krc_prefetch *shared;
-    struct krc_extents extents; /* the owner's */
-    int64_t *needed_from;       /* for each file, the first byte that was not released */
-    int64_t horizon;            /* nothing is fetched ahead beyond this byte of the present file */
+    /* The files to read.  The list still belongs to the caller. */
+    struct krc_extents extents;
+    int64_t *needed_from; /* for each file, the first byte that was not released */
+    int64_t horizon;      /* nothing is fetched ahead beyond this byte of the present file */
     struct krc_fetched_piece *pieces;
     struct krc_buffer local;
 };

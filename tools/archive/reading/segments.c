@@ -1,4 +1,6 @@
 /*
+ * Presents an archive's segments as a log, for the cursors of kafka/logdir/.
+ *
  * The log reads only checked bytes.  Its segments are the extents, in their order.
  */
 #include "archive/reading/segments.h"

@@ -10,7 +10,7 @@
 int krc_segment_log_open(struct krc_log **log, const struct krc_batches_plan *plan,
                          krc_error *error) KRC_MUST_USE;
 
-/* Extends the log by the end markers of its last file. */
+/* Extends the log by the transaction markers that follow the committed bytes of its last file. */
 int krc_segment_log_add_end_markers(struct krc_log *log, krc_error *error) KRC_MUST_USE;
 
 /*

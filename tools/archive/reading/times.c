@@ -1,4 +1,6 @@
 /*
+ * Finds the records of an archive by their timestamps.
+ *
  * Files of earlier releases have no times in the manifest, so each of them is read.
  */
 #include "archive/reading/times.h"

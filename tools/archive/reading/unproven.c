@@ -1,4 +1,6 @@
 /*
+ * Finds the archived partitions whose completeness a reader cannot prove.
+ *
  * The lock of an earlier release does not say where the store was, so gaps between its segments still
  * count as lost.  So do those of a partition that another archive's krc.db does not know.
  */

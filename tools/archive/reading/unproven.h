@@ -8,7 +8,8 @@
 #include "archive/left_out.h"
 #include "kafka/logdir/folder.h"
 
-/* Corrects `lacks_manifest` and sets `is_unproven`, by what the replay has noted. */
+/* Updates `lacks_manifest` and `is_unproven` of the partitions, using the notes that a replay has
+ * left in their directories. */
 int krc_find_unproven_places(struct krc_log_places *places, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Chooses histories, topic by topic.
+ * Chooses which history of each archived partition is read, topic by topic.
  */
 #include "archive/reading/view.h"
 

@@ -9,11 +9,15 @@
 #include "archive/reading/partition.h"
 
 struct krc_history_choice {
-    int32_t number; /* a partition without this history uses its newest; a path overrides it */
-    /* The partitions whose numbers count; NULL: all. */
+    /* The number of the history to read.  A partition without this history uses its newest history.
+     * A path that names a history takes precedence. */
+    int32_t number;
+    /* Selects the partitions whose history numbers determine the choice.  NULL selects all
+     * partitions. */
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
-    bool mixes_topics; /* only the numbers count, not the topic ids */
+    /* Choose histories by number alone, even if the partitions then have different topic ids. */
+    bool mixes_topics;
     /* Replace the chosen history with its newest full copy, or with the next history if all its
      * files have expired. */
     bool follows_log;
@@ -30,7 +34,8 @@ struct krc_history_choice {
 int32_t krc_number_for_newest(const struct krc_manifest_history *history);
 
 struct krc_archive_view {
-    struct krc_archives *archives;             /* the caller's */
+    /* The archives, which still belong to the caller. */
+    struct krc_archives *archives;
     struct krc_archived_partition *partitions; /* sorted within each archive */
     size_t count;
     struct krc_prefetch prefetch;

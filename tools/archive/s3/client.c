@@ -1,5 +1,5 @@
 /*
- * The settings of a client, and what passes between its errands and its owner.
+ * Sets up an S3 client, and passes notes and interrupts between its background tasks and its owner.
  */
 #include "archive/s3/client.h"
 

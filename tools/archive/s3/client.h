@@ -23,21 +23,24 @@ struct krc_s3 {
     char bucket[256], prefix[KRC_S3_KEY_SIZE]; /* `prefix` is empty, or ends with a slash */
     struct krc_aws_profiles profiles;
     struct krc_aws_credentials credentials;
-    struct krc_strbuf encryption; /* headers for each new object */
+    /* The server-side encryption headers for each new object. */
+    struct krc_strbuf encryption;
     atomic_bool is_minio;
     /* Requests for some object have kept failing, and no retry has succeeded since. */
     atomic_bool has_broken_names;
 
     pthread_mutex_t mutex; /* guards the fields below */
     char region[KRC_AWS_REGION_SIZE];
-    int64_t skew_ms;    /* how far the server's clock is ahead of ours */
-    int64_t give_up_ms; /* when all requests fail */
-    krc_error why;      /* the error that requests return after `give_up_ms` */
+    int64_t skew_ms; /* how far the server's clock is ahead of ours */
+    /* The time from which all requests fail. */
+    int64_t give_up_ms;
+    krc_error why; /* the error that requests return after `give_up_ms` */
     int active_requests;
     bool is_stopping;    /* the owner is interrupted */
     int64_t progress_ms; /* when a request last made progress; it may be in the future */
     int64_t quiet_until_ms;
-    char note[480];                      /* for the owner; "": none */
+    /* A note that is waiting to be passed to the application, or "". */
+    char note[480];
     void *sessions[KRC_CONNECTIONS_MAX]; /* idle HTTP sessions */
     size_t session_count;
 };
@@ -56,7 +59,8 @@ void krc_s3_close(struct krc_storage *storage);
 void krc_s3_give_up(struct krc_s3 *s3, int64_t delay_ms, const krc_error *why);
 void krc_s3_cancel(struct krc_storage *storage, const krc_error *why);
 
-/* Records that a request has made progress, and has sent so many bytes without a response. */
+/* Records that a request has made progress, and has sent `unanswered_bytes` for which it has no
+ * response yet. */
 void krc_s3_note_progress(struct krc_s3 *s3, size_t unanswered_bytes);
 
 /* Computes the bucket's endpoint.  The bucket's name goes into the host or into the path. */

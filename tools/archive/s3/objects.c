@@ -1,5 +1,6 @@
 /*
- * HeadObject, GetObject, PutObject, DeleteObject, ListObjectsV2 and ListMultipartUploads.
+ * Implements a storage in S3, with HeadObject, GetObject, PutObject, DeleteObject, ListObjectsV2
+ * and ListMultipartUploads.
  */
 #include "archive/s3/objects.h"
 

@@ -1,4 +1,6 @@
 /*
+ * Signs, sends and retries requests to S3.
+ *
  * A failure is final; or it may pass, and the request is repeated after a random, growing pause; or
  * it shows that krc has a wrong clock, region or token, which is corrected a few times.
  */

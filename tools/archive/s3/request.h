@@ -7,20 +7,29 @@
 
 struct krc_s3_request {
     const char *method;
-    const char *name;      /* NULL: the bucket itself */
-    const char *doing;     /* "cannot DOING s3://..." */
-    const char *right;     /* the IAM permission that it needs */
-    const char *result;    /* the closing tag of a whole response; NULL: it is not XML */
-    bool is_optional;      /* one attempt is enough */
-    bool ends_at_conflict; /* a 409 is final */
+    /* The object's name, or NULL for a request about the bucket itself. */
+    const char *name;
+    /* The verb for error messages, which read "cannot VERB s3://...". */
+    const char *doing;
+    /* The IAM permission that the request needs. */
+    const char *right;
+    /* The closing XML tag that a complete response must have, or NULL if the response is not
+     * XML. */
+    const char *result;
+    /* The request is not retried. */
+    bool is_optional;
+    /* The request is not retried after HTTP status 409. */
+    bool ends_at_conflict;
     /* The request is not about one object, so a failure is blamed on the server. */
     bool is_for_all_names;
     struct krc_strbuf query, headers; /* as in struct krc_aws_request */
     struct krc_http_body body;
     size_t expected_bytes; /* as in struct krc_http_call */
 
-    int status;    /* of the final response; 0: there is none */
-    char code[64]; /* of an error, such as NoSuchKey */
+    /* The HTTP status of the final response, or 0 if no response has arrived. */
+    int status;
+    /* The S3 error code, such as NoSuchKey. */
+    char code[64];
     struct krc_http_response response;
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Stages and publishes files in S3 as multipart uploads.
+ *
  * A receipt:
  *
  *     "name": NAME, "upload": ID, "tag": TAG, "parts": [[ETAG, CRC-32], ...]

@@ -1,5 +1,6 @@
 /*
- * What krc_use_archives links: the partitions of archives as places.
+ * Lists the partitions of archives for a consumer.  A program links this code by calling
+ * krc_use_archives.
  */
 #include "archive/reading/unproven.h"
 #include "archive/reading/view.h"

@@ -1,6 +1,6 @@
 /*
- * The manifest says where the log begins and ends, and what its gaps are.  It also vouches that all
- * batches are committed, unless the replay read uncommitted ones, too: only then do markers decide.
+ * Reads an archived partition as a source.  The manifest gives the log's range and gaps.
+ * Transaction markers are checked only if the replay also read uncommitted batches.
  */
 #include "archive/source/archive_source.h"
 

@@ -1,5 +1,5 @@
 /*
- * A partition of an archive as a source.
+ * Lets a consumer read a partition of an archive, through the interface krc_source.
  */
 #ifndef KRC_CONSUMER_SOURCE_ARCHIVE_SOURCE_H
 #define KRC_CONSUMER_SOURCE_ARCHIVE_SOURCE_H
@@ -15,7 +15,8 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
                            const krc_config *config, struct krc_codecs *codecs,
                            krc_error *error) KRC_MUST_USE;
 
-/* For a producer: JSON lines become larger batches, and huge records are compressed. */
+/* Prepares the source for a caller that produces its batches to Kafka: JSON lines are packed into
+ * larger batches, and huge records are compressed with `codec`. */
 void krc_archive_source_set_codec(struct krc_source *source, int codec);
 
 /*
