@@ -6,19 +6,26 @@
 
 #include "backup/points/recorder.h"
 
-/* The functions get the `arg` of the replay's options, in any thread. */
+/* The callbacks and the result of a round, which is one replay within a backup run.  The callbacks
+ * get the `arg` of the replay's options, and may run in any thread. */
 struct krc_backup_round {
-    bool may_retake;              /* another round may follow */
-    void (*has_begun)(void *arg); /* the archive exists; it may be called often */
+    /* Another replay may follow in this run, and take the restore point again. */
+    bool may_retake;
+    /* Called once the archive exists, and possibly again later. */
+    void (*has_begun)(void *arg);
     void (*has_published)(void *arg, int64_t point, int64_t time_ms, bool is_proven);
-    /* Gets the error of krc_schedule_refusal; it may be called often. */
+    /* Called, possibly many times, when the cluster keeps refusing the requests for a restore point
+     * (krc_schedule_refusal). */
     void (*is_refused)(void *arg, const krc_error *why);
-    /* A topic's records were deleted on purpose, as Kafka Streams does. */
+    /* Called when a topic's records were deleted on purpose, as Kafka Streams does. */
     void (*was_purged)(void *arg, const char *topic);
-    /* This and `full_copies` are passed on to the round's recorder. */
+    /* `confirmed` and `full_copies` are passed on to the recorder, which takes the restore
+     * points. */
     struct krc_confirmation confirmed;
     struct krc_full_copies *full_copies;
-    enum krc_point_outcome point; /* the result */
+    /* The result: whether the round has saved a restore point, and whether it is proven
+     * consistent. */
+    enum krc_point_outcome point;
 };
 
 /*

@@ -14,7 +14,8 @@ enum { KRC_CLUSTER_GRACE_MS = 3000 };
 struct krc_grace {
     struct krc_interrupt interrupt;
     int64_t length_ms;
-    int64_t end_ms; /* 0: there was no interrupt yet */
+    /* When the grace period ends, or 0 if no interrupt has occurred yet. */
+    int64_t end_ms;
 };
 
 /* A krc_interrupt_fn whose argument is a struct krc_grace. */

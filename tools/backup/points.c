@@ -1,5 +1,6 @@
 /*
- * krc_list_points.  It needs the manifest only to tell an archive without points from a wrong path.
+ * krc_list_points: lists the restore points of an archive.  It needs the manifest only to tell an
+ * archive without points from a wrong path.
  */
 #include "backup/selection.h"
 #include "backup/points/catalog.h"

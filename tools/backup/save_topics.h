@@ -1,5 +1,6 @@
 /*
- * krc_admin_save_groups for a backup that calls it again and again.
+ * Saves topic settings and group offsets like krc_admin_save_groups, for a backup that does so
+ * repeatedly.
  */
 #ifndef KRC_BACKUP_SAVE_TOPICS_H
 #define KRC_BACKUP_SAVE_TOPICS_H
@@ -8,9 +9,11 @@
 #include "base/partition_map.h"
 
 struct krc_topic_memo {
-    uint64_t checksum;        /* of the topic's saved file */
+    /* The checksum of the topic's saved file. */
+    uint64_t checksum;
     int64_t trusted_until_ms; /* until when the file is assumed to exist, without a check */
-    bool is_purged;           /* the result of krc_saved_is_purged */
+    /* The topic is a repartition topic of Kafka Streams (krc_saved_is_purged). */
+    bool is_purged;
 };
 
 /* What one call leaves for the next.  Set the fields up to `is_provisional`, and zero the rest. */

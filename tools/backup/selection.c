@@ -1,4 +1,6 @@
 /*
+ * Checks that the archives have the selected topics and partitions.
+ *
  * A mistyped topic must not look like one that has no files, or no faults.
  */
 #include "backup/selection.h"

@@ -1,4 +1,6 @@
 /*
+ * Finds, adds and removes the restore points of an archive.
+ *
  * A point's id is its time, or the next free number if the archive has a later id.  So ids ascend even
  * if a clock does not, and an id is never before its time.
  */

@@ -40,7 +40,8 @@ int krc_points_span(struct krc_storage *storage, int64_t *newest, int64_t *oldes
 /* The contents of KRC_NEWEST_POINT; all zero if that file does not exist. */
 struct krc_point_mark {
     int64_t id;
-    char why_outdated[512]; /* the file's second line; "": none */
+    /* Why the backup continued without a new restore point (the file's second line), or "". */
+    char why_outdated[512];
 };
 int krc_points_read_mark(struct krc_storage *storage, struct krc_point_mark *mark,
                          krc_error *error) KRC_MUST_USE;
@@ -74,19 +75,23 @@ int krc_points_expire(struct krc_storage *storage, int64_t before_ms, bool remov
 
 enum { KRC_RECENT_POINTS = 120, KRC_KEPT_POINT_MS = 10 * 60 * 1000 };
 
-/* One writer's view.  Starts zeroed. */
+/* What one writer knows about the archive's restore points.  Zero the struct before its first
+ * use. */
 struct krc_point_catalog {
     /* Until when the next three fields are assumed to match the archive. */
     int64_t trusted_until_ms;
     int64_t newest_id, marked_id;
-    struct krc_saved_point newest;     /* empty if it is damaged */
+    /* The archive's newest restore point, or empty if its file is damaged. */
+    struct krc_saved_point newest;
     struct krc_saved_point last_added; /* the last point that this writer has added */
     size_t added;
     struct krc_added_point {
         int64_t id;
         bool is_proven;
-        bool is_irreplaceable; /* the next point lacks one of its logs, or is worse */
-        /* A ring; and the last point that left the ring and was kept. */
+        /* The next restore point lacks a partition of this point, or is less consistent. */
+        bool is_irreplaceable;
+        /* `recent` is a ring buffer of the restore points that were added last.  `kept` is the last
+         * point that left the buffer without being deleted. */
     } recent[KRC_RECENT_POINTS], kept;
 };
 

@@ -1,6 +1,6 @@
 /*
- * What a point takes over from the last one for a compacted log: a doubt about tombstones, and the age of
- * its full copy.
+ * Carries two facts about each compacted partition from one restore point to the next: whether it
+ * may lack tombstones, and when it was last saved in full.
  */
 #include "backup/points/gone_topics.h"
 #include "backup/points/waiting.h"

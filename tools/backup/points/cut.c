@@ -1,4 +1,6 @@
 /*
+ * Chooses the whole transactions that a restore point includes.
+ *
  * The set of pieces only grows: to a proven boundary between two transactions of each producer, then
  * by what those transactions depend on, and so on until it stays the same.
  */

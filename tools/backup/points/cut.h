@@ -25,18 +25,25 @@ struct krc_txn_piece {
 /* An offset of a group that a transaction commits. */
 struct krc_txn_offset {
     size_t piece; /* the index of the transaction's piece in __consumer_offsets */
-    size_t key;   /* one number, below `offset_count`, for each pair of group and log */
+    /* Identifies the pair of group and partition.  It is less than `offset_count`. */
+    size_t key;
     size_t log;
     int64_t offset;
 };
 
 struct krc_evidence {
     size_t log_count;
-    int looks;                /* at least 2 */
-    int64_t *ends;            /* the high watermarks: a row of `log_count` for each look */
-    struct krc_index ongoing; /* producer -> bit k: it was ongoing between looks k and k + 1 */
+    /* How many times the end offsets of all partitions were read; at least 2. */
+    int looks;
+    /* The high watermarks, with one row of `log_count` entries for each time that they were
+     * read. */
+    int64_t *ends;
+    /* Maps a producer id to a bit set.  Bit k means that the producer had an ongoing transaction
+     * between readings k and k + 1 of the end offsets. */
+    struct krc_index ongoing;
 
-    /* From a last stable offset before the first look, up to the last look; in each log's order. */
+    /* What each transaction wrote to each partition, in log order.  The list covers the offsets
+     * from an earlier last stable offset up to the last reading of the end offsets. */
     struct krc_txn_piece *pieces;
     struct krc_txn_offset *offsets;
     size_t piece_count, offset_count;
@@ -48,8 +55,11 @@ static inline int64_t *krc_ends_at(const struct krc_evidence *evidence, int look
 }
 
 enum krc_cut {
-    KRC_CUT_NONE,  /* nothing shows where a transaction of `*producer` ends; more looks may */
-    KRC_CUT_LATER, /* the cut may include transactions that ended after the first look */
+    /* No consistent set was found, because it is unknown where a transaction of `*producer` ends.
+     * Reading the end offsets again may help. */
+    KRC_CUT_NONE,
+    /* The chosen set may include transactions that ended after the end offsets were first read. */
+    KRC_CUT_LATER,
     KRC_CUT_AT_FIRST_LOOK,
 };
 

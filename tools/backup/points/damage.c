@@ -1,4 +1,6 @@
 /*
+ * Lists the offsets that an archive should have but cannot deliver.
+ *
  * A staged file is no damage: the backup that is running, or the next one, publishes it.
  */
 #include "backup/points/damage.h"

@@ -20,7 +20,7 @@ struct krc_damaged_range {
         detail; /* the file's path (if unpublished, its name), or a sentence about the loss; "": none */
 };
 
-/* All zero: empty. */
+/* A list of damaged offset ranges.  A zeroed struct is empty. */
 struct krc_damage_list {
     struct krc_damaged_range *ranges;
     size_t count;
@@ -31,7 +31,7 @@ struct krc_damage_list {
 int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range,
                    krc_error *error) KRC_MUST_USE;
 
-/* Adds what a manifest shows without reading a file. */
+/* Adds the damage that is evident from a manifest, without reading any file. */
 int krc_damage_add_listed(struct krc_damage_list *list, const struct krc_manifest *manifest,
                           krc_error *error) KRC_MUST_USE;
 

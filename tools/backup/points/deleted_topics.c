@@ -1,4 +1,6 @@
 /*
+ * Makes the last restore point of a topic that is deleted during a backup.
+ *
  * A later point makes an earlier one needless, unless a topic was deleted in between.  The last point
  * of that topic should have all that the backup has saved of it.
  */

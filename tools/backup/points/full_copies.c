@@ -1,4 +1,6 @@
 /*
+ * Decides when a compacted partition is saved again in full.
+ *
  * Each point carries the age of each copy on from the point before.
  */
 #include "backup/points/full_copies.h"

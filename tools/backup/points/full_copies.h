@@ -12,7 +12,8 @@
 /* Set `every_ms` and `before_ms`, and zero the rest. */
 struct krc_full_copies {
     int64_t every_ms;
-    int64_t before_ms; /* later copies are never due, so that a run can end */
+    /* A full copy made after this time is never due for renewal, so that a run can end. */
+    int64_t before_ms;
     /* The partitions to save again in the next round (`due`) and in this round (`begun`).  Each
      * maps to the number of the history that ends. */
     struct krc_partition_map due, begun;

@@ -1,4 +1,6 @@
 /*
+ * Finds the restore points at which topics were deleted or recreated.
+ *
  * Every topic has a partition 0, so the histories of that partition put the topics of one name in order.
  */
 #include "backup/points/gone_topics.h"

@@ -17,7 +17,8 @@ int krc_load_last_with_topic(struct krc_saved_point *point, struct krc_storage *
 
 /* A topic of an earlier point that is missing, recreated or truncated in the newest point. */
 struct krc_gone_topic {
-    const char *name; /* in the manifest's memory */
+    /* The topic's name, which the manifest owns. */
+    const char *name;
     enum { KRC_TOPIC_WAS_DELETED, KRC_TOPIC_WAS_RECREATED, KRC_TOPIC_WAS_TRUNCATED } fate;
     bool had_records;
     int64_t last_point; /* the id of the last point that has the topic */
@@ -48,8 +49,11 @@ const struct krc_gone_topic *krc_gone_topic_named(const struct krc_gone_topics *
 
 struct krc_point_topics {
     int64_t id;
-    uint64_t digest; /* krc_digest_of_topics; 0: not known yet */
-    char *gone;      /* the result: names with commas between them, to be freed; NULL: none */
+    /* The result of krc_digest_of_topics, or 0 if it is not computed yet. */
+    uint64_t digest;
+    /* The comma-separated topics that have gone since the previous restore point, or NULL.  The
+     * caller frees the string. */
+    char *gone;
 };
 
 /*
@@ -72,7 +76,8 @@ int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct k
 struct krc_earlier_point {
     struct krc_storage *storage;
     const char *topic;
-    struct krc_saved_point point; /* empty: there is none */
+    /* The restore point that was found, or empty if no point has the topic. */
+    struct krc_saved_point point;
 };
 int krc_find_earlier_point(struct krc_earlier_point *earlier, const char *topic,
                            krc_error *error) KRC_MUST_USE;

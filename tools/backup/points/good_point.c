@@ -1,5 +1,8 @@
 /*
- * A follower adds thousands of points while a trouble lasts, and each may be a download.
+ * Finds an earlier restore point that restores completely.
+ *
+ * The search bisects, because a backup with --follow adds thousands of points while a problem
+ * lasts, and each may need a download.
  */
 #include "backup/points/good_point.h"
 

@@ -1,4 +1,6 @@
 /*
+ * Reads the journals of a shared backup, to learn what the group's members have made durable.
+ *
  * A commit counts once its files are published, because only those can be restored.
  */
 #include "backup/points/journals.h"

@@ -1,5 +1,6 @@
 /*
- * What nobody has looked at is no flaw.
+ * Decides whether a restore point would restore with exit status 0.  Whatever the caller has not
+ * examined is assumed to be sound.
  */
 #include "backup/points/judge.h"
 

@@ -11,25 +11,33 @@
 
 /* What an archive has of a point's log. */
 struct krc_found_log {
-    const struct krc_manifest_history *history; /* NULL: no manifest describes it */
-    int64_t end;                                /* KRC_NO_END: unknown; or KRC_NO_LOG */
+    /* The partition's history, or NULL if no manifest describes it. */
+    const struct krc_manifest_history *history;
+    /* The end offset in the archive, KRC_NO_END if it is unknown, or KRC_NO_LOG if the archive
+     * lacks the partition. */
+    int64_t end;
 };
-enum { KRC_NO_LOG = -1 }; /* a point restores an empty log all the same */
+/* The archive lacks the partition.  That is harmless if the partition was empty at the restore
+ * point. */
+enum { KRC_NO_LOG = -1 };
 
-/* What a point is judged by.  All zero: only by the point itself, in all its topics. */
+/* The evidence by which a restore point is judged.  With a zeroed struct, all topics are judged by
+ * the point's own contents alone. */
 struct krc_point_evidence {
     bool (*selects)(const void *selection, const char *topic, int32_t partition);
     const void *selection;
     const struct krc_damage_list *damage;
-    /* Without a manifest, damage counts only in the history that a log ends in. */
+    /* The archive's manifest.  If it is NULL, only damage in the history that the restore point
+     * names for a partition counts. */
     const struct krc_manifest *manifest;
-    /* For a caller that has read the logs, and so knows better than a manifest. */
+    /* Looks up what the archive has of a partition.  A caller that has read the records sets this,
+     * because it knows more than the manifest. */
     struct krc_found_log (*find)(const void *logs, const struct krc_point_log *log);
     const void *logs;
     bool ignores_groups;
 };
 
-/* One reason why a point is not good. */
+/* One reason why a restore point would not restore with exit status 0. */
 struct krc_flaw {
     enum krc_flaw_kind {
         KRC_FLAW_DOUBT,      /* the point is not proven to be consistent */
@@ -41,7 +49,8 @@ struct krc_flaw {
         KRC_FLAW_LOSS,
     } kind;
     const struct krc_saved_point *point;
-    const char *topic;                      /* NULL: all */
+    /* The affected topic, or NULL if all topics are affected. */
+    const char *topic;
     const struct krc_point_log *log;        /* NULL for KRC_FLAW_DOUBT */
     struct krc_offset_range offsets;        /* the offsets that cannot be restored */
     const struct krc_damaged_range *damage; /* only for KRC_FLAW_FILE and KRC_FLAW_LOSS */
@@ -53,7 +62,8 @@ typedef int krc_flaw_fn(void *arg, const struct krc_flaw *flaw);
 int krc_judge_point(const struct krc_saved_point *point, const struct krc_point_evidence *evidence,
                     krc_flaw_fn *each, void *arg);
 
-/* Whether the point is good.  If not, `first` gets a flaw. */
+/* Returns whether the restore point would restore with exit status 0.  If not, sets `first` to a
+ * reason. */
 bool krc_point_is_good(const struct krc_saved_point *point,
                        const struct krc_point_evidence *evidence, struct krc_flaw *first);
 

@@ -1,4 +1,6 @@
 /*
+ * Tracks an archive's topics, and finds out why a restore point lacks some of them.
+ *
  * The topics of earlier runs are those that have saved settings.
  */
 #include "backup/points/known_topics.h"

@@ -11,7 +11,8 @@
 
 /* Set both `expects` and `arg`, or neither, and zero the rest. */
 struct krc_known_topics {
-    /* Whether a point needs a topic of earlier runs.  With this, deleted topics also get their ids. */
+    /* Returns whether a restore point must include a topic that earlier runs have saved.  If this
+     * callback is set, the ids of deleted topics are recorded too. */
     bool (*expects)(void *arg, const char *topic, bool is_internal);
     void *arg;
     struct krc_counted_topic *topics;
@@ -25,7 +26,8 @@ struct krc_known_topics {
 int krc_known_topics_count(struct krc_known_topics *known_topics,
                            const struct krc_saved_point *point, krc_error *error) KRC_MUST_USE;
 
-/* Adds the deleted topics to the point, and a doubt for each topic that it wrongly lacks. */
+/* Records the deleted topics in the restore point, and marks the point as unproven for each topic
+ * that it should have but lacks. */
 int krc_known_topics_explain(struct krc_known_topics *known_topics, struct krc_storage *storage,
                              struct krc_client *client, struct krc_saved_point *point,
                              krc_error *error) KRC_MUST_USE;

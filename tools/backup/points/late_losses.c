@@ -1,4 +1,6 @@
 /*
+ * Detects records that Kafka removed after a restore point was taken, but before they were saved.
+ *
  * Records that were gone before the point was taken are no part of it.
  */
 #include "backup/points/late_losses.h"

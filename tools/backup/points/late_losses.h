@@ -9,7 +9,7 @@
 #include "consumer/config/config.h"
 #include "replay/supervisor.h"
 
-/* What has become of one log of the point. */
+/* What has happened to a partition since a restore point was taken. */
 struct krc_log_since {
     int64_t absent_before;    /* absent offsets, as reported when the point was taken */
     struct krc_durable saved; /* the replay's current report */
@@ -24,10 +24,8 @@ struct krc_log_since {
  */
 bool krc_log_is_suspect(const struct krc_point_log *log, const struct krc_log_since *since);
 
-/*
- * Adds a doubt to the point if the archive may lack some of its records.  `since` has a row for
- * each log.
- */
+/* Marks the restore point as unproven if the archive may lack some of its records.  `since` has a
+ * row for each log. */
 void krc_point_check_late_losses(struct krc_saved_point *point, const struct krc_log_since *since);
 
 /*
@@ -36,7 +34,8 @@ void krc_point_check_late_losses(struct krc_saved_point *point, const struct krc
  */
 struct krc_confirmation {
     int64_t point, time_ms;
-    bool is_flawless; /* the last run has succeeded, so its point had no doubt about tombstones */
+    /* The last run succeeded, so its restore point was not suspected of lacking tombstones. */
+    bool is_flawless;
 };
 
 /* Sets the log's `may_lack_tombstones`, by comparing it with the archive's previous point,

@@ -1,4 +1,6 @@
 /*
+ * Fetches the log start offsets and the topic settings for a restore point.
+ *
  * A following backup asks all this every few seconds, so one request describes many topics.
  */
 #include "backup/points/log_facts.h"

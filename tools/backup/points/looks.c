@@ -1,4 +1,7 @@
 /*
+ * Queries the end offsets and the ongoing transactions, to prove that a restore point is
+ * consistent.
+ *
  * Each request is sent after the one before it was answered: the proof rests on that order.
  */
 #include "admin/calls.h"

@@ -1,4 +1,6 @@
 /*
+ * Remembers what was read of open transactions, from one restore point to the next.
+ *
  * A transaction may stay open for hours, and a following backup takes a point every few seconds.  What
  * it has read stays true while the log has the same last stable offset and the same leader.
  */

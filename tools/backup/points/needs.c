@@ -1,4 +1,6 @@
 /*
+ * Computes which offsets of an archive a restore point needs.
+ *
  * After a truncation, a point's log has its earlier offsets in the histories before its own.
  */
 #include "backup/points/needs.h"

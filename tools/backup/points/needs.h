@@ -32,7 +32,8 @@ int64_t krc_point_floor(const struct krc_saved_point *point,
 bool krc_point_outlives(const struct krc_saved_point *point,
                         const struct krc_manifest_history *history);
 
-/* Whether the point has the partition of an earlier point's log, in the same topic. */
+/* Returns whether the restore point has the same partition as `earlier`, and its topic was not
+ * recreated in between. */
 bool krc_point_continues(const struct krc_saved_point *point, const struct krc_point_log *earlier);
 
 static inline bool krc_ranges_overlap(struct krc_offset_range a, struct krc_offset_range b)

@@ -1,5 +1,6 @@
 /*
- * Gathers the evidence of cut.h from a cluster: looks.c asks, and pieces.c reads the logs.
+ * Gathers from a cluster what cut.h needs to choose a restore point's transactions. looks.c queries
+ * the end offsets and the coordinators, and pieces.c reads the logs.
  */
 #ifndef KRC_BACKUP_POINTS_OBSERVER_H
 #define KRC_BACKUP_POINTS_OBSERVER_H
@@ -20,33 +21,42 @@ struct krc_observed_memory {
 
 /* Set `handle`, `point` and `error`, and zero the rest. */
 struct krc_observer {
-    krc *handle; /* in read_uncommitted, with all topics loaded */
+    /* A read_uncommitted consumer that has loaded the metadata of all topics. */
+    krc *handle;
     const struct krc_saved_point *point;
     krc_error *error;
 
-    struct krc_evidence evidence; /* its logs are those of the point, then those of the groups */
+    /* The evidence covers the restore point's partitions, followed by the partitions of
+     * __consumer_offsets. */
+    struct krc_evidence evidence;
     struct krc_offset_query *queries;
     struct krc_observed_log {
-        int64_t position;      /* the next offset to read */
-        int64_t plain_until;   /* all batches read from this offset on are transactional */
-        struct krc_index open; /* producer -> its piece without a marker */
-        int64_t start;         /* the last stable offset */
+        int64_t position;    /* the next offset to read */
+        int64_t plain_until; /* all batches read from this offset on are transactional */
+        /* Maps a producer id to the index of its krc_txn_piece that has no marker yet. */
+        struct krc_index open;
+        int64_t start; /* the last stable offset */
     } *logs;
     bool lacks_listing; /* a broker has no ListTransactions */
 
-    /* In the order of the group log: commits of transactions, and others that have replaced one. */
+    /* The transactional offset commits, and the plain commits that have replaced them, in the order
+     * of __consumer_offsets. */
     struct krc_observed_commit {
         struct krc_committed *row;
         size_t log;
         int64_t at;
-        int64_t piece; /* -1: it is in no transaction, and `row` has no offset */
+        /* The index of the commit's krc_txn_piece.  It is -1 for a commit outside a transaction,
+         * whose `row` has no offset. */
+        int64_t piece;
     } *commits;
     size_t commit_count;
-    krc_committed_list *keys; /* of the transactions' commits; `offset` is the key's number */
+    /* The pairs of group and partition that transactions have committed.  Each row's `offset` holds
+     * the pair's number. */
+    krc_committed_list *keys;
     struct krc_arena scratch;
 };
 
-/* Reads the last stable offsets.  Free it after an error, too. */
+/* Reads the last stable offsets.  Free the observer after an error, too. */
 int krc_observer_begin(struct krc_observer *o, int32_t group_log_partitions) KRC_MUST_USE;
 void krc_observer_free(struct krc_observer *o);
 
@@ -57,13 +67,12 @@ void krc_observer_free(struct krc_observer *o);
 int krc_observer_look_anew(struct krc_observer *o) KRC_MUST_USE;
 int krc_observer_look_until(struct krc_observer *o, int looks) KRC_MUST_USE;
 
-/* Reads the logs up to the last look. */
+/* Reads the logs up to the end offsets that were fetched last. */
 int krc_observer_read(struct krc_observer *o) KRC_MUST_USE;
 
-/*
- * Call the first function right after krc_observer_begin, and the second once a point is taken.
- * Both replace the contents of `memory`.
- */
+/* These functions load and save what was read of open transactions.  Call the first function right
+ * after krc_observer_begin, and the second once a point is taken.  Both replace the contents of
+ * `memory`. */
 int krc_observer_recall(struct krc_observer *o, struct krc_observed_memory *memory) KRC_MUST_USE;
 int krc_observer_remember(const struct krc_observer *o,
                           struct krc_observed_memory *memory) KRC_MUST_USE;

@@ -15,7 +15,8 @@
 #define KRC_POINTS "_krc/points/"
 /* Names the newest point, so that a reader notices its loss. */
 #define KRC_NEWEST_POINT "_krc/newest-point"
-#define KRC_RUNS "_krc/runs/"                 /* backup/points/run_record.h */
+/* The directory of the records of backup runs (backup/points/run_record.h). */
+#define KRC_RUNS "_krc/runs/"
 #define KRC_LAST_POINT INT64_C(9999999999999) /* the highest id */
 
 struct krc_point_log {
@@ -25,9 +26,11 @@ struct krc_point_log {
     int32_t history, leader_epoch; /* no record has a later leader epoch; -1: unknown */
     /* The point has the committed records before this offset, except those in `later`. */
     int64_t until;
+    /* Each entry excludes a producer's transactional batches, from an offset on, from the restore
+     * point. */
     struct krc_later_txns {
         int64_t producer, from;
-    } *later; /* the transactional batches of a producer from an offset on */
+    } *later;
     size_t later_count;
 
     int64_t absent;           /* offsets that were compacted before the archive got to them */
@@ -38,24 +41,24 @@ struct krc_point_log {
      */
     int64_t unchecked_ms;
 
-    /*
-     * The point's batches from the first open transaction on, where a replay stops.  Empty if the
-     * archive has all batches.
-     */
+    /* A copy of the restore point's batches from the first open transaction on, because a replay
+     * stops there.  It is empty if the archive has all batches. */
     struct krc_buffer tail;
     int64_t tail_from;
 
     int64_t start;      /* the log start offset; -1: unknown */
     size_t settings;    /* 1 + the index of the topic's settings in the point; 0: unknown */
     int32_t partitions; /* the topic's partition count; 0: unknown */
-    int64_t copied_ms;  /* of a compacted log: when it was last saved in full; 0: unknown */
+    /* When a compacted partition was last saved in full, or 0 if unknown. */
+    int64_t copied_ms;
 
     /* These fields are not saved with the point: */
     int64_t stable; /* the last stable offset when the point was begun */
     /* How far a backup had read the log when the point was begun; 0: unknown. */
     int64_t read_before;
     bool are_settings_refused;
-    bool is_unseen; /* its topic is in trouble, so the proof leaves it out */
+    /* The partition's topic has a problem, so the proof of consistency leaves the partition out. */
+    bool is_unseen;
 };
 
 /* Returns the offset up to which the point needs the archive. */
@@ -78,10 +81,12 @@ static inline bool krc_is_every_topic(const char *topic)
     return *topic == '\0';
 }
 
-/* Why a point is not proven in one topic, or in KRC_EVERY_TOPIC. */
+/* A reason why a restore point is not proven to be consistent, in one topic or in
+ * KRC_EVERY_TOPIC. */
 struct krc_doubt {
     const char *topic, *reason;
-    bool is_curable; /* a new point may not have this doubt; not saved */
+    /* Taking a new restore point may remove this doubt.  The field is not saved. */
+    bool is_curable;
 };
 
 /* A topic of the archive that the cluster no longer had. */
@@ -90,25 +95,26 @@ struct krc_deleted_topic {
     struct krc_uuid id; /* zero: unknown */
 };
 
-/*
- * The widest of a point's doubts.  Unless it is KRC_DOUBTS_ALL, the records of the topics without a
- * doubt of their own are consistent with each other.
- */
+/* How much of a restore point is not proven to be consistent.  Unless the scope is KRC_DOUBTS_ALL,
+ * the topics that no doubt names are consistent with each other. */
 enum krc_doubt_scope { KRC_DOUBTS_TOPICS, KRC_DOUBTS_GROUPS, KRC_DOUBTS_ALL };
 
-/* All zero: empty. */
+/* A restore point in memory.  A zeroed struct is an empty point. */
 struct krc_saved_point {
     int64_t id, time_ms;
     int64_t taking_ms; /* how long before `time_ms` the point was begun; not saved */
-    char reason[400];  /* a summary of its doubts; "": it is proven to be consistent */
+    /* Why the restore point is not proven to be consistent, or "" if it is proven. */
+    char reason[400];
     enum krc_doubt_scope scope;
     struct krc_doubt *doubts;
     size_t doubt_count;
     struct krc_point_log *logs;
     size_t log_count;
     struct krc_partition_map by_name;
-    krc_committed_list *offsets;       /* NULL: none */
-    struct krc_deleted_topic *deleted; /* sorted */
+    /* The groups' committed offsets at the restore point.  May be NULL. */
+    krc_committed_list *offsets;
+    /* The archive's topics that the cluster no longer had, sorted by name. */
+    struct krc_deleted_topic *deleted;
     size_t deleted_count;
     bool omits_topics; /* the point lacks topics that both the archive and the cluster had */
     struct krc_topic_settings *settings; /* topics with equal settings share an entry */
@@ -123,10 +129,8 @@ const struct krc_point_log *krc_point_find_log(const struct krc_saved_point *poi
                                                const char *topic, int32_t partition);
 void krc_saved_point_free(struct krc_saved_point *point); /* leaves the point empty */
 
-/*
- * Whether the point has a doubt for each topic that it should have had, but lacks.  Points written
- * by release 6632b9bf do not.
- */
+/* Returns whether the restore point records each topic that it should have had, but lacks.  Points
+ * written by release 6632b9bf do not. */
 static inline bool krc_point_knows_what_it_lacks(const struct krc_saved_point *point)
 {
     return point->log_count > 0 && (point->logs->start >= 0 || point->logs->partitions > 0);
@@ -142,11 +146,9 @@ int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topi
 const struct krc_deleted_topic *krc_point_find_deleted(const struct krc_saved_point *point,
                                                        const char *topic);
 
-/*
- * Adds a doubt.  A topic keeps its first doubt.  A doubt about all topics hides no other doubt,
- * because each has its own consequence: applications may repeat records, or skip them, or lack
- * their offsets.
- */
+/* Adds a doubt, which is a reason why the restore point is not proven to be consistent.  A topic
+ * keeps its first doubt.  A doubt about all topics hides no other doubt, because each has its own
+ * consequence: applications may repeat records, or skip them, or lack their offsets. */
 enum krc_curability { KRC_LASTING, KRC_CURABLE };
 void krc_point_add_doubt(struct krc_saved_point *point, enum krc_doubt_scope scope,
                          const char *topic, enum krc_curability curability, const char *format, ...)
@@ -162,7 +164,7 @@ static inline bool krc_point_is_doubted_whole(const struct krc_saved_point *poin
     return point->scope != KRC_DOUBTS_TOPICS;
 }
 
-/* Returns the reason of the doubt that names this topic, or NULL. */
+/* Returns why the restore point is unproven in this particular topic, or NULL. */
 const char *krc_point_doubt_of(const struct krc_saved_point *point, const char *topic);
 
 static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, const char *topic)
@@ -170,7 +172,8 @@ static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, c
     return !krc_point_is_doubted_whole(point) && krc_point_doubt_of(point, topic) == NULL;
 }
 
-/* Leaves the topics with a doubt out of the proof.  Returns how many logs are newly left out. */
+/* Excludes the topics that are already unproven from the proof of consistency.  Returns how many
+ * partitions were newly excluded. */
 size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point);
 
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
@@ -215,8 +218,10 @@ int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, i
  * be checked.  A local point is always loaded in full.
  */
 enum krc_point_part {
-    KRC_POINT_HEAD, /* id, time and doubts */
-    KRC_POINT_LOGS, /* all but the offsets; it also checks the end of the file */
+    /* Load only the id, the time and the reasons why the restore point is unproven. */
+    KRC_POINT_HEAD,
+    /* Load everything except the groups' offsets, and also check the end of the file. */
+    KRC_POINT_LOGS,
 };
 int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                         enum krc_point_part part, krc_error *error) KRC_MUST_USE;
@@ -228,7 +233,7 @@ int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *stora
 int krc_point_try_logs(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
                        krc_error *error) KRC_MUST_USE;
 
-/* krc_point_load from the file's text, which has a NUL after it. */
+/* Like krc_point_load, but parses a text in memory, which must be NUL-terminated. */
 int krc_point_parse(struct krc_saved_point *point, int64_t id, struct krc_bytes text,
                     krc_error *error) KRC_MUST_USE;
 

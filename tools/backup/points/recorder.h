@@ -15,9 +15,11 @@
 
 struct krc_recorder;
 
-enum { KRC_POINT_EVERY_MS = 3000 }; /* how often a follower takes a point */
+/* How often a backup with --follow takes a restore point. */
+enum { KRC_POINT_EVERY_MS = 3000 };
 
-/* For this long, no unproven point replaces a follower's proven point. */
+/* In a backup with --follow, an unproven restore point does not replace a proven point for this
+ * long. */
 enum { KRC_UNPROVEN_AFTER_MS = 60 * 1000 };
 
 struct krc_recorder_options {
@@ -31,12 +33,18 @@ struct krc_recorder_options {
     const char *group; /* the group whose members share the replay; NULL: none */
     krc_stats *stats;
 
-    /* For krc_run_backup, where trouble in one topic casts doubt on that topic alone: */
-    bool may_retake; /* a point that another round may cure is not saved */
-    void (*has_published)(void *arg, int64_t id, int64_t time_ms, bool is_proven); /* NULL: none */
+    /* The remaining fields are for krc_run_backup, where a problem in one topic leaves only that
+     * topic unproven. */
+    /* Do not save an unproven restore point if another replay in this run may produce a proven
+     * point. */
+    bool may_retake;
+    /* Called when a restore point has been saved.  May be NULL. */
+    void (*has_published)(void *arg, int64_t id, int64_t time_ms, bool is_proven);
     /* The last proven point from before this recorder was created. */
     struct krc_confirmation confirmed;
-    struct krc_full_copies *full_copies; /* NULL: no later round makes full copies */
+    /* Collects the compacted partitions to save again in full.  It is NULL if no later replay of
+     * this run makes such copies. */
+    struct krc_full_copies *full_copies;
 };
 
 /*
@@ -62,7 +70,7 @@ void krc_recorder_prepare_last(struct krc_recorder *recorder);
 /* When the replay has last read something, by the monotonic clock; 0: not yet. */
 int64_t krc_recorder_read_ms(const struct krc_recorder *recorder);
 
-/* How long a follower waits for the records of a point. */
+/* Returns how long a backup with --follow waits for a restore point's records to become durable. */
 int64_t krc_recorder_patience_ms(const struct krc_recorder *recorder);
 
 /*
@@ -74,7 +82,8 @@ int krc_recorder_take(struct krc_recorder *recorder, krc_error *error) KRC_MUST_
 /* Returns a counter that grows when a point has a partition that is new, or recreated. */
 size_t krc_recorder_topic_changes(const struct krc_recorder *recorder);
 
-/* Learns how far the members of a group are now, as krc_recorder_take does. */
+/* Reads the journals to learn how far the group's members have saved, as krc_recorder_take also
+ * does. */
 int krc_recorder_read_journals(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
 /* Waits a few seconds until a replay can read all records of the newest point.  KRC_E_BUSY: some are
@@ -84,16 +93,23 @@ int krc_recorder_await_stable(struct krc_recorder *recorder, krc_error *error) K
 enum krc_point_outcome {
     KRC_POINT_NONE, /* no point is durable yet */
     KRC_POINT_PROVEN,
-    KRC_POINT_UNPROVEN, /* the error says why */
-    KRC_POINT_SPOILED,  /* unproven, and not saved because of `may_retake` */
-    KRC_POINT_AWAITED,  /* only of a schedule: it waits for other members of the group */
-    KRC_POINT_NOT_YET, /* only of a schedule: a healthy follower has stopped before its first point */
+    /* The restore point is not proven to be consistent, and the error says why. */
+    KRC_POINT_UNPROVEN,
+    KRC_POINT_SPOILED, /* unproven, and not saved because of `may_retake` */
+    /* The restore point is waiting for other members of the group.  Only schedule.h returns this
+     * value. */
+    KRC_POINT_AWAITED,
+    /* A healthy backup with --follow was stopped before its first restore point.  Only schedule.h
+     * returns this value. */
+    KRC_POINT_NOT_YET,
 };
 
-/* Writes the newest point that is durable, unless the archive has it, and drops those before it. */
+/* Saves the newest waiting restore point whose records are durable, unless the archive already has
+ * it, and drops the older waiting points. */
 int krc_recorder_publish(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
-/* Whether a follower should wait for a later point, because its last one is recent. */
+/* Returns whether a backup with --follow should wait for a later restore point, because its last
+ * point is recent. */
 bool krc_recorder_is_early(struct krc_recorder *recorder);
 
 bool krc_recorder_has_waiting(const struct krc_recorder *recorder);

@@ -1,4 +1,6 @@
 /*
+ * Reads and writes the records that describe the runs of a backup.
+ *
  * A record is never changed, because tools that copy only new or resized files would miss that.
  */
 #include "backup/points/run_record.h"

@@ -30,29 +30,38 @@ void krc_loss_tally_free(struct krc_loss_tally *tally);
 
 struct krc_archive_size {
     int64_t files, bytes;
-    int64_t measured_ms;   /* 0: never */
+    /* When the size was measured, or 0 if it never was. */
+    int64_t measured_ms;
     int64_t lasting_bytes; /* like `bytes`, but without the run records; 0: unknown */
 };
 
 /* What backup/run/disk_room.h remembers between its predictions.  All zero: nothing. */
 struct krc_growth {
     struct krc_archive_size base; /* the earlier size with which the present one is compared */
-    int64_t is_mature;            /* 1: a day has passed, or prunes may free files within a day */
-    int64_t full_ms;              /* when the disk will be full; 0: not within a week */
+    /* 1 once the growth can be trusted, because a day has passed or prunes may free files within a
+     * day. */
+    int64_t is_mature;
+    int64_t full_ms; /* when the disk will be full; 0: not within a week */
 };
 
 /* Why a run has failed, which determines the cure. */
 enum krc_failure_cause {
-    KRC_FAILED_RUN,     /* cured only by another run */
-    KRC_FAILED_ARCHIVE, /* damaged metadata; a repair cures it, too */
-    KRC_FAILED_POINT,   /* only its point has flaws; cured once the point is good */
+    /* Only another backup run clears this failure. */
+    KRC_FAILED_RUN,
+    /* The archive's metadata is damaged.  A repair also clears this failure. */
+    KRC_FAILED_ARCHIVE,
+    /* Only the run's restore point has problems.  The failure clears once the point restores
+     * completely. */
+    KRC_FAILED_POINT,
 };
 
-/* All zero: no record.  Times are milliseconds since 1970. */
+/* The state and result of a backup run.  A zeroed struct means that no run is recorded.  Times are
+ * milliseconds since 1970. */
 struct krc_run_record {
     int64_t written_ms;
     int64_t begun_ms, ended_ms; /* `ended_ms` is 0 until the run has ended */
-    char machine[160];          /* where `process` identifies the run */
+    /* Identifies the machine on which the process id `process` is valid. */
+    char machine[160];
     int64_t process;
     char failure[1024]; /* why this run has failed, or else the previous run; "": no failure */
     enum krc_failure_cause cause;
@@ -67,10 +76,12 @@ struct krc_run_record {
     struct krc_loss_tally reported; /* the losses for which a run has failed already */
     char loss[1024];                /* the last loss that a run or a repair has found; "": none */
     int64_t loss_ms;
-    struct krc_damage_list damage; /* as backup/run/file_check.h finds it */
+    /* The damage that the check for missing files has found (backup/run/file_check.h). */
+    struct krc_damage_list damage;
     int64_t checked_ms; /* when the last complete check for missing files began; 0: unknown */
     struct {
-        int64_t begun_ms, position; /* where its next slice begins; 0: no pass is under way */
+        /* `position` is where the next part of the check begins, or 0 if no check is under way. */
+        int64_t begun_ms, position;
     } pass; /* the check for missing files, which covers a large archive in slices */
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Decides when a backup takes and publishes restore points.
+ *
  * The records are worth saving without a point, so the lack of one is a warning.  The archive
  * keeps it for the restore, which would else take an older point for the end of the backup.
  */

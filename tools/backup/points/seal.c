@@ -1,4 +1,6 @@
 /*
+ * Writes and checks JSON files that begin with a checksum.
+ *
  * The checksum is the CRC-64/XZ of all that follows its 16 digits.
  */
 #include "backup/points/seal.h"

@@ -1,4 +1,6 @@
 /*
+ * Copies the batches that follow an open transaction into a restore point.
+ *
  * A replay stops at an open transaction, but a point may have records behind it.  A run that ends by
  * itself cannot wait for those, so the point carries them.
  */

@@ -1,4 +1,6 @@
 /*
+ * Takes a restore point of a running cluster. cut.h defines the terms *look* and *cut*.
+ *
  * An attempt is a look, the groups' offsets, and as many more looks as a cut needs.  If no attempt
  * proves a point, the offsets are still older than the records, so nothing is skipped.
  */

@@ -11,7 +11,9 @@ struct krc_take_context {
     size_t tail_bytes;     /* the size limit for the `tail` buffers of all logs together */
     const char *own_group; /* the group of the backup's own members; NULL: none */
     krc_committed_list *own_offsets; /* gets the offsets of `own_group`, which the point omits */
-    bool narrows; /* a transaction that nothing explains casts doubt only on its topics */
+    /* A transaction whose extent cannot be determined leaves only its own topics unproven, instead
+     * of the whole restore point. */
+    bool narrows;
     struct krc_observed_memory memory;
 };
 

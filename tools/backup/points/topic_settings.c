@@ -1,4 +1,6 @@
 /*
+ * Stores a topic's settings, and converts them to and from JSON.
+ *
  * A topic has a few dozen settings, so they are searched one by one.
  */
 #include "backup/points/topic_settings.h"

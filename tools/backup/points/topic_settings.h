@@ -14,7 +14,7 @@ struct krc_topic_setting {
     bool is_override;         /* set on the topic itself, and not inherited from the broker */
 };
 
-/* Free the list; the texts belong to an arena. */
+/* A topic's settings.  The caller frees `list`; the strings belong to an arena. */
 struct krc_topic_settings {
     struct krc_topic_setting *list;
     size_t count;
@@ -26,8 +26,8 @@ int krc_settings_add_copy(struct krc_topic_settings *settings, struct krc_bytes 
                           krc_error *error) KRC_MUST_USE;
 const struct krc_topic_setting *krc_settings_find(const struct krc_topic_settings *settings,
                                                   const char *name);
-int64_t krc_settings_number(const struct krc_topic_settings *settings,
-                            const char *name); /* -1: none */
+/* Returns a setting as a number, or -1 if the setting is absent. */
+int64_t krc_settings_number(const struct krc_topic_settings *settings, const char *name);
 bool krc_settings_contain(const struct krc_topic_settings *settings, const char *name,
                           const char *word);
 

@@ -16,8 +16,11 @@
 struct krc_verified_change {
     krc_restore_selects_fn *selects; /* the partitions whose damage is replaced; NULL: none */
     const void *selection;
-    const krc_findings *found;         /* their damage; NULL: none */
-    const struct krc_manifest *pruned; /* has all expired offsets; NULL: the saved ones stay */
+    /* The damage that was found in the selected partitions, or NULL for no damage. */
+    const krc_findings *found;
+    /* A manifest with all expired offsets, or NULL to keep the expired offsets that are already
+     * saved. */
+    const struct krc_manifest *pruned;
 };
 int krc_verified_save(struct krc_storage *storage, const struct krc_verified_change *change,
                       krc_error *error) KRC_MUST_USE;

@@ -1,5 +1,6 @@
 /*
- * A recorder's beginning and end, and what the replay has reported of each partition.
+ * Creates and frees the recorder of restore points, and keeps the replay's reports about each
+ * partition.
  */
 #include <stdio.h>
 

@@ -15,7 +15,9 @@
 #include "backup/points/late_losses.h"
 #include "backup/points/take.h"
 
-enum { KRC_WAITING_MAX = 256 }; /* more than are taken between two commits to a bucket */
+/* The limit on restore points that wait for their records.  It exceeds the number that is taken
+ * between two commits to a bucket. */
+enum { KRC_WAITING_MAX = 256 };
 
 struct krc_topic_pause {
     /* Until when points wait for the paused topic, by the monotonic clock; 0: the pause is over. */
@@ -26,15 +28,18 @@ struct krc_topic_pause {
 struct krc_waiting_point {
     struct krc_saved_point point;
     int64_t taken_ms;
-    /* The point lacks partitions that were created after the replay had listed its own. */
+    /* The restore point lacks partitions that were created after the replay had listed its
+     * partitions. */
     bool lacks_logs;
-    struct krc_log_since *since; /* a row for each log */
+    /* For each partition of the restore point, what has happened to it since. */
+    struct krc_log_since *since;
 };
 
 struct krc_recorder {
     struct krc_recorder_options options;
     krc_config *config;
-    krc_admin *admin; /* these two are opened when needed, and closed after a failure */
+    /* `admin` and `storage` are opened when needed, and closed after a failure. */
+    krc_admin *admin;
     struct krc_storage *storage;
     struct krc_take_context means;
     /* Until when unproven points are not queued, and until when they are not published. */
@@ -50,7 +55,8 @@ struct krc_recorder {
     pthread_mutex_t mutex; /* guards the fields below */
     struct krc_partition_map by_name;
     struct krc_partition_reports {
-        /* `of_deleted`: of a deleted topic with the same name. */
+        /* The replay's newest report for the partition, and its last report for a deleted topic
+         * with the same name. */
         struct krc_durable newest, of_deleted;
     } *reports;
     size_t report_count;
@@ -91,12 +97,14 @@ bool krc_recorder_lags(struct krc_recorder *r, const struct krc_point_log *log);
 const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
                                                      const struct krc_saved_point *point);
 
-/* Of the first `count` waiting points, counts those up to the newest that can be published. */
+/* Finds the newest of the first `count` waiting restore points that can be published, and returns
+ * the number of points up to and including it. */
 size_t krc_recorder_count_publishable(struct krc_recorder *r, size_t count);
 
 /* ---- compacted_logs.c ------------------------------------------------------------------------ */
 
-/* Whether only this round can tell that a log may lack tombstones, because no point has counted its gaps. */
+/* Returns whether only the current replay knows that a partition may lack tombstones, because no
+ * saved restore point has counted its offset gaps. */
 bool krc_recorder_has_sole_evidence(const struct krc_recorder *r,
                                     const struct krc_waiting_point *w);
 

@@ -1,4 +1,6 @@
 /*
+ * Decides which files a prune expires.
+ *
  * Each file expires by its own timestamps, so one with a wrong clock keeps no other.
  */
 #include "backup/prune/plan.h"

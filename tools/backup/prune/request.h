@@ -12,11 +12,13 @@ struct krc_prune_request {
     const char *archive;
     int64_t before_ms;
     const krc_options *options;
-    const struct krc_retention *retention; /* in place of `before_ms`; or NULL */
+    /* If this is not NULL, the restore points to keep decide what expires, instead of
+     * `before_ms`. */
+    const struct krc_retention *retention;
     bool trusts_files; /* the caller knows that the newest point lacks no file */
 };
 
-/* krc_prune, with options that are valid. */
+/* Like krc_prune, for options that were already validated. */
 int krc_prune_as(const struct krc_prune_request *request, krc_pruning **pruning,
                  krc_error *error) KRC_MUST_USE;
 

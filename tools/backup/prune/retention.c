@@ -1,4 +1,6 @@
 /*
+ * Decides which restore points the option "keep-ms" keeps.
+ *
  * Points are ordered as they were written, and only the gaps between their times count.  So a clock that
  * jumps ages them by a week at most.
  */

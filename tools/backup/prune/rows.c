@@ -1,4 +1,6 @@
 /*
+ * Merges the rows of expired files, so that krc.db does not keep growing.
+ *
  * Neighbouring rows become one.  A reader without the record of expiry takes that for a missing file;
  * without any row, it would take the offsets for compacted.  A replay uses only a history's last row,
  * which stays.

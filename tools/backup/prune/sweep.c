@@ -1,4 +1,6 @@
 /*
+ * Deletes expired files and their commit objects.
+ *
  * A commit belongs to the files that it publishes, or else to those of the next commit that has any.
  */
 #include "backup/prune/sweep.h"

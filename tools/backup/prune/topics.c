@@ -1,5 +1,8 @@
 /*
- * A cluster that is named but does not tell fails the prune: the topic may be compacted.
+ * Gets the settings and groups of the topics that are pruned.
+ *
+ * If a cluster is named but does not supply the settings, the prune fails, because the topic may be
+ * compacted.
  */
 #include "backup/prune/topics.h"
 

@@ -9,12 +9,16 @@
 #include "backup/restore/saved.h"
 #include "archive/manifest.h"
 
-/* Starts zeroed. */
+/* The source of topic settings and group offsets for a prune.  Zero the struct before opening
+ * it. */
 struct krc_pruned_topics {
-    struct krc_saved_point point; /* the newest; its groups may be newer than the saved ones */
-    krc_admin *admin;             /* NULL: there is no cluster */
+    /* The newest restore point, whose group offsets may be newer than the offsets in the saved
+     * topic files. */
+    struct krc_saved_point point;
+    krc_admin *admin; /* NULL: there is no cluster */
     krc *logs;
-    krc_committed_list *offsets; /* of all groups */
+    /* The committed offsets of all groups. */
+    krc_committed_list *offsets;
     struct krc_arena texts;
 };
 

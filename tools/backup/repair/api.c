@@ -1,6 +1,7 @@
 /*
- * krc_repair.  Each step leaves an archive that the next repair can go on with: points get their doubts
- * before a journal records the loss, and a file exists before a commit names it.
+ * krc_repair: runs the steps of a repair in order.  Each step leaves an archive that the next
+ * repair can go on with: points get their doubts before a journal records the loss, and a file
+ * exists before a commit names it.
  */
 #include <stdio.h>
 

@@ -1,4 +1,6 @@
 /*
+ * Derives the offsets of files whose commits are gone.
+ *
  * Each commit has the account of its history, so two of them say what was saved between them.
  */
 #include "backup/repair/bounds.h"

@@ -1,4 +1,6 @@
 /*
+ * Moves, replaces and creates files for a repair.
+ *
  * A bucket cannot rename, so a file is copied there before it is removed.
  */
 #include "backup/repair/changes.h"

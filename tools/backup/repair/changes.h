@@ -6,11 +6,11 @@
 
 #include "backup/repair/repair.h"
 
-/* Each repair creates a subdirectory with the next number. */
+/* Where damaged files are moved to.  Each repair creates a subdirectory with the next number. */
 #define KRC_DAMAGED "_krc/damaged/"
 
-/* Reports a step.  In a plan, "would" precedes the text, so begin it with "set", "put", "read", or
- * krc_rebuilding. */
+/* Reports a step of the repair.  In a dry run, "would" precedes the text, so begin it with "set",
+ * "put", "read", or krc_rebuilding. */
 int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *format, ...)
     KRC_PRINTF(3, 4) KRC_MUST_USE;
 
@@ -19,7 +19,7 @@ static inline const char *krc_rebuilding(const struct krc_repairing *r)
     return r->executes ? "rebuilt" : "rebuild";
 }
 
-/* A file's path, for people.  It lasts as long as the repair. */
+/* Returns a file's full path, for messages.  The string is valid until the repair ends. */
 const char *krc_repair_path(struct krc_repairing *r, const char *name);
 
 /* Moves a file out of the way, and reports that step.  `why` is a sentence about it. */

@@ -1,4 +1,6 @@
 /*
+ * Checks the files of a backup under repair, and rebuilds their manifest rows.
+ *
  * Walks through each history in the order of its offsets.  A file with a row must have its checksum.  One
  * without a row is *adopted* as far as its batches are sound.  A damaged one that cannot be replaced
  * is salvaged.  What remains are holes.

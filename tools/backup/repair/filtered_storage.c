@@ -1,5 +1,6 @@
 /*
- * With this, a plan loads the manifest that the archive will have once its damaged objects are aside.
+ * A read-only view of a storage that hides some files.  With this view, a dry run loads the
+ * manifest that the archive will have once its damaged objects are moved aside.
  */
 #include "backup/repair/filtered_storage.h"
 

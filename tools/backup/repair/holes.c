@@ -1,4 +1,6 @@
 /*
+ * Fills the offset ranges that have no intact file (holes), or records them as lost.
+ *
  * What the cluster gives for a hole counts only if it is what the backup had.  Compaction may have
  * removed records that a point needs, and tombstones of keys that older files have.  So a log that it has
  * changed is saved anew, as another history.

@@ -11,7 +11,8 @@ struct krc_hole {
     struct krc_mended_history *history;
     struct krc_offset_range offsets;
     const struct krc_manifest_file *file; /* the file that had these offsets; NULL: unknown */
-    /* Sets the remains of the file aside, right before it is replaced.  NULL: no remains. */
+    /* Moves what is left of the damaged file aside, right before the file is replaced.  It is NULL
+     * if nothing is left. */
     int (*clear)(void *arg, const struct krc_hole *hole);
     void *arg;
 };

@@ -1,4 +1,6 @@
 /*
+ * Writes the commit that describes a repaired partition.
+ *
  * A commit without a summary that names all files of its partition replaces the commits before it, for
  * every release that reads journals.  So a repair only appends, and is safe beside a prune or a copy.
  */

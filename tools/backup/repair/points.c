@@ -1,4 +1,6 @@
 /*
+ * Reads the restore points for a repair, and updates the points that need lost records.
+ *
  * Points are a second record of what the archive had: its partitions, their topics, and their offsets.
  */
 #include <stdio.h>

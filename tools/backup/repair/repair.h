@@ -1,6 +1,6 @@
 /*
- * What the parts of a repair share.  A plan runs the same code as the repair itself: only the functions
- * that write do nothing in it.
+ * Declares what the source files of krc repair share.  A dry run executes the same code as a real
+ * repair, except that the functions that write do nothing.
  */
 #ifndef KRC_BACKUP_REPAIR_REPAIR_H
 #define KRC_BACKUP_REPAIR_REPAIR_H
@@ -20,7 +20,8 @@ struct krc_mended_history {
     struct krc_uuid topic_id;
     bool is_compacted;
     struct krc_account account;
-    struct krc_stored_file *rows; /* ascending */
+    /* The history's files, in ascending order of their offsets. */
+    struct krc_stored_file *rows;
     struct krc_mended_loss {
         int64_t from, to;
         bool is_new;
@@ -29,7 +30,8 @@ struct krc_mended_history {
 
     /* The history in the manifest; NULL: it is known only from its files and the points. */
     const struct krc_manifest_history *listed;
-    struct { /* what the points say; -1: nothing */
+    /* What the restore points record about this history.  A field is -1 if they record nothing. */
+    struct {
         /* The lowest log start in any point, the offset up to which points need records, and the
          * last point's count of compacted offsets. */
         int64_t lowest_start, needs, absent;
@@ -38,8 +40,10 @@ struct krc_mended_history {
     } points;
     /* Whether the cluster still has this log; compared only if the history has no topic id. */
     enum { KRC_NOT_COMPARED, KRC_SAME_LOG, KRC_OTHER_LOG } in_cluster;
-    bool has_grown;       /* the last file is unfinished, and longer than the store says */
-    bool needs_successor; /* it lacks records, and compaction has changed the log since */
+    bool has_grown; /* the last file is unfinished, and longer than the store says */
+    /* The partition must be saved again as a new history, because this history lacks records and
+     * compaction has changed the log since. */
+    bool needs_successor;
 };
 
 struct krc_mended_partition {
@@ -49,8 +53,9 @@ struct krc_mended_partition {
     size_t count;
     /* The highest commit number in the journal's file names, even if that commit is damaged. */
     int64_t last_commit;
-    bool is_changed; /* its journal no longer describes it */
-    bool is_left;    /* left unchanged: it is not selected, or its repair has failed */
+    /* The repair has changed the partition, so its journal needs a new commit. */
+    bool is_changed;
+    bool is_left; /* left unchanged: it is not selected, or its repair has failed */
     /* The file with the topic's settings and groups is lost; set only for partition 0. */
     bool lacks_saved_file;
 };
@@ -62,16 +67,20 @@ struct krc_repairing {
     struct krc_findings findings;
     krc_error *error;
     int steps;
-    int recorded_files;            /* counts the files given to krc_repair_record_file */
-    struct krc_damage_list damage; /* losses, and holes that wait for a repair with the cluster */
+    int recorded_files; /* counts the files given to krc_repair_record_file */
+    /* The lost offsets, and the missing offsets that only a repair with access to the cluster can
+     * read again. */
+    struct krc_damage_list damage;
 
     struct krc_storage *storage;
     struct krc_listing listing; /* the storage's files before any change */
     struct krc_listing damaged; /* the unusable metadata objects in `listing` */
     int64_t number;             /* names this repair's directory below KRC_DAMAGED */
 
-    struct krc_manifest *manifest; /* what the rest of the metadata says; NULL: nothing */
-    struct krc_store *store;       /* in memory, with the archive's settings */
+    /* The manifest, loaded from the undamaged metadata, or NULL if no such metadata is left. */
+    struct krc_manifest *manifest;
+    /* An in-memory store that holds the archive's settings. */
+    struct krc_store *store;
     struct krc_naming naming;
     bool is_compressed;
 
@@ -80,7 +89,8 @@ struct krc_repairing {
     struct krc_partition_map by_name;
     struct krc_arena texts;
 
-    krc_admin *admin; /* of the cluster; NULL: none was needed yet */
+    /* The handle of the cluster, or NULL until it is needed. */
+    krc_admin *admin;
 };
 
 static inline bool krc_repair_has_journals(const struct krc_repairing *r)
@@ -111,7 +121,8 @@ int krc_repair_partition(struct krc_repairing *r, const char *topic, int32_t par
 int krc_repair_history(struct krc_repairing *r, struct krc_mended_partition *p, int32_t number,
                        struct krc_mended_history **found) KRC_MUST_USE;
 
-/* Fills the table from the manifest, and from the names in the listing. */
+/* Fills `partitions` and their histories from the manifest, and from the file names in the
+ * listing. */
 int krc_repair_list_histories(struct krc_repairing *r) KRC_MUST_USE;
 void krc_repair_free_table(struct krc_repairing *r);
 
@@ -140,7 +151,7 @@ void krc_mended_extend(struct krc_mended_history *h, int64_t to, int64_t records
 /* metadata.c: fills `damaged`, and then loads the manifest and the settings without those objects. */
 int krc_repair_load(struct krc_repairing *r) KRC_MUST_USE;
 
-/* points.c: adds what the points say to the table. */
+/* Adds what the restore points record to each history (points.c). */
 int krc_repair_read_points(struct krc_repairing *r) KRC_MUST_USE;
 
 /* metadata.c: moves the damaged objects of the selected partitions away. */
@@ -149,10 +160,8 @@ int krc_repair_set_damaged_aside(struct krc_repairing *r) KRC_MUST_USE;
 /* files.c: checks the files of all partitions, and gives each history its rows. */
 int krc_repair_files(struct krc_repairing *r) KRC_MUST_USE;
 
-/*
- * points.c: adds doubts to the points that need what is gone, and repairs what is saved beside
- * them.
- */
+/* Marks the restore points that need lost records as unproven, and repairs the files that are saved
+ * with the points (points.c). */
 int krc_repair_points(struct krc_repairing *r) KRC_MUST_USE;
 
 /* journals.c: describes each changed partition anew, in one commit. */

@@ -1,4 +1,6 @@
 /*
+ * Salvages the readable batches of a damaged file.
+ *
  * It uses the reader's own code, so a repair makes no readable record unreadable.
  */
 #include "backup/repair/salvage.h"

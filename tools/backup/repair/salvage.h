@@ -8,10 +8,12 @@
 
 /* The bytes of a segment in the archive's format, with consecutive batches of the damaged file. */
 struct krc_salvaged_piece {
-    struct krc_buffer bytes; /* the callee may take them */
+    /* The callback may take ownership of this buffer. */
+    struct krc_buffer bytes;
     int64_t first_offset;
     bool has_records; /* false: the piece has only transaction markers */
-    bool continues;   /* no damage lies between it and the piece before */
+    /* No damage lies between this piece and the previous piece. */
+    bool continues;
 };
 typedef int krc_salvaged_fn(void *arg, struct krc_salvaged_piece *piece);
 

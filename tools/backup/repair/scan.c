@@ -1,4 +1,6 @@
 /*
+ * Rebuilds a segment's manifest row from its bytes.
+ *
  * A file is a series of *units*: batches, or frames of batches.  The first unit that is not sound ends it.
  */
 #include "backup/repair/scan.h"

@@ -1,5 +1,5 @@
 /*
- * Makes the row of a segment from its bytes, for a file whose commit is gone.
+ * Rebuilds the manifest row of a segment from its bytes, for a file whose commit is gone.
  */
 #ifndef KRC_BACKUP_REPAIR_SCAN_H
 #define KRC_BACKUP_REPAIR_SCAN_H
@@ -8,7 +8,8 @@
 #include "kafka/records/batch.h"
 #include "store/files.h"
 
-/* No offset before `until` has a later leader epoch.  The list ascends. */
+/* An upper bound on leader epochs: no offset before `until` has an epoch above `epoch`.  The list
+ * is in ascending order. */
 struct krc_epoch_bound {
     int64_t until;
     int32_t epoch;
@@ -17,17 +18,22 @@ struct krc_epoch_bound {
 
 /* Describes the intact beginning of the file, which may be empty.  Free `proof.marks`. */
 struct krc_scanned_segment {
-    struct krc_stored_file row; /* without key and name, but for its first offset */
+    /* The file's manifest row.  It has the first offset, but no topic, partition, history or
+     * name. */
+    struct krc_stored_file row;
     struct krc_proof proof;
-    int64_t to;                           /* the offset after its last batch */
-    int64_t markers;                      /* the number of transaction markers */
-    int32_t epoch;                        /* of its last batch */
-    struct krc_batch_header last_records; /* the last batch that is no marker; size 0: none */
-    bool continues; /* for the caller: nothing is missing between it and the file before */
+    int64_t to;      /* the offset after its last batch */
+    int64_t markers; /* the number of transaction markers */
+    /* The leader epoch of the last batch. */
+    int32_t epoch;
+    /* The last batch that is not a transaction marker.  Its size is 0 if there is no such batch. */
+    struct krc_batch_header last_records;
+    /* The caller sets this if nothing is missing between this file and the previous file. */
+    bool continues;
 };
 
-/* `may_end_early`: a replay has appended the markers of transactions whose records it had not all read.
- * Those do not count. */
+/* Describes the segment to scan.  `may_end_early` means that a replay may have appended markers of
+ * transactions whose records it had not all read.  The scan ignores these markers. */
 struct krc_scan_request {
     struct krc_storage *storage;
     const struct krc_entry *entry;
@@ -39,8 +45,9 @@ struct krc_scan_request {
      */
     int64_t end; /* no batch reaches this offset; 0: unknown */
     const struct krc_epoch_bound *epochs;
-    int64_t
-        last_point; /* a gap that leads beyond this offset may hide that point's records; 0: none */
+    /* The offset up to which restore points need records, or 0.  A gap that extends beyond this
+     * offset may hide such records. */
+    int64_t last_point;
 };
 
 int krc_scan_segment(struct krc_scanned_segment *found, const struct krc_scan_request *request,

@@ -1,4 +1,6 @@
 /*
+ * Reads damaged or missing offsets from the cluster again.
+ *
  * The replay that has written a file writes it again, so the same records give the same bytes.
  */
 #include "backup/repair/source.h"

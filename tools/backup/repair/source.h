@@ -42,7 +42,8 @@ int krc_reread(struct krc_second_reading *reread, struct krc_repairing *r,
                const struct krc_mended_history *h, struct krc_offset_range offsets) KRC_MUST_USE;
 void krc_reread_free(struct krc_second_reading *reread);
 
-/* Scans the last file of `reread`, without the proof.  `found` is all zero if there is no file. */
+/* Scans the last file of `reread`, without keeping its checksums.  `found` is all zero if there is
+ * no file. */
 int krc_reread_scan_last(const struct krc_second_reading *reread, const struct krc_repairing *r,
                          struct krc_scanned_segment *found) KRC_MUST_USE;
 

@@ -1,5 +1,7 @@
 /*
- * Only a directory lets anyone read an upload, or damage it.
+ * Publishes the uploads that a killed backup has committed but not completed.
+ *
+ * Such an upload can be read, or damaged, only in a local directory.
  */
 #include "backup/repair/unpublished.h"
 

@@ -1,13 +1,14 @@
 /*
  * Publishes the uploads that a killed backup's last commit has left for the next run.  A repair
- * does this first.  A plan cannot, and reads them where they are.
+ * does this first.  A dry run cannot publish the uploads, and reads them in place.
  */
 #ifndef KRC_BACKUP_REPAIR_UNPUBLISHED_H
 #define KRC_BACKUP_REPAIR_UNPUBLISHED_H
 
 #include "backup/repair/repair.h"
 
-/* Publishes a partition's pending uploads.  A file that fails becomes a hole. */
+/* Publishes a partition's pending uploads.  A file that cannot be published is treated as
+ * missing. */
 int krc_publish_pending(struct krc_repairing *r, const struct krc_mended_partition *p) KRC_MUST_USE;
 
 /*
@@ -22,7 +23,8 @@ static inline void krc_locate_file(const struct krc_repairing *r, struct krc_man
     file->size = size;
 }
 
-/* In a plan, returns what the repair would publish for a missing file, and locates the upload. */
+/* In a dry run, returns what the repair would publish for a missing file, and locates the
+ * upload. */
 enum { KRC_NO_UPLOAD, KRC_SOUND_UPLOAD, KRC_DAMAGED_UPLOAD };
 int krc_find_upload(struct krc_repairing *r, struct krc_manifest_file *file) KRC_MUST_USE;
 

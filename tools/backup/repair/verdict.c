@@ -1,4 +1,6 @@
 /*
+ * Updates the record of the last backup run after a repair.
+ *
  * krc status goes by the record of the last run, so a repair tells it what is mended, and what is not.
  */
 #include <stdio.h>

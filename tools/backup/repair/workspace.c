@@ -1,4 +1,6 @@
 /*
+ * Creates and removes the temporary directory of a repair.
+ *
  * The directory is TMPDIR/krc-repair-XXXXXX/second-reading.  Its owner locks the parent before that gets
  * this entry, so a parent that has the entry and is not locked has been abandoned.
  */

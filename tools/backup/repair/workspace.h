@@ -9,11 +9,12 @@
 
 #include "base/error.h"
 
-/* All zero: none. */
+/* A temporary directory.  A zeroed struct means that no directory was created. */
 struct krc_workspace {
     char path[PATH_MAX];
     char parent[PATH_MAX - 32];
-    int lock; /* a descriptor of the parent */
+    /* A descriptor of the parent directory, which holds the lock. */
+    int lock;
 };
 
 /* Creates the directory.  Remove it after an error, too. */

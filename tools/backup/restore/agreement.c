@@ -1,4 +1,6 @@
 /*
+ * Checks whether the records and groups of a restore without a restore point are consistent.
+ *
  * That nothing proves a state is only a doubt: the applications may have stood still.  Evidence is a
  * point, or a failed attempt at one, which shows that they have not; or a range that ends inside a
  * transaction.

@@ -1,4 +1,6 @@
 /*
+ * Adds the partitions of archives to the input of a restore.
+ *
  * The view chooses the histories.  A restore also needs to know which saved offsets belong to them.
  */
 #include "backup/restore/archived.h"

@@ -11,10 +11,12 @@
 /* Reports if an archive has lost its newest point. */
 int krc_input_check_newest_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
-/* Loads the point, which chooses the parts' histories.  Call it before the parts are listed. */
+/* Loads the restore point, which determines the history to read for each partition.  Call it before
+ * the partitions are listed. */
 int krc_input_choose_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
-/* Fills `gone`.  Call it after krc_input_choose_point. */
+/* Fills `backup->gone` with the topics that the newest restore point no longer has.  Call it after
+ * krc_input_choose_point. */
 int krc_input_find_gone_topics(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -28,7 +30,8 @@ int krc_input_replace_point(struct krc_restore_input *backup, int64_t id,
  * default. */
 bool krc_input_has_range_or_history(const struct krc_restore_input *backup);
 
-/* Before the survey: gives each part its log in the point. */
+/* Links each partition of the input to its entry in the restore point.  Call it before the input is
+ * read and checked (survey.h). */
 int krc_input_apply_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
 /*

@@ -1,4 +1,6 @@
 /*
+ * Stores and loads the checkpoints that let a restore continue an earlier restore.
+ *
  * A *checkpoint* is what complete restores have left in a partition of the target.  The next one begins after
  * it and compares none of it, so a prune or the target's compaction does no harm.  The ids of both
  * topics vouch for it.  Its rows are beside those of progress.c; KEY is "TOPIC-PARTITION TOPIC-ID

@@ -1,4 +1,6 @@
 /*
+ * Finds the settings with which the target cluster lets a missing topic be created.
+ *
  * The target validates offers, from the best one on, until it accepts one.  A rejection does not say
  * which setting is to blame, so those that the accepted offer lacks are then tried one by one.
  */

@@ -1,5 +1,6 @@
 /*
- * Reads through the consumer's tracker, which decides what is committed and what is lost.
+ * Reads the batches of a backup's partition through the consumer's tracker, which decides what is
+ * committed and what is lost.
  */
 #include "backup/restore/cursor.h"
 

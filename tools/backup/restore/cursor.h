@@ -18,23 +18,25 @@ struct krc_input_cursor {
     /* Batches stored in the restore point, which are read after the tracker has ended. */
     const struct krc_buffer *tail;
     size_t tail_at;
-    int64_t purged_until; /* becomes the part's `purged_until` */
+    /* For a repartition topic, the end of the last lost offsets.  It is copied to the partition's
+     * `purged_until`. */
+    int64_t purged_until;
     bool has_met_loss;
     krc_error failure; /* an error that was raised while handling an event */
 };
 
-/* Gets the source of a part.  `*source` is NULL if the partition has no records. */
+/* Gets the source of batches for a partition of the input.  `*source` is NULL if the partition has
+ * no records. */
 int krc_input_source(struct krc_restore_input *backup, const struct krc_input_part *part,
                      struct krc_source **source, krc_error *error) KRC_MUST_USE;
 
-/* How many of a surveyed part's files are in a bucket. */
+/* Returns how many of a partition's files are in a bucket.  The partition must have been surveyed
+ * (survey.h). */
 int64_t krc_input_downloads(const struct krc_input_part *part);
 
-/*
- * These announce that a cursor will begin at `offset`, to save round trips.  The first is for a few
- * small parts that are read in this order; the second for parts that are about to be read
- * concurrently.
- */
+/* These functions start downloads early for a cursor that will begin at `offset`.  The first is for
+ * a few small partitions that are read in the order of the calls.  The second is for partitions
+ * that are about to be read concurrently. */
 int krc_input_expect(const struct krc_restore_input *backup, const struct krc_input_part *part,
                      int64_t offset, krc_error *error) KRC_MUST_USE;
 int krc_input_read_ahead(const struct krc_restore_input *backup, const struct krc_input_part *part,
@@ -72,8 +74,8 @@ int krc_input_read_range(const struct krc_restore_input *backup, const struct kr
                          struct krc_offset_range range, krc_saved_record_fn *each, void *arg,
                          krc_error *error) KRC_MUST_USE;
 
-/* The first field in which a saved record and a cluster's differ; NULL: none.  `has_own_time`: the
- * cluster sets timestamps. */
+/* Returns the name of the first field in which a saved record differs from a cluster's record, or
+ * NULL if they are equal.  `has_own_time` means that the cluster sets the timestamps. */
 const char *krc_record_difference(const struct krc_record *a, const struct krc_record *b,
                                   bool has_own_time);
 

@@ -1,4 +1,6 @@
 /*
+ * Reports how restored topics will differ from the originals.
+ *
  * Most settings that a topic had from its brokers are named, not set: they are the operator's choice
  * for a cluster, and an override would hide a later change of the default.
  */

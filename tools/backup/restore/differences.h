@@ -1,5 +1,6 @@
 /*
- * Reports how restored topics will differ from the originals in what a restore does not set.
+ * Reports how restored topics will differ from the originals in the properties that a restore does
+ * not set.
  */
 #ifndef KRC_BACKUP_RESTORE_DIFFERENCES_H
 #define KRC_BACKUP_RESTORE_DIFFERENCES_H

@@ -1,4 +1,6 @@
 /*
+ * Adds the partitions in brokers' log directories to the input of a restore.
+ *
  * Takes the places that any reader would find in each path, and one replica of each partition.
  */
 #include "backup/restore/directories.h"

@@ -1,4 +1,6 @@
 /*
+ * Reports what the JSON dumps of other programs have lost of the original records.
+ *
  * Each remark is made once, as it usually holds for all lines.
  */
 #include "backup/restore/dumps.h"

@@ -1,5 +1,6 @@
 /*
- * Says what the JSON of other programs has lost, and which of its members are not restored.
+ * Reports what other programs' JSON dumps have lost of the original records, and which JSON members
+ * are not restored.
  */
 #ifndef KRC_BACKUP_RESTORE_DUMPS_H
 #define KRC_BACKUP_RESTORE_DUMPS_H

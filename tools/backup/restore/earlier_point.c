@@ -1,4 +1,6 @@
 /*
+ * Suggests an earlier restore point if the newest point lacks topics.
+ *
  * An interrupted restore may have left no mark of its point.  But a plan for the earlier point shows
  * whether the target is what a restore of that point would have left.
  */

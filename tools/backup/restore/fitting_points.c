@@ -1,4 +1,6 @@
 /*
+ * Finds the restore points that an interrupted restore may have used.
+ *
  * Compares the ends of earlier points with the progress in the target.  Ends only grow, so a binary search
  * finds the last point that has no more than the target.
  */

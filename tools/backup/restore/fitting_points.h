@@ -10,9 +10,10 @@
 enum { KRC_FITTING_MAX = 8 };
 
 struct krc_fitting_points {
-    size_t count;                        /* how many points fit; `ids` lists the newest first */
-    char ids[KRC_FITTING_MAX * 24 + 24]; /* for a message */
-    bool is_finished;                    /* the target has just the records of an earlier point */
+    size_t count; /* how many points fit; `ids` lists the newest first */
+    /* The ids of the matching restore points, as text for a message. */
+    char ids[KRC_FITTING_MAX * 24 + 24];
+    bool is_finished; /* the target has just the records of an earlier point */
 };
 
 /*

@@ -1,4 +1,6 @@
 /*
+ * Translates the saved offsets of groups, and commits them in the target.
+ *
  * A group continues with the first restored record at or after its saved offset, or else at the end.
  * One that cannot be changed does not stop the others.
  */

@@ -1,6 +1,6 @@
 /*
- * What a restore reads: partitions of committed batches.  Each has a source, as for any other reader
- * (cursor.h); the rest of a restore knows no files.
+ * Describes the input of a restore, as partitions (*parts*) of committed batches.  Each partition
+ * is read through a krc_source (cursor.h), so the rest of the restore does not deal with files.
  */
 #ifndef KRC_BACKUP_RESTORE_INPUT_H
 #define KRC_BACKUP_RESTORE_INPUT_H
@@ -20,7 +20,9 @@ struct krc_checkpoint {
     int64_t records_end, records_target;
     int64_t target;   /* the end of the target's log at the checkpoint */
     int64_t late_end; /* records before this offset may have been restored after later ones */
-    int64_t begun_ms; /* distinguishes it from an earlier checkpoint that the target has lost */
+    /* When the checkpoint was begun, which distinguishes it from an earlier checkpoint that the
+     * target has lost. */
+    int64_t begun_ms;
     int64_t mappings, records, bytes, changes_offsets;
     bool is_deleted; /* the target has deleted all of these records, but the original had not */
 };
@@ -28,48 +30,64 @@ struct krc_checkpoint {
 struct krc_input_part {
     const char *topic;
     int32_t partition;
-    bool is_selected;    /* unselected parts only show how many partitions the topic had */
-    int64_t from, until; /* offsets; before the survey, anything that krc_assign takes */
+    /* The partition is restored.  Unselected partitions are listed only to show how many partitions
+     * the topic had. */
+    bool is_selected;
+    /* The offset range to restore.  Until the input has been surveyed, these may be any special
+     * values that krc_assign accepts. */
+    int64_t from, until;
     const struct krc_log_place *place; /* set if the records are in an archive or a log directory */
     /* Set if the records are spooled JSON lines; with neither this nor `place`, there are no
      * records. */
     struct krc_spooled *spooled;
 
-    /* which log of this name it is: */
+    /* The next fields identify the log, since a topic may have been recreated or truncated. */
     int32_t history; /* the history's number; 0: no replay's store has recorded it */
     struct krc_uuid topic_id;
-    bool was_truncated; /* its first records are from an earlier history */
+    /* The log was truncated, so its first records come from an earlier history. */
+    bool was_truncated;
     bool is_saved_anew; /* the history before is another copy of the same log */
     bool is_doubtful; /* there are several histories, and saved offsets may belong to any of them */
-    int64_t saved_from;                   /* where the replay began; 0: not known */
-    int64_t expired_until;                /* the last expired offset is before it */
-    int64_t current_until;                /* a later history has other records from here on */
-    const struct krc_point_log *in_point; /* NULL: the backup's point does not cover it */
-    /* `from` is after the checkpoint, but the survey's totals include the checkpoint's records. */
+    /* The offset at which the replay began, or 0 if it is unknown. */
+    int64_t saved_from;
+    /* All pruned offsets are below this offset. */
+    int64_t expired_until;
+    /* From this offset on, a later history has different records. */
+    int64_t current_until;
+    /* The partition's entry in the restore point, or NULL if the point does not cover it. */
+    const struct krc_point_log *in_point;
+    /* What earlier restores have written.  `from` starts after these records, but the totals below
+     * include them. */
     struct krc_checkpoint checkpoint;
 
-    /* what the survey has found there: */
+    /* The survey, which reads the input before anything is written, fills the next fields. */
     int64_t records, bytes;
     int64_t late_start; /* the range leaves out the saved offsets before this one; 0: none */
     int64_t read_until;
-    int64_t purged_until; /* of a repartition topic: where its last lost offsets end */
+    /* For a repartition topic, the end of the last range of lost offsets. */
+    int64_t purged_until;
     int32_t last_epoch;
-    bool is_incomplete; /* a finding says that it lacks records */
+    /* A finding has reported that the partition lacks records. */
+    bool is_incomplete;
     /* The offset after the last transactional record; 0: no such record. */
     int64_t transactions_end;
-    bool has_later_transactions; /* it has transactions after the point */
+    /* The partition has transactions after the restore point. */
+    bool has_later_transactions;
     enum { KRC_KEYS_UNSEEN, KRC_KEYS_PRESENT, KRC_KEYS_LACKING } keys;
     /* By producer id: transactions that have no marker in the range. */
     struct krc_index open_transactions;
     struct krc_commit_marker *markers; /* the commit markers near the end of the range (torn.h) */
     size_t marker_count;
-    int64_t oldest_ms, newest_ms;          /* -1: no record has a timestamp */
-    int64_t largest_batch, largest_record; /* bytes; only of records that fill a batch */
+    int64_t oldest_ms, newest_ms; /* -1: no record has a timestamp */
+    /* Sizes in bytes.  `largest_record` considers only records that fill a batch alone. */
+    int64_t largest_batch, largest_record;
     bool is_measured; /* the batch sizes were measured again with gzip (packing.h) */
+    /* The first offset of each leader epoch, in ascending order.  It is filled only for a truncated
+     * log. */
     struct krc_input_epoch {
         int32_t epoch;
         int64_t from;
-    } *epochs; /* ascending; only of a log that was truncated */
+    } *epochs;
     size_t epoch_count;
 };
 
@@ -102,7 +120,8 @@ struct krc_restore_input {
     const krc_config *config;
     struct krc_findings *findings;
     struct krc_input_range range;
-    krc_restore_selects_fn *selects; /* this and the next two: only valid while the plan is made */
+    /* `selects`, `selection` and `options` are valid only while the restore is being planned. */
+    krc_restore_selects_fn *selects;
     const void *selection;
     const krc_options *options;
     /* A point id that replaces the option "point" (own_point.h, earlier_point.h); 0: none. */
@@ -110,15 +129,19 @@ struct krc_restore_input {
 
     struct krc_input_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
-    struct krc_partition_map by_name; /* only until the backup is open */
+    /* Finds entries of `parts`.  It is valid only while the input is being opened. */
+    struct krc_partition_map by_name;
     bool is_surveyed;
     struct krc_codecs *codecs;
     struct krc_arena arena;
     const char *unit; /* what messages call an offset */
 
-    struct krc_saved_point point; /* see at_point.h; its id is 0 if there is none */
+    /* The restore point (at_point.h).  Its id is 0 if no point is loaded. */
+    struct krc_saved_point point;
     bool keeps_to_point;
-    struct krc_gone_topics gone; /* only if the point is the newest by default */
+    /* The topics that the newest restore point no longer has.  The list is filled only if this
+     * point was chosen by default. */
+    struct krc_gone_topics gone;
     struct {
         bool were_saved;
         /* How many saved offsets were compared with the point's, are equal to them, and are
@@ -144,7 +167,8 @@ struct krc_restore_input {
     /* The records of the paths that are not archives, if they are JSON lines. */
     struct krc_line_spool *spool;
     struct krc_parked_source {
-        const struct krc_input_part *part; /* NULL: none */
+        /* The partition that the source reads, or NULL if the slot is free. */
+        const struct krc_input_part *part;
         struct krc_source *source;
     } parked[KRC_PARKED_MAX];
 };
@@ -160,7 +184,7 @@ int krc_input_part(struct krc_restore_input *backup, const char *topic, int32_t 
                    struct krc_input_part **part, krc_error *error) KRC_MUST_USE;
 void krc_input_sort(struct krc_restore_input *backup);
 
-/* How many parts have the same topic, from this one on. */
+/* Returns how many consecutive partitions, from index `first` on, belong to the same topic. */
 size_t krc_input_parts_of_topic(const struct krc_restore_input *backup, size_t first);
 
 /* Frees the parts, and the view that they refer to. */

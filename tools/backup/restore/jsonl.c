@@ -1,4 +1,6 @@
 /*
+ * Adds JSON lines that have no manifest to the input of a restore.
+ *
  * Reads all lines into the spool.  The files of a partition are merged by offset, because
  * directories by time, and the members of a group, each have only some of its records.
  */

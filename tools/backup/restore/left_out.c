@@ -1,4 +1,6 @@
 /*
+ * Counts the older records that a restore leaves out when it ends at a time.
+ *
  * A file of an archive is read only if its times in the manifest do not give its count.  The restore
  * does not need these offsets, so a fault in them only makes the count a lower bound.
  */

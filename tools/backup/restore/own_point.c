@@ -1,4 +1,6 @@
 /*
+ * Resumes the restore point of an interrupted restore, which the marks of point_marks.h name.
+ *
  * Marks concern a run only if it restores their partitions.  Others belong to parallel runs.
  */
 #include "backup/restore/own_point.h"

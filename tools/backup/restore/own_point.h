@@ -27,13 +27,13 @@ bool krc_restore_has_passed(const krc_restore *r, const struct krc_saved_point *
 int krc_restore_mark_point(krc_restore *r) KRC_MUST_USE;
 int krc_restore_unmark_point(krc_restore *r, const struct krc_restore_topic *only) KRC_MUST_USE;
 
-/*
- * Renews the marks; call it between rounds.  Marks expire as offsets do, and a parallel run may
- * delete marks that it has not seen.
- */
+/* Renews the entries in the group krc-restore that name this run's restore point.  Call it between
+ * rounds: the entries expire like any committed offsets, and a parallel run may delete entries that
+ * it has not seen. */
 int krc_restore_renew_marks(krc_restore *r) KRC_MUST_USE;
 
-/* Whether the topic has a mark, according to the marks that were read last. */
+/* Returns whether the group krc-restore, when it was last read, recorded an unfinished restore of
+ * the topic. */
 bool krc_restore_is_marked(const krc_restore *r, const struct krc_restore_topic *t);
 
 #endif

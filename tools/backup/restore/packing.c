@@ -1,4 +1,6 @@
 /*
+ * Measures whether batches of JSON lines fit the target's size limit once they are compressed.
+ *
  * Builds the batches as copy.c will, only to measure them.
  */
 #include "backup/restore/packing.h"

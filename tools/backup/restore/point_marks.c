@@ -1,4 +1,7 @@
 /*
+ * Reads and writes the entries (marks) in the group krc-restore that name a running restore's
+ * point.
+ *
  * The metadata of a mark is "chosen POINT TOPIC" or "newest POINT TOPIC".  A removed one has none.
  */
 #include "backup/restore/point_marks.h"

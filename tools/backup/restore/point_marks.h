@@ -14,13 +14,16 @@
 #define KRC_MARKS_GROUP "krc-restore"
 
 struct krc_point_mark_row {
-    const char *topic, *original; /* its names in the target and in the backup */
+    /* The topic's names in the target and in the backup. */
+    const char *topic, *original;
     int32_t partition;
-    int64_t point;   /* 0 in a commit: removes the mark */
+    /* The id of the restore point.  Committing a row with the id 0 removes the entry. */
+    int64_t point;
     bool was_chosen; /* the point was chosen by its id or time, and not as the newest */
 };
 
-/* All zero: not read yet. */
+/* The entries of the group krc-restore, which name the restore points of unfinished restores.  A
+ * zeroed struct has not been read yet. */
 struct krc_point_marks {
     struct krc_point_mark_row *list;
     size_t count;
@@ -40,7 +43,8 @@ int krc_point_marks_commit(struct krc_point_marks *marks, struct krc_client *cli
                            const struct krc_point_mark_row *rows, size_t count,
                            krc_error *error) KRC_MUST_USE;
 
-/* Removes the listed marks whose point is 0.  Deletes the group with its last mark. */
+/* Removes the listed entries whose `point` is 0 from the group krc-restore, and deletes the group
+ * when no entry is left. */
 int krc_point_marks_remove(struct krc_point_marks *marks, struct krc_client *client,
                            krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Reads and removes the hash of a restore point (the tag) that transaction timeouts encode.
+ *
  * Each fence of a restore sets the tag, so only reading and removing it need requests.
  */
 #include "backup/restore/point_tags.h"

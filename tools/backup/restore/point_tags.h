@@ -1,8 +1,8 @@
 /*
- * Where a restore cannot use the group of point_marks.h, its transactional ids show its point.  The
- * coordinator keeps each id's timeout, and tells it to whoever may use the id.  So the timeout's
- * milliseconds beyond a whole second are a *tag*: a hash of the point.  A timeout of whole seconds
- * has no tag.
+ * Records a running restore's point in its transaction timeout, if the restore cannot use the group
+ * krc-restore (point_marks.h).  The coordinator keeps each id's timeout, and tells it to whoever
+ * may use the id.  So the timeout's milliseconds beyond a whole second are a *tag*: a hash of the
+ * point.  A timeout of whole seconds has no tag.
  */
 #ifndef KRC_BACKUP_RESTORE_POINT_TAGS_H
 #define KRC_BACKUP_RESTORE_POINT_TAGS_H
@@ -15,11 +15,10 @@ static inline int krc_tag_of_point(int64_t id)
     return 1 + (int)(id % 997);
 }
 
-/*
- * Call it after the plan is made.  Returns a tag of the topics that have restored records, and
- * prefers a tag that differs from that of the plan's point. 0: no tag, or the brokers do not tell,
- * as before Kafka 3.0.
- */
+/* Reads the hash of a restore point that an earlier run has left in the transaction timeouts of the
+ * partly restored topics.  It prefers a hash that does not match the plan's point.  Returns 0 if
+ * there is no hash, or the brokers do not report timeouts, as before Kafka 3.0.  Call it after the
+ * plan is made. */
 int krc_restore_read_tag(krc_restore *r) KRC_MUST_USE;
 
 int krc_restore_remove_tags(krc_restore *r) KRC_MUST_USE;

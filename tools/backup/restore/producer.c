@@ -1,4 +1,6 @@
 /*
+ * Produces a restore's batches to the target cluster.
+ *
  * A request may have one batch for each partition, and a broker handles a connection's requests one
  * by one.  So the queues of a leader share requests, and several are in flight.
  *

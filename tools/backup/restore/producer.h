@@ -18,16 +18,22 @@ enum { KRC_QUEUES_MAX = 16 };
 /* The batches of a partition that are not acknowledged yet. */
 struct krc_queue {
     int32_t partition;
-    int64_t end_offset; /* after the last batch */
-    int32_t sequence;   /* of the next batch */
+    /* The offset after the last queued batch. */
+    int64_t end_offset;
+    /* The sequence number of the next batch. */
+    int32_t sequence;
     struct krc_queued_batch *first, *last, *unsent;
     int in_flight;
     /* The queue's number among all queues with the same leader, in any topic; it selects the
      * connection. */
     int rank;
-    const struct krc_conn *conn; /* has the batches in flight; only for comparing */
+    /* The connection on which batches are in flight.  The pointer is only compared, and never
+     * dereferenced. */
+    const struct krc_conn *conn;
     enum {
-        KRC_QUEUE_PROBING, /* one at a time: a leader without our state would accept any sequence */
+        /* Send one batch at a time, because a leader that has no state for this producer would
+         * accept any sequence number. */
+        KRC_QUEUE_PROBING,
         KRC_QUEUE_FLOWING,
         KRC_QUEUE_DRAINING, /* a batch has failed; all are resent when none is in flight */
         KRC_QUEUE_ENDED,    /* a batch was too large; it and all later ones are dropped */
@@ -46,10 +52,14 @@ enum krc_producer_stop {
 struct krc_producer {
     const struct krc_restore_txn *txn;
     struct krc_topic *topic;
-    const char *unit; /* what messages call the base offset of a batch */
+    /* The word that messages use for a batch's base offset. */
+    const char *unit;
     bool accepts_append_time;
-    bool is_far;     /* far from the brokers: it queues more, and sends large batches at once */
-    int connections; /* to each leader, at most */
+    /* The latency to the brokers is high, so the producer queues more, and sends large batches at
+     * once. */
+    bool is_far;
+    /* The maximum number of connections to each leader. */
+    int connections;
     struct krc_send_rate *rate;
     /* The producer of another topic, which keeps sending while this producer waits. */
     struct krc_producer *previous;
@@ -60,7 +70,8 @@ struct krc_producer {
     int16_t retried_code; /* the last error since an acknowledgement; 0: none */
     enum krc_producer_stop stop;
     int16_t rejected_code; /* Kafka's error code for the last rejected batch; 0: none */
-    size_t rejected_bytes; /* of the last batch that was too large; 0: none */
+    /* The size of the last batch that was rejected as too large, or 0. */
+    size_t rejected_bytes;
     int32_t rejected_count;
     krc_error error; /* why the producer has stopped, or else why the batch was rejected */
 };

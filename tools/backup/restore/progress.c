@@ -1,4 +1,6 @@
 /*
+ * Saves and loads the progress of a restore, as rows of its store.
+ *
  * These rows only spare a new run the comparison of all that was restored.  KEY is "TOPIC-PARTITION
  * TOPIC-ID FIRST-OFFSET": the target's partition, and where the records of the run begin.
  *

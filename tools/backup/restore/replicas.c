@@ -1,4 +1,6 @@
 /*
+ * Chooses among the replicas of a partition on the disks of several brokers.
+ *
  * The best replica has the latest leader epoch in its last batch, and then the highest offset.  Length
  * alone would prefer a deposed leader, whose last records the cluster has replaced.  An epoch without
  * records does not count, as it has replaced nothing.

@@ -26,10 +26,11 @@
 #include "backup/restore/point_marks.h"
 #include "backup/restore/saved.h"
 
-enum { KRC_TOGETHER_MAX = 256 }; /* topics or groups whose requests travel together */
-enum {
-    KRC_FIRST_ROUND_BYTES = 1 << 20
-}; /* of a topic; rounds grow, so that short runs make progress, too */
+/* The maximum number of topics or groups whose requests are sent together. */
+enum { KRC_TOGETHER_MAX = 256 };
+/* The size of a topic's first transaction.  It is small so that short runs make progress too; later
+ * transactions grow. */
+enum { KRC_FIRST_ROUND_BYTES = 1 << 20 };
 
 /* The backup's records in [from, to) have consecutive offsets in the target. */
 struct krc_restore_mapping {
@@ -42,8 +43,9 @@ struct krc_restore_place {
     int64_t source; /* the offset in the backup at which the current batch begins */
     int32_t skip;   /* how many records of the current batch are before this position */
     int64_t target;
-    int64_t records;                    /* how many records are before this position in total */
-    size_t stops;                       /* how many of the partition's `stops` are translated */
+    int64_t records; /* how many records are before this position in total */
+    /* How many of the partition's committed group offsets (`stops`) have been translated. */
+    size_t stops;
     size_t mappings;                    /* how many of the partition's `mappings` are complete */
     struct krc_restore_mapping mapping; /* the mapping that is still growing */
 };
@@ -58,21 +60,24 @@ struct krc_restore_partition {
     const struct krc_input_part *part;
     struct krc_restore_place done;
     struct krc_restore_place last_item; /* where the last item before `done` begins */
-    bool was_stored;                    /* the store shows that an earlier run has written to it */
+    /* The store shows that an earlier run has written to this partition. */
+    bool was_stored;
     bool has_earlier_copy; /* an earlier run has restored a different full copy of the partition */
     bool is_complete;      /* a round has found all records committed */
     int markers;           /* how many transaction markers our commit has written after `done` */
     /* The end of the target's log or, if others have appended to it, of the restored records. */
     int64_t end_offset;
-    int64_t log_start;            /* of the target, when it was last seen */
+    /* The target's log start offset, when it was last fetched. */
+    int64_t log_start;
     struct krc_group_stop *stops; /* the committed offsets to translate, ascending */
     size_t stop_count, stored_stops;
     /* The run will store a checkpoint; only then are `mappings` collected. */
     bool leaves_checkpoint;
     struct krc_restore_mapping *mappings;
     size_t stored_mappings;
-    int64_t earlier_mappings;      /* how many mappings earlier runs have left in the store */
-    int64_t withheld_from;         /* where the point begins to leave transactions out */
+    int64_t earlier_mappings; /* how many mappings earlier runs have left in the store */
+    /* The offset from which the restore point excludes some transactions. */
+    int64_t withheld_from;
     struct krc_log_offsets listed; /* the target's log offsets, fetched in advance for catch_up.c */
     bool is_listed;
     int64_t overdue_until; /* the saved retention may delete the records before this offset */
@@ -80,33 +85,42 @@ struct krc_restore_partition {
 
 struct krc_restore_topic {
     const char *name, *to_name;
-    const char *transactional_id;             /* NULL: it is written without transactions */
-    struct krc_restore_partition *partitions; /* the selected ones */
+    /* The transactional id, or NULL if the topic is written without transactions. */
+    const char *transactional_id;
+    /* The topic's selected partitions. */
+    struct krc_restore_partition *partitions;
     size_t count;
     int32_t partition_count; /* how many partitions the original topic had */
     struct krc_saved_topic saved;
-    struct krc_topic_facts facts;       /* this and the next two fields describe the target */
-    struct krc_topic_settings settings; /* empty: unknown */
+    struct krc_topic_facts facts; /* this and the next two fields describe the target */
+    /* The topic's current settings in the target, or empty if they are unknown. */
+    struct krc_topic_settings settings;
     size_t batch_max;
-    bool converges;  /* a restore has set its settings, so this restore may change them */
-    bool lacks_keys; /* it was compacted, but a record has no key */
-    bool packs;      /* its plain batches get gzip (packing.h) */
-    /* The unselected partitions. */
+    /* A restore has configured this topic, so this restore may change its settings. */
+    bool converges;
+    /* The original topic was compacted, but a record has no key. */
+    bool lacks_keys;
+    /* The topic's uncompressed batches are compressed with gzip (packing.h). */
+    bool packs;
+    /* The state of the topic's unselected partitions in the target. */
     enum { KRC_OTHERS_EMPTY, KRC_OTHERS_FILLED, KRC_OTHERS_BUSY } others;
-    uint64_t others_ends; /* the sum of their end offsets */
+    /* The sum of the end offsets of the unselected partitions. */
+    uint64_t others_ends;
     /* retention.ms and retention.bytes in the target, before this run loosened them. */
     int64_t found_ms, found_bytes;
     /* The settings to end up with, to create the topic with, and to alter next (settings.h). */
     struct krc_topic_settings wanted, initial, changes;
     bool has_stale_logs; /* a leader used outdated settings, without lasting effect */
     int16_t replicas; /* the replication factor for creating the topic; -1: the target's default */
-    struct krc_topic_preview preview; /* what the topic would get if it were created */
+    /* The settings and replicas that the topic would get if it were created. */
+    struct krc_topic_preview preview;
     struct krc_topic_call *call;
     /* Records that the saved retention may delete at once (overdue.h). */
     struct krc_overdue_records {
         int64_t records;
         bool are_given_up;
-        const char *objection; /* why they are not given up; NULL: no objection, or not requested */
+        /* Why the restore keeps these records although "saved-retention" was requested, or NULL. */
+        const char *objection;
     } overdue;
 };
 
@@ -121,20 +135,26 @@ struct krc_restore {
     bool has_chosen_point; /* the point was chosen by its id or time */
     /* These three are set only if the plan resumes the point of an interrupted restore: */
     krc_options *newest_options; /* the plan's options, but for the newest point */
-    bool is_standby;             /* so a restore of the newest point follows (standby.h) */
-    krc_restore *sequel;         /* that restore, once this one is finished */
+    /* The target is a standby, so a restore of the newest point follows this restore
+     * (standby.h). */
+    bool is_standby;
+    /* The restore of the newest point, which is set once this restore has finished. */
+    krc_restore *sequel;
     struct krc_point_marks marks;
     /* When to renew the entries in the group krc-restore that name this run's point
      * (point_marks.h); 0: the run has no such entries. */
     int64_t marks_due_ms;
-    int64_t settled_ms; /* when the logs should have the settings that their topics show */
+    /* The time by which the partition leaders should have applied the topics' current settings. */
+    int64_t settled_ms;
     int tag; /* a hash of the point, used if `marks` are unusable (point_tags.h); 0: none */
-    const struct krc_point_mark_row
-        *resumed; /* NULL: none; this and `excluded` are valid only while the plan is made */
+    /* The entry that names the interrupted restore's point, or NULL.  This field and `excluded` are
+     * valid only while the plan is made. */
+    const struct krc_point_mark_row *resumed;
     struct krc_topic_filter excluded;
     struct krc_restore_input backup;
     struct krc_findings findings;
-    /* What the application hears only if this plan is not replaced because of a stale mark. */
+    /* Findings that are withheld from the application, because this plan is discarded if the record
+     * of an interrupted restore proves to be stale. */
     struct krc_findings held;
     struct krc_restore_topic *topics;
     struct krc_restore_partition *partitions;
@@ -144,10 +164,12 @@ struct krc_restore {
     size_t group_count;
     struct krc_arena arena;
 
-    /* only during a call: */
+    /* The remaining fields are valid only during a public call. */
     krc_admin *admin;
     const krc_options *options;
-    krc *logs; /* of the target; the command keeps it from the plan to the restore */
+    /* A consumer of the target cluster.  The command keeps it open between planning and
+     * restoring. */
+    krc *logs;
     struct krc_client *client;
     struct krc_store *store;
     krc_error *error;
@@ -198,12 +220,14 @@ static inline bool krc_restore_is_untouched(const struct krc_restore_topic *t)
 
 struct krc_restore_walk {
     struct krc_restore_partition *partition;
-    struct krc_input_cursor cursor; /* end it, even after an error */
+    /* The caller must end this cursor, even after an error. */
+    struct krc_input_cursor cursor;
     struct krc_restore_place at, last_item;
     int32_t left; /* how many records of the current batch are after `at` */
 };
 
-/* Starts a walk at the partition's `done`. */
+/* Starts to iterate over a partition's backup, at the position up to which it is restored
+ * (`done`). */
 int krc_restore_walk_begin(krc_restore *r, struct krc_restore_partition *p,
                            struct krc_restore_walk *walk) KRC_MUST_USE;
 
@@ -239,7 +263,8 @@ int krc_restore_put_numbers(krc_restore *r, const char *key, const int64_t *numb
 
 /* ---- checkpoint.c --------------------------------------------------------------------------------- */
 
-/* Before the survey: gives the parts those checkpoints that this run continues. */
+/* Loads, for each partition, the checkpoint of earlier restores from which this run continues.
+ * Call it before the input is surveyed. */
 int krc_restore_load_checkpoints(krc_restore *r) KRC_MUST_USE;
 /* Advances each partition's `done` past its checkpoint.  Call it once the partitions' `stops`
  * are filled. */
@@ -277,7 +302,8 @@ int krc_restore_save_progress(krc_restore *r, const struct krc_restore_topic *t,
 int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,
                           size_t partitions) KRC_MUST_USE;
 
-/* Whether the listed logs end at `done`, but for the markers of our commit. */
+/* Returns whether the target's partitions end at the restored position (`done`), apart from the
+ * markers of this restore's own commit. */
 bool krc_restore_logs_are_as_left(const struct krc_restore_topic *t);
 
 /*
@@ -332,14 +358,18 @@ struct krc_restore_group {
     const struct krc_committed *saved;
     const struct krc_restore_topic *topic;
     const struct krc_restore_partition *partition;
-    int64_t source;      /* the saved offset, or where its history leaves the restored one */
-    bool reads_original; /* in the target, it has an offset under the topic's old name */
+    /* The group's saved offset, or the offset at which the group's history of the log diverges from
+     * the restored history. */
+    int64_t source;
+    /* In the target, the group has a committed offset under the topic's old name. */
+    bool reads_original;
 };
 
 /* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */
 int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
 
-/* Once the progress is known: reports groups that would stay past inputs whose results are lost. */
+/* Reports groups whose offsets in the target would stay ahead of the restore, so that they would
+ * skip input records whose results are lost.  Call it once the restore's progress is known. */
 int krc_restore_check_groups_ahead(krc_restore *r) KRC_MUST_USE;
 int krc_restore_commit_groups(krc_restore *r) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Formats and parses the file that has a topic's saved settings and group offsets.
+ *
  * The file is also a file of offsets, for krc offsets import.
  */
 #include "backup/restore/saved.h"

@@ -13,9 +13,10 @@
 #include "backup/points/saved_names.h"
 #include "base/uuid.h"
 
-/* All zero: nothing is saved. */
+/* A topic's saved settings and group offsets.  A zeroed struct means that nothing is saved. */
 struct krc_saved_topic {
-    const char *topic; /* NULL: the file is not checked */
+    /* The topic's name, or NULL if the file has no checksum (see `is_checked`). */
+    const char *topic;
     int32_t partitions, replicas;
     struct krc_uuid id;
     /* Each partition's leader epoch, read after the offsets were fetched; -1: none. */
@@ -27,11 +28,13 @@ struct krc_saved_topic {
     bool is_checked;      /* the file has a checksum; the oldest format has none */
 };
 
-/* Whether it is a repartition topic of Kafka Streams, whose application deletes what it has read: it
- * has such a name, no retention, and offsets of the group after which it is named. */
+/* Returns whether the topic is a repartition topic of Kafka Streams, whose application deletes what
+ * it has read: it has such a name, no retention, and offsets of the group after which it is
+ * named. */
 bool krc_saved_is_purged(const struct krc_saved_topic *saved, const char *topic);
 
-/* The name that stands for the topic in KRC_SAVED_NAME once another topic has its name. */
+/* The size of the name "id=TOPIC-ID", under which a deleted topic's settings are saved once a new
+ * topic has taken its name. */
 enum { KRC_DELETED_NAME_SIZE = sizeof "id=" + KRC_UUID_LETTERS };
 void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE]);
 
@@ -39,7 +42,7 @@ void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAM
 int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text,
                           krc_error *error) KRC_MUST_USE;
 
-/* Adds the offsets of one topic from a list.  Those that `saved` has already stay. */
+/* Adds the offsets of one topic from a list.  Offsets that `saved` already has are kept. */
 int krc_saved_add_offsets(struct krc_saved_topic *saved, const char *topic,
                           const krc_committed_list *all, krc_error *error) KRC_MUST_USE;
 

@@ -1,5 +1,7 @@
 /*
- * Whoever needs a file that cannot be downloaded or parsed here reports that.
+ * Downloads the files of saved settings and groups concurrently.
+ *
+ * A file that cannot be downloaded or parsed is reported later, by the code that needs it.
  */
 #include "backup/restore/saved_files.h"
 

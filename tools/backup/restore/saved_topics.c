@@ -1,4 +1,6 @@
 /*
+ * Loads the saved settings and groups of a backup's topics.
+ *
  * The files are in an archive, or beside segments that have lost their manifest.
  */
 #include "backup/restore/saved_topics.h"

@@ -1,4 +1,6 @@
 /*
+ * Measures how fast the target accepts batches, and sizes the send queue accordingly.
+ *
  * While the queue is what limits the rate, it doubles in each round trip, as TCP's window does.  It must
  * not grow faster: a quota lets the bytes of 11 s pass at once, and the queue must still drain in time.
  */

@@ -13,14 +13,17 @@
 /* The least transaction timeout.  After a kill, consumers wait this long, or for the next run. */
 enum { KRC_TRANSACTION_MS_MIN = 60000 };
 
-/* All producers of a restore share it.  All zero: nothing was sent yet. */
+/* The measured throughput, which all producers of a restore share.  A zeroed struct means that
+ * nothing was sent yet. */
 struct krc_send_rate {
     size_t queued_bytes;
-    int64_t recent_bytes, measured_ms; /* a moving sum of what was acknowledged, and its time */
-    int64_t
-        excused_ms; /* the last progress, or the end of the pause that a quota has imposed on it */
+    /* A moving sum of the acknowledged bytes, and the time of its last update. */
+    int64_t recent_bytes, measured_ms;
+    /* The time of the last progress or, if a quota then imposed a pause, the end of the pause. */
+    int64_t excused_ms;
     int64_t longest_round_ms;
-    bool is_throttled; /* a quota has throttled it at some time */
+    /* A quota has throttled the restore at least once. */
+    bool is_throttled;
 };
 
 void krc_send_rate_queued(struct krc_send_rate *rate, size_t bytes, int64_t now_ms);

@@ -1,4 +1,6 @@
 /*
+ * Decides which settings a topic gets during and after a restore.
+ *
  * Nothing records that a restore has created a topic.  Each run works out the wanted settings and the
  * holds from the backup, and compares them with what the topic has.
  */

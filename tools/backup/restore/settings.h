@@ -9,15 +9,20 @@
 
 #include "backup/restore/restore.h"
 
-/* The sets of holds, in the order in which they are offered to a target that has a policy. */
+/* How far topic settings are loosened while records are restored.  A target with a policy is
+ * offered these levels in order. */
 enum krc_holds {
-    KRC_HOLDS_AMPLE,   /* unlimited values, for all that may do harm soon */
-    KRC_HOLDS_NEEDED,  /* only for what does harm now; a retention stays finite */
-    KRC_HOLDS_FORCED,  /* with force, none for the retention */
-    KRC_HOLDS_KEEPING, /* neither retention nor compaction */
+    /* Lift the limit of every setting that could soon delete or reject records. */
+    KRC_HOLDS_AMPLE,
+    /* Loosen only the settings that would do harm now, and keep the retention finite. */
+    KRC_HOLDS_NEEDED,
+    /* Do not loosen the retention, if the restore is forced or gives up the overdue records. */
+    KRC_HOLDS_FORCED,
+    /* Turn off both retention and compaction. */
+    KRC_HOLDS_KEEPING,
 };
 
-/* Sets `wanted`. */
+/* Sets `t->wanted` to the settings that the topic should have after the restore. */
 int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
 
 /*
@@ -27,7 +32,8 @@ int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t) KRC_M
 int krc_restore_offer_settings(krc_restore *r, struct krc_restore_topic *t,
                                int number) KRC_MUST_USE;
 
-/* Whether a wanted setting decides how records are stored, so that it should come before them. */
+/* Returns whether a setting affects how records are stored, so that it should be applied before the
+ * records are written. */
 bool krc_restore_setting_is_urgent(const struct krc_restore_topic *t, const char *name);
 
 /*
@@ -41,11 +47,9 @@ bool krc_setting_names_brokers(const char *name);
 /* Whether the topic's own settings are just those that a restore of this backup gives it: 1 or 0. */
 int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
-/*
- * These set `changes`.  The first lists the holds that the topic lacks.  The second lists the
- * changes from `actual` to the wanted settings, in a safe order, and reports a retention that it
- * leaves off.
- */
+/* These functions fill `t->changes`.  The first lists the temporary, looser settings that the topic
+ * still needs.  The second lists the changes from `actual` to the wanted settings, in a safe order,
+ * and reports a retention that it leaves off. */
 int krc_restore_list_holds(krc_restore *r, struct krc_restore_topic *t,
                            enum krc_holds holds) KRC_MUST_USE;
 int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,

@@ -1,4 +1,6 @@
 /*
+ * Reports the effects of a restore that may surprise the target's applications.
+ *
  * Notes go only to the findings of the configuration.  The restore's own list has no such severity,
  * and programs take an empty one for success.
  */

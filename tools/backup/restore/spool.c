@@ -1,4 +1,6 @@
 /*
+ * Keeps the records of JSON lines as batches in a temporary file.
+ *
  * The file has no name, so it disappears with the process.  Only the positions of batches stay in memory.
  * Each is in a zstd frame of its own.  The batch itself is plain, as not all consumers can read zstd; a huge
  * record gets gzip, so that it may fit its topic.

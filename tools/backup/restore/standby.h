@@ -6,7 +6,7 @@
 
 #include "backup/restore/restore.h"
 
-/* After the plan of a restore that resumes an earlier point: sets `is_standby`. */
+/* Sets `r->is_standby`.  Call it after planning a restore that resumes an earlier restore point. */
 int krc_restore_recognise_standby(krc_restore *r) KRC_MUST_USE;
 
 /* Records in the store that the restore has ended. */

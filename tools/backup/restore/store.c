@@ -1,4 +1,6 @@
 /*
+ * Opens the SQLite store of a restore, and reads and writes its rows.
+ *
  * A restore uses the table of settings, so that consumers and replays refuse its store.  The row
  * "format" is "restore 1".  progress.c and checkpoint.c have the others; an earlier release ignores those
  * that it does not know.

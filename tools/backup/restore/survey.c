@@ -1,5 +1,6 @@
 /*
- * Lists the partitions, finds the range of each, and reads it once.
+ * Checks a restore's input before anything is written: lists the partitions, finds the range of
+ * each, and reads it once.
  */
 #include "backup/restore/survey.h"
 

@@ -11,7 +11,7 @@ int krc_input_open(struct krc_restore_input *backup, enum krc_option paths,
                    krc_error *error) KRC_MUST_USE;
 void krc_input_close(struct krc_restore_input *backup);
 
-/* Finds the partitions in the same paths. */
+/* Finds the partitions in the paths that krc_input_open has opened. */
 int krc_input_list_parts(struct krc_restore_input *backup, enum krc_option paths,
                          krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Sends the requests that describe, create and configure topics.
+ *
  * Each topic has a request of its own, so that it is retried or refused alone.  They travel together.
  */
 #include "backup/restore/topic_calls.h"

@@ -16,13 +16,15 @@ enum {
 };
 
 struct krc_topic_facts {
-    int32_t partitions; /* 0: it does not exist, or we may not describe it */
+    /* The partition count, or 0 if the topic does not exist or krc may not describe it. */
+    int32_t partitions;
     struct krc_uuid id;
     int32_t rights; /* KRC_MAY_ bits; all are set if the broker does not report them */
     int32_t brokers, controller;
 };
 
-/* What a new topic would get.  All zero: the target does not tell. */
+/* The replication factor and settings that a new topic would get.  The struct is zeroed if the
+ * target does not report them. */
 struct krc_topic_preview {
     int32_t replicas;
     struct krc_topic_settings settings;
@@ -30,24 +32,31 @@ struct krc_topic_preview {
 
 enum krc_topic_verb {
     KRC_TOPIC_SKIP,
-    KRC_TOPIC_LOOK_UP,  /* sets `facts` */
-    KRC_TOPIC_DESCRIBE, /* replaces `settings`; after a refusal there are none */
+    /* Fetch the topic's metadata into `facts`. */
+    KRC_TOPIC_LOOK_UP,
+    /* Fetch the topic's configuration into `settings`, which is empty if the broker refuses. */
+    KRC_TOPIC_DESCRIBE,
     /* Like DESCRIBE; KRC_E_NOT_FOUND once the metadata lacks the topic, too. */
     KRC_TOPIC_DESCRIBE_LISTED,
     KRC_TOPIC_ALTER,
-    KRC_TOPIC_VALIDATE, /* whether it could be created; if so, it replaces `preview` */
-    KRC_TOPIC_CREATE,   /* no error if it exists: that may be the work of our own earlier request */
+    /* Check whether the topic could be created, and if so, fill `preview`. */
+    KRC_TOPIC_VALIDATE,
+    /* Create the topic.  An existing topic is not an error, because an earlier attempt may have
+     * created it. */
+    KRC_TOPIC_CREATE,
 };
 
 struct krc_topic_call {
     enum krc_topic_verb verb;
     const char *topic;
     struct krc_topic_settings *settings;
-    struct krc_topic_facts *facts; /* creating needs the controller */
+    /* The topic's metadata.  KRC_TOPIC_CREATE takes the controller's id from it. */
+    struct krc_topic_facts *facts;
     int32_t partitions;
     int16_t replicas;
-    struct krc_topic_preview *preview; /* NULL: not wanted */
-    int16_t error_code;                /* Kafka's error code, if the request was refused */
+    /* Receives the settings that a new topic would get.  May be NULL. */
+    struct krc_topic_preview *preview;
+    int16_t error_code; /* Kafka's error code, if the request was refused */
     /* KRC_E_INVALID: the broker or its policy rejects a setting or the replicas.  KRC_E_REFUSED: it
      * has another reason.  KRC_E_UNSUPPORTED: it lacks the API. */
     krc_error refusal;

@@ -1,4 +1,6 @@
 /*
+ * Detects a transaction that a restore's range would include only in part.
+ *
  * Collects the commit markers on both sides of each partition's end, and pairs them.
  */
 #include "backup/restore/torn.h"

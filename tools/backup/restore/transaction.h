@@ -10,9 +10,11 @@
 /* Set the first four fields, and leave the others zero. */
 struct krc_restore_txn {
     struct krc_client *client;
-    const char *id;     /* the transactional id; NULL: the producer is only idempotent */
-    int32_t timeout_ms; /* this and `tag` apply to the next fence */
-    int tag;            /* a hash of the restore point (point_tags.h); 0: none */
+    const char *id; /* the transactional id; NULL: the producer is only idempotent */
+    /* The transaction timeout.  This field and `tag` take effect with the next InitProducerId
+     * request. */
+    int32_t timeout_ms;
+    int tag; /* a hash of the restore point (point_tags.h); 0: none */
     int64_t producer_id;
     int16_t epoch;
     struct krc_request call;
@@ -34,7 +36,8 @@ struct krc_restore_txn {
 /* Asks whether we may write with this id.  It changes nothing in the cluster. */
 void krc_restore_txn_probe(struct krc_restore_txn *txn, const char *topic, int32_t *partition);
 
-/* Sets `tag` to that of the id's last fence. */
+/* Requests the id's transaction timeout, and sets `tag` to the hash of a restore point that the
+ * timeout encodes. */
 void krc_restore_txn_read_tag(struct krc_restore_txn *txn);
 
 /* Begins a new epoch.  After the response, the id's last transaction has its markers in all logs; if

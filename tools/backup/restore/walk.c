@@ -1,4 +1,6 @@
 /*
+ * Tracks a position in both a backup's partition and its restored copy.
+ *
  * Comparing and writing both walk through a partition of the backup.  On the way they learn where
  * each record is in the target, which translates the offsets of groups.
  */

@@ -1,4 +1,6 @@
 /*
+ * Decides which topics a backup saves, and lists their partitions.
+ *
  * Without "topic", a backup covers all topics whose names do not begin with two underscores.
  */
 #include "backup/run/coverage.h"

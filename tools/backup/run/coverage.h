@@ -14,7 +14,8 @@ struct krc_coverage {
     struct krc_topic_filter included, excluded;
     const char *exclude_label;
     bool skips_internal;
-    pthread_mutex_t mutex; /* a pattern keeps its state while it matches */
+    /* Guards the filters, because matching a pattern changes the pattern's state. */
+    pthread_mutex_t mutex;
 };
 
 /* Builds the coverage, which `options` must outlive.  Close it after an error, too. */
@@ -25,10 +26,12 @@ void krc_coverage_close(struct krc_coverage *coverage);
 /* Whether the backup saves this topic.  Any thread may call it. */
 bool krc_covers(struct krc_coverage *coverage, const char *topic, bool is_internal);
 
-/* All zero: empty. */
+/* The cluster's partitions that a backup saves.  A zeroed struct is empty. */
 struct krc_covered_partitions {
-    struct krc_replay_partition *list; /* by topic and partition */
-    struct krc_uuid *ids;              /* of their topics */
+    /* Sorted by topic and partition. */
+    struct krc_replay_partition *list;
+    /* The topic id of each entry in `list`. */
+    struct krc_uuid *ids;
     size_t count, topic_count;
     struct krc_partition_map by_name;
     struct krc_arena names;

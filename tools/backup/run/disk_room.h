@@ -8,7 +8,7 @@
 
 #include "backup/points/run_record.h"
 
-/* What runs out first. */
+/* The disk resource that will run out first, and how soon. */
 struct krc_shortage {
     const char *of; /* "space" or "inodes"; NULL: both last for more than a week */
     int64_t in_ms;

@@ -1,4 +1,6 @@
 /*
+ * Checks that the files which a backup's restore points need still exist.
+ *
  * The damage is kept under the histories of the point's logs, so that it can be judged without a manifest.
  */
 #include "backup/run/file_check.h"

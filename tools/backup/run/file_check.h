@@ -4,16 +4,15 @@
 
 #include "backup/points/judge.h"
 
-/*
- * The partitions whose names hash into this range.  Partitions that had damage are checked in any
- * case.
- */
+/* A slice selects the partitions whose names hash into a part of [0, KRC_SLICE_END).  Partitions
+ * that had damage are checked in any case. */
 enum { KRC_SLICE_END = 1 << 16 };
 struct krc_file_slice {
     int64_t from, to;
 };
 #define KRC_CHECK_DAMAGED ((struct krc_file_slice){0, 0})
-#define KRC_CHECK_ALL ((struct krc_file_slice){0, KRC_SLICE_END}) /* this reads every commit */
+/* Checks all partitions, which requires reading every commit. */
+#define KRC_CHECK_ALL ((struct krc_file_slice){0, KRC_SLICE_END})
 
 /*
  * Replaces `damage` by the first damage that each log of the point has now, and by the first

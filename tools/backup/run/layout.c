@@ -1,4 +1,6 @@
 /*
+ * Finds out how an archive was created, so that a backup can continue it.
+ *
  * Reads only the settings, so it costs the same for an archive of any size.
  */
 #include "backup/run/layout.h"

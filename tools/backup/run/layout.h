@@ -1,5 +1,6 @@
 /*
- * How an archive was begun.  A backup continues it in the same way.
+ * Reads the settings with which an archive was created, so that a backup can continue it in the
+ * same way.
  */
 #ifndef KRC_BACKUP_RUN_LAYOUT_H
 #define KRC_BACKUP_RUN_LAYOUT_H

@@ -1,4 +1,6 @@
 /*
+ * Keeps a backup's run record up to date, and prunes its archive.
+ *
  * Only one thread at a time uses the record and the storage: the caller's, except between
  * krc_maintenance_start and krc_maintenance_finish.
  */

@@ -15,9 +15,11 @@ struct krc_maintenance {
     const char *archive;
     const krc_config *given; /* must outlive this struct */
     struct krc_backup_outcome *outcome;
-    int64_t keep_ms; /* 0: for ever */
+    /* How long restore points are kept, or 0 to keep them forever. */
+    int64_t keep_ms;
     bool follows;
-    bool is_member; /* others write to the archive, too */
+    /* The backup is a group member, so other processes write to the archive too. */
+    bool is_member;
 
     krc_config *config;
     struct krc_storage *storage; /* NULL: the directory does not exist yet */
@@ -25,16 +27,24 @@ struct krc_maintenance {
     struct krc_run_record record;
     bool had_record, has_thread;
     bool had_succeeded; /* the previous run succeeded, and not just through a repair */
-    int64_t mended_ms;  /* as in the record of the previous run */
+    /* When a repair cleared the previous run's failure, or 0. */
+    int64_t mended_ms;
     pthread_t thread;
     atomic_bool is_archive, is_ending;
-    _Atomic int64_t newest_point;          /* of this run; 0: none yet */
-    _Atomic int64_t point, confirmed_ms;   /* this run's last proven point; 0: none yet */
-    int64_t disk_look_ms, disk_warning_ms; /* the earliest times for the next ones; monotonic */
-    int64_t pruned_ms, look_ms; /* the last prune, and the next look at the files; monotonic */
-    int64_t
-        shared_loss_ms; /* when another running member has found the record's loss; 0: none has */
-    krc_error flaw;     /* the newest point's first flaw, other than a doubt; KRC_OK: none */
+    /* The id of this run's newest restore point, or 0 if it has none yet. */
+    _Atomic int64_t newest_point;
+    _Atomic int64_t point, confirmed_ms; /* this run's last proven point; 0: none yet */
+    /* The earliest times for the next check of the disk space and the next warning, on the
+     * monotonic clock. */
+    int64_t disk_look_ms, disk_warning_ms;
+    /* The times of the last prune and of the next check for missing files, on the monotonic
+     * clock. */
+    int64_t pruned_ms, look_ms;
+    /* When another running member found the loss that the run record shows, or 0. */
+    int64_t shared_loss_ms;
+    /* The first reason why the newest restore point would not restore completely, not counting
+     * unproven consistency.  Its code is KRC_OK if there is no such reason. */
+    krc_error flaw;
 };
 
 /* Reads the layout, and records that a run has begun if there is an archive.  Close it after an error,

@@ -1,4 +1,6 @@
 /*
+ * Decides which partitions a backup may continue from another cluster.
+ *
  * A new history costs a second copy, and a wrong continuation loses records.  So any doubt means a new
  * history.
  */

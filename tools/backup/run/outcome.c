@@ -1,4 +1,6 @@
 /*
+ * Collects the findings of a backup, and derives its result.
+ *
  * A backup is always strict: what krc cannot prove counts as incomplete.
  */
 #include "backup/run/outcome.h"

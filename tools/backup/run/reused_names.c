@@ -1,4 +1,6 @@
 /*
+ * Finds out whether a backup has seen another topic with the same name.
+ *
  * The run saves settings meanwhile.  It copies a deleted topic's file before it replaces it, so the
  * topic's own file is read first here.
  */

@@ -10,7 +10,7 @@
 #include "base/partition_map.h"
 #include "base/uuid.h"
 
-/* Starts zeroed. */
+/* A cache of which topic names were reused.  Zero the struct before its first use. */
 struct krc_reused_names {
     struct krc_partition_map topics;
     /* The settings files of deleted topics that were already read. */

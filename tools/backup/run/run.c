@@ -1,7 +1,7 @@
 /*
- * krc_run_backup.  A run that ends by itself has *rounds*: each lists the topics, takes a point, and
- * saves the records up to it.  If the cluster has changed under a round, another one follows, which has
- * little left to read.
+ * krc_run_backup: runs a whole backup, as krc backup does.  A run that ends by itself has *rounds*:
+ * each lists the topics, takes a point, and saves the records up to it.  If the cluster has changed
+ * under a round, another one follows, which has little left to read.
  */
 #include <stdio.h>
 #include <time.h>

@@ -1,4 +1,6 @@
 /*
+ * Compares a partition's saved records with the records in a cluster.
+ *
  * The archive is read as a restore without a point reads it.
  */
 #include "backup/run/saved_log.h"

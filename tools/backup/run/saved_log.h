@@ -12,9 +12,11 @@
  */
 struct krc_saved_logs {
     struct krc_restore_input backup;
-    krc_config *config; /* also for a consumer of the cluster */
+    /* The configuration for reading the archive, which also suits a consumer of the cluster. */
+    krc_config *config;
     krc_options *options;
-    struct krc_findings unreported; /* what the archive lacks shows as a difference */
+    /* Findings that are discarded, because whatever the archive lacks shows up as a difference. */
+    struct krc_findings unreported;
 };
 
 static inline bool krc_is_archive_damage(int rc)

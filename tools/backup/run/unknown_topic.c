@@ -1,4 +1,6 @@
 /*
+ * Decides whether a history that has no topic id belongs to the cluster's topic.
+ *
  * Unlike after a move, the topic is most likely the same one.  A new history would then hide a loss, and
  * take the expired records out of later points.  So only a difference ends the history, or a name that
  * another topic has had.

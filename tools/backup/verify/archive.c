@@ -1,4 +1,6 @@
 /*
+ * Verifies archives against their manifests.
+ *
  * It uses the restore's own source, and its checks of saved settings, so the two cannot disagree.
  */
 #include "backup/verify/archive.h"

@@ -14,7 +14,8 @@
 struct krc_archive_summary {
     const struct krc_manifest_history *history;
     int64_t start, end;
-    int64_t files, bytes; /* of the files that exist */
+    /* The number and the total size of the files that exist. */
+    int64_t files, bytes;
     /* How many of `files` have no checksum, because an earlier release stored none. */
     int64_t unchecked;
     /* How many records were read or, if the files are not parsed, the manifest's count. */
@@ -28,8 +29,8 @@ struct krc_archive_checks {
     krc_restore_selects_fn *selects;
     const void *selection;
     struct krc_findings *findings;
-    int (*checked)(void *arg, const struct krc_archive_summary *summary,
-                   krc_error *error); /* or NULL */
+    /* Called with the result of each history.  May be NULL. */
+    int (*checked)(void *arg, const struct krc_archive_summary *summary, krc_error *error);
     void *arg;
     bool saves_result; /* store the result in the backup, for krc status */
 };

@@ -17,8 +17,10 @@ enum krc_dump {
 
 struct krc_verify_options {
     enum krc_dump dump;
-    FILE *out;              /* for the dump; write errors stay in it */
-    krc_findings *findings; /* NULL: they are only counted in the summary */
+    /* The stream for the dump.  The caller checks it for write errors. */
+    FILE *out;
+    /* Receives the findings.  If it is NULL, findings are only counted in the summary. */
+    krc_findings *findings;
 };
 
 struct krc_verify_summary {
@@ -36,7 +38,8 @@ struct krc_archives *krc_archives_of(const krc *krc);
 enum krc_log_kind {
     KRC_LOG_OF_BROKER,
     KRC_LOG_OF_ARCHIVE,
-    KRC_LOG_WITHOUT_MANIFEST, /* a replay's segments, which nothing lists */
+    /* Segments that a replay wrote, but that no manifest lists. */
+    KRC_LOG_WITHOUT_MANIFEST,
 };
 enum krc_log_kind krc_log_kind(const krc *krc, const char *topic, int32_t partition);
 

@@ -1,4 +1,6 @@
 /*
+ * Checks which restore points of an archive can still be restored.
+ *
  * A run fails for a loss once.  Afterwards, that loss counts only where a point needs its offsets.
  */
 #include "backup/verify/points.h"

@@ -1,4 +1,6 @@
 /*
+ * Verifies segments that have no manifest against the restore points beside them.
+ *
  * Without its krc.db, only the points of a backup show that its last segments are gone.
  */
 #include "backup/points/catalog.h"

@@ -33,9 +33,10 @@ enum krc_index_kind { KRC_INDEX, KRC_TIMEINDEX, KRC_TXNINDEX, KRC_INDEX_KINDS };
 /* An index of the current segment. */
 struct krc_index_file {
     struct krc_buffer file;
-    size_t count; /* entries */
-    size_t next;  /* next entry to check */
-    size_t good;  /* number of entries up to the last one in order */
+    /* The number of entries in the index. */
+    size_t count;
+    size_t next; /* next entry to check */
+    size_t good; /* number of entries up to the last one in order */
 };
 
 struct krc_verify {
@@ -46,16 +47,21 @@ struct krc_verify {
     struct krc_reader *reader;
     struct krc_codecs *codecs;
     struct krc_buffer scratch;
-    size_t segments_begun; /* the last of them is the current one */
+    /* How many segments have been opened, including the current segment. */
+    size_t segments_begun;
     struct krc_index_file index[KRC_INDEX_KINDS];
     int64_t indexed_offset; /* .index: last offset of the batch that an entry points to; -1:
                                   none */
-    size_t index_entry;     /* the entry with that offset */
-    int64_t max_timestamp;  /* of the segment's batches so far */
-    int64_t next_offset;    /* after the last batch */
-    int64_t last_gap;       /* no offset is missing after it */
-    bool end_known;         /* false if the end of the log is unreadable */
-    struct krc_index open;  /* producer id -> its open transaction's first offset */
+    /* The position of the .index entry that `indexed_offset` comes from. */
+    size_t index_entry;
+    /* The largest timestamp in the current segment so far. */
+    int64_t max_timestamp;
+    /* The offset after the last batch that was read. */
+    int64_t next_offset;
+    /* Where the last gap in the offsets ends.  No later offset is missing. */
+    int64_t last_gap;
+    bool end_known;        /* false if the end of the log is unreadable */
+    struct krc_index open; /* producer id -> its open transaction's first offset */
     /* Producer id -> the epoch of its open transaction's last batch. */
     struct krc_index open_epochs;
     /* The number of .txnindex entries with a wrong last stable offset. */
@@ -64,9 +70,11 @@ struct krc_verify {
         int64_t offset, marker;
         size_t segment, entry;
     } highest_wrong;
-    int64_t *snapshots; /* their offsets, sorted */
+    /* The offsets of the producer snapshots, sorted. */
+    int64_t *snapshots;
     size_t snapshot_count, snapshots_done;
-    size_t epoch_lines_reported; /* number of lines up to the last one reported */
+    /* The number of the last line of the leader epoch checkpoint that was reported. */
+    size_t epoch_lines_reported;
 };
 
 /* Counts and reports a finding. */
@@ -102,7 +110,8 @@ void krc_verify_report_entry(struct krc_verify *v, enum krc_index_kind kind, siz
 /* ---- Transactions -------------------------------------------------------------------------- */
 
 int krc_verify_list_snapshots(struct krc_verify *v, krc_error *error) KRC_MUST_USE;
-/* `control_type`: see krc_batch_control_type. */
+/* Tracks and checks the transactions for one batch.  `control_type` is the result of
+ * krc_batch_control_type. */
 int krc_verify_transactions(struct krc_verify *v, const struct krc_log_batch *batch,
                             int control_type, krc_error *error) KRC_MUST_USE;
 /* Checks the snapshots up to `offset`, the current end of the log. */
@@ -115,7 +124,7 @@ void krc_verify_end_transactions(struct krc_verify *v);
 
 void krc_dump_segment(FILE *out, const struct krc_log *log, size_t segment);
 void krc_dump_batch(FILE *out, const struct krc_log_batch *batch);
-/* Walks `records` to the end. */
+/* Prints all remaining records of `records`. */
 void krc_dump_records(FILE *out, const char *topic, const struct krc_batch_header *header,
                       struct krc_records *records);
 
