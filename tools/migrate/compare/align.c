@@ -1,5 +1,5 @@
 /*
- * Finds anchors, and pairs what is between them; align.h has the states.
+ * Pairs the records of a partition with the records of its copy. align.h describes the states.
  */
 #include "migrate/compare/align.h"
 

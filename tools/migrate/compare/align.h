@@ -24,18 +24,23 @@ struct krc_digest_queue {
 struct krc_anchor_search {
     /* Record identity -> for each side, 1 + the index of its first occurrence. */
     struct krc_tally seen;
-    int64_t index[KRC_SIDES]; /* each side's next record; once the search ends, the anchor */
+    /* The index of each side's next record or, once the search has ended, of the record that both
+     * sides have. */
+    int64_t index[KRC_SIDES];
 };
 
 /* Starts zeroed, except for `window` and `counts`. */
 struct krc_aligner {
-    size_t window; /* records; at least 32 */
+    /* How many records of each side are searched at a time; at least 32. */
+    size_t window;
     struct krc_counts counts;
     struct krc_digest_queue queues[KRC_SIDES];
     enum { KRC_ALIGN_NEAR, KRC_ALIGN_SCOUTING, KRC_ALIGN_CROSSING } state;
     struct krc_anchor_search scout;
-    int64_t rewind_to[KRC_SIDES]; /* the offsets where scouting began */
-    int64_t left[KRC_SIDES];      /* while crossing: records before the anchor */
+    /* The offsets at which the long-range search for a common record began. */
+    int64_t rewind_to[KRC_SIDES];
+    /* In KRC_ALIGN_CROSSING, how many records each side has left before the common record. */
+    int64_t left[KRC_SIDES];
 };
 
 static inline size_t krc_align_queued(const struct krc_aligner *aligner, enum krc_side side)
@@ -50,8 +55,8 @@ static inline size_t krc_align_queued(const struct krc_aligner *aligner, enum kr
 int krc_align_append(struct krc_aligner *aligner, enum krc_side side, size_t count,
                      struct krc_record_digest **digests, krc_error *error) KRC_MUST_USE;
 
-/* Counts what can be decided; all of it if both sides have ended.  KRC_ALIGN_REWINDS: append both
- * sides again, from `rewind_to` on. */
+/* Pairs and counts as many queued records as possible, or all of them if both sides have ended.
+ * After KRC_ALIGN_REWINDS, the caller must append both sides again from `rewind_to`. */
 enum { KRC_ALIGN_WAITS, KRC_ALIGN_REWINDS };
 int krc_align(struct krc_aligner *aligner, const bool ended[KRC_SIDES],
               krc_error *error) KRC_MUST_USE;

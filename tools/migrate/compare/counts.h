@@ -12,7 +12,7 @@
 #include "migrate/compare/digest.h"
 #include "migrate/compare/tally.h"
 
-/* The lone records between two pairs. */
+/* The unpaired records between two consecutive pairs of matching records. */
 struct krc_lone_run {
     int64_t count[KRC_SIDES];
     int64_t first; /* the offset of the run's first record in the source */
@@ -20,7 +20,9 @@ struct krc_lone_run {
 
 struct krc_counts {
     struct krc_comparison *row;
-    int64_t next_offset; /* in the source, after the last pair; at first its log start */
+    /* The source offset after the last paired record, or initially the source's log start
+     * offset. */
+    int64_t next_offset;
     struct krc_lone_run leading, current;
     struct krc_tally lone; /* the identities of the copy's unpaired records, up to a limit */
     struct krc_lone_range {

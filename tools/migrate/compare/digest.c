@@ -1,4 +1,6 @@
 /*
+ * Hashes records for a comparison.
+ *
  * Each field has a hash of its own, so that a comparison can say which one has changed.
  */
 #include "migrate/compare/digest.h"

@@ -17,7 +17,8 @@ enum {
 };
 
 struct krc_record_digest {
-    uint64_t key, value, headers, time; /* 0 if the field is ignored */
+    /* The hash of each field, or 0 if the field is ignored. */
+    uint64_t key, value, headers, time;
     int64_t offset;
 };
 
@@ -32,7 +33,7 @@ void krc_digest_fields(const struct krc_digester *digester, const struct krc_rec
 /* Hashes some fields, given as a sum of KRC_BY_..., to one number, which is never 0. */
 uint64_t krc_digest_identity(const struct krc_record_digest *digest, unsigned fields);
 
-/* The fields that differ. */
+/* Returns the KRC_BY_ bits of the fields in which two records differ. */
 static inline unsigned krc_digest_differences(const struct krc_record_digest *a,
                                               const struct krc_record_digest *b)
 {

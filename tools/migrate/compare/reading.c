@@ -1,4 +1,6 @@
 /*
+ * Reads partitions and their copies for a comparison.
+ *
  * A set of partitions is read up to three times.  The first pass reads both sides.  If the copy has
  * extra records, the source is read again at each isolation level, to tell duplicates from aborted
  * and foreign records.

@@ -14,7 +14,8 @@
 
 struct krc_compared {
     struct krc_comparison row;
-    /* zeros where the partition does not exist; a last stable offset of -1 is left to the reader */
+    /* Each side's log offsets, which are zero if the side lacks the partition.  A last stable
+     * offset of -1 is determined while reading. */
     struct krc_log_offsets logs[KRC_SIDES];
 };
 

@@ -1,5 +1,6 @@
 /*
- * Linear probing in a table that is at most half full.
+ * A hash table of counts for each distinct record.  It uses linear probing, and is at most half
+ * full.
  */
 #include "migrate/compare/tally.h"
 

@@ -11,7 +11,7 @@ struct krc_tally_entry {
     int64_t numbers[4];
 };
 
-/* All zero: empty. */
+/* A hash table that is keyed by a record's hash.  A zeroed struct is empty. */
 struct krc_tally {
     struct krc_tally_entry *entries;
     size_t count, capacity;

@@ -1,4 +1,6 @@
 /*
+ * Counts what a group will miss or read again in the copy of its original log (FROM).
+ *
  * Three passes fill a table of contents: FROM's unread records, the copy from the place on, and, if
  * the copy has anything else, FROM's processed records.  audit.h has the rules.
  */

@@ -25,9 +25,10 @@
 #include "migrate/match/search.h"
 
 struct krc_place {
-    int64_t offset; /* in the copy */
+    /* The offset in the copy at which the group continues. */
+    int64_t offset;
     bool is_exact;
-    /* No record of FROM from this offset on has a copy before `offset`; -1: unknown. */
+    /* No record of the original log from this offset on has a copy before `offset`; -1: unknown. */
     int64_t copied_to;
 };
 
@@ -38,22 +39,27 @@ struct krc_audit {
 
     int64_t missing;
     int64_t not_copied;
-    bool may_be_missing;  /* nothing shows that the `not_copied` records are still to come */
-    int64_t first_absent; /* FROM's first missing or uncopied offset; -1: none */
-    bool is_behind;       /* the copier has not reached the committed offset */
-    bool has_gaps;        /* the copy has offsets without a record, as compaction leaves them */
+    bool may_be_missing; /* nothing shows that the `not_copied` records are still to come */
+    /* The first offset of the original log whose record is missing or not copied yet, or -1. */
+    int64_t first_absent;
+    bool is_behind; /* the copier has not reached the committed offset */
+    bool has_gaps;  /* the copy has offsets without a record, as compaction leaves them */
 
     int64_t again;   /* upper bound of the records read again with read_committed; -1: unknown */
     int64_t aborted; /* upper bound of the additional records read with read_uncommitted */
 
-    int64_t extra; /* records from the place on that FROM does not deliver */
-    /* The offset of the copy's first record from the place on; if there is none, the last stable
-     * offset. */
+    /* How many records the copy has from the new offset on that the original log does not
+     * deliver. */
+    int64_t extra;
+    /* The offset of the copy's first record from the group's new offset on; if there is none, the
+     * last stable offset. */
     int64_t next_offset;
-    int64_t leading; /* records from the place on, before the first unread record */
+    /* How many records lie between the group's new offset and its first unread record. */
+    int64_t leading;
 };
 
-/* Audits the copy from `place` on.  Call it after krc_search_run. */
+/* Counts what the group will miss or read again if it continues at `place` in the copy.  Call it
+ * after krc_search_run. */
 int krc_audit_run(const struct krc_search *search, const struct krc_place *place,
                   struct krc_audit *audit, krc_error *error) KRC_MUST_USE;
 

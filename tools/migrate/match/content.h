@@ -11,11 +11,14 @@
 
 enum { KRC_NO_WRITER };
 
-/* A record without its bytes. */
+/* A record's digest, offset and timestamp, without its bytes. */
 struct krc_mark {
-    struct krc_content content; /* without the timestamp */
+    /* The digest of the key, the value and the headers. */
+    struct krc_content content;
     int64_t offset, timestamp_ms;
-    uint32_t writer;  /* stands for its batch's producer id; KRC_NO_WRITER: it has none */
+    /* Identifies the producer id of the record's batch, or is KRC_NO_WRITER if the batch has no
+     * producer id. */
+    uint32_t writer;
     bool is_appended; /* the broker has set the timestamp */
 };
 

@@ -1,5 +1,5 @@
 /*
- * Turns an audit into counts and clauses.
+ * Builds the counts and the sentence that explain a migrated offset to the user.
  */
 #include "migrate/match/evidence.h"
 

@@ -10,13 +10,17 @@ struct migrating {
     struct krc_routes *routes;
     const struct krc_migrate_options *options;
     struct krc_migration *m;
-    int64_t copied_to; /* as in struct krc_place */
-    bool is_guess;     /* the place may be that of an equal record, so nothing can be counted */
+    /* No original record from this offset on has a copy before the group's new offset.  It is -1 if
+     * unknown. */
+    int64_t copied_to;
+    /* The new offset may belong to another record with equal content, so missing and repeated
+     * records cannot be counted. */
+    bool is_guess;
     char evidence[768];
     krc_error *error;
 };
 
-/* Sets all that a search finds to "not found". */
+/* Resets all results of a partition's search to "not found". */
 void krc_forget_results(struct krc_migration *m);
 
 /* Replaces verdict, offset and evidence.  Returns KRC_OK. */

@@ -1,4 +1,6 @@
 /*
+ * Finds the records of a copy that the original log (FROM) never had.
+ *
  * FROM's records go into a table; then the copy is read, and each run is judged at its next anchor.
  * foreign.h has the rules.
  */

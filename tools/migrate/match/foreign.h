@@ -32,21 +32,25 @@
 #include "migrate/match/search.h"
 
 struct krc_passed {
-    int64_t count;                /* lower bound of the foreign records that the group would skip */
-    int64_t first;                /* no foreign record is before this offset; only if `count` > 0 */
+    /* A lower bound on the records that only the copy has, and that the group would skip. */
+    int64_t count;
+    /* The copy has no records of its own before this offset.  The field is valid only if `count` >
+     * 0. */
+    int64_t first;
     enum krc_foreign_doubt doubt; /* why there may be more foreign records than `count` */
-    bool trusts; /* some skipped records are assumed to be copies of records that FROM has lost */
-    int64_t suspect; /* 1 + the offset of the first trusted record that may be foreign; 0: none */
+    /* some skipped records are assumed to be copies of records that the original log has lost */
+    bool trusts;
+    /* 1 + the offset of the first record that is assumed to be a copy but may exist only in the
+     * copy, or 0. */
+    int64_t suspect;
 };
 
-/*
- * Finds the foreign records.  Call it after krc_search_run.  What is read also serves the
- * partition's later groups.
- */
+/* Finds the records before the group's new offset that only the copy has.  Call it after
+ * krc_search_run.  What is read also serves the partition's later groups. */
 int krc_foreign_find(const struct krc_search *search, const struct krc_migration *found,
                      struct krc_passed *passed, krc_error *error) KRC_MUST_USE;
 
-/* How many offsets before the place are compared on each side. */
+/* How many offsets before the group's position are compared on each side. */
 int64_t krc_foreign_reach(const struct krc_migrate_options *options);
 
 #endif

@@ -1,4 +1,6 @@
 /*
+ * Implements the hash functions for records.
+ *
  * xxHash is compiled in from its header, so that no program has to link it.
  */
 #include "migrate/match/hash.h"

@@ -1,4 +1,6 @@
 /*
+ * Finds out which field a copier has changed.
+ *
  * Compares a few records field by field with those of the copy.  Each keeps the one that is most
  * like it; a hint is given if at least half of those that have no equal differ in the same fields.
  */

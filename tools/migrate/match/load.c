@@ -1,4 +1,6 @@
 /*
+ * Fetches the offsets and records that the searches of a migration are waiting for.
+ *
  * One call of krc_list_offsets for all logs that want offsets, and one assignment of all that want
  * records.
  */

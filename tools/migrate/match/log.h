@@ -19,20 +19,24 @@
 #include "migrate/match/content.h"
 
 enum {
-    KRC_MIGRATE_WAITS = -1000,    /* not an error, and no message is set */
-    KRC_KEPT_OFFSETS = 1 << 18,   /* the most offsets that one log caches */
-    KRC_SHARED_OFFSETS = 1 << 21, /* the limit if more groups will use the offsets */
+    /* The call needs data that is not cached yet.  This is not an error, and no message is set. */
+    KRC_MIGRATE_WAITS = -1000,
+    KRC_KEPT_OFFSETS = 1 << 18, /* the most offsets that one log caches */
+    /* The maximum number of cached offsets if further groups will search the same log. */
+    KRC_SHARED_OFFSETS = 1 << 21,
     KRC_KEPT_TIMES = 8,
 };
 
 /* Offsets without a delivered record, other than markers. */
 struct krc_unseen {
     int64_t aborted;
-    int64_t gone;    /* compacted, lost or skipped */
+    /* The number of offsets that were compacted, lost or skipped. */
+    int64_t gone;
     int64_t gone_to; /* no `gone` offset is at or after this offset */
 };
 
-/* The unseen offsets in [from, until).  The aborted offsets are before `first`. */
+/* Counts the offsets in [from, until) that deliver no record, other than markers.  The aborted
+ * offsets are before `first`. */
 struct krc_unseen_range {
     struct krc_unseen unseen;
     int64_t from, first, until;
@@ -58,9 +62,10 @@ struct krc_log_losses {
 
 enum krc_foreign_doubt { KRC_FOREIGN_SURE, KRC_FOREIGN_OLDER, KRC_FOREIGN_TOO_FAR };
 
-/* What is known of a copy's foreign records (foreign.h).  All zero: nothing. */
+/* What is known about the records that only the copy has (foreign.h).  A zeroed struct means that
+ * nothing is known. */
 struct krc_foreign_records {
-    /* The result is valid for searches up to these offsets, in FROM and in the copy. */
+    /* The result is valid for searches up to these offsets, in the original log and in the copy. */
     int64_t committed_to, place_to;
     struct krc_foreign_range {
         int64_t offset, count;
@@ -68,7 +73,8 @@ struct krc_foreign_records {
     size_t count;
     int64_t
         trusted_after; /* 1 + the first offset that is taken for a lost record's copy; 0: none */
-    /* The offset of the first trusted record that may be foreign (writers.h); INT64_MAX: none. */
+    /* The offset of the first record that is assumed to be a copy but may exist only in the copy
+     * (writers.h), or INT64_MAX. */
     int64_t first_suspect;
     enum krc_foreign_doubt doubt;
     struct {
@@ -78,7 +84,8 @@ struct krc_foreign_records {
 };
 
 struct krc_migrate_log {
-    krc *handle; /* read_committed */
+    /* A read_committed consumer of this side. */
+    krc *handle;
     const char *topic;
     int32_t partition;
     const struct krc_migrate_options *options;
@@ -97,13 +104,19 @@ struct krc_migrate_log {
     bool has_floor;
     /* A time that an earlier search has looked up; later times are found in `tail`. */
     struct krc_time_offset floor;
-    size_t twins;         /* how many of the last marks are twins (twins.h) */
-    const char *evidence; /* of the last search; NULL: none */
-    const char *hint;     /* of an earlier search (hint.h); NULL: none has needed one */
+    /* How many of the last cached records are unique, and equal in both logs (twins.h). */
+    size_t twins;
+    /* The explanation of the last search's result, or NULL. */
+    const char *evidence;
+    /* The cached hint about which field the copier changes (hint.h), or NULL if no search has
+     * needed it. */
+    const char *hint;
     struct krc_foreign_records foreign;
 
     enum { KRC_WANTS_NOTHING, KRC_WANTS_OFFSETS, KRC_WANTS_TIME, KRC_WANTS_RECORDS } want;
-    int64_t wanted; /* the time, or the offset where the tail should begin */
+    /* The timestamp to look up, or the offset from which records should be cached, depending on
+     * `want`. */
+    int64_t wanted;
 };
 
 /* Forgets the records, and everything derived from them. */
@@ -112,7 +125,8 @@ void krc_migrate_log_trim(struct krc_migrate_log *side);
 /* Ends a search, and keeps what the next one can use. */
 void krc_migrate_log_hand_over(struct krc_migrate_log *side);
 
-/* The kept marks from an offset to the end; NULL: there are none, or not all are kept. */
+/* Returns the cached record digests from an offset to the log end, or NULL if the range is empty or
+ * not fully cached. */
 const struct krc_mark *krc_migrate_log_kept(const struct krc_migrate_log *side, int64_t from,
                                             size_t *count);
 
@@ -160,11 +174,13 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
 
 /* ---- For load.c ------------------------------------------------------------------------------ */
 
-/* For struct krc_scan_ops, with a log as the owner. */
+/* Handles a consumer's event, as a callback of struct krc_scan_ops.  `owner` is a struct
+ * krc_migrate_log. */
 int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *event,
                                krc_error *error) KRC_MUST_USE;
 
-/* Returns the unseen offsets that were passed since the log was assigned. */
+/* Returns the counts of the aborted and the vanished offsets that were passed since the partition
+ * was assigned. */
 struct krc_unseen krc_migrate_log_unseen(const struct krc_migrate_log *side);
 
 int krc_migrate_log_mark(struct krc_migrate_log *side, const struct krc_record *record,

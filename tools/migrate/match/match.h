@@ -46,7 +46,9 @@ struct krc_match {
     size_t expected;
     /* The previous record of the copy is not in the window, or there was no previous record. */
     bool follows_none;
-    int64_t candidate; /* the place, if the current sequence matches to its end; -1: none */
+    /* The group's offset in the copy, provided that the current sequence of records matches to its
+     * end; or -1. */
+    int64_t candidate;
     int candidate_before;
 
     /* The offset after the copy of the last processed unique record; -1: none. */
@@ -54,17 +56,20 @@ struct krc_match {
     size_t processed_index;
     /* The first offset from `after_processed` on whose record equals an unread record; -1: none. */
     int64_t first;
-    bool is_first_closed; /* FROM does not have the content at `first` again after the window */
+    /* The original log does not have the content at `first` again after the window */
+    bool is_first_closed;
     /* The first offset whose record equals unread records, and no processed record; -1: none. */
     int64_t stray;
     /* The offset of the copy of a unique record that follows the first unread record; -1: none. */
     int64_t met;
 
-    int64_t found; /* the exact place; -1: not found */
-    /* The place was found by a unique record: the first unread record or, at FROM's end, the
-     * last processed record. */
+    /* The exact offset in the copy at which the group continues, or -1 if it was not found. */
+    int64_t found;
+    /* The offset was found by a record with unique content: the first unread record or, at the end
+     * of the original log, the last processed record. */
     bool is_unique;
-    int before, after; /* matching records on each side of the place, up to KRC_NEIGHBOURS */
+    /* How many records match before and after the offset that was found, up to KRC_NEIGHBOURS. */
+    int before, after;
 
     struct krc_content last[KRC_NEIGHBOURS + 1]; /* a ring of the last records */
 };

@@ -1,4 +1,6 @@
 /*
+ * Handles a copy that has another number of partitions than the original.
+ *
  * The added partitions are looked at once for each topic.
  */
 #include "migrate/match/partitions.h"

@@ -1,4 +1,6 @@
 /*
+ * Writes and reads the report file of a migration.
+ *
  * A line is
  *     {"group":…,"from":…,"to":…,"toGroup":…,"topic":…,"toTopic":…,             which partition
  *      "topicId":…,"toTopicId":…,"partition":…,"fromOffset":…,

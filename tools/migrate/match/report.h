@@ -19,8 +19,8 @@ struct krc_report {
     const char *from, *to; /* the names of the source and the target, as the lines show them */
     const char *path;      /* NULL: lines are only formatted */
     bool keeps_lines;      /* each entry keeps the text of its line */
-    /* Safe offsets are requested, so an earlier run's offset is not reused if it skips foreign
-     * records (foreign.h). */
+    /* Safe offsets are requested, so an earlier run's offset is not reused if it skips records that
+     * only the copy has (foreign.h). */
     bool takes_safe;
     FILE *out;
     void *earlier;                /* a search tree of the lines that the file had before this run */
@@ -31,8 +31,10 @@ struct krc_report {
 
 /* What the target's group had before a migration. */
 struct krc_previous {
-    int64_t offset;       /* -1: none */
-    const char *metadata; /* NULL: none */
+    /* The committed offset, or -1 if the group had no offset. */
+    int64_t offset;
+    /* The commit's metadata, or NULL if it had no metadata. */
+    const char *metadata;
     int32_t leader_epoch;
     bool is_known;
 };
@@ -44,10 +46,11 @@ struct krc_previous {
 struct krc_line_context {
     const char *to_group;
     struct krc_previous previous;
-    struct krc_uuid topic_id, to_topic_id; /* present ids; all zero: not known */
+    /* The current topic ids in the source and the target.  An unknown id is all zero. */
+    struct krc_uuid topic_id, to_topic_id;
 };
 
-/* What a line is about. */
+/* One partition's result, as a line of the report describes it. */
 struct krc_report_entry {
     struct krc_migration found;
     const struct krc_line_context *context;
@@ -74,7 +77,8 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
 int krc_report_add(struct krc_report *report, struct krc_report_entry *entry, bool is_committed,
                    krc_error *error) KRC_MUST_USE;
 
-/* Writes a line elsewhere, with its newline.  Errors stay in the stream. */
+/* Prints a report line, with its newline, to `out` instead of the report's file.  The caller checks
+ * the stream for errors. */
 void krc_report_print(const struct krc_report *report, const struct krc_report_entry *entry,
                       bool is_committed, FILE *out);
 
@@ -84,7 +88,8 @@ int krc_report_flush(const struct krc_report *report, krc_error *error) KRC_MUST
 struct krc_reported_move {
     const struct krc_report_line *line;
     const char *group, *to;
-    struct krc_committed row; /* in the target */
+    /* The group, partition and offset in the target. */
+    struct krc_committed row;
     struct krc_previous previous;
     bool is_committed;
 };

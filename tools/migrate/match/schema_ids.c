@@ -1,5 +1,6 @@
 /*
- * Keeps the ids of FROM's records by the rest of their contents, and looks the copy's up.
+ * Detects that a copier has rewritten schema ids.  It indexes the original records by their content
+ * without the ids, and looks up the copy's records in this index.
  */
 #include "migrate/match/schema_ids.h"
 

@@ -9,10 +9,8 @@
 
 #include "migrate/match/log.h"
 
-/*
- * Returns 1 if a record of the copy differs only in its schema ids from exactly one record of FROM.
- * `found` is the result of a search that has compared the ids.
- */
+/* Returns 1 if a record of the copy differs only in its schema ids from exactly one record of the
+ * original log.  `found` is the result of a search that has compared the ids. */
 int krc_schema_ids_differ(struct krc_migrate_log *from, struct krc_migrate_log *to,
                           const struct krc_migration *found, krc_error *error) KRC_MUST_USE;
 

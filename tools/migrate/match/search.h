@@ -15,7 +15,7 @@ struct krc_search {
     /* Sampling in reverse: `from` is the copy, so its timestamps may differ from those of `to`. */
     bool is_back;
 
-    /* results: */
+    /* krc_search_run fills the remaining fields. */
     struct krc_window window;
     struct krc_match match;
     int64_t scan_start;  /* where reading the copy began */
@@ -24,7 +24,8 @@ struct krc_search {
     int64_t early, late; /* the range of the window's timestamps */
 
     int64_t late_in_a_row; /* consecutive records for which krc_search_is_late was true */
-    int64_t count_until;   /* read FROM at least to here */
+    /* The original log must be read at least up to this offset. */
+    int64_t count_until;
 };
 
 /* Searches with up to `most` records on either side of the committed offset. Call
@@ -32,15 +33,14 @@ struct krc_search {
 int krc_search_run(struct krc_search *search, size_t most, krc_error *error) KRC_MUST_USE;
 void krc_search_free(struct krc_search *search);
 
-/*
- * Returns 1 if the record that decided the place occurs again later in the copy.  Call it after the
- * place was found.
- */
+/* Returns 1 if the record that determined the new offset occurs again later in the copy.  Call it
+ * after the offset was found. */
 int krc_search_finds_another(struct krc_search *search, krc_error *error) KRC_MUST_USE;
 
 /* ---- For sample.c and audit.c ---------------------------------------------------------------- */
 
-/* Only fills the window, without its slots, and its range of timestamps. */
+/* krc_search_fill reads the records around the committed offset into the window, without indexing
+ * them.  It also calls krc_search_measure, which computes their range of timestamps. */
 int krc_search_fill(struct krc_search *search, size_t most, krc_error *error) KRC_MUST_USE;
 void krc_search_measure(struct krc_search *search);
 
@@ -60,11 +60,9 @@ bool krc_search_was_past(const struct krc_search *search);
 
 /* ---------------------------------------------------------------------------------------------- */
 
-/*
- * Searches in the opposite direction: for the copy's first record in FROM.  `*side`: 1 if FROM has
- * its content only at or above the committed offset, -1 only below it, 0 on both sides or nowhere.
- * `*first`: its offset in the copy; -1: the copy is empty.
- */
+/* Searches the original log for the copy's first record.  Sets `*side` to 1 if the original has
+ * this content only at or above the committed offset, to -1 if only below it, and otherwise to 0.
+ * Sets `*first` to the record's offset in the copy, or to -1 if the copy is empty. */
 int krc_search_begin(struct krc_search *search, int *side, int64_t *first,
                      krc_error *error) KRC_MUST_USE;
 

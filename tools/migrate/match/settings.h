@@ -8,19 +8,27 @@
 
 #include "base/arena.h"
 
-/* What to do about foreign records (foreign.h) before the translated offset. */
+/* What to do if records that only the copy has (foreign.h) precede the translated offset. */
 enum krc_foreign_policy {
-    KRC_FOREIGN_UNCHECKED, /* do not look for them, as no consumer continues at the offset */
-    KRC_FOREIGN_PASSED,    /* skip them, and report the migration as incomplete */
-    KRC_FOREIGN_READ,      /* move the offset back, so that the group reads them */
+    /* Do not look for records that only the copy has, because no consumer continues at the
+     * offset. */
+    KRC_FOREIGN_UNCHECKED,
+    /* Skip the records that only the copy has, and report the migration as incomplete. */
+    KRC_FOREIGN_PASSED,
+    /* Move the offset back, so that the group reads the records that only the copy has. */
+    KRC_FOREIGN_READ,
 };
 
 struct krc_migrate_options {
-    bool same_offsets;                  /* the copy has the same offsets, even if ids differ */
-    bool timeless;                      /* the copy has timestamps of its own */
-    bool ignores_headers;               /* no header is compared */
-    bool ignores_schema_ids;            /* set for a partition (schema_ids.h) */
-    const char *const *ignored_headers; /* names, besides those that known copiers add */
+    bool same_offsets;    /* the copy has the same offsets, even if ids differ */
+    bool timeless;        /* the copy has timestamps of its own */
+    bool ignores_headers; /* no header is compared */
+    /* Schema ids are not compared.  This is set for a partition whose copier rewrites them
+     * (schema_ids.h). */
+    bool ignores_schema_ids;
+    /* The names of headers that are not compared, in addition to the headers that known copiers
+     * add. */
+    const char *const *ignored_headers;
     size_t ignored_header_count;
     int64_t window_ms; /* how far timestamps may go back within a log */
     int64_t
@@ -38,7 +46,7 @@ struct krc_migrate_options {
     /* If not NULL, called for each migration in their order, when it has its results.  A negative
      * code ends krc_migrate. */
     int (*done)(void *arg, const struct krc_migration *migration, krc_error *error);
-    /* Returns a handle of FROM with read_uncommitted; for KRC_FOREIGN_PASSED and _READ. */
+    /* Returns a read_uncommitted consumer of the original log; for KRC_FOREIGN_PASSED and _READ. */
     int (*open_uncommitted)(void *arg, krc **from, krc_error *error);
     void *arg;
 };

@@ -1,4 +1,6 @@
 /*
+ * Finds the last records that are equal in a log and its copy (the twins), to avoid searches.
+ *
  * Only the kept marks are compared.  No record before them has the time of their floor or a later one,
  * so none of those can equal a twin.
  */

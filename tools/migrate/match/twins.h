@@ -9,14 +9,13 @@
 
 #include "migrate/match/search.h"
 
-/*
- * Sets `twins` of FROM, after krc_migrate_log_hand_over.  The twins begin at that search's offset
- * or later.
- */
+/* Counts the last records that are unique and equal in both logs, back to at most the offset in
+ * `found`, and stores the count in `from->twins`.  Call it after krc_migrate_log_hand_over. */
 int krc_twins_count(struct krc_migrate_log *from, const struct krc_migrate_log *to,
                     const struct krc_migration *found, krc_error *error) KRC_MUST_USE;
 
-/* Fills the result of the search's match, if the next record and its neighbours are twins. */
+/* Fills the search's result without reading, if the group's next record and its neighbours are
+ * among the last records that are equal in both logs. */
 bool krc_twins_match(struct krc_search *search);
 
 #endif

@@ -6,8 +6,8 @@
 
 #include "migrate/match/sample.h"
 
-/* Fills the results of `migration`.  KRC_MIGRATE_WAITS: call it again when the logs have what they
- * want.  The only errors are KRC_E_NOMEM and KRC_E_INTERRUPTED. */
+/* Fills the results of `migration`.  KRC_MIGRATE_WAITS: call it again after krc_migrate_load has
+ * fetched the missing data.  The only errors are KRC_E_NOMEM and KRC_E_INTERRUPTED. */
 int krc_verdict_find(struct krc_migrate_log *from, struct krc_migrate_log *to,
                      struct krc_routes *routes, struct krc_migration *migration,
                      krc_error *error) KRC_MUST_USE;

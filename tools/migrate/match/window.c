@@ -1,5 +1,5 @@
 /*
- * Fills and sorts the window.
+ * Collects and indexes the records around a committed offset.
  */
 #include "migrate/match/window.h"
 

@@ -7,15 +7,17 @@
 
 #include "migrate/match/content.h"
 
-/* All marks with the same content. */
+/* Counts the records that have the same content. */
 struct krc_slot {
     struct krc_content content;
-    size_t index; /* the index in the window of the first mark with this content */
+    /* The index in the window of the first record with this content. */
+    size_t index;
     /* How many records with this content were counted below the committed offset (`done`), and
      * from it on (`left`). */
     int64_t done, left;
     int64_t left_here; /* how many of the `left` records are in the window */
-    bool met;          /* found on the other side */
+    /* A record with this content was found in the other log. */
+    bool met;
 };
 
 /*
@@ -23,9 +25,11 @@ struct krc_slot {
  * `split` on the first ones at or above it.
  */
 struct krc_window {
-    struct krc_mark *marks; /* with the contents that are compared */
+    /* The records' digests, in the form in which they are compared. */
+    struct krc_mark *marks;
     size_t count, split;
-    size_t most; /* the maximum number of marks on each side of `split` */
+    /* The maximum number of records on each side of `split`. */
+    size_t most;
     size_t next; /* while the part before the split is filled as a ring: the next index */
     struct krc_slot *slots; /* sorted by content */
     size_t slot_count;
@@ -44,8 +48,8 @@ void krc_window_unroll(struct krc_window *window);
 /* Adds a record from the committed offset on; false: there are enough. */
 bool krc_window_add_left(struct krc_window *window, const struct krc_mark *mark);
 
-/* After the last record, makes the slots. Then the caller counts each record that has a slot,
- * those of the window as well. */
+/* Builds one slot for each distinct content.  Call it after the last record was added.  The caller
+ * then counts each record that has a slot, including the window's own records. */
 int krc_window_index(struct krc_window *window, krc_error *error) KRC_MUST_USE;
 struct krc_slot *krc_window_find(const struct krc_window *window,
                                  const struct krc_content *content);

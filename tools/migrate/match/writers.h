@@ -22,9 +22,10 @@
 #include "base/index.h"
 #include "migrate/match/content.h"
 
-/* All zero: no record was added. */
+/* The producers that have written a copy's records.  A zeroed struct is empty. */
 struct krc_writers {
-    struct krc_index indexes; /* by krc_mark.writer */
+    /* Maps a krc_mark.writer to its index in `list`. */
+    struct krc_index indexes;
     struct krc_writer *list;
     size_t count;
     uint32_t last, last_copier;
@@ -32,7 +33,9 @@ struct krc_writers {
     bool changes_ids, copier_has_id, copier_lacks_id, producer_lacks_id;
 };
 
-/* These add the copy's records in their order.  `original`: the anchor's writer in FROM. */
+/* These functions add the copy's records in order: a record that both logs have, a presumed copy of
+ * a lost record, and a record that only the copy has.  `original` is the record's producer in the
+ * original log. */
 int krc_writers_add_anchor(struct krc_writers *writers, uint32_t writer, uint32_t original,
                            krc_error *error) KRC_MUST_USE;
 int krc_writers_add_trusted(struct krc_writers *writers, uint32_t writer, int64_t offset,
@@ -42,10 +45,12 @@ int krc_writers_add_foreign(struct krc_writers *writers, uint32_t writer,
 
 bool krc_writer_is_producer(const struct krc_writers *writers, uint32_t writer);
 
-/* Whether a trusted record has turned out to be a producer's. */
+/* Returns whether a record that was assumed to be a copy has turned out to come from an
+ * application's producer. */
 bool krc_writers_expose_trusted(const struct krc_writers *writers);
 
-/* The offset of the first suspect record; INT64_MAX: none. */
+/* Returns the offset of the first presumed copy that an application may have written instead, or
+ * INT64_MAX. */
 int64_t krc_writers_first_suspect(const struct krc_writers *writers, bool has_moved);
 
 void krc_writers_free(struct krc_writers *writers);

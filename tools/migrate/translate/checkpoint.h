@@ -21,8 +21,11 @@
 
 struct krc_spark_checkpoint {
     const char *path;
-    int64_t last_batch, last_commit; /* -1: none */
-    const char *unstarted;           /* a source that has an end, but no position; NULL: none */
+    /* The numbers of the last planned batch and the last committed batch, or -1 if there is no such
+     * batch. */
+    int64_t last_batch, last_commit;
+    /* The name of a Spark source that has end offsets but no offsets to resume from, or NULL. */
+    const char *unstarted;
 };
 
 /* Adds the files that have offsets. */

@@ -1,5 +1,5 @@
 /*
- * Collects the sites of texts, and replaces the tokens whose values have changed.
+ * Finds the offsets in texts, and replaces the tokens whose values have changed.
  */
 #include "migrate/translate/document.h"
 

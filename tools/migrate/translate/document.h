@@ -8,10 +8,12 @@
 enum { KRC_DOCUMENT_MAX = 64 << 20, KRC_SITES_MAX = 1000000 };
 
 enum krc_site_role {
-    KRC_SITE_POSITION, /* the consumer resumes there */
-    KRC_SITE_FALLBACK, /* before the position; some triggers of Spark resume there instead */
-    KRC_SITE_END,      /* the end of a batch that Spark has planned, and will run again */
-    KRC_SITE_HISTORY,  /* the end of a batch that Spark has already finished */
+    /* The consumer resumes at this offset. */
+    KRC_SITE_POSITION,
+    /* An earlier offset, at which some of Spark's triggers resume instead. */
+    KRC_SITE_FALLBACK,
+    KRC_SITE_END,     /* the end of a batch that Spark has planned, and will run again */
+    KRC_SITE_HISTORY, /* the end of a batch that Spark has already finished */
 };
 
 struct krc_site_value {
@@ -23,23 +25,28 @@ struct krc_site_value {
 
 /* A position in a text that holds an offset to translate; the stored form of a krc_mention. */
 struct krc_site {
-    const char *place;  /* for messages; unique among the sites that have an offset */
-    const char *source; /* its name in a checkpoint; else "" */
+    /* Describes the position for messages.  The text is unique among the positions that hold an
+     * offset. */
+    const char *place;
+    /* The name of the Spark source, or "" outside a checkpoint. */
+    const char *source;
     enum krc_site_role role;
     int32_t partition;
     bool is_json;
-    struct krc_site_value from, to; /* equal at first */
+    /* The original and the translated value, which are initially equal. */
+    struct krc_site_value from, to;
     struct krc_bytes topic, offset, epoch, topic_id, last_record;
 };
 
 struct krc_document {
-    const char *name; /* its path in a checkpoint; else NULL */
+    /* The file's path within a Spark checkpoint, or NULL outside a checkpoint. */
+    const char *name;
     struct krc_buffer text, output;
     size_t first_site, site_count;
     bool has_length; /* its first byte is the length of the rest, modulo 256 */
 };
 
-/* All that is read: a file, or those of a checkpoint. */
+/* The whole input: a single file, or the files of a Spark checkpoint. */
 struct krc_documents {
     struct krc_document *list;
     size_t count;
@@ -56,7 +63,8 @@ int krc_documents_add(struct krc_documents *all, const char *name, struct krc_do
 int krc_documents_mention(void *documents, const struct krc_mention *mention,
                           krc_error *error) KRC_MUST_USE;
 
-/* Finds the sites in the text of the last document, which is in any form of a single file. */
+/* Finds the offsets in the text of the last document, which may have any of the single-file
+ * formats. */
 int krc_documents_parse(struct krc_documents *all, krc_error *error) KRC_MUST_USE;
 
 /* Fills each `output`, and puts a NUL after it. */

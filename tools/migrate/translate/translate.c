@@ -1,5 +1,6 @@
 /*
- * Translates the sites of documents with a migration's search, in which each site is a group.
+ * Translates the offsets in files with a migration's search, which treats each offset as a group of
+ * its own.
  */
 #include "migrate/migration.h"
 #include "admin/groups/plan.h"
