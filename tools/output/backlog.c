@@ -1,4 +1,6 @@
 /*
+ * Holds the records that wait to be encoded, and sorts them by day or hour.
+ *
  * A record in the spool is a struct head, its key, its value and its headers.  A backlog of several
  * periods is sorted by dealing it out to smaller ones, each for a range of periods: ten years of
  * hours take three rounds.

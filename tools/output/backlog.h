@@ -15,7 +15,7 @@ struct krc_backlog {
     int32_t first_period, last_period; /* valid only if the backlog is not empty */
 };
 
-/* Adds a slice.  `period` is the krc_period_of each of its records. */
+/* Adds a slice of records, which must all belong to the day or hour `period` (krc_period_of). */
 int krc_backlog_add(struct krc_backlog *backlog, const struct krc_slice *slice, int32_t period,
                     krc_error *error) KRC_MUST_USE;
 

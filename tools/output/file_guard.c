@@ -1,4 +1,6 @@
 /*
+ * Keeps a replay from destroying data in its directory that its store does not know.
+ *
  * A lock note that is not up to date proves less, but nothing wrong.  So only the start of a run is
  * flushed, and a later failure to write is ignored.
  */

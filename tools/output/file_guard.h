@@ -1,6 +1,7 @@
 /*
- * Keeps a replay to a directory from destroying what its store does not know: it writes the lock note
- * (archive/lock_note.h), and sets a surplus aside unless a crash explains it (archive/surplus.h).
+ * Keeps a replay from destroying data in its directory that its store does not know.  It records
+ * the last commit in the lock file (archive/lock_note.h), and moves uncommitted data aside unless a
+ * crash explains it (archive/surplus.h).
  */
 #ifndef KRC_OUTPUT_FILE_GUARD_H
 #define KRC_OUTPUT_FILE_GUARD_H

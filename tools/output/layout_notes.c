@@ -1,4 +1,6 @@
 /*
+ * Tells the user how to query the files of a topic whose columns have changed.
+ *
  * With the argument "schema", DuckDB converts each file's columns on their own, and reads no others.
  */
 #include "output/layout_notes.h"

@@ -1,5 +1,5 @@
 /*
- * Tells the user how to read a topic whose columns have changed.
+ * Tells the user how to query the output files of a topic whose columns have changed.
  */
 #ifndef KRC_OUTPUT_LAYOUT_NOTES_H
 #define KRC_OUTPUT_LAYOUT_NOTES_H
@@ -7,10 +7,13 @@
 #include "output/output.h"
 #include "output/schema/change.h"
 
-/* What a new layout means for the files before it.  Starts zeroed. */
+/* How a change of the columns affects queries that include earlier files.  Zero the struct before
+ * use. */
 struct krc_layout_news {
     enum krc_layout_change change;
-    struct krc_strbuf rounded[2]; /* from krc_build_rounded_type, for keys and values */
+    /* For keys and for values, the DuckDB type of the numbers that may be rounded
+     * (krc_build_rounded_type). */
+    struct krc_strbuf rounded[2];
 };
 
 void krc_layout_news_add(struct krc_layout_news *news, const struct krc_layout *earlier,

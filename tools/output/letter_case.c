@@ -1,4 +1,6 @@
 /*
+ * Refuses topics whose names differ only in case, on a disk that ignores case.
+ *
  * A disk ignores letter case if it finds one of krc's own files by its name in capitals.
  */
 #include "output/letter_case.h"

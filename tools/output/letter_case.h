@@ -8,10 +8,11 @@
 
 #include "output/output.h"
 
-/* All zero: it admits all topics. */
+/* The topic names that an output already uses.  A zeroed struct admits all topics. */
 struct krc_topic_spellings {
     const char *location; /* NULL: the output's file names are case-sensitive */
-    void *tree;           /* of names, compared without case */
+    /* A search tree of the topic names, which ignores case. */
+    void *tree;
 };
 
 /* Examines the disk, and learns the topics that the output has.  Free it even after a failure. */

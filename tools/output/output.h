@@ -35,21 +35,31 @@ static inline bool krc_output_is_shared(const struct krc_output_kind *kind)
 
 struct krc_output {
     const krc_config *config;
-    krc_replay_options options; /* with the defaults of delimiter and compression level */
+    /* The replay's options, with defaults filled in for the delimiter and the compression level. */
+    krc_replay_options options;
     struct krc_output_kind kind;
-    int64_t period_ms;               /* of rotation by time; 0: none */
-    int64_t commit_interval;         /* in bytes */
-    int64_t commit_delay_ms;         /* the longest that a record waits, if the clock matters */
-    char cluster_id[256];            /* the source's; "": unknown */
-    struct krc_decoder *decoder;     /* NULL: none */
-    struct krc_selection *selection; /* NULL: all records */
-    const char *path;                /* `to` without "sqlite:" */
-    char store[4200];                /* the store's file */
+    /* The period of rotation by time, or 0 if files do not rotate by time. */
+    int64_t period_ms;
+    /* How many bytes are written between two commits. */
+    int64_t commit_interval;
+    /* The longest time that a record waits for its commit, where commits are also triggered by
+     * time. */
+    int64_t commit_delay_ms;
+    /* The id of the source cluster, or "" if it is unknown. */
+    char cluster_id[256];
+    /* The decoder of keys and values, or NULL if they are not decoded. */
+    struct krc_decoder *decoder;
+    /* The record filter, or NULL to write all records. */
+    struct krc_selection *selection;
+    const char *path; /* `to` without "sqlite:" */
+    char store[4200]; /* the store's file */
     struct krc_store *db;
     bool is_store_new;
-    char upgrade_note[KRC_UPGRADE_NOTE_MAX]; /* also if opening has failed afterwards; "": none */
-    /* A source's cluster that the output does not have yet, "": none.  The first commit stores it, so
-     * that a run that commits nothing leaves no trace. */
+    /* A note that the output's format was upgraded, or "".  It stays set even if opening fails
+     * afterwards. */
+    char upgrade_note[KRC_UPGRADE_NOTE_MAX];
+    /* The id of the source cluster if the output has not stored it yet, and otherwise "".  The
+     * first commit stores it, so that a run that commits nothing leaves no trace. */
     struct {
         char id[64];
         /* The cluster has changed: drop the old cluster's topic ids and leader epochs. */
@@ -65,7 +75,9 @@ struct krc_output {
     struct krc_file_guard *guard; /* only for an output to a directory */
     struct krc_whole_output *whole;
     struct krc_table *table;
-    struct krc_journals *journals; /* of a shared target; then `db` is in memory, and only a copy */
+    /* The journals, if several replays may share the output.  `db` is then only an in-memory
+     * copy. */
+    struct krc_journals *journals;
 };
 
 /*
@@ -90,7 +102,8 @@ int krc_output_recover(const struct krc_output *out, const struct krc_topic_part
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error) KRC_MUST_USE;
 
-/* With `single_group`: the store becomes that of this run's group. */
+/* Transfers the store from `single_group`, the group of an earlier single replay, to this run's
+ * group. */
 int krc_output_become_group(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
 /* output/checkpoint.c: beside segments, writes the checkpoints that say where logs start, and that
@@ -127,7 +140,8 @@ static inline bool krc_sink_next_record(struct krc_sink *sink, struct krc_item *
     return false;
 }
 
-/* Why a commit is due before `next`, or (NULL) after the last item. */
+/* Returns why a commit is due before the item `next` is written.  If `next` is NULL, returns why a
+ * commit is due after the last item. */
 enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next);
 
 #endif

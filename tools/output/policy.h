@@ -16,14 +16,16 @@ struct krc_replay_policy {
     bool allows_zstd_segments;
     /* Each run begins new files, so that those of earlier runs can expire. */
     bool finishes_earlier_files;
-    /* Where requests cost nothing, a commit ends a file after one minute instead of ten. */
+    /* On a local disk, a commit ends a file after one minute instead of ten. */
     bool commits_often_on_disk;
-    /* A single writer that does not follow uses `fences_late` of struct krc_journal_site. */
+    /* A single writer without --follow delays fencing other writers until its first commit
+     * (krc_journal_site.fences_late). */
     bool fences_late;
 
     /* The id of a cluster or topic that had none is stored as soon as it has one. */
     bool learns_ids;
-    /* Writers keep anchors, by which they recognise their logs (archive/anchors.h). */
+    /* Writers save facts about some batches, by which they later detect that a log's records were
+     * replaced (archive/anchors.h). */
     bool keeps_anchors;
     /* After a move to another cluster, old histories keep their topic ids. */
     bool moves_each_partition;
@@ -34,7 +36,8 @@ struct krc_replay_policy {
     bool commits_when_caught_up;
     /* When one partition has waited long enough for its commit, all partitions commit. */
     bool commits_together;
-    /* After a stop, uploads finish, and a follower commits all that it has read, however long it takes. */
+    /* After a stop, uploads finish, and a replay with --follow commits all that it has read,
+     * however long it takes. */
     bool finishes_after_stop;
     /* A deleted topic is given up soon, and is incomplete only if it had unread records. */
     bool expects_deleted_topics;

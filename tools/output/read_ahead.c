@@ -1,4 +1,6 @@
 /*
+ * Reads records outside the current commit with a separate consumer, to find their schemas.
+ *
  * The consumer has no group, store, metrics or notes, so the replay's own are left alone.  Each
  * partition has a census of its own, so the result does not depend on which broker responds first.
  */

@@ -18,16 +18,14 @@ struct krc_commit_spans {
     size_t count;
 };
 
-/*
- * Adds the records that the replay has yet to write and that exist now, and the last records of its
- * partitions.  Producers move on to newer versions, so `with_others` also adds the last records of
- * the topic's other partitions.
- */
+/* Counts the schemas of the records that the replay has yet to write and that exist now, and the
+ * last records of its partitions.  Producers move on to newer versions, so `with_others` also adds
+ * the last records of the topic's other partitions. */
 int krc_census_add_unwritten(struct krc_census both[2], const struct krc_output *out,
                              const struct krc_commit_spans *commit, bool with_others,
                              krc_error *error) KRC_MUST_USE;
 
-/* Adds the last records before the commit. */
+/* Counts the schemas of the last records before the commit. */
 int krc_census_add_written(struct krc_census both[2], const struct krc_output *out,
                            const struct krc_commit_spans *commit, krc_error *error) KRC_MUST_USE;
 

@@ -42,7 +42,8 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
  * do not combine it with krc_commit_async. 1: there is something to decode; 0: nothing.
  */
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error) KRC_MUST_USE;
-void krc_text_report_decoding(const krc_text *text); /* a note that counts the failures */
+/* Reports, in a note, how many keys and values could not be decoded. */
+void krc_text_report_decoding(const krc_text *text);
 
 /* Decodes a record for the next line of JSON or CSV, and replaces its key and value by texts. */
 int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,

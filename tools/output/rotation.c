@@ -1,5 +1,5 @@
 /*
- * Rotation by time.
+ * Decides, from the timestamps of batches, when a new output file begins.
  */
 #include "output/rotation.h"
 

@@ -1,4 +1,6 @@
 /*
+ * Filters records by the terms of the property record.filter.
+ *
  * The terms are sorted, so that thousands of keys cost a binary search.  A sieve spares most records
  * even that.
  */

@@ -1,5 +1,6 @@
 /*
- * An output remembers how it was begun, and refuses a run that would write something else.
+ * Stores the settings with which an output was created, and refuses a run whose settings would
+ * write something else.
  */
 #include <stdio.h>
 

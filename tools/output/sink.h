@@ -14,9 +14,10 @@ struct krc_stored_file;
 
 enum krc_commit_reason {
     KRC_COMMIT_NOT_DUE,
-    KRC_COMMIT_SIZE,        /* enough was written since the last commit, or to fill the file */
-    KRC_COMMIT_NEW_FILE,    /* the next batch belongs into another file */
-    KRC_COMMIT_HISTORY_END, /* the log no longer has this history */
+    KRC_COMMIT_SIZE,     /* enough was written since the last commit, or to fill the file */
+    KRC_COMMIT_NEW_FILE, /* the next batch belongs into another file */
+    /* The log was truncated or recreated, so the current history ends. */
+    KRC_COMMIT_HISTORY_END,
     /* Requested by a timer, at an end, or because it is another partition's turn. */
     KRC_COMMIT_ASKED,
 };
@@ -37,26 +38,32 @@ static inline void krc_written_add_time(struct krc_written *w, int64_t time_ms)
 
 /* Its owner sets `place`, `worker` and `decoded`; the rest starts zeroed. */
 struct krc_sink {
-    const struct krc_output *output; /* NULL: closed */
+    /* The output that the sink writes to, or NULL while the sink is closed. */
+    const struct krc_output *output;
     const struct krc_topic_partition *place;
-    struct krc_worker worker; /* the thread's, as is `decoded` */
+    /* `worker` and `decoded` belong to the thread that uses the sink. */
+    struct krc_worker worker;
     struct krc_decoded *decoded;
-    struct krc_stored_sink at; /* the token: the newest file, and its committed length */
+    /* The partition's newest file and its committed length, which each commit stores. */
+    struct krc_stored_sink at;
     /* The state of rotation by time (output/rotation.h), which is stored with `at`. */
     struct krc_late_batches late;
     int64_t uncommitted;   /* bytes of output since the last commit */
     int64_t filtered;      /* how many of the history's delivered records the filter has dropped */
     struct krc_sink *next; /* the next sink in the same commit */
-    bool in_transaction;   /* a table: the store's open transaction has its rows */
+    /* For a SQLite table: the store's open transaction has rows from this sink. */
+    bool in_transaction;
     struct krc_sink_sample {
         int64_t records, since_ms;
-    } sample;                 /* for files: the throughput sample of the next commit */
-    struct krc_origin origin; /* its owner sets this before each commit */
+    } sample; /* for files: the throughput sample of the next commit */
+    /* Where the records came from.  The sink's owner sets this before each commit. */
+    struct krc_origin origin;
 
-    /* files */
+    /* The remaining fields are used only for output to files. */
     struct krc_encoder encoder;
-    struct krc_written written; /* into the present file, since the last commit */
-    bool is_finished;           /* the file in `at` was finished as of the last commit */
+    /* What was written to the current file since the last commit. */
+    struct krc_written written;
+    bool is_finished; /* the file in `at` was finished as of the last commit */
     /* The checksums of the file in `at`, until the stream takes them over. */
     struct krc_proof proof;
     struct krc_whole_files *whole;
@@ -69,8 +76,10 @@ struct krc_sink {
 #define KRC_OPTIONAL(function, ...) ((function) != NULL ? (function)(__VA_ARGS__) : 0)
 
 struct krc_sink_ops {
-    bool is_in_store; /* its output is in the store's own file, and one sink at a time writes */
-    bool commit_ends_files; /* so commits have to be rare */
+    /* The output is in the store's own SQLite file, so only one sink may write at a time. */
+    bool is_in_store;
+    /* Each commit finishes the current files, so commits must be rare. */
+    bool commit_ends_files;
 
     /* ---- The whole output.  `claim` (required) creates and locks it; then the store is opened. */
     int (*claim)(struct krc_output *out, krc_error *error);
@@ -96,7 +105,7 @@ struct krc_sink_ops {
 
     /* ---- A list of sinks.  After a failure, none of them may be committed again. */
     int (*prepare)(struct krc_sink *sinks, enum krc_commit_reason reason, krc_error *error);
-    /* Called for each sink, in the transaction, before its token is stored. */
+    /* Called for each sink, in the transaction, before the sink's `at` is stored. */
     int (*store)(const struct krc_sink *sink, krc_error *error);
     int (*publish)(struct krc_sink *sinks, krc_error *error); /* required */
 };
@@ -104,7 +113,8 @@ struct krc_sink_ops {
 extern const struct krc_sink_ops krc_growing_sink, krc_whole_sink, krc_table_sink;
 extern const struct krc_format krc_table_format;
 
-/* After `prepare`: describes what `only_file` has now.  False: it got nothing. */
+/* Describes the file that was written in place of the missing `only_file`.  Returns false if it got
+ * no records.  Call it after `prepare`. */
 bool krc_whole_sink_ended(const struct krc_sink *sink, struct krc_stored_file *row);
 
 /* Makes the next batch begin a new file.  Everything written must be committed. */

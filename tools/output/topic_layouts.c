@@ -1,4 +1,6 @@
 /*
+ * Keeps one column layout for each topic, which all writers of an archive share.
+ *
  * A commit loads the newest version, adds what it needs, and stores the result as the next one.  If
  * another member has stored that first, it begins again.
  */

@@ -1,4 +1,6 @@
 /*
+ * Exports the types of columns as an Arrow schema.
+ *
  * A map is a list of structs.  UUIDs and JSON are Arrow's canonical extension types.
  */
 #include <stdio.h>

@@ -33,9 +33,12 @@ struct krc_column {
     bool has_failed; /* memory has run out, so values are missing */
 
     bool is_portable;
-    uint8_t defined;      /* the definition level at which it is not null */
-    uint8_t repeated;     /* how many lists and maps are around it */
-    struct krc_type type; /* without members */
+    /* The Parquet definition level at which the column's value is not null. */
+    uint8_t defined;
+    /* How many lists and maps enclose the column. */
+    uint8_t repeated;
+    /* The column's type, without the types of its members. */
+    struct krc_type type;
     struct krc_column *parent;
     size_t span; /* the number of columns in this subtree, including this column; 1: a leaf */
     size_t members;
@@ -59,9 +62,12 @@ void krc_column_path(const struct krc_column *column, char *text, size_t size);
  * to see that all were stored.
  */
 int krc_columns_check(const struct krc_column *column, krc_error *error) KRC_MUST_USE;
-void krc_column_clear(struct krc_column *column, size_t kept_bytes); /* frees a larger buffer */
-void krc_column_truncate(struct krc_column *column, size_t slot);    /* null from there on */
-void krc_column_expand(struct krc_column *column);                   /* stores the copies */
+/* Empties a column, and frees each buffer that is larger than `kept_bytes`. */
+void krc_column_clear(struct krc_column *column, size_t kept_bytes);
+/* Drops the values from `slot` on, so that these slots are null. */
+void krc_column_truncate(struct krc_column *column, size_t slot);
+/* Stores the repeats of the last value, which `copies` has only counted so far. */
+void krc_column_expand(struct krc_column *column);
 
 /*
  * Makes `*head` a contiguous view of its own bytes followed by the leaf's bytes, valid until the

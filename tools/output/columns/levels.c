@@ -1,4 +1,6 @@
 /*
+ * Computes the definition and repetition levels of columns.
+ *
  * Levels are derived from the top down, as runs, so the time depends on how often they change.
  */
 #include "output/columns/levels.h"

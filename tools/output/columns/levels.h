@@ -15,7 +15,8 @@ struct krc_level_run {
     uint8_t levels[2];
 };
 
-/* The functions below fill it, and return false if memory has run out.  Free `runs` in any case. */
+/* A column's levels, as runs of equal entries.  The functions below fill this struct, and return
+ * false if memory has run out.  Free `runs` in any case. */
 struct krc_levels {
     struct krc_level_run *runs;
     size_t count;

@@ -1,4 +1,6 @@
 /*
+ * Maps each part of a writer's schema to its column.
+ *
  * Walks a writer's type and the topic's as output/schema/variants.c does.  False means no memory.
  */
 #include "output/columns/route.h"

@@ -10,38 +10,49 @@
 #include "output/decode/visitor.h"
 
 enum krc_route_kind {
-    KRC_ROUTE_NOWHERE, /* `column` is the record that lacks the field */
+    /* The field has no column.  The route's `column` is the record that lacks the field. */
+    KRC_ROUTE_NOWHERE,
     KRC_ROUTE_UNFIT,
     KRC_ROUTE_JSON,
     KRC_ROUTE_SCALAR,
     KRC_ROUTE_NESTED,
-    KRC_ROUTE_UNION, /* the route of each branch begins in the same slot */
+    /* The value is a union, whose branches all write to the same slot. */
+    KRC_ROUTE_UNION,
 };
 
 struct krc_route {
     struct krc_column *column;
-    struct krc_route *members; /* as in the writer's type */
+    /* The routes of the members, in the order of the writer's schema. */
+    struct krc_route *members;
     /* How to read JSON whose own schema leaves its type open; or NULL. */
     const struct krc_json_shape *shape;
     struct krc_detour *detour; /* the route for values that do not fit `column`; or NULL */
-    /* For a variant: a second column that gets the values too (krc_gets_copies); or NULL. */
+    /* If `column` is an extra column for another type (a variant): a second column that gets the
+     * values too (krc_gets_copies); or NULL. */
     struct krc_column *copy;
     uint32_t count;
     uint8_t kind;
-    bool enters_union;  /* the slot is that of the column's parent */
-    uint8_t plain;      /* the enum krc_value_type that needs no conversion; INVALID: none */
-    bool is_duration;   /* its times may be beyond a day, as MySQL's are */
+    /* The value goes into a branch of a union column, so the slot belongs to the column's
+     * parent. */
+    bool enters_union;
+    uint8_t plain; /* the enum krc_value_type that needs no conversion; INVALID: none */
+    /* The time values may exceed a day, as MySQL's do. */
+    bool is_duration;
     uint8_t copy_scale; /* the scale of the timestamps that go to `copy` */
 };
 
-/* The route to a variant.  While it is in use, it is swapped with the usual route. */
+/* The route to a variant, an extra column for values that the usual column cannot hold.  While this
+ * route is in use, it is swapped with the usual route. */
 struct krc_detour {
     struct krc_route route;
-    struct krc_route *usual; /* NULL: the present record does not need it */
+    /* The route that this detour replaces, or NULL if the current record does not need the
+     * detour. */
+    struct krc_route *usual;
     struct krc_detour *next;
 };
 
-/* Starts zeroed, except for `type` and `column`, which was laid out from it. */
+/* Maps writers' schemas to columns.  Set `type`, and `column` to the columns of this type, and zero
+ * the other fields. */
 struct krc_column_routes {
     const struct krc_type *type;
     struct krc_column *column;

@@ -1,4 +1,6 @@
 /*
+ * Adds records to columns, as rows.
+ *
  * A slice is added column by column.  The slot of its record `i` is a column's `rows` + i.
  */
 #include "output/columns/rows.h"

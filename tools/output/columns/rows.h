@@ -13,8 +13,9 @@ enum { KRC_ROW_COLUMNS = 16 };
 /* Starts zeroed, except for the first two members. */
 struct krc_rows {
     struct krc_layout layout;
-    bool is_dense;              /* nulls take memory in the owner's format */
-    struct krc_column *columns; /* of the whole row; the owner reads and clears its members */
+    bool is_dense; /* nulls take memory in the owner's format */
+    /* The root column, which stands for the whole row.  The caller reads and clears its members. */
+    struct krc_column *columns;
     /* private */
     struct krc_column *at[KRC_ROW_COLUMNS];
     struct krc_column_routes routes[2];

@@ -1,4 +1,6 @@
 /*
+ * Converts a decoded value to the type of its column, and stores it.
+ *
  * The value's schema may be older than the column's, so numbers are widened here.
  */
 #include "output/columns/scalar.h"

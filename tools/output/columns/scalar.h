@@ -9,7 +9,8 @@
 #include "output/columns/column.h"
 #include "output/decode/visitor.h"
 
-/* Only a portable column truncates, and only what is less than a microsecond. */
+/* Whether a value fits a column.  Values are truncated only with columns.portable, and only by less
+ * than a microsecond. */
 enum krc_fit { KRC_UNFIT, KRC_FITS, KRC_FITS_TRUNCATED };
 enum krc_fit krc_put_scalar(struct krc_column *leaf, size_t slot, const struct krc_value *value);
 

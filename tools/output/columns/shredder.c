@@ -1,4 +1,6 @@
 /*
+ * Splits a decoded, nested value into columns.
+ *
  * A frame is pushed only for a route that has members, so the depth of types limits the stack.
  */
 #include "output/columns/shredder.h"

@@ -8,13 +8,17 @@
 #include "output/columns/route.h"
 #include "output/decode/json_printer.h"
 
-/* Starts zeroed, and is reused. */
+/* Splits decoded values into columns.  Zero the struct once, and reuse it for each value. */
 struct krc_shredder {
     struct krc_visitor visitor;
-    char faults[1024];                  /* why the first fields of the last value are null */
-    size_t null_fields, unnamed_fields; /* how many are null; how many `faults` omits */
-    struct krc_detour *wanted;          /* a list: fields that would fit into variants */
-    bool is_truncated; /* its columns lack some of its digits, or a repeated member */
+    char faults[1024]; /* why the first fields of the last value are null */
+    /* How many fields were set to null, and how many of these fields `faults` does not name. */
+    size_t null_fields, unnamed_fields;
+    /* A list of the fields that did not fit their columns, but would fit extra columns of another
+     * type. */
+    struct krc_detour *wanted;
+    /* The columns lack some digits of the last value, or a repeated member of it. */
+    bool is_truncated;
 
     /* private */
     struct krc_column_routes *routes;
@@ -24,11 +28,13 @@ struct krc_shredder {
         const struct krc_route *route; /* a list, map, record or union that has begun */
         /* The routes of the current value and of the next value. */
         const struct krc_route *target, *next;
-        size_t slot;             /* the slot of the current value */
-        uint32_t fields;         /* of a record or union */
+        size_t slot; /* the slot of the current value */
+        /* The field count, if the frame is a record or a union. */
+        uint32_t fields;
         struct krc_column *list; /* set if the frame's values are the items of a list or map */
-    } frames[KRC_TYPE_DEPTH_MAX + 1], *top; /* the first has no `route` */
-    int64_t bytes_left, cells_left;         /* so that a few bytes cannot fill the memory */
+    } frames[KRC_TYPE_DEPTH_MAX + 1], *top; /* a stack; its first frame has no `route` */
+    /* Limits on the output, so that a few bytes of input cannot fill the memory. */
+    int64_t bytes_left, cells_left;
     const struct krc_column *last_fault;
     struct {
         size_t depth, slot;
@@ -46,7 +52,8 @@ struct krc_shredder {
 void krc_shredder_begin(struct krc_shredder *shredder, struct krc_column_routes *routes,
                         size_t slot, size_t len, size_t cells);
 
-/* Activates the `wanted` detours for decoding the value again, until krc_shredder_leave_detours. */
+/* Redirects the `wanted` fields to their extra columns, so that the value can be decoded again.
+ * krc_shredder_leave_detours undoes this. */
 void krc_shredder_take_detours(struct krc_shredder *shredder);
 void krc_shredder_leave_detours(struct krc_shredder *shredder);
 

@@ -1,4 +1,6 @@
 /*
+ * Decodes Avro's binary encoding.
+ *
  * Visits while it reads, so no length or count leads to an allocation.
  *
  *   int, long, enum   zig-zag varint              float, double   little-endian

@@ -44,18 +44,23 @@ struct krc_avro_member {
     const struct krc_avro_type *type;
     struct krc_type_alias *aliases;
     uint32_t name_len;
-    int32_t index; /* among the fields, or the branches that are not null */
+    /* The member's index among the record's fields, or among the union's branches that are not
+     * null. */
+    int32_t index;
 };
 
 struct krc_avro_type {
     enum krc_avro_kind kind;
     enum krc_avro_logical logical;
-    int32_t scale;     /* digits after the point, of a decimal or a second */
-    int32_t precision; /* of a decimal; below 1: unknown */
-    int32_t count;     /* the number of members, or the size of a fixed in bytes */
-    const char *name;  /* the full name, or that of its kind */
+    int32_t scale; /* digits after the point, of a decimal or a second */
+    /* A decimal's total number of digits, or less than 1 if it is unknown. */
+    int32_t precision;
+    int32_t count; /* the number of members, or the size of a fixed in bytes */
+    /* The type's full name, or the name of its kind if the type is unnamed. */
+    const char *name;
     struct krc_avro_member *members;
-    const struct krc_avro_type *items; /* of an array or a map */
+    /* The type of an array's items or a map's values. */
+    const struct krc_avro_type *items;
     struct krc_type_alias *aliases;
     const char *unit; /* as in struct krc_type */
     bool is_of_connect;
@@ -64,7 +69,8 @@ struct krc_avro_type {
 /* Starts zeroed, except for the arena, which owns the types, and `has_connect_types`. */
 struct krc_avro_parser {
     struct krc_arena *arena;
-    struct krc_partition_map names; /* indexes of `named` */
+    /* Maps a type's name to its index in `named`. */
+    struct krc_partition_map names;
     const struct krc_avro_type **named;
     size_t named_count;
     struct krc_avro_forward *forwards; /* names that were used before their definitions */

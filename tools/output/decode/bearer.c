@@ -1,5 +1,6 @@
 /*
- * The properties bearer.auth.*, except the static token.
+ * Gets bearer tokens for a schema registry, as the properties bearer.auth.* say.  The static token
+ * is handled elsewhere.
  */
 #include "output/decode/bearer.h"
 

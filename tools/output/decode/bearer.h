@@ -9,9 +9,12 @@
 #include "consumer/config/security.h"
 
 struct krc_bearer {
-    struct krc_security security;    /* its token_source has no cache if the token is static */
-    struct krc_credential last;      /* without its token */
-    struct krc_buffer cluster, pool; /* headers; empty: none */
+    struct krc_security security; /* its token_source has no cache if the token is static */
+    /* The credential that was used last, without the token itself. */
+    struct krc_credential last;
+    /* The HTTP headers for the logical cluster and the identity pool.  Each is empty if it is not
+     * configured. */
+    struct krc_buffer cluster, pool;
 };
 
 /*

@@ -1,4 +1,6 @@
 /*
+ * Finds, parses and caches the schemas that records name by id.
+ *
  * Confluent's ids count for each context of a registry, and the subject selects the context.  So a
  * schema is known by its path, which has the topic.
  */

@@ -28,11 +28,14 @@ int krc_catalog_use_store(struct krc_catalog *catalog, struct krc_store *store,
 enum krc_schema_format { KRC_SCHEMA_AVRO, KRC_SCHEMA_PROTOBUF, KRC_SCHEMA_JSON };
 
 struct krc_schema_query {
-    const struct krc_schema_id *frame; /* Confluent's or Apicurio's */
+    /* The schema id from the record, in Confluent's or Apicurio's framing. */
+    const struct krc_schema_id *frame;
     const char *topic;
     bool is_key;
-    int64_t timestamp_ms;          /* of the record */
-    enum krc_schema_format format; /* the same for all keys, and for all values */
+    /* The record's timestamp. */
+    int64_t timestamp_ms;
+    /* The expected format, which must be the same for all keys, and the same for all values. */
+    enum krc_schema_format format;
     bool is_ahead; /* do not wait for the registry: errors as in output/decode/lookups.h */
 };
 

@@ -56,7 +56,8 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
                          struct krc_writer_schema *schema);
 
-/* Whether its records may name any number of schemas, unlike the messages of one file. */
+/* Returns whether the keys or values may use any number of schemas, rather than only the types in
+ * one schema file. */
 bool krc_decoder_has_versions(const struct krc_decoder *decoder, enum krc_record_field which);
 
 /*
@@ -73,22 +74,24 @@ int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field w
 int krc_decoder_prepare(struct krc_decoder *decoder, const char *topic,
                         const struct krc_record *record, krc_error *error) KRC_MUST_USE;
 
-/*
- * Lists the versions of the subject that `usual` (NULL: none) is from, as far as a registry lists
- * them.
- */
+/* Lists the registry's versions of the subject that the schema `usual` belongs to.  `usual` may be
+ * NULL. */
 int krc_decoder_list_versions(struct krc_decoder *decoder, enum krc_record_field which,
                               const char *topic, const struct krc_writer_schema *usual,
                               struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
 
-/* Starts zeroed, and is reused. */
+/* The result of decoding a key or a value.  Zero the struct once, and reuse it. */
 struct krc_decoded_field {
     enum { KRC_NOT_DECODED /* it is null, or has no type */, KRC_DECODED, KRC_UNDECODABLE } outcome;
-    struct krc_buffer text;     /* UNDECODABLE: the reason; else emptied, for the visitor's use */
-    struct krc_bytes plain;     /* the bytes */
-    bool is_text;               /* its type is "string" or "uuid" */
-    bool is_partial;            /* DECODED, but without the fields that its schema lacks */
-    int64_t schema_id;          /* -1: none */
+    /* For KRC_UNDECODABLE, the reason.  Otherwise the buffer is emptied for the visitor to use. */
+    struct krc_buffer text;
+    /* The bytes of the key or value. */
+    struct krc_bytes plain;
+    /* The field is decoded as "string" or "uuid". */
+    bool is_text;
+    bool is_partial; /* DECODED, but without the fields that its schema lacks */
+    /* The schema id that the record names, or -1 if it has no id. */
+    int64_t schema_id;
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
 };
 

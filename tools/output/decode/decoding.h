@@ -13,8 +13,10 @@
 struct krc_decoding {
     struct krc_cursor in;
     struct krc_visitor *visitor;
-    size_t values_left; /* each step of a decoder reads or visits, so this also limits its time */
-    int rc;             /* KRC_E_CORRUPT: the bytes cannot be decoded */
+    /* How many more values may be visited.  This also limits the decoding time, because each step
+     * reads or visits. */
+    size_t values_left;
+    int rc; /* KRC_E_CORRUPT: the bytes cannot be decoded */
     krc_error *error;
 };
 
@@ -91,7 +93,7 @@ static inline void krc_visit(struct krc_decoding *d, const struct krc_value *val
  * of those in a loop that calls nothing, and leave every other field to their general code. */
 enum { KRC_RUN_MAX = 64 };
 
-/* How many of the `count` next fields a run may have. */
+/* Returns how many of the next `count` fields may be passed to the visitor in one call. */
 static inline size_t krc_room_for_run(const struct krc_decoding *d, size_t count)
 {
     if (!d->visitor->counts_fields || d->values_left < KRC_RUN_MAX || !krc_decoding_ok(d))
@@ -107,10 +109,12 @@ static inline void krc_visit_run(struct krc_decoding *d, const struct krc_value 
         d->rc = d->visitor->visit_fields(d->visitor, values, count, d->error);
 }
 
-/* KRC_VISIT(d, LIST), KRC_VISIT(d, TIME, .integer = 1500, .scale = 3) */
+/* Passes a value to the visitor, as in KRC_VISIT(d, LIST) or KRC_VISIT(d, TIME, .integer = 1500,
+ * .scale = 3). */
 #define KRC_VISIT(d, ...) krc_visit(d, &(struct krc_value){.type = KRC_VALUE_##__VA_ARGS__})
 void krc_visit_real(struct krc_decoding *d, int len, bool little_endian); /* reads 4 or 8 bytes */
-void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid);       /* checks it */
+/* Validates a UUID, and passes it to the visitor. */
+void krc_visit_uuid(struct krc_decoding *d, struct krc_bytes uuid);
 
 enum { KRC_UUID_TEXT_SIZE = 37 };
 bool krc_is_uuid_text(struct krc_bytes uuid);

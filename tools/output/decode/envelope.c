@@ -1,4 +1,6 @@
 /*
+ * Reads Kafka Connect's JSON envelopes, which have a schema and a payload.
+ *
  * The schema is most of a record, and seldom changes.  So a record is first compared with the texts of
  * recent ones, which needs neither parsing nor a lock.
  */

@@ -28,7 +28,7 @@ int krc_envelope_open(struct krc_envelopes *all, const char *topic, struct krc_c
                       krc_error *error) KRC_MUST_USE;
 void krc_passing_schema_free(struct krc_arena *passing);
 
-/* Splits a passing schema into schemas of one field each.  After an error, there are no parts. */
+/* Splits a temporary schema into schemas of one field each.  After an error, there are no parts. */
 int krc_envelope_split(struct krc_envelopes *all, const struct krc_json_shape *passing,
                        struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Computes the fingerprint of an Avro schema from its canonical form.
+ *
  * The canonical form has full names, no blanks, and only the attributes that affect the encoding.
  */
 #include "output/decode/fingerprint.h"

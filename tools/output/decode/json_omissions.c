@@ -1,4 +1,6 @@
 /*
+ * Finds the fields that a JSON Schema declares, but that get no column.
+ *
  * Walks the schema and its shape side by side.  A schema that recurs has its columns further out.
  */
 #include "output/decode/json_omissions.h"

@@ -1,5 +1,5 @@
 /*
- * Finds the fields that a JSON Schema declares, and that its shape has no column for.
+ * Finds the fields that a JSON Schema declares, but that get no column.
  */
 #ifndef KRC_OUTPUT_DECODE_JSON_OMISSIONS_H
 #define KRC_OUTPUT_DECODE_JSON_OMISSIONS_H

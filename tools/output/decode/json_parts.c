@@ -1,4 +1,6 @@
 /*
+ * Collects the subschemas of a JSON Schema that apply to one value.
+ *
  * The keywords are those of drafts 4 to 2020-12.
  */
 #include "output/decode/json_parts.h"

@@ -31,7 +31,8 @@ struct krc_json_parts {
     bool is_cut;      /* parts were left out, because a limit was reached */
 };
 
-/* Collects the parts of a value that one subschema declares.  Failures are stored in `r`. */
+/* Collects all subschemas (parts) that apply to a value that one subschema declares.  Failures are
+ * stored in `r`. */
 void krc_parts_gather(struct krc_schema_reading *r, struct krc_json_parts *parts,
                       struct krc_subschema declared);
 
@@ -46,13 +47,16 @@ void krc_parts_gather_member(struct krc_schema_reading *r, struct krc_json_parts
 const struct krc_json *krc_parts_keyword(const struct krc_json_parts *parts, size_t count,
                                          const char *keyword);
 
-/* The only type besides null that the sure parts name; NULL: none. */
+/* Returns the only type besides null that the unconditional subschemas name, or NULL if there is no
+ * such single type. */
 const char *krc_parts_sure_type(const struct krc_json_parts *parts);
 
-/* Whether an enclosing value has all of this value's sure parts that have members. */
+/* Returns whether all of this value's unconditional subschemas that declare members also apply to
+ * an enclosing value. */
 bool krc_parts_extend_outer(const struct krc_json_parts *parts);
 
-/* Whether an enclosing value has exactly the same parts with members as this value. */
+/* Returns whether the schema is recursive here: an enclosing value has exactly the same subschemas
+ * that declare members. */
 bool krc_parts_recur(const struct krc_json_parts *parts);
 
 /* The distinct properties of the first `count` parts, in their order.  The caller frees the list. */

@@ -1,4 +1,6 @@
 /*
+ * Resolves the references between the documents of a JSON Schema.
+ *
  * A file is known by its real path, and a registry's document by the name of its reference or its $id.
  */
 #include "output/decode/json_references.h"

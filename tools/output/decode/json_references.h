@@ -7,7 +7,7 @@
 
 #include "base/json.h"
 
-/* A list, from the newest on; NULL: empty. */
+/* A list of schema documents, newest first.  NULL is the empty list. */
 struct krc_json_documents;
 
 /* Adds a schema that others may refer to by this name.  KRC_E_CORRUPT: it is not a schema. */
@@ -16,7 +16,8 @@ int krc_json_documents_add(struct krc_json_documents **all, const char *name, co
 void krc_json_documents_free(struct krc_json_documents *all);
 
 struct krc_subschema {
-    const struct krc_json *node; /* NULL: none */
+    /* The subschema's JSON, or NULL if there is no such subschema. */
+    const struct krc_json *node;
     const struct krc_json_documents *document;
 };
 
@@ -25,8 +26,10 @@ struct krc_subschema krc_json_document_root(const struct krc_json_documents *doc
 /* The state of reading a schema.  It remembers its first failure. */
 struct krc_schema_reading {
     struct krc_json_documents *documents;
-    int files;    /* how many files were read; 0: the documents come from a registry */
-    size_t steps; /* taken so far: references can make a small schema endless */
+    int files; /* how many files were read; 0: the documents come from a registry */
+    /* Counts the work done so far, because references can make a small schema expand without
+     * end. */
+    size_t steps;
     int rc;
     krc_error *error;
 };

@@ -1,4 +1,6 @@
 /*
+ * Derives the types of columns from a JSON Schema.
+ *
  * The sure parts of a value (json_parts.h) decide its type.  The others add fields, and where the sure
  * ones leave only JSON text, they add a twin.  So a choice or a condition never changes a column's type.
  */

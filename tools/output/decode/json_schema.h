@@ -8,7 +8,8 @@
 #include "output/decode/json_references.h"
 #include "output/decode/json_shape.h"
 
-/* Builds the shape of the newest document.  KRC_E_NOMEM: also if the arena is over its limit. */
+/* Derives the value types (the shape) from the document that was added last.  KRC_E_NOMEM: also if
+ * the arena is over its limit. */
 int krc_json_schema_shape(struct krc_json_documents *all, struct krc_arena *arena,
                           const struct krc_json_shape **shape, krc_error *error) KRC_MUST_USE;
 

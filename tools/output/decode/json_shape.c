@@ -1,5 +1,7 @@
 /*
- * Connect's logical types are those that it has in Avro.
+ * Builds shapes, which describe the types in a JSON Schema or a Kafka Connect envelope.
+ *
+ * Connect's logical types are mapped in the same way as in Avro.
  */
 #include "output/decode/json_shape.h"
 

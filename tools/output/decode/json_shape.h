@@ -10,21 +10,24 @@
 
 struct krc_json_shape {
     enum krc_type_kind kind;
-    int32_t scale, precision; /* a DECIMAL's may be beyond those of columns */
-    bool has_own_scale;       /* a DECIMAL that is Debezium's object of a scale and a value */
+    /* A decimal's scale and precision, which may exceed what a column can hold. */
+    int32_t scale, precision;
+    bool has_own_scale;  /* a DECIMAL that is Debezium's object of a scale and a value */
     bool is_of_envelope; /* the root shape of a Kafka Connect envelope, which no registry has */
     bool is_of_connect;  /* as in struct krc_type, like `unit` */
     bool is_open_object; /* an object whose members are not declared, so its kind is JSON */
     /* A STRING that also takes numbers as text, since a decimal may be written either way. */
     bool takes_numbers;
-    bool is_wide_integer;  /* a DECIMAL that is never base64 */
-    bool is_lenient;       /* a value that does not fit becomes null, and is not reported */
-    bool is_plain_name;    /* `name` needs no escaping in JSON */
-    struct krc_bytes name; /* of a field, with a NUL after it */
+    bool is_wide_integer; /* a DECIMAL that is never base64 */
+    bool is_lenient;      /* a value that does not fit becomes null, and is not reported */
+    bool is_plain_name;   /* `name` needs no escaping in JSON */
+    /* The NUL-terminated name, if the shape describes a field. */
+    struct krc_bytes name;
     const char *unit;
     size_t count;
     struct krc_json_shape *members;
-    const struct krc_json_shape **by_name; /* of a RECORD */
+    /* A record's fields, sorted by name. */
+    const struct krc_json_shape **by_name;
     /* A field may have a *twin*, which reads the same value again, as another type.  Of the two, the one
      * that cannot hold all values is lenient.  A record's twins are described after its members. */
     struct krc_json_shape *twin;
@@ -33,13 +36,15 @@ struct krc_json_shape {
     /* In a RECORD, the MAP that takes the members which the schema does not name, or NULL.  It is
      * described after the twins. */
     struct krc_json_shape *additional;
-    struct krc_json_omissions *omissions; /* only in the root shape; NULL: none */
+    /* The declared fields that get no column, or NULL.  Only the root shape has this list. */
+    struct krc_json_omissions *omissions;
 };
 
 extern const struct krc_json_shape krc_any_json;
 
+/* Returns the record's field with this name, or NULL. */
 const struct krc_json_shape *krc_json_shape_field(const struct krc_json_shape *record,
-                                                  struct krc_bytes name); /* or NULL */
+                                                  struct krc_bytes name);
 
 /* The `describe` function of a struct krc_writer_schema, whose `self` is a shape. */
 void krc_describe_json(const void *shape, struct krc_types *types, struct krc_type *type);
@@ -59,7 +64,7 @@ struct krc_shape_builder {
  */
 struct krc_json_shape *krc_shapes_new(struct krc_shape_builder *b, size_t count);
 
-/* As krc_type_nest. */
+/* Gives a shape a nested kind and `count` members, as krc_type_nest does for a type. */
 struct krc_json_shape *krc_shape_nest(struct krc_shape_builder *b, struct krc_json_shape *shape,
                                       enum krc_type_kind kind, size_t count, int depth);
 void krc_shape_set_name(struct krc_shape_builder *b, struct krc_json_shape *field,

@@ -1,5 +1,5 @@
 /*
- * The grammar is that of RFC 8259.
+ * Reads JSON token by token, following the grammar of RFC 8259.
  */
 #include "output/decode/json_tokens.h"
 

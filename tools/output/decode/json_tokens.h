@@ -94,15 +94,17 @@ struct krc_bytes krc_json_take_value(struct krc_cursor *in);
 int krc_json_take_string(struct krc_cursor *in, struct krc_buffer *scratch,
                          struct krc_bytes *string, krc_error *error) KRC_MUST_USE;
 
-/* `digits` * 10^`exponent` */
+/* A JSON number, whose magnitude is `digits` * 10^`exponent`. */
 struct krc_json_number {
-    struct krc_bytes digits; /* with the point, if it has one */
-    uint64_t mantissa;       /* `digits` as an integer, if there are at most 19 digits */
+    /* The text of the digits, including any decimal point. */
+    struct krc_bytes digits;
+    uint64_t mantissa; /* `digits` as an integer, if there are at most 19 digits */
     size_t count;
     int64_t exponent;
     bool is_negative;
 };
-struct krc_json_number krc_json_take_number(struct krc_cursor *in); /* after the blanks */
+/* Reads a number.  The caller must have skipped the blanks before it. */
+struct krc_json_number krc_json_take_number(struct krc_cursor *in);
 
 /* Whether `real`, printed with as many digits, is the same number. */
 bool krc_json_is_kept(const struct krc_json_number *number, double real);

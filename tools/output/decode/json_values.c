@@ -1,4 +1,6 @@
 /*
+ * Decodes JSON into the typed values that its schema (its shape) declares.
+ *
  * One pass over the text, whose recursion the depth of shapes limits.  A value of another type than its
  * shape's is INVALID.  As in Kafka Connect, bytes are base64, times are integers, and a decimal is a
  * number or the base64 of its unscaled value.

@@ -1,4 +1,6 @@
 /*
+ * Sends requests to a schema registry in the background.
+ *
  * Each attempt has a thread and a client of its own, and so reads secrets and certificates anew.
  */
 #include "output/decode/lookups.h"

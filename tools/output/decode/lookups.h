@@ -17,7 +17,7 @@ struct krc_lookup_request {
     int64_t doubt_ms;
 };
 
-/* Starts zeroed. */
+/* The background requests to a schema registry.  Zero the struct before its first use. */
 struct krc_lookups {
     struct krc_schema_lookup *first;
     int64_t answered_ms; /* UTC: when the registry gave the last result that was returned */

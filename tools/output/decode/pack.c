@@ -1,5 +1,5 @@
 /*
- * Binary numbers.
+ * Decodes binary numbers that are described by letters, as for kcat's -s.
  */
 #include "output/decode/pack.h"
 

@@ -1,5 +1,5 @@
 /*
- * Finds the module, and turns its failures into errors.
+ * Loads the Protobuf module, calls it, and turns its failures into errors.
  */
 #include "output/decode/protobuf.h"
 

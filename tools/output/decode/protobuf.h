@@ -12,10 +12,12 @@
  */
 int krc_protobuf_load(krc_error *error) KRC_MUST_USE;
 
-/* The pools of a registry's schemas, which share those of their references.  Starts zeroed. */
+/* The Protobuf descriptor pools of a registry's schemas.  Schemas share the pools of the schemas
+ * that they refer to.  Zero the struct before its first use. */
 struct krc_proto_pools {
     struct krc_proto_pool **list;
-    size_t count, bytes; /* a rough measure of their memory */
+    /* The number of pools, and a rough measure of their memory. */
+    size_t count, bytes;
     struct krc_index by_content;
 };
 
@@ -28,7 +30,8 @@ void krc_protobuf_free(struct krc_proto_pool *pool); /* NULL is always fine */
 struct krc_proto_file {
     struct krc_proto_pool *pool; /* free it even after an error */
     const struct krc_proto_message *message;
-    uint32_t checksum; /* of the definitions, and of the message's name */
+    /* A checksum of the definitions and of the message's name. */
+    uint32_t checksum;
 };
 
 /*
@@ -43,7 +46,8 @@ int64_t krc_take_message_index(struct krc_decoding *d);
 const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct krc_bytes header,
                                                  const struct krc_proto_pool *pool);
 
-/* krc_protobuf_ops.like */
+/* Finds a message by its name in the pool's own file, ignoring the package (see
+ * krc_protobuf_ops.like). */
 const struct krc_proto_message *krc_message_like(const struct krc_proto_pool *pool,
                                                  const char *name);
 

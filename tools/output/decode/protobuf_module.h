@@ -8,7 +8,8 @@
 #include "output/decode/type.h"
 #include "output/decode/visitor.h"
 
-/* The name of the table.  Raise its number when this header or the two above change. */
+/* The symbol under which the module exports its function table.  Raise the number when this header,
+ * or one of the two headers that it includes, changes. */
 #define KRC_PROTOBUF_SYMBOL "krc_protobuf_3"
 
 struct krc_proto_pool;    /* a file and its imports; it owns their messages */

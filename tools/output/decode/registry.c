@@ -1,5 +1,5 @@
 /*
- * Retries, and what the answers of a registry mean.
+ * Sends requests to a schema registry, retries them, and interprets the responses.
  */
 #include "output/decode/registry.h"
 

@@ -10,15 +10,19 @@
 
 struct krc_registry {
     const struct krc_decoder_owner *owner;
-    const char *urls; /* separated by commas; "": none */
-    const char *url;  /* the entry of `urls` that is asked next */
+    /* The registry's URLs, separated by commas, or "" if no registry is configured. */
+    const char *urls;
+    const char *url; /* the entry of `urls` that is asked next */
     struct krc_buffer url_list, url_user_info;
     struct krc_secrets secrets;
     struct krc_tls_settings tls;
     struct krc_credentials credentials;
-    int64_t note_at_ms; /* when to report that it waits */
-    bool is_impatient;  /* set by the caller, who can do without a response */
-    bool is_stopped;    /* by the application */
+    /* When to tell the user that krc is waiting for the registry. */
+    int64_t note_at_ms;
+    /* Give up soon.  A caller that can do without the response sets this. */
+    bool is_impatient;
+    /* The application has interrupted the request. */
+    bool is_stopped;
 };
 
 /* Initialises a zeroed `registry`.  Free it even after an error. */

@@ -1,5 +1,5 @@
 /*
- * The table of types.
+ * Lists the types that decode.key and decode.value accept, and sets up their decoders.
  */
 #include "output/decode/rules.h"
 

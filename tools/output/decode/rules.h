@@ -13,9 +13,10 @@ enum { KRC_SETTING_SIZE = 100 };
 
 /* How keys, or values, are decoded. */
 struct krc_decode_rule {
-    const char *name;                  /* "key", "value" */
-    const struct krc_decode_type *row; /* NULL: they stay bytes */
-    char setting[KRC_SETTING_SIZE];    /* the type, as a replay stores it */
+    const char *name; /* "key", "value" */
+    /* The type to decode as, or NULL if the bytes are not decoded. */
+    const struct krc_decode_type *row;
+    char setting[KRC_SETTING_SIZE]; /* the type, as a replay stores it */
     const void *schema;          /* the schema from a file, if all records have the same schema */
     struct krc_proto_pool *pool; /* the Protobuf definitions from a file */
     struct krc_json_schema_file json_file; /* zeroed unless the schema is a JSON Schema file */
@@ -27,15 +28,17 @@ struct krc_decode_rule {
 struct krc_decoder {
     struct krc_decoder_owner owner;
     struct krc_decode_rule key, value;
-    struct krc_catalog *catalog;     /* NULL: no rule needs it */
-    struct krc_envelopes *envelopes; /* NULL: no rule needs them */
+    /* Finds the schemas of ids.  It is NULL if neither keys nor values need it. */
+    struct krc_catalog *catalog;
+    /* The schemas from Kafka Connect's envelopes, or NULL if neither keys nor values need them. */
+    struct krc_envelopes *envelopes;
     struct krc_arena schemas;        /* owns the schemas that were read from files */
     atomic_uint notes;               /* a bit for each note that was already reported */
     pthread_mutex_t mutex;           /* guards the fields below */
     struct krc_partition_map warned; /* topics, with a number for each warning that they have had */
 };
 
-/* One key or value. */
+/* The state of decoding one key or value. */
 struct krc_decode_task {
     struct krc_decoding d;
     const struct krc_decode_rule *rule;
@@ -56,9 +59,11 @@ struct krc_decode_type {
         KRC_SCHEMA_IN_FILE,
         KRC_SCHEMA_IN_REGISTRY
     } schema; /* a file's path follows the name */
-    /* Gets the schema, or without one the rule's setting. */
+    /* Describes the decoded type.  `self` is the schema, or the rule's `setting` for a type without
+     * a schema. */
     void (*describe)(const void *self, struct krc_types *all, struct krc_type *type);
-    const void *(*find)(struct krc_decode_task *t); /* NULL: all records have the same schema */
+    /* Finds a record's schema.  It is NULL if all records have the same schema. */
+    const void *(*find)(struct krc_decode_task *t);
     enum krc_schema_format format;
 };
 

@@ -1,5 +1,9 @@
 /*
- * Only a file that has failed as a schema comes here, so no valid one can be mistaken.
+ * Recognises a file that was passed as a schema but is something else, such as a registry's
+ * response.
+ *
+ * Only files that have failed to parse as a schema are examined, so a valid schema is never
+ * misread.
  */
 #include "output/decode/schema_file.h"
 

@@ -1,4 +1,6 @@
 /*
+ * Reads the schema id of a key or a value.  These are the framings:
+ *
  *   00, int32             Confluent's id; or Apicurio's, which may also be an int64
  *   01, 16 bytes          Confluent's GUID
  *   03, 00 or 05, UUID    AWS Glue's; after 05, the data is a zlib stream

@@ -23,18 +23,21 @@ enum krc_id_kind {
     KRC_ID_GUID,
     KRC_ID_GLOBAL, /* this and KRC_ID_CONTENT are Apicurio's */
     KRC_ID_CONTENT,
-    KRC_ID_FINGERPRINT, /* of Avro's single-object encoding */
+    /* The schema fingerprint of Avro's single-object encoding. */
+    KRC_ID_FINGERPRINT,
     KRC_ID_GLUE,
 };
 
 struct krc_schema_id {
     enum krc_id_kind kind;
-    int64_t id;              /* -1: the kind has none */
+    /* The numeric schema id, or -1 for a kind that has no number. */
+    int64_t id;
     const uint8_t *bytes;    /* 16 bytes of a GUID or of Glue's UUID, or 8 bytes of a fingerprint */
     struct krc_bytes header; /* what follows the id in Confluent's header; data NULL: no header */
     bool is_compressed;
-    bool is_json;         /* Apicurio's header says that the data is JSON */
-    bool may_be_apicurio; /* although the framing is Confluent's */
+    bool is_json; /* Apicurio's header says that the data is JSON */
+    /* The record may have Apicurio's framing, although Confluent's framing is configured. */
+    bool may_be_apicurio;
 };
 
 static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
@@ -42,7 +45,8 @@ static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
     return frame->kind == KRC_ID_CONFLUENT || frame->kind == KRC_ID_GUID;
 }
 
-/* Takes a frame from the data, unless a header names the schema.  An invalid header is refused. */
+/* Reads the schema id from the start of the data, unless a header names the schema.  An invalid
+ * header is refused. */
 void krc_schema_id_take(struct krc_schema_id *frame, struct krc_decoding *d,
                         enum krc_framing framing, bool is_key, struct krc_bytes headers);
 

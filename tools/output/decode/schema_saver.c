@@ -1,4 +1,6 @@
 /*
+ * Copies the schemas that records name from a registry into an archive.
+ *
  * Nobody says which topics have schemas, and other binary data may look like any number of ids.  So where
  * the registry has known none of many, it is asked only once a minute.
  *

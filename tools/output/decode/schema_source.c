@@ -1,4 +1,6 @@
 /*
+ * Gets a schema's description from the offset store, an archive or the registry.
+ *
  * Responses are texts with a NUL; in the store, an empty one means that there is no such schema.
  */
 #include "output/decode/schema_source.h"

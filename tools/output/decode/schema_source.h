@@ -16,7 +16,8 @@
 
 struct krc_schema_source {
     struct krc_registry registry;
-    struct krc_store *store; /* NULL: none */
+    /* The offset store that caches schemas.  May be NULL. */
+    struct krc_store *store;
     struct krc_schema_archives archives;
     /* Set by the caller: an archive that gets each description; NULL: none. */
     struct krc_storage *copy_to;

@@ -1,5 +1,6 @@
 /*
- * The memory of types.  output/schema/ compares, merges and stores them.
+ * Allocates and builds the types of decoded values. output/schema/ compares, merges and stores
+ * them.
  */
 #include "output/decode/type.h"
 

@@ -33,7 +33,8 @@ struct krc_type_alias {
     struct krc_type_alias *next;
 };
 
-/* Why a type is JSON, if another version may give it columns.  That is not stored. */
+/* Why a type has fallen back to JSON text, in the cases where another schema version may still give
+ * it columns.  The reason is not stored. */
 enum krc_json_fallback_reason {
     KRC_NO_JSON_FALLBACK,
     KRC_ONLY_NULL,
@@ -45,7 +46,8 @@ enum krc_json_fallback_reason {
 /* A LIST has one member, and so has a MAP, whose keys are strings.  A RECORD has at least one.  A
  * union is a RECORD whose members are branches. */
 struct krc_type {
-    const char *name; /* of a record's field */
+    /* The field's name, if the type is a member of a record. */
+    const char *name;
     enum krc_type_kind kind;
     /* Digits after the point: of a decimal, or of the seconds in a time (3, 6 or 9). */
     int32_t scale;
@@ -53,17 +55,22 @@ struct krc_type {
     struct krc_type *first, *next; /* its first member, and its next sibling */
     bool is_required;              /* never null; decoded values can always be null */
     bool is_branch;
-    bool is_stored;           /* files have, or will have, it under this name */
-    int32_t precision;        /* all digits of a DECIMAL */
-    int32_t number;           /* of a field of Protobuf; 0: none */
-    const char *renamed_from; /* the field's name in schemas; NULL: `name` */
+    /* Output files have, or will have, a column with this name for the field. */
+    bool is_stored;
+    int32_t precision; /* all digits of a DECIMAL */
+    /* The Protobuf field number, or 0. */
+    int32_t number;
+    const char *renamed_from;                        /* the field's name in schemas; NULL: `name` */
     struct krc_type_alias *aliases, *record_aliases; /* other names of the field, and of the type */
     enum krc_json_fallback_reason json_fallback_reason;
     /* The schema's versions use different units, so a number without a schema is ambiguous. */
     bool has_mixed_units;
-    bool is_of_connect;  /* Kafka Connect has described it */
-    uint32_t variant_of; /* the position, from 1, of the field that this is a variant of; 0: none */
-    const char *unit;    /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
+    /* The type comes from a Kafka Connect schema. */
+    bool is_of_connect;
+    /* If this is an extra column for another field's values, the position of the other field, from
+     * 1.  Otherwise 0. */
+    uint32_t variant_of;
+    const char *unit; /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
 };
 
 #define KRC_EACH_TYPE(member, of) \
@@ -103,11 +110,14 @@ void krc_types_add_alias(struct krc_types *types, struct krc_type_alias **list, 
 struct krc_type *krc_type_nest(struct krc_types *types, struct krc_type *type,
                                enum krc_type_kind kind, size_t count, int depth);
 
-/* `describe` fills in all of a type but its name. */
+/* The schema that a value was written with, in any format.  `describe` fills in all of a type but
+ * its name. */
 struct krc_writer_schema {
     const void *self; /* identifies the schema */
     void (*describe)(const void *self, struct krc_types *types, struct krc_type *type);
-    bool is_temporary; /* it lives only while its record is decoded; else as long as the decoder */
+    /* The schema lives only while its record is decoded.  Other schemas live as long as the
+     * decoder. */
+    bool is_temporary;
 };
 
 /* The fields of a temporary schema, each as a schema of its own that lives as long as the
@@ -123,7 +133,8 @@ void krc_describe_decimal(int32_t precision, int32_t scale, struct krc_type *typ
 /* Returns a name without its namespace, or "" for NULL. */
 const char *krc_short_name(const char *name);
 
-/* What columns.portable makes of a type, but not of its members. */
+/* Returns the type as it is written with columns.portable.  The type's members are not
+ * converted. */
 struct krc_type krc_portable_type(const struct krc_type *type);
 
 #endif

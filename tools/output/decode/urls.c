@@ -1,5 +1,5 @@
 /*
- * SCHEME://[USER:PASSWORD@]HOST[:PORT][/PATH]
+ * Parses the URLs of a schema registry: SCHEME://[USER:PASSWORD@]HOST[:PORT][/PATH]
  */
 #include "output/decode/urls.h"
 

@@ -1,4 +1,6 @@
 /*
+ * Chooses the user and password for a schema registry.
+ *
  * Confluent's Java client takes the credentials from one source, by default the URL.  Its other
  * clients take those that are given, and so does krc unless there are two.
  */

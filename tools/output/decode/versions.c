@@ -1,4 +1,6 @@
 /*
+ * Lists the schema versions of a topic's subject.
+ *
  * Records can be decoded without this list, so a registry that lacks or refuses it fails nothing.
  */
 #include "output/decode/versions.h"

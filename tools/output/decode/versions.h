@@ -6,16 +6,19 @@
 
 #include "output/decode/catalog.h"
 
-/* Starts zeroed; the owner frees `list`. */
+/* The schema versions of a subject.  Zero the struct before use, and free `list` afterwards. */
 struct krc_versions {
-    const void **list; /* from the oldest on, as krc_catalog_find has them */
+    /* The schemas, oldest first, in the form that krc_catalog_find returns. */
+    const void **list;
     size_t count;
     enum krc_schema_format format;
-    const struct krc_versions *next; /* for the owner: of another topic */
+    /* The caller may link the versions of another topic here. */
+    const struct krc_versions *next;
 };
 
-/* Tries the subjects of Confluent's three strategies; two need the name of a `record` (NULL: unknown).
- * The query needs no frame.  1: done; 0: versions may be missing, and `error` says why. */
+/* Lists the schema versions, trying the subjects of Confluent's three naming strategies.  Two
+ * strategies need the name `record`, which may be NULL.  `query.frame` is not used.  Returns 1, or
+ * 0 if versions may be missing, with the reason in `error`. */
 int krc_versions_list(struct krc_versions *versions, struct krc_catalog *catalog,
                       struct krc_schema_query query, const char *record,
                       krc_error *error) KRC_MUST_USE;

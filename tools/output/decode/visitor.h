@@ -27,7 +27,8 @@ enum krc_value_type {
     KRC_VALUE_TIMESTAMP,       /* ticks as in KRC_VALUE_TIME, since 1970 in UTC */
     KRC_VALUE_LOCAL_TIMESTAMP, /* as KRC_VALUE_TIMESTAMP, without a time zone */
     KRC_VALUE_STRING,
-    KRC_VALUE_FIELD, /* its name, or its key in a map */
+    /* The name of a record's field, or a key of a map. */
+    KRC_VALUE_FIELD,
     KRC_VALUE_BYTES,
     KRC_VALUE_JSON,    /* a document that has no schema */
     KRC_VALUE_DECIMAL, /* a big-endian two's complement number, divided by 10^scale */
@@ -35,11 +36,14 @@ enum krc_value_type {
     KRC_VALUE_INVALID, /* replaces an undecodable value, and says why; decoding continues */
 };
 
-enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 }; /* 1,000 digits */
+/* These limits allow decimals of 1,000 digits. */
+enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 };
 
 struct krc_value {
     enum krc_value_type type;
-    int32_t scale; /* of a record's FIELD: which member of its type it is, from 0 */
+    /* The number of digits after the point.  For a record's KRC_VALUE_FIELD, it is the field's
+     * index instead. */
+    int32_t scale;
     union {
         double real;
         int64_t integer;

@@ -8,8 +8,10 @@
 
 /* How a field differs from its bytes. */
 enum krc_csv_change {
-    KRC_CSV_BASE64 = 1,  /* it is not UTF-8, and became base64:... */
-    KRC_CSV_FORMULA = 2, /* a spreadsheet would run it, so it got a leading ' */
+    /* The field is not UTF-8, and was written as base64:... */
+    KRC_CSV_BASE64 = 1,
+    /* A spreadsheet would run the field as a formula, so an apostrophe was put before it. */
+    KRC_CSV_FORMULA = 2,
 };
 
 /* Appends a field without a separator: nothing for null, and "" for an empty text.  Returns 0 or a

@@ -11,16 +11,18 @@
 #include "archive/spool.h"
 #include "output/targets/stream.h"
 
-/* What a replay has to know of a format, also of the SQLite table's. */
+/* What a replay needs to know about an output format, including the SQLite table. */
 struct krc_format {
     const char *name; /* the value of --format, which is also saved in the store's settings */
-    bool decodes;     /* it can have decoded keys and values */
+    /* The format can hold decoded keys and values. */
+    bool decodes;
     bool has_columns; /* decoded keys and values become columns (output/schema/layout.h) */
-    /* It stores batches as they are in the log, including markers, rather than records. */
+    /* The format stores batches as they are in the log, including markers, rather than records. */
     bool whole_batches;
     /* The format compresses internally, with zstd by default; otherwise the stream compresses. */
     bool compresses;
-    /* Why it cannot be written with these options; NULL: it can.  The function may be NULL. */
+    /* Returns why the format cannot be written with these options, or NULL if it can.  The function
+     * may be NULL. */
     const char *(*objection)(const krc_config *config, const krc_replay_options *options);
 };
 
@@ -36,23 +38,30 @@ static inline size_t krc_record_size(const struct krc_record *record)
     return 2 * sizeof(int64_t) + record->key.len + record->value.len + record->headers.len;
 }
 
-/* What a file can say about the commit that ends it. */
+/* Where the records of a commit came from, for formats that store this in each file. */
 struct krc_origin {
     const char *cluster_id; /* "": unknown */
     struct krc_uuid topic_id;
-    struct krc_account account; /* since the commit before */
-    const char *filter;         /* krc_selection_text */
+    /* What became of the offsets since the previous commit. */
+    struct krc_account account;
+    /* The record filter, as krc_selection_text formats it. */
+    const char *filter;
 };
 
 /* The encoder of one partition.  It writes one file at a time. */
 struct krc_encoder {
     const krc_config *config;
     const krc_replay_options *options;
-    struct krc_decoder *decoder; /* NULL: none */
-    struct krc_decoded *decoded; /* the thread's */
+    /* The decoder of keys and values, or NULL if they are not decoded. */
+    struct krc_decoder *decoder;
+    /* The current thread's buffers for decoded keys and values. */
+    struct krc_decoded *decoded;
     struct krc_compression compression;
-    struct krc_scratch *scratch; /* only if commits end the files */
-    const char *layout;          /* the topic's, during a commit; NULL: records name no schemas */
+    /* Temporary space, which is set only if each commit ends the files. */
+    struct krc_scratch *scratch;
+    /* The topic's column types, which are set during a commit.  It is NULL if the records name no
+     * schemas. */
+    const char *layout;
     struct krc_stream stream;
     int64_t bytes; /* an appendable format adds what it has encoded, before compression */
     /* The fields that were written in base64 so far: bits of enum krc_json_base64_field. */
@@ -63,9 +72,12 @@ struct krc_encoder {
 struct krc_encoder_ops {
     struct krc_format format;
     const char *extension;
-    enum krc_name_pattern pattern;    /* KRC_STEM gets an offset if there may be several files */
+    /* How files are named.  KRC_STEM becomes KRC_STEM_OFFSET if a partition may have several
+     * files. */
+    enum krc_name_pattern pattern;
     int64_t file_bytes, file_offsets; /* the most that a file may have; 0: no limit */
-    bool is_appendable;               /* a file can go on after a commit */
+    /* More records can be appended to a file after a commit. */
+    bool is_appendable;
     size_t state_size;
 
     /* Appends a record; or, with `whole_batches`, an item that is RECORDS or PASSED. */

@@ -1,5 +1,5 @@
 /*
- * Values, each followed by a delimiter.
+ * Writes the raw format: each record's value, followed by a delimiter.
  */
 #include "output/encoders/encoder.h"
 

@@ -1,6 +1,6 @@
 /*
- * Writes end markers (replay/end_markers.c), which follow the committed length of a segment.  After
- * the last commit, add them in the order of their offsets, then flush.
+ * Writes the transaction markers (replay/end_markers.c) that follow the committed length of a
+ * segment.  After the last commit, add them in the order of their offsets, then flush.
  */
 #ifndef KRC_OUTPUT_ENCODERS_SEGMENT_H
 #define KRC_OUTPUT_ENCODERS_SEGMENT_H

@@ -1,4 +1,6 @@
 /*
+ * Takes over a partition's journal, and appends commits to it.
+ *
  * The protocol, which tests/models/spin/bucket.pml checks:
  *
  *     commit       upload; append a commit that names the uploads; publish

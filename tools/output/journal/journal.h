@@ -13,17 +13,23 @@
 /* What the journals of an archive share. */
 struct krc_journal_site {
     struct krc_storage *storage;
-    struct krc_pool *pool; /* the storage's, if it has one */
+    /* The threads for background work: the storage's own pool, if it has a pool. */
+    struct krc_pool *pool;
     const struct krc_naming *naming;
-    int64_t missing_files;      /* s3.missing.files */
-    bool yields;                /* a journal that was owned is not taken back from another owner */
-    struct krc_strbuf settings; /* as members of a JSON object */
+    /* The value of the property s3.missing.files. */
+    int64_t missing_files;
+    /* Do not take a journal back after another writer has taken it over. */
+    bool yields;
+    /* The archive's settings, as the members of a JSON object. */
+    struct krc_strbuf settings;
     bool fences_late; /* fence other owners only with the first real commit, if that is safe */
-    int version;      /* of the settings, and of new commits */
-    const struct krc_listing *overview; /* all objects before the first claim; NULL: unknown */
+    /* The format version of the settings and of new commits. */
+    int version;
+    /* A listing of all objects from before the first journal was taken over, or NULL. */
+    const struct krc_listing *overview;
 };
 
-/* A writer's commits up to one of them, for metrics. */
+/* A writer's running totals as of one commit, for metrics. */
 struct krc_commit_tally {
     int64_t commits, bytes;
     int64_t read_ms; /* the commits include all records that had arrived by this time; 0: unknown */
@@ -31,7 +37,8 @@ struct krc_commit_tally {
 
 /* The writer's position at a commit, which krc_journal_confirmed returns once it is published. */
 struct krc_journal_mark {
-    int64_t offset; /* -1: none */
+    /* The committed offset, or -1 if nothing is committed. */
+    int64_t offset;
     int32_t epoch;
     struct krc_uuid topic_id;
     struct krc_account account;
@@ -43,7 +50,8 @@ struct krc_uploaded_file {
     /* The `state` of the staged krc_file; the whole struct is too large to keep for each upload. */
     void *state;
     struct krc_stored_file key;
-    struct krc_strbuf row; /* as krc_commit_begin_file writes it */
+    /* The file's manifest row as JSON, as krc_commit_begin_file writes it. */
+    struct krc_strbuf row;
     struct krc_uploaded_file *next;
     char name[];
 };
@@ -52,14 +60,16 @@ struct krc_uploaded_file {
 struct krc_journal_change {
     struct krc_uploaded_file *first, *last;
     size_t count;
-    struct krc_strbuf state; /* empty: there is no change */
+    /* The partition's new state as JSON, or empty if there is nothing to commit. */
+    struct krc_strbuf state;
     struct krc_journal_mark mark;
 };
 
 struct krc_journal {
     const struct krc_journal_site *site;
     bool is_claimed;
-    struct krc_journal_change next; /* the writer's, until krc_journal_commit */
+    /* The next commit, which the writer builds until it calls krc_journal_commit. */
+    struct krc_journal_change next;
     /* The missing file that is being written again; NULL: none. */
     struct krc_missing_file *rewritten;
     struct krc_errand errand;
@@ -73,17 +83,23 @@ struct krc_journal {
     } owners;
     enum {
         KRC_JOURNAL_UNCHECKED, /* read, but not checked for uncommitted files */
-        KRC_JOURNAL_UNFENCED,  /* nobody else knows of this owner */
+        /* This writer has not fenced other writers yet, so they do not know about it. */
+        KRC_JOURNAL_UNFENCED,
         KRC_JOURNAL_OWNED,
     } hold;
-    struct krc_missing_files missing; /* if the claim finds any, the next commit amends `newest` */
+    /* The files that were found missing when the journal was taken over.  If there are any, the
+     * next commit amends `newest`. */
+    struct krc_missing_files missing;
     struct krc_strbuf leftovers; /* uploads from before the claim: name and id, each with a NUL */
     /* Consecutive publications that have failed because of missing files. */
     int failed_publications;
-    bool is_repairable; /* the failure was a missing file or a late fence: claim again */
+    /* The failure was caused by a missing file or by deferred fencing, so taking the journal over
+     * again may fix it. */
+    bool is_repairable;
 
     pthread_mutex_t mutex; /* guards the fields below */
-    bool is_appending;     /* the errand will look at `waiting` again, unless it fails */
+    /* The background task is running, and will pick up `waiting` unless it fails. */
+    bool is_appending;
     struct krc_journal_change waiting;
     struct krc_journal_mark confirmed;
 };
@@ -116,7 +132,8 @@ int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored
  */
 int krc_journal_commit(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 int krc_journal_wait(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
-int krc_journal_is_idle(struct krc_journal *journal, krc_error *error) KRC_MUST_USE; /* 1 or 0 */
+/* Returns 1 if no background work is in progress, and otherwise 0. */
+int krc_journal_is_idle(struct krc_journal *journal, krc_error *error) KRC_MUST_USE;
 
 /* Whether the journal has failed in a way that the next claim is likely to cure. */
 bool krc_journal_is_repairable(struct krc_journal *journal);

@@ -17,8 +17,9 @@
 struct krc_journals {
     struct krc_journal_site site;
     struct krc_store *store; /* borrowed */
-    int version;             /* of its settings, as they were read */
-    bool has_objects;        /* the archive had objects before this run */
+    /* The format version that the archive's settings had when they were read. */
+    int version;
+    bool has_objects; /* the archive had objects before this run */
     struct krc_listing overview;
     atomic_bool needs_overview;
     atomic_bool is_untouched; /* this run has created the archive, and has claimed nothing yet */

@@ -1,4 +1,6 @@
 /*
+ * Stores the versions of each topic's column layout in an archive with journals.
+ *
  * A topic's versions are a series of sealed objects: a head with the topic's name, and then the text.
  */
 #include "output/journal/layouts.h"

@@ -1,4 +1,6 @@
 /*
+ * Completes the uploads of a commit, and handles the files that turn out to be missing.
+ *
  * A file that was given up stays in its commit, with "lost":true, so that krc files shows the gap.
  */
 #include "output/journal/missing.h"

@@ -1,4 +1,6 @@
 /*
+ * Refuses an archive that has files beyond their partition's newest commit.
+ *
  * One page of names after the newest file is enough, however old the archive is.  A file elsewhere, as
  * in an earlier directory by time, shows when a new file gets its name.
  *

@@ -1,4 +1,6 @@
 /*
+ * Computes the minimum and maximum of a Parquet column chunk.
+ *
  * The orders are those of ColumnOrder in parquet.thrift.  Engines disagree on where NaN sorts, so a
  * chunk with one has no bounds.
  */

@@ -10,11 +10,12 @@
 
 enum { KRC_PQ_BOUND_MAX = 64 }; /* longer strings are truncated */
 
-/* Starts zeroed. */
+/* The minimum and maximum of a column chunk.  Zero the struct before use. */
 struct krc_pq_bounds {
     enum { KRC_PQ_NO_VALUES, KRC_PQ_BOUNDED, KRC_PQ_UNORDERED /* there is a NaN */ } state;
     struct krc_pq_bound {
-        int64_t number; /* as in a column */
+        /* The value or the length of `bytes`, encoded as in krc_column.numbers. */
+        int64_t number;
         uint8_t bytes[KRC_PQ_BOUND_MAX + 1];
     } min, max;
 };

@@ -1,4 +1,6 @@
 /*
+ * Compresses Parquet pages.
+ *
  * gzip and zstd are as in Kafka; LZ4 has bare blocks instead of frames.
  */
 #include "output/parquet/compression.h"

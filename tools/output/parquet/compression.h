@@ -20,7 +20,7 @@ struct krc_pq_compressor {
     struct krc_buffer out;
 };
 
-/* Replaces `*body` with bytes that are valid until the next call. */
+/* Compresses `*body`, and points it to the result, which is valid until the next call. */
 int krc_pq_compress(struct krc_pq_compressor *c, enum krc_pq_table *table, struct krc_bytes *body,
                     krc_error *error) KRC_MUST_USE;
 void krc_pq_compressor_free(struct krc_pq_compressor *c);

@@ -1,4 +1,6 @@
 /*
+ * Builds the dictionary of a Parquet column chunk.
+ *
  * A hash table with linear probing.  Files must not depend on chance, so the hash has no secret.
  * Instead, values that were chosen to collide close the dictionary.
  *

@@ -7,7 +7,7 @@
 
 #include "output/columns/column.h"
 
-/* Starts zeroed. */
+/* The dictionary of a column chunk.  Zero the struct before use. */
 struct krc_pq_dictionary {
     struct krc_buffer page; /* the values in their PLAIN form */
     uint32_t count;

@@ -1,4 +1,6 @@
 /*
+ * Writes numbers in Parquet's encodings:
+ *
  *   hybrid   varint (count << 1), value; or varint (groups << 1 | 1), groups of 8 packed values
  *   deltas   varints: 128, 4, count, zig-zag first; then for each 128 differences: zig-zag minimum,
  *            4 widths, and 4 times 32 packed differences above the minimum

@@ -57,7 +57,8 @@ static inline uint8_t *krc_pq_plain_string(uint8_t *out, struct krc_bytes string
     return krc_copy_value(krc_pq_little_endian(out, string.len, 4), string);
 }
 
-/* The hybrid of runs and packed groups.  Levels get their length in front. */
+/* These functions write Parquet's hybrid of run-length encoding and bit packing.  Levels are
+ * preceded by their length. */
 uint8_t *krc_pq_levels(uint8_t *out, const struct krc_levels *levels, enum krc_level_kind kind,
                        int largest);
 uint8_t *krc_pq_indexes(uint8_t *out, const uint32_t *indexes, size_t count, uint32_t largest);

@@ -1,4 +1,6 @@
 /*
+ * Writes the footer of a Parquet file.
+ *
  * Each function writes the struct of parquet.thrift that it is named after.
  */
 #include "output/parquet/footer.h"

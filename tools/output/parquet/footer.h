@@ -4,11 +4,12 @@
 
 #include "output/parquet/page.h"
 
-/* A leaf's part of a row group. */
+/* A column chunk: the part of one leaf column that is in one row group. */
 struct krc_pq_chunk {
     const struct krc_column *leaf;
     int64_t rows, position;
-    struct krc_pq_page dictionary; /* all zero: none */
+    /* The chunk's dictionary page, which is zeroed if the chunk has no dictionary. */
+    struct krc_pq_page dictionary;
     struct krc_pq_page *pages;
     size_t page_count;
     struct krc_pq_bounds bounds;
@@ -27,7 +28,8 @@ struct krc_pq_footer {
     size_t leaves;
     struct krc_pq_chunk *chunks; /* `leaves` chunks for each row group */
     size_t chunk_count;
-    int64_t position; /* of the next byte in the file */
+    /* The position in the file of the next byte to write. */
+    int64_t position;
 };
 
 /* Writes the footer into `t`, which must be empty.  Returns the length of FileMetaData. */

@@ -1,4 +1,6 @@
 /*
+ * Encodes Parquet pages, which have this layout:
+ *
  *   page        PageHeader, compressed body
  *   data page   repetition levels, definition levels, the values that are not null
  */

@@ -14,9 +14,13 @@
 struct krc_pq_page {
     enum krc_pq_encoding encoding;
     int64_t entries, values;
-    int64_t min, max;                  /* if there are values, and krc_pq_bound_size is not 0 */
-    int64_t plain_bytes, stored_bytes; /* both with the header */
-    int64_t first_row;                 /* in its row group; the caller sets it */
+    /* The smallest and the largest value, valid if the page has values and krc_pq_bound_size is not
+     * 0. */
+    int64_t min, max;
+    /* The page's size before and after compression, both including the page header. */
+    int64_t plain_bytes, stored_bytes;
+    /* The index of the page's first row within its row group.  The caller sets it. */
+    int64_t first_row;
 };
 
 /* A leaf, and what its pages share.  Starts zeroed, except for `leaf`. */
@@ -24,7 +28,9 @@ struct krc_pq_column {
     struct krc_column *leaf;
     struct krc_pq_dictionary dictionary;
     enum krc_pq_table table;
-    struct krc_pq_bounds bounds; /* of its chunk, once that has its dictionary page */
+    /* The minimum and maximum of the current chunk, which are complete once its dictionary page is
+     * written. */
+    struct krc_pq_bounds bounds;
 };
 
 /*

@@ -1,4 +1,6 @@
 /*
+ * Writes the schema of a Parquet file.
+ *
  * A list or a map has a repeated group between itself and its members.  Each type is also given as a
  * ConvertedType, for older readers (LogicalTypes.md of apache/parquet-format).
  */

@@ -19,7 +19,8 @@ enum krc_pq_type {
 
 enum krc_pq_type krc_pq_type_of(const struct krc_column *leaf);
 
-/* The bytes of a minimum or maximum; 0: the column has none, as it is not of signed integers. */
+/* Returns the size in bytes of a page's minimum or maximum, or 0 unless the column has signed
+ * integers. */
 size_t krc_pq_bound_size(const struct krc_column *leaf);
 
 /* These write Thrift fields: list<SchemaElement>, and the list of names that leads to a leaf. */

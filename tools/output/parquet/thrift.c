@@ -1,4 +1,6 @@
 /*
+ * Writes Thrift's compact protocol:
+ *
  *   field    (id - last id) << 4 | type, value     integer   zig-zag varint
  *   list     count << 4 | type, items; a count of 15 or more follows as a varint
  *   struct   fields, 0                             binary    varint length, bytes

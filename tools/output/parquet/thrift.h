@@ -22,7 +22,8 @@ enum krc_thrift_type {
 /* Starts zeroed.  It remembers if memory has run out. */
 struct krc_thrift {
     struct krc_buffer bytes;
-    uint64_t last_ids; /* a byte for each open struct */
+    /* A stack of the last field id in each open struct, one byte each. */
+    uint64_t last_ids;
     bool has_failed;
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Writes columns as a Parquet file, which has this layout:
+ *
  *   file        "PAR1", row groups, footer, length of its metadata, "PAR1"
  *   row group   a chunk for each leaf: its dictionary page, if any, and its data pages
  *

@@ -1,5 +1,5 @@
 /*
- * A schema is known by its address.
+ * Counts the records that use each schema.  A schema is identified by its address in memory.
  */
 #include "output/schema/census.h"
 

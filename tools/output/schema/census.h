@@ -7,12 +7,13 @@
 #include "base/index.h"
 #include "output/decode/decoder.h"
 
-/* Starts zeroed. */
+/* The number of records that use each schema.  Zero the struct before use. */
 struct krc_census {
+    /* The schemas, in the order in which they first occurred. */
     struct krc_schema_count {
         struct krc_writer_schema schema;
         int64_t records;
-    } *seen; /* in the order of their first records */
+    } *seen;
     size_t count, last;
     struct krc_index positions;
     /* The range of offsets that krc_census_add_record has seen; set only in the census of keys. */
@@ -26,7 +27,7 @@ const struct krc_writer_schema *
 krc_census_most_frequent(const struct krc_census *census); /* or NULL */
 int64_t krc_census_records(const struct krc_census *census);
 
-/* These take the census of keys and that of values. */
+/* In these functions, `both[0]` counts the schemas of keys, and `both[1]` the schemas of values. */
 int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,
                           const struct krc_topic_partition *place, const struct krc_record *record,
                           krc_error *error) KRC_MUST_USE;

@@ -1,4 +1,6 @@
 /*
+ * Determines how files with different columns can be queried together.
+ *
  * docs/reference/tables.md says what DuckDB does with each change.
  */
 #include "output/schema/change.h"

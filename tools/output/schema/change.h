@@ -1,5 +1,5 @@
 /*
- * How the files of two finished layouts can be read together.
+ * Determines how a query engine can read files together whose columns differ.
  */
 #ifndef KRC_OUTPUT_SCHEMA_CHANGE_H
 #define KRC_OUTPUT_SCHEMA_CHANGE_H
@@ -9,8 +9,10 @@
 enum krc_layout_change {
     KRC_SAME_COLUMNS,
     KRC_JOINED_BY_NAME,
-    KRC_JOINED_WITH_NESTING, /* by name, but a new field has members, which DuckDB 2.0.1 may fail on */
-    KRC_JOINED_BY_CAST,      /* joining by name would fail, or round even short decimals */
+    /* The files can be joined by column name, but a new field is nested, which DuckDB 2.0.1 may
+     * fail on. */
+    KRC_JOINED_WITH_NESTING,
+    KRC_JOINED_BY_CAST, /* joining by name would fail, or round even short decimals */
 };
 enum krc_layout_change krc_layout_compare(const struct krc_layout *before,
                                           const struct krc_layout *after);

@@ -1,4 +1,6 @@
 /*
+ * Decides whether a column can hold the values of a writer's type.
+ *
  * docs/reference/tables.md has the table of these rules.
  */
 #include "output/schema/holding.h"

@@ -36,7 +36,8 @@ struct krc_type_label {
 };
 struct krc_type_label krc_label_of(const struct krc_type *type);
 
-/* The variant of the record's member at `index` that is for the type `from`. */
+/* Finds the extra column (variant) that holds values of the type `from` for the record's member at
+ * `index`. */
 struct krc_field_match krc_find_variant(const struct krc_type *record, size_t index,
                                         const struct krc_type *from);
 

@@ -1,4 +1,6 @@
 /*
+ * Builds, prints and parses a layout: the types of a topic's key and value columns.
+ *
  * The text of a layout has two lines: the type of keys, and that of values.  If it has variants, which
  * earlier releases would take for fields, a line with the format's number comes first.
  */

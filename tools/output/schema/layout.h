@@ -28,43 +28,48 @@ int krc_layout_add_text(struct krc_layout *layout, const char *text, krc_error *
 
 /* What is known of the schemas of a topic's keys, or of its values. */
 struct krc_known_schemas {
-    const struct krc_census *census;     /* of the records at hand */
-    const struct krc_versions *versions; /* a list */
-    const struct krc_census *elsewhere;  /* of other records; NULL: none */
+    /* The schemas of the records that are about to be written. */
+    const struct krc_census *census;
+    /* A linked list of the subjects' versions in the registry. */
+    const struct krc_versions *versions;
+    /* The schemas of the topic's other records.  May be NULL. */
+    const struct krc_census *elsewhere;
 };
 
-/* Adds the schemas of both censuses, so that each of their fields has a column for all its values.  A
- * side that is not settled begins with the versions that are of the same type of record as the most
- * frequent schema at hand, which also decides conflicts. */
+/* Adds the known schemas of the keys or values, so that each of their fields has a column for all
+ * its values.  If no record was written with this layout yet, it starts from the versions that have
+ * the same record type as the most frequent schema in `known->census`.  This schema also decides
+ * conflicts. */
 void krc_layout_add(struct krc_layout *layout, enum krc_record_field which,
                     const struct krc_known_schemas *known);
 
-/* Whether `elsewhere` matters: a version that the census lacks would change the columns, or is of
- * another type. */
+/* Returns whether the schemas of other records (`elsewhere`) are needed, because a version that the
+ * current records do not use would change the columns, or has another record type. */
 bool krc_layout_depends_on_use(struct krc_layout *layout, enum krc_record_field which,
                                const struct krc_known_schemas *known);
 
-/* Whether the side was stored without units, and the census has schemas that may have some. */
+/* Returns whether the key or value columns were stored without units, and the counted schemas may
+ * have units. */
 bool krc_layout_lacks_units(struct krc_layout *layout, enum krc_record_field which,
                             const struct krc_census *census);
 
-/*
- * Gives the side's columns the units of the records that were `written` last, or else of the `next`
- * records.
- */
+/* Gives the key or value columns the units of the records that were `written` last, or else of the
+ * `next` records. */
 void krc_layout_add_units(struct krc_layout *layout, enum krc_record_field which,
                           const struct krc_census *written, const struct krc_census *next);
 
-/* For a recreated topic: lets the side begin again if its columns cannot hold the most frequent
+/* For a recreated topic: discards the key or value columns if they cannot hold the most frequent
  * schema. */
 void krc_layout_reconsider(struct krc_layout *layout, enum krc_record_field which,
                            const struct krc_census *census);
 
-/* Whether a settled side has no columns for the most frequent schema, which is of another type. */
+/* Returns whether the most frequent schema has another record type than the key or value columns
+ * that are already in use. */
 bool krc_layout_is_foreign(struct krc_layout *layout, enum krc_record_field which,
                            const struct krc_census *census);
 
-/* After the last addition: gives a side without a type the decoder's own, and names the columns. */
+/* Completes the layout after the last addition: keys or values that have no type yet get the
+ * decoder's default type, and the columns get their names. */
 int krc_layout_finish(struct krc_layout *layout, krc_error *error) KRC_MUST_USE;
 
 int krc_layout_print(const struct krc_layout *layout, struct krc_strbuf *text,

@@ -1,4 +1,6 @@
 /*
+ * Matches the fields of two versions of a type.
+ *
  * Fields are matched in rounds, from the strongest evidence to the weakest, by binary search.
  */
 #include "output/schema/match.h"

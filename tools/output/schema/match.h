@@ -22,10 +22,11 @@ bool krc_is_same_record(const struct krc_type *a, const struct krc_type *b);
 /* Whether these are records of different names, which cannot both be a topic's type. */
 bool krc_is_other_record(const struct krc_type *a, const struct krc_type *b);
 
-/* The kind that holds the values of both; NOTHING: there is none. */
+/* Returns the kind that can hold the values of both types, or KRC_TYPE_NOTHING if there is no such
+ * kind. */
 enum krc_type_kind krc_common_kind(const struct krc_type *a, const struct krc_type *b);
 
-/* Whether the same number means the same in both, apart from the digits of a second. */
+/* Returns whether both types have the same unit, ignoring the precision of fractional seconds. */
 bool krc_has_same_unit(const struct krc_type *a, const struct krc_type *b);
 
 /* Returns the number of digits before the point of a decimal or an integer. */
@@ -42,7 +43,8 @@ bool krc_has_branches(const struct krc_type *type);
 bool krc_holds_branch(const struct krc_type *type, const struct krc_type *branch);
 
 struct krc_field_match {
-    struct krc_type *member; /* NULL: none */
+    /* The matching member, or NULL if no member matches. */
+    struct krc_type *member;
     size_t index;
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Merges two versions of a type, so that the result holds the values of both.
+ *
  * docs/reference/tables.md lists what each change of a schema does.
  */
 #include "output/schema/merge.h"

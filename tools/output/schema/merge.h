@@ -6,7 +6,8 @@
 
 #include "output/decode/type.h"
 
-/* All modes add fields.  Only the first three are for a type that files may have. */
+/* How two types are merged.  All modes add fields.  Only the first three may be used on a type that
+ * output files may already have. */
 enum krc_merge_mode {
     /* Widens numbers, so that engines can join earlier files with later ones. */
     KRC_MERGE_EXTEND,
@@ -17,21 +18,20 @@ enum krc_merge_mode {
     /* Like KRC_MERGE_UNITS, for a version whose values are in the column already.  If the version is a
      * decoded time of Connect, an integer column has its numbers, and so gets its unit. */
     KRC_MERGE_WRITTEN_UNITS,
-    /* Takes over the other's names and types, and makes a union of a single type. */
+    /* Adopts the names and types of the other version, and may turn a single type into a union. */
     KRC_MERGE_RESHAPE,
     /*
      * Like RESHAPE, for a version that records use, whose fields have the first claim to their
      * names.
      */
     KRC_MERGE_RECLAIM,
-    /*
-     * Takes over the other's types, but no integer that a later version has promoted to a real
-     * number.
-     */
+    /* Adopts the types of the other version, except an integer that a later version has promoted to
+     * a floating-point number. */
     KRC_MERGE_PREVAIL,
     /* Widens to any common type. */
     KRC_MERGE_UNITE,
-    /* Widens and makes unions, if that costs the type no value and not its meaning. */
+    /* Widens types and makes unions, but only if no value is lost and the meaning stays the
+     * same. */
     KRC_MERGE_LOSSLESS,
 };
 

@@ -1,4 +1,6 @@
 /*
+ * Gives columns names that query engines accept and can tell apart.
+ *
  * Sorting brings equal names together, and puts the field first that keeps its name.
  */
 #include "output/schema/names.h"

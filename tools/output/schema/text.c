@@ -1,4 +1,6 @@
 /*
+ * Converts a type to and from JSON, in this form:
+ *
  *   [KIND, scale, precision, name, record, {details}, members...]
  *
  * A member without details has no object.  The outermost type lacks it only in the texts of a43ab9e3.

@@ -1,5 +1,7 @@
 /*
- * Walks both types as output/columns/route.c does.
+ * Adds extra columns (variants) for the values that a field's usual column cannot hold.
+ *
+ * It walks the writer's type and the topic's type in the same way as output/columns/route.c.
  */
 #include "output/schema/variants.h"
 

@@ -1,5 +1,6 @@
 /*
- * Adds the variants (holding.h) that a writer's type needs.
+ * Adds extra columns (*variants*, see holding.h) for the values of a writer's schema that the usual
+ * columns cannot hold.
  */
 #ifndef KRC_OUTPUT_SCHEMA_VARIANTS_H
 #define KRC_OUTPUT_SCHEMA_VARIANTS_H
@@ -13,6 +14,7 @@
 void krc_add_variants(struct krc_types *types, struct krc_type *type, const struct krc_type *from,
                       bool is_portable);
 
-bool krc_has_variants(const struct krc_type *type); /* at any depth */
+/* Returns whether the type has an extra column (variant) at any depth. */
+bool krc_has_variants(const struct krc_type *type);
 
 #endif

@@ -1,4 +1,6 @@
 /*
+ * Moves or copies files aside in a replay's directory.
+ *
  * A copy that a crash has cut short does no harm: the original is truncated only afterwards.
  */
 #include "output/targets/aside.h"

@@ -1,5 +1,5 @@
 /*
- * Files of a directory that a replay keeps out of its way.
+ * Moves files aside in a replay's directory, and later compares or removes them.
  */
 #ifndef KRC_OUTPUT_TARGETS_ASIDE_H
 #define KRC_OUTPUT_TARGETS_ASIDE_H

@@ -14,11 +14,13 @@ struct krc_lock {
     const char *new_directory; /* the directory that was created for the lock file; or NULL */
 };
 
-/* Takes the lock.  `path` is the lock's file, which is "in" or "beside" the `output`. */
+/* Takes the lock.  `path` is the lock's file, and `where` is "in" or "beside", which tells in
+ * messages how it relates to `output`. */
 int krc_lock_take(struct krc_lock *lock, const char *path, const char *where, const char *output,
                   krc_error *error) KRC_MUST_USE;
 
-/* Replaces the lines after the first.  They outlive the owner. */
+/* Replaces the lines of the lock file after its first line.  They remain after the lock is
+ * released. */
 int krc_lock_write(const struct krc_lock *lock, const char *lines, bool flushes,
                    krc_error *error) KRC_MUST_USE;
 

@@ -44,7 +44,9 @@ struct krc_stream {
 
     /* For compressed segments (archive/frames.h).  The owner sets `has_labels` and the scratch. */
     bool has_labels;
-    struct krc_spool rested; /* what precedes `plain` in the next frame */
+    /* Bytes that were moved out of `plain` to save memory, and precede it in the next zstd
+     * frame. */
+    struct krc_spool rested;
     /* Counted by the encoder: the bytes of `rested` and `plain` that are not worth compressing. */
     size_t dense_bytes;
 };
@@ -86,7 +88,8 @@ int krc_stream_rest(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 /* For a commit: ends the frame, and writes everything. */
 int krc_stream_drain(struct krc_stream *s, krc_error *error) KRC_MUST_USE;
 
-/* After krc_stream_drain: closes the stream, and leaves its file and its marks to the caller. */
+/* After krc_stream_drain: closes the stream, and leaves its file and its checksums to the
+ * caller. */
 struct krc_file krc_stream_take_file(struct krc_stream *s, struct krc_proof *proof);
 
 #endif

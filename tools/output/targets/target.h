@@ -12,24 +12,29 @@ struct krc_target {
     const struct krc_target_ops *ops;
     const char *path, *store; /* the target's location, and the path of its store */
     bool is_store_named;      /* the user has named the store; otherwise it is inside the target */
-    enum krc_file_mode mode;  /* of the files of records */
+    /* The mode in which files of records are written. */
+    enum krc_file_mode mode;
     const krc_config *config;
-    struct krc_lock *lock;       /* for a target that needs one; the output releases it */
+    /* The lock, if the target needs a lock.  The output releases it. */
+    struct krc_lock *lock;
     struct krc_storage *storage; /* `open` sets these two; the output closes the storage */
     const char *scratch;         /* a directory for temporary files */
     void *state;
 };
 
-/* What a name stands for.  The function returns one of these, or an error, which ends the walk.
- * If it gets only the last part of a COMMITTED file's name, it adds the directories. */
+/* What a name in the target is, during recovery.  A krc_file_fn returns one of these, or an error,
+ * which ends the walk.  If it gets only the last part of a COMMITTED file's name, it adds the
+ * directories. */
 enum { KRC_FILE_IGNORED, KRC_FILE_DIRECTORY, KRC_FILE_COMMITTED, KRC_FILE_UNCOMMITTED };
 typedef int krc_file_fn(void *arg, char name[KRC_FILE_NAME_MAX], krc_error *error);
 
 /* Any thread may work on files, and a list of them may be empty. */
 struct krc_target_ops {
-    bool is_shared; /* it has journals in place of a store and a lock, so many replays may use it */
-    int (*open)(struct krc_target *target, krc_error *error); /* creates it if necessary */
-    /* KRC_E_MISMATCH if it has anything but the store and the lock. */
+    /* The target has journals instead of a store and a lock, so several replays may use it. */
+    bool is_shared;
+    /* Opens the target, and creates it if necessary. */
+    int (*open)(struct krc_target *target, krc_error *error);
+    /* Fails with KRC_E_MISMATCH if the target contains anything but the store and the lock. */
     int (*check_empty)(const struct krc_target *target, krc_error *error);
     /* Stages the files of a commit. */
     int (*prepare)(const struct krc_target *target, struct krc_file *files, krc_error *error);
