@@ -1,4 +1,6 @@
 /*
+ * Checks that a log still has the batches that a backup has saved last (its anchors).
+ *
  * The queries of all partitions of a broker share a request.  An anchor that has expired shows nothing.
  */
 #include "replay/anchor_check.h"

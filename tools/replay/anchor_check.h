@@ -1,7 +1,7 @@
 /*
- * Checks that a log is still the log that was saved.  A backup's source gives no item until its
- * last anchor is compared with the log: at the start, and again after a new leader, a reset or a
- * broken connection.  If they differ, the partition is saved anew.
+ * Checks that a log is still the log that was saved.  A backup reads no records until the last
+ * saved batch (its *anchor*) is compared with the log: at the start, and again after a new leader,
+ * a reset or a broken connection.  If they differ, the partition is saved anew.
  */
 #ifndef KRC_REPLAY_ANCHOR_CHECK_H
 #define KRC_REPLAY_ANCHOR_CHECK_H
@@ -27,7 +27,8 @@ void krc_writer_cut_anchors(struct krc_partition_writer *writer, int64_t offset)
 /* Returns the anchors as text for a commit.  The text is valid until the next call. */
 const char *krc_writer_print_anchors(struct krc_partition_writer *writer);
 
-/* Advances a following partition to its next comparison.  Call it often. */
+/* In a backup with --follow, drives the next comparison of the last saved batch with the log.  Call
+ * it often. */
 void krc_writer_watch_anchor(struct krc_partition_writer *writer, int64_t now_ms);
 
 /*

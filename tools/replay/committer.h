@@ -22,13 +22,16 @@ struct krc_incidents {
 struct krc_commit {
     struct krc_history *history;
     struct krc_commit_position point;
-    struct krc_sink *sink; /* its output is already prepared */
+    /* The sink whose output is committed.  The output must already be prepared. */
+    struct krc_sink *sink;
     struct krc_incidents incidents;
     bool settled;
-    enum krc_stored_policy policy; /* of its topic; UNKNOWN: the store keeps what it has */
+    /* The topic's cleanup.policy, or KRC_POLICY_UNKNOWN to keep the stored value. */
+    enum krc_stored_policy policy;
     int64_t filtered; /* how many of the history's records the filter has dropped, up to `point` */
     struct krc_pending pending; /* only for a group member's commit; otherwise its topic is NULL */
-    struct krc_commit *next;    /* another one for the same transaction; NULL: none */
+    /* The next commit in the same transaction, or NULL. */
+    struct krc_commit *next;
     /* private */
     bool done;
     int rc;
@@ -53,14 +56,15 @@ void krc_committer_free(struct krc_committer *committer);
 int krc_committer_commit(struct krc_committer *committer, struct krc_commit *commit,
                          krc_error *error) KRC_MUST_USE;
 
-/* Stores the cluster, unless a commit already has. */
+/* Stores the id of the source cluster, unless a commit has already stored it. */
 int krc_committer_store_cluster(struct krc_committer *committer, krc_error *error) KRC_MUST_USE;
 
 /* Between these calls no commit runs: the caller may use the store. */
 void krc_committer_pause(struct krc_committer *committer);
 void krc_committer_resume(struct krc_committer *committer);
 
-/* Updates the lock note for a member's commit, which is final once its group has accepted it. */
+/* Records in the lock file a group member's commit, which is final once its group has accepted
+ * it. */
 int krc_lock_note_stored_commit(const struct krc_output *out,
                                 const struct krc_topic_partition *place,
                                 krc_error *error) KRC_MUST_USE;

@@ -21,18 +21,25 @@ struct krc_health {
     struct krc_replay_run *run;
     struct krc_topic *topic;
     struct krc_topic_partition place;
-    krc_stats *stats;                    /* NULL: none */
-    struct krc_partition_writer *writer; /* NULL: none */
-    struct krc_health *next;             /* in the job's list */
+    /* The metrics to update.  May be NULL. */
+    krc_stats *stats;
+    /* The partition's current writer, or NULL while it has no writer. */
+    struct krc_partition_writer *writer;
+    /* The next partition in the job's list. */
+    struct krc_health *next;
 
-    int64_t start, until;          /* for the next writer, if the topic is still that of `place` */
-    struct krc_full_result result; /* of the last writer, while another may follow */
+    /* The offset range for the partition's next writer, provided that the topic was not
+     * recreated. */
+    int64_t start, until;
+    /* The result of the previous writer, which is kept while another writer may follow. */
+    struct krc_full_result result;
 
     struct krc_setback {
         int failures, reported_code;
         int64_t retry_ms, report_ms;
-    } setback;             /* failures and retry times since the partition last recovered */
-    int64_t unwritable_ms; /* since when it is closed or unconfirmed */
+    } setback; /* failures and retry times since the partition last recovered */
+    /* Since when the partition has been in the state CLOSED or UNCONFIRMED. */
+    int64_t unwritable_ms;
 };
 
 /*

@@ -5,7 +5,8 @@
 #ifndef KRC_REPLAY_HEALTH_TABLE_H
 #define KRC_REPLAY_HEALTH_TABLE_H
 
-/* With the value of the metric krc_sink_health; -1: no sample. */
+/* The states, each with its value in the metric krc_sink_health.  For -1, the metric has no
+ * sample. */
 #define KRC_HEALTH_STATES(X)                                                                     \
     X(OUT, -1, "not begun, read to its end, or another member's")                                \
     X(WRITING, 0, "reads and commits")                                                           \

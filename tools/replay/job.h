@@ -9,7 +9,8 @@
 struct krc_replay_job {
     struct krc_replay_run *run;
     size_t number;
-    struct krc_client *client; /* NULL: log directories */
+    /* The job's connections to the cluster, or NULL if it reads log directories. */
+    struct krc_client *client;
     struct krc_worker worker;
     struct krc_unpacker *unpacker;
     struct krc_buffer scratch;
@@ -22,15 +23,18 @@ struct krc_replay_job {
     bool is_caught_up;         /* each of the job's partitions is caught up or has ended */
     struct krc_health *health; /* when following: a list of all partitions that were ever begun */
     struct krc_index begun;    /* the entries of `health`, by krc_partition_key */
-    struct krc_discovery discovery; /* of new partitions, if the replay looks for them */
-    uint64_t seen_changes;          /* the metadata's change count when `discovery` last ran */
-    uint64_t seen_member_changes;   /* the group membership's change count, as last seen */
+    /* Finds new partitions, if the replay looks for them. */
+    struct krc_discovery discovery;
+    uint64_t seen_changes;        /* the metadata's change count when `discovery` last ran */
+    uint64_t seen_member_changes; /* the group membership's change count, as last seen */
     /* For a cluster: when the job began, and when it last looked for idle files. */
     int64_t opened_ms, swept_ms;
     int64_t waited_ms; /* time spent waiting for the cluster since a partition last made progress */
     int64_t note_ms;   /* with journals: the earliest time to send offsets to the group again */
-    int64_t group_retry_ms; /* following: when to forget that the group has refused offsets */
-    int64_t refusal_ms;     /* following: when to report refused credentials again */
+    /* With --follow: when to try again to commit offsets that the group has refused. */
+    int64_t group_retry_ms;
+    /* With --follow: when to report refused credentials again. */
+    int64_t refusal_ms;
     /* When to restart partitions that were fenced, or whose commit lacks files; 0: none. */
     int64_t retake_ms;
 };
@@ -45,8 +49,8 @@ struct krc_partition_writer *krc_job_add(struct krc_replay_job *job,
                                          const struct krc_topic_partition *place, int64_t start,
                                          int64_t until);
 
-/* Begins a partition of a cluster; `joined`: what the group says of it, NULL without one.  A failure is
- * reported. */
+/* Begins a partition of a cluster; `joined` has the group's offset for the partition, and is NULL
+ * without a group.  A failure is reported. */
 void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t partition,
                    int64_t start, int64_t until, const struct krc_joined *joined);
 
@@ -78,7 +82,8 @@ void krc_replay_folders(struct krc_replay_job *job);
 
 /* ---- A member of a group: replay/group/member.c ---------------------------------------------------- */
 
-/* Unless heartbeat.thread is false, the job holds its client from now on, except in KRC_AWAY. */
+/* Joins the consumer group.  Unless heartbeat.thread is false, the job holds its client from now
+ * on, except in KRC_AWAY. */
 int krc_job_join_group(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -114,12 +119,12 @@ void krc_replay_cluster(struct krc_replay_job *job);
 
 /* ---- replay/healing.c ------------------------------------------------------------------------ */
 
-/* Following: retries partitions, and lets go of deleted ones.  Call it often. */
+/* With --follow: retries failed partitions, and drops deleted partitions.  Call it often. */
 void krc_job_heal(struct krc_replay_job *job, int64_t now_ms);
 
 /* ---- replay/idle_files.c --------------------------------------------------------------------- */
 
-/* Following: finishes files that have had no records for rotate.idle.ms.  Call it often. */
+/* With --follow: finishes files that have had no records for rotate.idle.ms.  Call it often. */
 int krc_job_finish_idle_files(struct krc_replay_job *job, int64_t now_ms,
                               krc_error *error) KRC_MUST_USE;
 

@@ -1,4 +1,6 @@
 /*
+ * Turns the lost offsets that a replay reports into findings.
+ *
  * Only accounts with a loss are kept: the last of each partition.
  */
 #include "replay/losses.h"

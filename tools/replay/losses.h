@@ -9,9 +9,11 @@
 #include "base/names.h"
 #include "base/partition_map.h"
 
-/* Each result of a replay is one of these, because a public struct cannot grow. */
+/* A krc_replay_result with private fields added, because a public struct cannot grow.  Each result
+ * of a replay is embedded in this struct. */
 struct krc_full_result {
-    struct krc_replay_result result; /* its topic is NULL if there is none */
+    /* The public result.  Its topic is NULL if no result is stored. */
+    struct krc_replay_result result;
     int64_t filtered;
     bool was_loss_reported; /* an earlier run has reported the loss (replay/reported.h) */
 };

@@ -11,14 +11,19 @@ struct krc_commit_entry;
 struct krc_joined {
     struct krc_start start;     /* the group's committed offset */
     struct krc_lineage lineage; /* which members' outputs have the records before `start` */
-    int64_t owned_from;         /* where this output took it over; -1: where reading begins */
+    /* The offset at which this output took the partition over, or -1 for the offset at which
+     * reading begins. */
+    int64_t owned_from;
 };
 
-/* Times are of the monotonic clock. */
+/* Tracks how much of a partition's output is durable, for metrics.  Times are on the monotonic
+ * clock. */
 struct krc_durability {
     struct krc_commit_tally submitted, durable;
-    int64_t written;    /* bytes */
-    int64_t read_ms;    /* all records that had arrived by then are read; 0: unknown */
+    /* The number of bytes written. */
+    int64_t written;
+    /* All records that had arrived by this time have been read.  It is 0 if unknown. */
+    int64_t read_ms;
     int64_t waiting_ms; /* since when no submitted commit has become durable */
     struct {
         int64_t end, seen_ms;
@@ -34,10 +39,14 @@ struct krc_patient_ops {
 struct krc_partition_writer {
     size_t at; /* the writer's index in the job's list */
     struct krc_replay_run *run;
-    struct krc_unpacker *unpacker; /* the job's */
-    int64_t start, until;          /* as they were asked for */
-    struct krc_client *client;     /* a cluster: the job's; NULL: a log directory */
-    /* Whether the group was, or cannot be, sent offsets (replay/store_protocol.c). */
+    /* The decompressor, which belongs to the job. */
+    struct krc_unpacker *unpacker;
+    /* The start and the end offset, as the caller requested them. */
+    int64_t start, until;
+    /* The job's connections to the cluster, or NULL for a log directory. */
+    struct krc_client *client;
+    /* `has_noted` is set once the writer has tried to commit its offset to the group, and
+     * `cannot_note` after such a commit has failed (replay/store_protocol.c). */
     bool has_noted, cannot_note;
     /* The group's committed offset when the run began (replay/starts.h); 0 or -1: unknown. */
     int64_t group_offset;
@@ -55,33 +64,44 @@ struct krc_partition_writer {
     int64_t plain_from, earlier_to; /* as in struct krc_durable */
     /* Fetches the topic's cleanup.policy, which a prune needs; no commit waits for it. */
     struct krc_partition_query policy;
-    enum krc_stored_policy stored_policy; /* of the present history */
+    /* The cleanup.policy that is stored for the current history. */
+    enum krc_stored_policy stored_policy;
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;
-    struct krc_anchor_check *anchor; /* NULL: it is not a backup's */
+    /* Detects that the log's records were replaced.  It is NULL unless the replay is a backup. */
+    struct krc_anchor_check *anchor;
     struct krc_durability durability;
     struct krc_account committed; /* covers all committed output of this history */
     /* How many delivered records in `committed` the filter has dropped. */
     int64_t committed_filtered;
-    enum krc_event_type diverged; /* TRUNCATED or RECREATED, without --new-history; else NOTE */
+    /* KRC_EVENT_TRUNCATED or KRC_EVENT_RECREATED if the log has diverged and --new-history is not
+     * given.  Otherwise KRC_EVENT_NOTE. */
+    enum krc_event_type diverged;
     int rc;        /* < 0: a write or a commit has failed, so nothing more is committed */
     krc_error why; /* the error that goes with `rc` */
     /* This writer's share of the run's `progress`: offsets done, and offsets in total. */
     int64_t reported, total;
     struct krc_journal *journal; /* this and the next three are for replay/journal/ */
     struct krc_journal_mark confirmed;
-    int64_t noted_offset;        /* the offset last committed to the group; -1: none */
-    struct krc_rewrite *rewrite; /* NULL: none is under way (replay/journal/rewrite.h) */
+    int64_t noted_offset; /* the offset last committed to the group; -1: none */
+    /* The rewrite of missing files that is under way (replay/journal/rewrite.h), or NULL. */
+    struct krc_rewrite *rewrite;
     struct krc_partition_writer *next_ended;
-    bool
-        has_unstored_identity; /* of a backup: the history has another topic id now, or its first anchor */
-    bool is_done;              /* it has read all, and waits for its last commit */
-    bool is_caught_up;         /* a cluster: the last item was the end of the log */
-    int64_t wrote_ms;          /* a cluster: when it began, or its output last grew */
+    /* In a backup: the history has a new topic id or its first anchor (archive/anchors.h), which no
+     * commit has stored yet. */
+    bool has_unstored_identity;
+    /* The writer has read everything, and waits for its last commit. */
+    bool is_done;
+    /* For a cluster: the writer has reached the end of the log. */
+    bool is_caught_up;
+    /* For a cluster: when the writer began, or when its output last grew. */
+    int64_t wrote_ms;
+    /* For a cluster: when the first and the last item since the last commit arrived, or 0 if no
+     * item has arrived. */
     struct {
         int64_t first_ms, last_ms;
-    } taken; /* a cluster: when the items since the last commit came; 0: there are none */
+    } taken;
 };
 
 /* ---- From begin to end: replay/partition_writer.c -------------------------------------------- */
@@ -101,8 +121,9 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
 int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer);
 
-/* Whether krc_writers_commit can commit it with others.  A member's commits are decided one by one,
- * as are those in a bucket, and a SQLite transaction has rows of one partition. */
+/* Whether krc_writers_commit can commit this partition together with others.  A member's commits
+ * are decided one by one, as are those in a bucket, and a SQLite transaction has rows of one
+ * partition. */
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 
 /* Commits what several writers have written, with one transaction.  A failure is kept in each

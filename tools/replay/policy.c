@@ -1,4 +1,6 @@
 /*
+ * Keeps a topic's stored cleanup.policy in step with the broker.
+ *
  * The broker's answer is about the topic that has the name now, which may not be the history's.
  */
 #include "replay/policy.h"

@@ -1,5 +1,6 @@
 /*
- * Keeps the store's note of a topic's cleanup.policy as the broker has it (store/compacted.h).
+ * Keeps the cleanup.policy that the store records for a topic in step with the broker
+ * (store/compacted.h).
  */
 #ifndef KRC_REPLAY_POLICY_H
 #define KRC_REPLAY_POLICY_H

@@ -17,8 +17,8 @@ struct krc_commit_ops {
 
     /* ---- The run.  `recover` is required, and takes up what the last run has left. */
     int (*recover)(struct krc_replay_run *run, krc_error *error);
-    /* Waits until the run owns a partition, and the store has its state.  1: that state is of a
-     * cluster from which the topics have moved since. */
+    /* Waits until the run owns a partition, and the store has its state.  Returns 1 if this state
+     * comes from a cluster from which the topics have moved since. */
     int (*claim)(struct krc_replay_run *run, const char *topic, int32_t partition,
                  krc_error *error);
 

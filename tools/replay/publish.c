@@ -1,4 +1,6 @@
 /*
+ * Publishes the committed files of an archive, for the option `recover`.
+ *
  * The archive's own settings count, and not those of the options.
  */
 #include "replay/publish.h"

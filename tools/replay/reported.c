@@ -1,4 +1,6 @@
 /*
+ * Notes in the output which losses a run has reported.
+ *
  * A note has a partition's history, the start of its account, and its lost and skipped offsets.
  */
 #include "replay/reported.h"

@@ -18,23 +18,33 @@
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,
-    KRC_RUN_FAILED,  /* begin no more partitions: they would fail, too */
-    KRC_RUN_STOPPED, /* by the application: all waits end, too */
+    KRC_RUN_FAILED, /* begin no more partitions: they would fail, too */
+    /* The application has stopped the run, which also ends all waits. */
+    KRC_RUN_STOPPED,
 };
 
 struct krc_replay_run {
-    /* A copy whose interrupt function ends all waits and scans once the run is stopped. */
+    /* A copy of the configuration, whose interrupt function ends all waits and scans once the run
+     * is stopped. */
     const krc_config *config;
-    struct krc_interrupt interrupt; /* the application's */
+    /* The application's own interrupt function. */
+    struct krc_interrupt interrupt;
     const krc_replay_options *options;
-    const struct krc_replay_partition *partitions; /* of the options, then the postponed ones */
+    /* The partitions to replay: at first the partitions in the options, and later the postponed
+     * partitions. */
+    const struct krc_replay_partition *partitions;
     size_t partition_count;
-    struct krc_log_places places;          /* log directories */
-    struct krc_client *client;             /* a cluster: the first job's; NULL: log directories */
-    struct krc_decoder *decoder;           /* NULL: none */
-    struct krc_schema_saver *schema_saver; /* NULL: none */
+    /* The partitions that were found, if the source is log directories. */
+    struct krc_log_places places;
+    /* The first job's connections to the cluster, or NULL if the source is log directories. */
+    struct krc_client *client;
+    /* The decoder of keys and values, or NULL if they are not decoded. */
+    struct krc_decoder *decoder;
+    /* Copies the records' schemas into the archive, or is NULL if schemas are not saved. */
+    struct krc_schema_saver *schema_saver;
     struct krc_output output;
-    struct krc_topic_spellings spellings; /* under the mutex */
+    /* Detects topics whose names differ only in case.  `mutex` guards it. */
+    struct krc_topic_spellings spellings;
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     /* The writer whose turn it is, if only one sink may write at a time. */
@@ -45,13 +55,15 @@ struct krc_replay_run {
     atomic_size_t threads;     /* how many threads have started */
     atomic_size_t begun_jobs;  /* for a cluster: how many jobs have their first writers */
     atomic_size_t ended_jobs;
-    atomic_size_t writers; /* of all jobs */
-    atomic_size_t closed;  /* partitions that wait for a new writer */
+    /* The number of partition writers in all jobs. */
+    atomic_size_t writers;
+    atomic_size_t closed; /* partitions that wait for a new writer */
     /* How many writers are rewriting missing files; the record limit must not end them. */
     atomic_size_t rewrites;
-    atomic_size_t next_partition;    /* for log directories: the next partition for a job to take */
-    struct krc_replay_losses losses; /* under the mutex */
-    pthread_mutex_t mutex;           /* guards the fields below, and the callbacks */
+    atomic_size_t next_partition; /* for log directories: the next partition for a job to take */
+    /* Collects the lost offsets for findings.  `mutex` guards it. */
+    struct krc_replay_losses losses;
+    pthread_mutex_t mutex; /* guards the fields below, and the callbacks */
     _Atomic(enum krc_run_state) state;
     /* The group's coordinator does not respond, so no more offsets are sent to it. */
     atomic_bool group_unreachable;
@@ -61,7 +73,8 @@ struct krc_replay_run {
         all_due_ms;       /* whatever any job has read before this time is due for its commit */
     int64_t records_left; /* how many more records the output may take; KRC_NO_END: no limit */
     int unanswered;       /* how many consecutive commits of a group member got no response */
-    char sink_id[KRC_SINK_ID + 1]; /* of a member's output (replay/group/lineage.h) */
+    /* The id of this output, if the replay is a group member (replay/group/lineage.h). */
+    char sink_id[KRC_SINK_ID + 1];
     char *member_id; /* the member id that is saved in the store (replay/group/predecessor.h) */
     /* Partitions to begin again after all jobs have ended. */
     struct krc_replay_partition *postponed;
@@ -114,7 +127,8 @@ void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
                    const struct krc_topic_partition *place, int64_t from, int64_t to,
                    const char *format, ...) KRC_PRINTF(6, 7);
 
-/* Reports a note on a topic ("": on none); `run` is a struct krc_replay_run. */
+/* Reports a note about a topic, or a general note if `topic` is ""; `run` is a struct
+ * krc_replay_run. */
 void krc_run_note(void *run, const char *topic, const char *text);
 krc_noted_fn krc_run_note_kind;
 
@@ -135,6 +149,7 @@ int krc_run_store_setting(struct krc_replay_run *run, const char *name, const ch
 bool krc_run_ask(void *run);
 bool krc_run_is_stopped(const struct krc_replay_run *run);
 
-enum { KRC_REPLAY_LOOK_MS = 50 }; /* how often the application is asked */
+/* How often the application is asked whether to stop. */
+enum { KRC_REPLAY_LOOK_MS = 50 };
 
 #endif

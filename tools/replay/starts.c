@@ -1,4 +1,6 @@
 /*
+ * Tells the user when a replay ignores its start offset, because it continues its output.
+ *
  * The command of a first run must be quiet when it is repeated.  Its start may then be any later
  * offset, as with "an hour ago", and the log may start later than the output.
  */

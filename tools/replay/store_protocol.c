@@ -1,6 +1,7 @@
 /*
- * The store decides.  With commit.to.group, the group gets the offsets afterwards, for other tools to
- * see; a failure of that is only reported.
+ * The commit protocol in which the output's store decides whether a commit counts.  With
+ * commit.to.group, the group gets the offsets afterwards, for other tools to see; a failure of that
+ * is only reported.
  */
 #include "kafka/cluster/cluster.h"
 #include "replay/starts.h"

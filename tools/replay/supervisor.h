@@ -19,12 +19,15 @@ struct krc_durable {
     bool has_loss;      /* `kept_from` is the end of a loss */
     /* How far earlier runs have read, if they met compacted offsets; else 0. */
     int64_t earlier_gaps_to;
-    int32_t
-        unchecked_epoch; /* a leader of this epoch or a later one may have truncated it; 0: unknown */
+    /* A leader with this epoch or a later epoch may have truncated the log.  It is 0 if unknown. */
+    int32_t unchecked_epoch;
     int32_t last_epoch;      /* the leader epoch of the last records that were read */
     int64_t last_epoch_from; /* the offset from which the records read have `last_epoch` */
-    int64_t position;        /* how far it has read */
-    int64_t plain_from; /* from here on, it has met no transaction or gap; INT64_MAX: unknown */
+    /* The offset up to which the replay has read. */
+    int64_t position;
+    /* From this offset on, the replay has seen no transaction and no gap.  It is INT64_MAX if
+     * unknown. */
+    int64_t plain_from;
     /* The offset at which this run ended the previous history; 0: it ended none. */
     int64_t earlier_to;
     bool had_records; /* earlier runs have saved records in this history */

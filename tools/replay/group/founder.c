@@ -1,4 +1,6 @@
 /*
+ * Turns the output of a single replay into the output of a group's first member.
+ *
  * Other members start at the group's offsets.  So the group gets the output's positions first, in one
  * request, which it takes only while it has no members.  Then the store changes; a run after a crash
  * between the two finds its own lineage.

@@ -41,10 +41,12 @@ bool krc_lineage_shorten(struct krc_lineage *lineage);
 /* The last ownership; NULL: nobody has the partition. */
 const struct krc_ownership *krc_lineage_last(const struct krc_lineage *lineage);
 
-/* Where the sink's newest ownership ends; -1: it has none.  `committed` as below. */
+/* Returns the offset at which the sink's latest ownership of the partition ends, or -1 if the
+ * lineage does not list the sink.  `committed` is the group's committed offset. */
 int64_t krc_lineage_reach(const struct krc_lineage *lineage, const char *sink, int64_t committed);
 
-/* The ownership that has an offset; NULL: none, or not known. */
+/* Returns the entry that says which output has this offset, or NULL if no output is known to have
+ * it. */
 const struct krc_ownership *krc_lineage_owner(const struct krc_lineage *lineage, int64_t offset,
                                               int64_t committed);
 

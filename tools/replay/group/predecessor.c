@@ -1,7 +1,7 @@
 /*
- * The member of the last run.  If that run was killed, the group keeps its member until the session
- * times out, and may assign nothing until then.  So the store has the member's id, and the next
- * run, which has the lock of the output, removes the member first.
+ * Removes the previous run's member from the group.  If that run was killed, the group keeps its
+ * member until the session times out, and may assign nothing until then.  So the store has the
+ * member's id, and the next run, which has the lock of the output, removes the member first.
  */
 #include "replay/group/predecessor.h"
 

@@ -1,5 +1,6 @@
 /*
- * The group decides: a member's commit is pending in its store until the group has taken the offset.
+ * The commit protocol in which the consumer group decides: a member's commit is pending in its
+ * store until the group has taken the offset.
  */
 #include "replay/group/founder.h"
 #include "replay/group/pending.h"

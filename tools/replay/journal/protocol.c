@@ -1,6 +1,7 @@
 /*
- * The journals decide.  A job passes their confirmations on to the group, and ends the writers that
- * have waited for their last one.
+ * The commit protocol in which the partitions' journals decide whether a commit counts.  A job
+ * passes their confirmations on to the group, and ends the writers that have waited for their last
+ * one.
  */
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"

@@ -1,4 +1,6 @@
 /*
+ * Writes the missing files of a bucket's commit again.
+ *
  * A log that has the commit's position, by topic id and leader epoch, has no other records before it
  * than the commit had.  That is checked before and after the files are read.
  */

@@ -7,14 +7,13 @@
 
 #include "replay/partition.h"
 
-/*
- * Starts a rewrite, which borrows the writer's source and its open sink.  `start`: the commit's
- * position. 0: no file is missing.
- */
+/* Starts a rewrite, which borrows the writer's source and its open sink.  `start` is the commit's
+ * position.  Returns 0 if no file is missing. */
 int krc_rewrite_begin(struct krc_partition_writer *writer, const struct krc_start *start,
                       krc_error *error) KRC_MUST_USE;
 
-/* Takes one item, which is never the END.  1: the commit is published, and the writer begins anew. */
+/* Reads and rewrites one item, which is never the END.  Returns 1 once the repaired commit is
+ * published, and the writer then starts over. */
 int krc_rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                      struct krc_item *item, krc_error *error) KRC_MUST_USE;
 

@@ -1,5 +1,5 @@
 /*
- * Between a partition's writer and its journal.
+ * Passes a partition writer's commits to its journal, and the journal's confirmations back.
  */
 #include "replay/journal/writer.h"
 
