@@ -166,7 +166,7 @@ static bool set_up_tls(CURL *curl, struct preparation *preparation)
 static bool set_up(CURL *curl, const struct krc_http_request *request, struct curl_slist *headers,
                    struct krc_buffer *answer, char *why)
 {
-    long connect_ms = (long)request->connect_ms, all_ms = connect_ms + (long)request->answer_ms;
+    long connect_ms = (long)request->connect_ms, all_ms = connect_ms + (long)request->response_ms;
     return lib.set(curl, CURLOPT_ERRORBUFFER, why) == CURLE_OK &&
            lib.set(curl, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
            lib.set(curl, CURLOPT_URL, request->url) == CURLE_OK &&
@@ -205,7 +205,7 @@ static int code_of(CURLcode code)
 
 static size_t response_max(const struct krc_http_request *request)
 {
-    return request->response_max > 0 ? request->response_max : KRC_ANSWER_MAX;
+    return request->response_max > 0 ? request->response_max : KRC_HTTP_RESPONSE_MAX;
 }
 
 static int fail(const struct krc_http_request *request, CURLcode code, const char *why,

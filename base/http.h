@@ -15,7 +15,7 @@
 #define KRC_LIBCURL "libcurl.so.4"
 #endif
 
-enum { KRC_ANSWER_MAX = 1 << 20 }; /* max bytes of a response */
+enum { KRC_HTTP_RESPONSE_MAX = 1 << 20 }; /* max bytes of a response */
 
 /* The TLS settings of a request.  A zeroed struct selects libcurl's defaults. */
 struct krc_http_tls {
@@ -44,10 +44,10 @@ struct krc_http_request {
     /* The proxy's host or URL.  If it is NULL, the environment variables choose the proxy. */
     const char *proxy;
     int64_t proxy_port;  /* 0 selects the port that `proxy` names */
-    size_t response_max; /* the size limit of the response; 0 selects KRC_ANSWER_MAX */
+    size_t response_max; /* the size limit of the response; 0 selects KRC_HTTP_RESPONSE_MAX */
     /* If not NULL, this buffer receives the target URL of a redirect, followed by a NUL. */
     struct krc_buffer *location;
-    int64_t connect_ms, answer_ms;
+    int64_t connect_ms, response_ms;
     /* Lets the application abort the request, which takes at most a second. */
     struct krc_interrupt interrupt;
 };

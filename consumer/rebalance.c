@@ -101,7 +101,7 @@ static bool is_needed(const krc *handle, const struct krc_assigned_partition *as
         return true;
     if (handle->group_job != NULL && handle->last_scope == KRC_COMMIT_NAMED)
         return true;
-    if (handle->config->is_collected)
+    if (handle->config->is_garbage_collected)
         return false;
     for (const struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)
         if (batch->assigned == assigned)

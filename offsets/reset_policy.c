@@ -60,8 +60,8 @@ struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *off
 
 /* Returns the event for a log that diverges from the records read at `offset`, after a record of
  * leader epoch `epoch`. */
-static struct krc_offset_event parts_at(enum krc_reset_policy policy, int64_t offset, int32_t epoch,
-                                        enum krc_offset_event_type nearest)
+static struct krc_offset_event diverges_at(enum krc_reset_policy policy, int64_t offset,
+                                           int32_t epoch, enum krc_offset_event_type nearest)
 {
     struct krc_offset_event event = by_policy(policy, KRC_CAUSE_TRUNCATED, nearest);
     event.offset = offset;
@@ -87,15 +87,15 @@ struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets 
     if (is_last && found == asked && end >= agreed)
         return (struct krc_offset_event){.type = KRC_ON_VALID};
     if (unknown)
-        return parts_at(policy, agreed, asked, KRC_ON_RESET_HERE);
+        return diverges_at(policy, agreed, asked, KRC_ON_RESET_HERE);
     if (found == asked)
-        return parts_at(policy, lower(end, agreed), asked, KRC_ON_RESET_HERE);
+        return diverges_at(policy, lower(end, agreed), asked, KRC_ON_RESET_HERE);
     int32_t read = krc_epochs_floor(&offsets->epochs, found, &read_to);
     agreed = lower(lower(end, read_to), agreed);
     bool decided = read == found || read < 0;
     int32_t epoch = decided && agreed == end ? found : read;
     struct krc_offset_event event =
-        parts_at(policy, agreed, epoch, decided ? KRC_ON_RESET_HERE : KRC_ON_DIVERGED);
+        diverges_at(policy, agreed, epoch, decided ? KRC_ON_RESET_HERE : KRC_ON_DIVERGED);
     event.unsure = read < 0 && (offsets->epochs.incomplete || offsets->epochs.count == 0);
     return event;
 }

@@ -215,11 +215,11 @@ int krc_work_done(struct krc_work *work, struct krc_delivery *delivery,
                   krc_error *error) KRC_MUST_USE;
 
 /*
- * Records a seek; call it before the position jumps.  `is_collected` means that the application
+ * Records a seek; call it before the position jumps.  `is_garbage_collected` means that the application
  * cannot release batches explicitly.  Unless it has workers, it is then assumed to no longer need
  * the newest batch.
  */
-void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected);
+void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collected);
 
 /* Discards all work, because the store has lost commits.  Call it before the position jumps. */
 void krc_work_roll_back(struct krc_work *work);

@@ -166,13 +166,14 @@ static bool keeps_limit(const struct krc_work *work)
            (work->limit.offset < work->offsets->start || work->offsets->position < 0);
 }
 
-void krc_work_seek(struct krc_work *work, int64_t target, bool is_collected)
+void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collected)
 {
     const struct krc_offsets *o = work->offsets;
     struct krc_delivery *newest = work->current;
     while (newest != NULL && newest->next != NULL)
         newest = newest->next;
-    bool forgets = is_collected && !work->has_workers && newest != NULL && newest->holder != NULL;
+    bool forgets =
+        is_garbage_collected && !work->has_workers && newest != NULL && newest->holder != NULL;
     if (!keeps_limit(work))
         work->limit = whole_mark(work, first_released(work));
     if (work->progress == KRC_PROGRESS_NONE) {

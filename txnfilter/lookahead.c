@@ -9,7 +9,8 @@
 
 void krc_lookahead_init(struct krc_lookahead *ahead, struct krc_log *log, bool skip_corrupt)
 {
-    *ahead = (struct krc_lookahead){.log = log, .skip_corrupt = skip_corrupt, .kept_to = -1};
+    *ahead =
+        (struct krc_lookahead){.log = log, .skip_corrupt = skip_corrupt, .checkpointed_end = -1};
 }
 
 void krc_lookahead_free(struct krc_lookahead *ahead)
@@ -105,15 +106,15 @@ static int go_past_damage(struct krc_lookahead *ahead, struct step *step, krc_er
     return damage.maybe_marker ? doubt(ahead, damage.from, damage.to, step, error) : KRC_OK;
 }
 
-/* Handles gaps at the end of the log: before an empty last segment, and up to `kept_to`. */
+/* Handles gaps at the end of the log: before an empty last segment, and up to `checkpointed_end`. */
 static int pass_end(struct krc_lookahead *ahead, struct step *step, krc_error *error)
 {
     const struct krc_log *log = ahead->log;
     ahead->at_end = true;
     if (log->segment_count > 0)
         KRC_TRY(pass_hole(ahead, log->segments[log->segment_count - 1].base_offset, step, error));
-    if (ahead->next >= 0 && ahead->next < ahead->kept_to)
-        return doubt(ahead, ahead->next, ahead->kept_to, step, error);
+    if (ahead->next >= 0 && ahead->next < ahead->checkpointed_end)
+        return doubt(ahead, ahead->next, ahead->checkpointed_end, step, error);
     return KRC_OK;
 }
 
@@ -225,8 +226,8 @@ static int first_undecided(struct krc_lookahead *ahead, const struct krc_index *
  * snapshot.  Sets `*open` if the newest snapshot has a transaction that began before the first
  * segment, and the log has no marker of its producer.
  */
-static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t kept_to, bool *open,
-                               krc_error *error)
+static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t checkpointed_end,
+                               bool *open, krc_error *error)
 {
     struct krc_snapshot snapshot;
     int64_t first = log->segments[0].base_offset;
@@ -238,7 +239,7 @@ static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t k
         return rc;
     struct krc_lookahead ahead;
     krc_lookahead_init(&ahead, log, skip_corrupt);
-    ahead.kept_to = kept_to;
+    ahead.checkpointed_end = checkpointed_end;
     rc = seek_scanner(&ahead, first, error);
     /* a snapshot from before the first segment is too old */
     int32_t count = snapshot.offset < first ? 0 : snapshot.count;
@@ -262,7 +263,8 @@ KRC_COLD int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bo
     if (settled || ahead->log->segment_count == 0)
         return close_scanner(ahead);
     bool removed;
-    KRC_TRY(removed_transaction(ahead->log, ahead->skip_corrupt, ahead->kept_to, &removed, error));
+    KRC_TRY(removed_transaction(ahead->log, ahead->skip_corrupt, ahead->checkpointed_end, &removed,
+                                error));
     if (removed) {
         *stable = ahead->log->log_start_offset;
         return close_scanner(ahead);
@@ -277,12 +279,12 @@ KRC_COLD int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bo
     return rc;
 }
 
-KRC_COLD int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to,
+KRC_COLD int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t checkpointed_end,
                                     bool skip_corrupt, int64_t *stable, krc_error *error)
 {
     struct krc_lookahead ahead;
     krc_lookahead_init(&ahead, log, skip_corrupt);
-    ahead.kept_to = kept_to;
+    ahead.checkpointed_end = checkpointed_end;
     int rc = krc_lookahead_begin(&ahead, INT64_MAX, false, stable, error);
     krc_lookahead_free(&ahead);
     if (*stable > log_end)

@@ -18,7 +18,7 @@ struct krc_lookahead {
      * If the end of the log is missing, the offset that the log once reached; otherwise -1.  Set it
      * before each call.
      */
-    int64_t kept_to;
+    int64_t checkpointed_end;
     struct krc_scanner *scanner; /* NULL while no scan is in progress */
     int64_t next; /* the expected offset of the next batch, or -1 to accept any offset */
     struct krc_markers markers;
@@ -51,9 +51,9 @@ int krc_closing_markers(struct krc_log *log, int64_t offset, bool skip_corrupt, 
 int krc_open_producers(struct krc_log *log, int64_t offset, bool skip_corrupt,
                        struct krc_index *open, krc_error *error) KRC_MUST_USE;
 
-/* Finds the log's last stable offset, which is `log_end` if no transaction is open.  `kept_to` is
+/* Finds the log's last stable offset, which is `log_end` if no transaction is open.  `checkpointed_end` is
  * as in struct krc_lookahead. */
-int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t kept_to, bool skip_corrupt,
-                           int64_t *stable, krc_error *error) KRC_MUST_USE;
+int krc_last_stable_offset(struct krc_log *log, int64_t log_end, int64_t checkpointed_end,
+                           bool skip_corrupt, int64_t *stable, krc_error *error) KRC_MUST_USE;
 
 #endif

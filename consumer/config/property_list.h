@@ -173,7 +173,7 @@ enum {
         "more partitions are idle"), \
     P_BYTES("fetch.min.bytes", "1", fetch_min_bytes, 0, INT32_MAX, \
         "a broker answers a fetch as soon as it has this much, or after fetch.max.wait.ms"), \
-    P_FLAG("garbage.collected", "false", is_collected, \
+    P_FLAG("garbage.collected", "false", is_garbage_collected, \
         "true: a garbage collector releases the batches, so a rebalance does not wait for them, " \
         "and a program without workers skips its newest batch when it seeks. Python sets it"), \
     P_TEXT("group.id", "text", "", group_id, P_WIRE_TEXT, \

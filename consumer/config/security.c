@@ -134,7 +134,7 @@ void krc_token_source_init(struct krc_token_source *source, const krc_config *co
 {
     source->url_property = "sasl.oauthbearer.token.endpoint.url";
     source->connect_ms = config->login_connect_ms;
-    source->answer_ms = config->login_read_ms;
+    source->response_ms = config->login_read_ms;
     source->cache = config->tokens;
     source->renewal = config->login_refresh;
     source->backoff_ms = config->login_backoff_ms;

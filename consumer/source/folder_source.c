@@ -14,7 +14,7 @@ static const struct krc_filter_ops filter_ops;
 
 /* Returns the offset that the log must reach according to the broker's checkpoint files, or -1 if a
  * single segment file is read. */
-static int64_t kept_to(const struct krc_log_place *place, const krc_config *config)
+static int64_t checkpointed_end(const struct krc_log_place *place, const krc_config *config)
 {
     if (place->file != NULL)
         return -1;
@@ -44,7 +44,7 @@ KRC_COLD int krc_folder_source_open(struct krc_folder_source *source,
     source->log_end = rc >= 0 && source->batch_end > source->log->log_start_offset
                           ? source->batch_end
                           : source->log->log_start_offset;
-    source->kept_to = kept_to(place, config);
+    source->checkpointed_end = checkpointed_end(place, config);
     if (rc < 0)
         krc_folder_source_close(source);
     return rc;
@@ -122,13 +122,13 @@ static int64_t until_of(const struct krc_source *source)
 static bool is_end_missing(const struct krc_folder_source *s, int64_t until)
 {
     bool is_asked_for = until != KRC_NO_END && until > s->log_end;
-    return s->kept_to > s->log_end && (is_asked_for || s->log->place->stopped_cleanly);
+    return s->checkpointed_end > s->log_end && (is_asked_for || s->log->place->stopped_cleanly);
 }
 
 /* Returns the offset that the log should reach if its end is missing, and otherwise -1. */
 static int64_t missing_to(const struct krc_folder_source *s)
 {
-    return is_end_missing(s, until_of(&s->base)) ? s->kept_to : -1;
+    return is_end_missing(s, until_of(&s->base)) ? s->checkpointed_end : -1;
 }
 
 static void pass_missing_end(struct krc_folder_source *s, struct krc_item *item, int64_t to)
@@ -156,7 +156,7 @@ KRC_COLD static int pass_to_end(struct krc_folder_source *s, struct krc_item *it
     if (item->from < s->log_end)
         return pass_gap(&s->base, item, krc_least(s->log_end, until), error);
     if (is_end_missing(s, until))
-        pass_missing_end(s, item, krc_least(s->kept_to, until));
+        pass_missing_end(s, item, krc_least(s->checkpointed_end, until));
     return KRC_OK;
 }
 
@@ -236,7 +236,7 @@ static int fetch_item(struct krc_folder_source *source, int64_t position, int64_
                       krc_error *error)
 {
     krc_item_begin(item, position);
-    source->ahead.kept_to = missing_to(source);
+    source->ahead.checkpointed_end = missing_to(source);
     if (position != source->expected) {
         if (position < source->log->log_start_offset || position > known_end(source)) {
             item->type = KRC_ITEM_OUT_OF_RANGE;
@@ -445,17 +445,18 @@ static bool remark_missing_end(const struct krc_folder_source *s, struct krc_eve
     static const char more[] = ", and reads the committed records behind the open transaction";
     event->type = KRC_EVENT_INCOMPLETE;
     event->from = s->log_end;
-    event->to = s->kept_to;
+    event->to = s->checkpointed_end;
     snprintf(event->message, sizeof event->message,
              "the log ends at offset %lld, but its checkpoints say %lld: the last segment is "
              "missing or incomplete, or the checkpoints are newer than the rest of a copy "
              "(--until hwm counts the missing offsets as lost%s)",
-             (long long)s->log_end, (long long)s->kept_to, undecided(&s->base) > 0 ? more : "");
+             (long long)s->log_end, (long long)s->checkpointed_end,
+             undecided(&s->base) > 0 ? more : "");
     if (s->log->place->lacks_manifest)
         snprintf(event->message, sizeof event->message, "offsets %lld to %lld are missing: %s",
-                 (long long)s->log_end, (long long)s->kept_to - 1,
+                 (long long)s->log_end, (long long)s->checkpointed_end - 1,
                  krc_gap_decide(KRC_GAP_INSIDE, KRC_FACT_NO_MANIFEST, KRC_GAPS_AUTO)->why);
-    return s->kept_to > s->log_end && !s->reported_end;
+    return s->checkpointed_end > s->log_end && !s->reported_end;
 }
 
 static bool remark_below_start(const struct krc_folder_source *s, struct krc_event *event)

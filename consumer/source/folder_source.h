@@ -14,7 +14,7 @@ struct krc_folder_source {
     int64_t batch_end; /* the end of the last batch; may be before the log start offset */
     /* The offset that the log must reach according to the broker's checkpoint files, or -1 if
      * unknown. */
-    int64_t kept_to;
+    int64_t checkpointed_end;
     int64_t expected; /* the offset that the reader is at, or -1 if it has to seek */
     int64_t stable;   /* the last stable offset; INT64_MAX: not reached yet */
     bool settled;     /* no transaction that began before the position is open */

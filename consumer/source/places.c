@@ -32,11 +32,11 @@ static int was_replayed(const struct krc_log_place *place, krc_error *error)
 {
     if (place->high_watermark >= 0 || place->recovery_point >= 0)
         return 0;
-    int rc = krc_has_file(place->data_folder, "krc.lock", error);
+    int rc = krc_has_file(place->log_dir, "krc.lock", error);
     if (rc != 0 || place->cleaned_to < 0)
         return rc;
     KRC_TRY(rc = krc_has_file(place->folder, "leader-epoch-checkpoint", error));
-    return rc ? 0 : krc_has_file(place->data_folder, "log-start-offset-checkpoint", error);
+    return rc ? 0 : krc_has_file(place->log_dir, "log-start-offset-checkpoint", error);
 }
 
 int krc_places_open_directories(struct krc_log_places *places, const char *const *paths,
@@ -80,17 +80,17 @@ static int check_plain_log(struct krc_folder_source *s, krc_error *error)
     struct krc_plain_log log = {place->topic, place->partition, (int64_t)s->log->segment_count,
                                 .end = s->log_end, .checkpoint = place->cleaned_to};
     char path[PATH_MAX];
-    int rc = krc_has_file(place->data_folder, "_krc/commits", error);
+    int rc = krc_has_file(place->log_dir, "_krc/commits", error);
     if (rc != 0)
         return rc < 0 ? rc : refuse_archive(place->folder, error);
     for (size_t i = 0; i < s->log->segment_count; i++) {
         log.bytes += s->log->segments[i].size;
         log.last_base = s->log->segments[i].base_offset;
     }
-    snprintf(path, sizeof path, "%s/krc.db", place->data_folder);
+    snprintf(path, sizeof path, "%s/krc.db", place->log_dir);
     if ((rc = krc_store_confirms_log(path, &log, error)) == 1) {
         krc_log_set_gaps(s->log, KRC_GAPS_COMPACTED);
-        s->kept_to = -1;
+        s->checkpointed_end = -1;
     }
     return rc == 0 ? refuse_archive(place->folder, error) : rc == KRC_E_NOT_FOUND ? KRC_OK : rc;
 }

@@ -60,7 +60,7 @@ void krc_log_places_free(struct krc_log_places *places)
     for (size_t i = 0; i < places->count; i++) {
         free(places->list[i].topic);
         free(places->list[i].folder);
-        free(places->list[i].data_folder);
+        free(places->list[i].log_dir);
         free(places->list[i].file);
     }
     free(places->list);
@@ -217,8 +217,8 @@ static int read_cluster(const char *folder, struct family *family, krc_error *er
     KRC_TRY(clean);
     for (size_t i = 0; i < family->count; i++) {
         memcpy(family->list[i].cluster_id, cluster, sizeof cluster);
-        family->list[i].data_folder = strdup(folder);
-        if (family->list[i].data_folder == NULL)
+        family->list[i].log_dir = strdup(folder);
+        if (family->list[i].log_dir == NULL)
             return krc_fail_nomem(error, strlen(folder));
         family->list[i].stopped_cleanly = clean;
     }
@@ -258,8 +258,8 @@ int krc_log_place_cleaned_to(const struct krc_log_place *place, int64_t *cleaned
     struct krc_log_place now = {
         .topic = place->topic, .partition = place->partition, .cleaned_to = place->cleaned_to};
     struct family family = {&now, 1, offsetof(struct krc_log_place, cleaned_to)};
-    if (place->data_folder != NULL)
-        KRC_TRY(read_checkpoint(place->data_folder, cleaner_checkpoint, &family, error));
+    if (place->log_dir != NULL)
+        KRC_TRY(read_checkpoint(place->log_dir, cleaner_checkpoint, &family, error));
     *cleaned_to = now.cleaned_to;
     return KRC_OK;
 }

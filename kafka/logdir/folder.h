@@ -17,7 +17,7 @@ struct krc_log_place {
     char *topic;
     int32_t partition;
     char *folder;
-    char *data_folder;        /* the broker's log directory; NULL: unknown */
+    char *log_dir;            /* the broker's log directory; NULL: unknown */
     char *file;               /* name of the segment if a single file was given, else NULL */
     struct krc_uuid topic_id; /* from partition.metadata; all zero if unknown */
     char cluster_id[64];      /* from meta.properties; "" if unknown */

@@ -29,7 +29,7 @@ typedef bool krc_has_folder_fn(const void *arg, const char *topic, int32_t parti
 
 /* Adds the missing partitions of one log directory, except partitions that were deleted or moved
  * away. */
-int krc_lost_folders_add(struct krc_lost_folders *lost, const char *data_folder,
+int krc_lost_folders_add(struct krc_lost_folders *lost, const char *log_dir,
                          krc_has_folder_fn *has_folder, const void *arg,
                          krc_error *error) KRC_MUST_USE;
 

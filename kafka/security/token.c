@@ -132,7 +132,7 @@ static int from_url(const struct krc_token_source *source, struct krc_token *tok
                                                       .authorization = (char *)r.authorization.data,
                                                       .form = r.form,
                                                       .connect_ms = source->connect_ms,
-                                                      .answer_ms = source->answer_ms,
+                                                      .response_ms = source->response_ms,
                                                       .interrupt = source->interrupt},
                             &source->tls, answer, error);
     if (rc >= 0) {

@@ -22,7 +22,7 @@ struct krc_token_source {
     const char *scope;           /* NULL or "": the server's choice */
     struct krc_tls_settings tls; /* used for an https: URL */
     bool encodes; /* URL-encode the client id and secret (sasl.oauthbearer.header.urlencode) */
-    int64_t connect_ms, answer_ms; /* the timeouts for connecting and for the response */
+    int64_t connect_ms, response_ms; /* the timeouts for connecting and for the response */
 
     /* The following fields are used by the token cache (token_cache.h). */
     struct krc_token_cache *cache;

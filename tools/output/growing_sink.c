@@ -28,7 +28,7 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     return ops->resume != NULL ? ops->resume(e, error) : krc_stream_truncate(&e->stream, 0, error);
 }
 
-static int rest(struct krc_sink *sink, krc_error *error)
+static int free_sink_buffers(struct krc_sink *sink, krc_error *error)
 {
     return krc_stream_rest(&sink->encoder.stream, error);
 }
@@ -76,7 +76,7 @@ static int prepare(struct krc_sink *sinks, enum krc_commit_reason reason, krc_er
         if (has_news(sink)) {
             KRC_TRY(krc_stream_drain(&sink->encoder.stream, error));
             if (reason == KRC_COMMIT_ASKED)
-                KRC_TRY(rest(sink, error));
+                KRC_TRY(free_sink_buffers(sink, error));
             sink->at.length = sink->encoder.stream.file.length;
         }
         if (sink->encoder.stream.state != KRC_STREAM_CLOSED)
@@ -123,7 +123,7 @@ const struct krc_sink_ops krc_growing_sink = {
     .open = open_sink,
     .close = krc_files_close_encoder,
     .write = krc_files_encode,
-    .rest = rest,
+    .free_buffers = free_sink_buffers,
     .due = due,
     .prepare = prepare,
     .store = store,

@@ -337,9 +337,9 @@ int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *erro
     return KRC_OK;
 }
 
-int krc_sink_rest(struct krc_sink *sink, krc_error *error)
+int krc_sink_free_buffers(struct krc_sink *sink, krc_error *error)
 {
-    return KRC_OPTIONAL(sink->output->kind.sink->rest, sink, error);
+    return KRC_OPTIONAL(sink->output->kind.sink->free_buffers, sink, error);
 }
 
 enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next)

@@ -127,7 +127,7 @@ void krc_sink_close(struct krc_sink *sink);
 
 /* Writes an item: RECORDS or PASSED. */
 int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
-int krc_sink_rest(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
+int krc_sink_free_buffers(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 
 /* For krc_sink_ops.write: the item's next record that is to be written. */
 static inline bool krc_sink_next_record(struct krc_sink *sink, struct krc_item *item,

@@ -98,8 +98,8 @@ struct krc_sink_ops {
     int (*open)(struct krc_sink *sink, krc_error *error);
     void (*close)(struct krc_sink *sink); /* drops what is not committed */
     int (*write)(struct krc_sink *sink, struct krc_item *item, krc_error *error);
-    int (*rest)(struct krc_sink *sink,
-                krc_error *error); /* frees buffers while other sinks have their turn */
+    int (*free_buffers)(struct krc_sink *sink,
+                        krc_error *error); /* frees buffers while other sinks have their turn */
     /* Whether the output needs a commit before `next`, or (NULL) after the last item. */
     enum krc_commit_reason (*due)(const struct krc_sink *sink, const struct krc_item *next);
 

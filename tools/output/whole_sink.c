@@ -193,7 +193,7 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
     return is_previewed ? KRC_OK : try_direct(sink, error);
 }
 
-static int rest(struct krc_sink *sink, krc_error *error)
+static int free_whole_buffers(struct krc_sink *sink, krc_error *error)
 {
     return krc_stream_rest(&sink->encoder.stream, error);
 }
@@ -408,7 +408,7 @@ const struct krc_sink_ops krc_whole_sink = {
     .open = open_sink,
     .close = close_sink,
     .write = write_item,
-    .rest = rest,
+    .free_buffers = free_whole_buffers,
     .due = due,
     .prepare = prepare,
     .store = store,

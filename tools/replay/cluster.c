@@ -150,7 +150,7 @@ static void begin_new_partitions(struct krc_replay_job *job)
 static int rotate(struct krc_replay_job *job, struct krc_partition_writer *writer, krc_error *error)
 {
     krc_loop_run(job->client->loop, 0);
-    return job->count > 1 ? krc_sink_rest(&writer->sink, error) : KRC_OK;
+    return job->count > 1 ? krc_sink_free_buffers(&writer->sink, error) : KRC_OK;
 }
 
 /* The time of the loop's last turn is exact enough, and costs a small batch nothing. */

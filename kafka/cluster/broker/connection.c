@@ -63,7 +63,7 @@ static void hang_up(struct krc_conn *conn)
 {
     if (conn->state == KRC_CONN_CLOSED)
         return;
-    conn->cut_at = conn->frame != NULL ? conn->frame_len : 0;
+    conn->truncated_at = conn->frame != NULL ? conn->frame_len : 0;
     conn->state = KRC_CONN_CLOSED;
     conn->link->io->close(conn->link->io_arg, conn);
     end_sasl(conn);
@@ -334,7 +334,7 @@ static bool has_been_ready(const struct krc_conn *conn)
  * credential may also have been revoked while it was cached.  So only a new connection with a new
  * credential shows that the settings are invalid.
  */
-static void go_on_with_sasl(struct krc_conn *conn, int rc, krc_error *error)
+static void continue_sasl(struct krc_conn *conn, int rc, krc_error *error)
 {
     struct krc_sasl_exchange *sasl = &conn->sasl;
     int16_t version =
@@ -359,8 +359,8 @@ static void sasl_answered(void *arg, const struct krc_response *answer)
     struct krc_conn *conn = arg;
     krc_error error;
     if (answer->rc >= 0) /* else the connection was closed, and has the error */
-        go_on_with_sasl(conn, krc_sasl_exchange_answered(&conn->sasl, answer->response, &error),
-                        &error);
+        continue_sasl(conn, krc_sasl_exchange_answered(&conn->sasl, answer->response, &error),
+                      &error);
 }
 
 static void begin_sasl(struct krc_conn *conn, struct krc_credential *credential)
@@ -370,7 +370,7 @@ static void begin_sasl(struct krc_conn *conn, struct krc_credential *credential)
                                    &credential->context};
     conn->credential_id = credential->id;
     conn->is_credential_reused = credential->is_reused;
-    go_on_with_sasl(conn, krc_sasl_exchange_begin(&conn->sasl, &login, &error), &error);
+    continue_sasl(conn, krc_sasl_exchange_begin(&conn->sasl, &login, &error), &error);
 }
 
 static void authenticate(struct krc_conn *conn)

@@ -131,7 +131,7 @@ struct krc_conn {
     int failures;           /* the number of failures since the last response */
     uint64_t link_failures; /* link->failures when this connection last became ready */
     int32_t refused_size;   /* the size of a response that exceeded the limit */
-    size_t cut_at;          /* how many bytes of a truncated response had arrived */
+    size_t truncated_at;    /* how many bytes of a truncated response had arrived */
     bool refused; /* the last failure will repeat: connection refused, or not a Kafka broker */
     /* The connection failed while it was not idle.  node.c clears the flag when it has noticed. */
     bool failed_in_use;

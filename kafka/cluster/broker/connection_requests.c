@@ -50,7 +50,7 @@ void krc_conn_lose_requests(struct krc_conn *conn, int rc, const char *why)
 {
     struct krc_inflight *list = conn->first;
     struct krc_response answer = {
-        .rc = rc, .why = why, .size = conn->refused_size, .came = conn->cut_at};
+        .rc = rc, .why = why, .size = conn->refused_size, .came = conn->truncated_at};
     conn->first = NULL;
     conn->last = &conn->first;
     conn->in_flight = 0;

@@ -58,7 +58,7 @@ struct krc_partition_fetch {
     struct krc_session *session; /* the session that includes the partition, or NULL */
     size_t member_at;            /* the partition's index in session->members */
     bool in_flight;              /* the session's request in flight includes the partition */
-    bool in_answer;              /* the current response includes the partition */
+    bool in_response;            /* the current response includes the partition */
     bool awaited;                /* the partition's reader is waiting for the next response */
     uint32_t sent_generation;
     int64_t sent_offset;

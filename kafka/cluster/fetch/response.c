@@ -245,7 +245,7 @@ static enum use take_partition(struct krc_session *session, struct krc_partition
                                const struct krc_empty_response *empty)
 {
     bool diverged = p->diverging_epoch >= 0 || p->diverging_end_offset >= 0;
-    if (r->session != session || r->in_answer)
+    if (r->session != session || r->in_response)
         return USELESS; /* the partition was not requested, or is in the response twice */
     r->reported_stable = p->error_code == 0 ? p->last_stable_offset : -1;
     r->reported_high = p->error_code == 0 ? p->high_watermark : -1;
@@ -253,7 +253,7 @@ static enum use take_partition(struct krc_session *session, struct krc_partition
         r->fetching->dropped_bytes += (int64_t)p->records.len;
         return PUT_OFF;
     }
-    r->in_answer = true;
+    r->in_response = true;
     if (p->error_code != 0) {
         act_on_error(r, p);
     } else if (diverged) {
@@ -309,7 +309,7 @@ static void handle_omitted_partitions(struct krc_session *session,
 {
     for (size_t i = 0; i < session->count; i++) {
         struct krc_partition_fetch *r = session->members[i];
-        if (r == NULL || r->in_answer || r->sent_generation != r->fetch_generation)
+        if (r == NULL || r->in_response || r->sent_generation != r->fetch_generation)
             continue;
         if (empty->is_throttled) {
             krc_probe_throttled(&r->probe, empty->now_ms);
@@ -445,7 +445,7 @@ void krc_session_answered(void *arg, const struct krc_response *answer)
         if (session->members[i] == NULL)
             continue;
         krc_fetch_answered(session->members[i]);
-        session->members[i]->in_answer = false;
+        session->members[i]->in_response = false;
     }
     take_response(session, answer);
     if (session != session->first_lane)

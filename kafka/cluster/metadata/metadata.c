@@ -286,7 +286,7 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     take_topics(metadata, from->rows);
     for (size_t i = 0; i < metadata->count; i++) {
         check_unanswered(metadata, metadata->list[i]);
-        metadata->missing += krc_topic_is_missing(metadata->list[i]);
+        metadata->missing += krc_topic_has_error(metadata->list[i]);
         waiting |= is_waited_for(metadata->list[i]);
         pending |= krc_topic_is_pending(metadata->list[i]);
         if (metadata->list[i]->was_asked && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
@@ -486,7 +486,7 @@ static void look_for_topics(const struct krc_metadata *metadata, struct krc_stal
 {
     for (size_t i = 0; i < metadata->count; i++) {
         struct krc_topic *topic = metadata->list[i];
-        if (!krc_topic_is_missing(topic))
+        if (!krc_topic_has_error(topic))
             krc_stall_clear(scan, &topic->absence);
         else
             krc_stall_found(scan, &topic->absence, topic->name, "%s (%s); waiting for the topic",

@@ -221,7 +221,7 @@ bool krc_topic_is_pending(const struct krc_topic *topic)
            topic->error_code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
-bool krc_topic_is_missing(const struct krc_topic *topic)
+bool krc_topic_has_error(const struct krc_topic *topic)
 {
     if (!topic->is_wanted && !topic->is_known)
         return krc_topic_is_pending(topic);

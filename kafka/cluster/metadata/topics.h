@@ -122,7 +122,7 @@ void krc_topic_forget_refusal(struct krc_metadata *metadata, struct krc_topic *t
 bool krc_topic_is_pending(const struct krc_topic *topic);
 
 /* Returns whether the last response about the topic was an error. */
-bool krc_topic_is_missing(const struct krc_topic *topic);
+bool krc_topic_has_error(const struct krc_topic *topic);
 
 /* Returns whether the newest metadata says that the topic does not exist. */
 bool krc_topic_is_gone(const struct krc_topic *topic);

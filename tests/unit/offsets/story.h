@@ -33,7 +33,7 @@ static struct krc_offsets offsets;
 static struct krc_work work;
 static struct krc_delivery memory[DELIVERIES], *batches[26];
 static size_t given, kept;
-static bool is_collected;
+static bool is_garbage_collected;
 static int64_t compacted_from, cut_at;
 static const char *story;
 static char argument[64], answer[64];
@@ -142,7 +142,7 @@ static void do_seek(void)
                   has("end")     ? KRC_LATEST
                   : has("start") ? KRC_EARLIEST
                                  : number,
-                  is_collected);
+                  is_garbage_collected);
     if (has("end"))
         STEP(ASSIGN_END, .offset = -1);
     else if (has("start"))
@@ -176,7 +176,7 @@ static void do_recreate(void)
 
 static void do_collected(void)
 {
-    is_collected = true;
+    is_garbage_collected = true;
 }
 
 static void release(struct krc_delivery **batch, bool is_revoked)
@@ -361,7 +361,7 @@ static void begin_story(const char *text)
     krc_work_init(&work, &offsets);
     memset(batches, 0, sizeof batches);
     given = kept = 0;
-    is_collected = false;
+    is_garbage_collected = false;
     compacted_from = 100;
     cut_at = -1;
 }

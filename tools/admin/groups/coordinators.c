@@ -166,7 +166,7 @@ static int count_offsets_partitions(struct coordinator_check *c)
     const struct krc_topic *known =
         krc_topic_find(&c->client->cluster.metadata, krc_bytes_of(OFFSETS_TOPIC));
     int32_t count = known != NULL ? krc_topic_live_partitions(known) : 0;
-    if (count == 0 || krc_topic_is_missing(known) || krc_topic_is_gone(known))
+    if (count == 0 || krc_topic_has_error(known) || krc_topic_is_gone(known))
         return describe_offsets_topic(c);
     c->topic = OFFSETS_TOPIC_DESCRIBED;
     c->count = (int32_t)krc_least(count, OFFSETS_PARTITIONS_MAX);

@@ -17,9 +17,9 @@ int krc_find_unproven_places(struct krc_log_places *places, krc_error *error)
         struct krc_log_place *place = &places->list[i];
         if (!place->lacks_manifest)
             continue;
-        int has_store = krc_has_file(place->data_folder, KRC_STORE_NAME, error);
+        int has_store = krc_has_file(place->log_dir, KRC_STORE_NAME, error);
         KRC_TRY(has_store);
-        KRC_TRY(krc_lock_note_read_in(&lock_note, place->data_folder, error));
+        KRC_TRY(krc_lock_note_read_in(&lock_note, place->log_dir, error));
         place->lacks_manifest = *lock_note.store == '\0';
         place->is_unproven =
             has_store || !place->lacks_manifest || lock_note.state == KRC_LOCK_NOTE_SILENT;

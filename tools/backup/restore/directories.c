@@ -26,7 +26,7 @@ static int report_lacking_manifest(struct krc_restore_input *b, const struct krc
         KRC_TRY(
             krc_report(b->findings, KRC_FOUND_ARCHIVE_UNPROVEN, KRC_NOWHERE, error,
                        "%s has no krc.db or _krc/, so krc cannot tell whether files are missing",
-                       place->data_folder));
+                       place->log_dir));
     KRC_TRY(krc_log_open(&log, place, b->config->format_07, error));
     int64_t start = log->log_start_offset;
     krc_log_close(log);

@@ -58,7 +58,7 @@ static int await_leaders(krc_restore *r, const char *name, uint64_t old_generati
     int rc = KRC_OK;
     while (metadata->generation == old_generation)
         KRC_TRY(krc_client_wait(r->client, deadline_ms, "there was no response", r->error));
-    while (rc >= 0 && krc_topic_is_missing(topic) && !krc_topic_is_refused(topic))
+    while (rc >= 0 && krc_topic_has_error(topic) && !krc_topic_is_refused(topic))
         rc = krc_client_wait(r->client, deadline_ms, "a topic is missing", r->error);
     if (rc == KRC_E_TIMEOUT || (rc >= 0 && !krc_source_has(r->logs, name, 0, NULL)))
         return krc_load_topics(r->logs, &name, 1, r->error); /* which says why */

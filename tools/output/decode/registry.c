@@ -133,7 +133,7 @@ static int send_get(struct krc_registry *r, const char *url, const char *target,
         .response_max = KRC_SCHEMA_TEXT_MAX,
         .location = location,
         .connect_ms = config->registry_connect_ms > 0 ? config->registry_connect_ms : half_ms,
-        .answer_ms = config->registry_read_ms > 0 ? config->registry_read_ms : half_ms,
+        .response_ms = config->registry_read_ms > 0 ? config->registry_read_ms : half_ms,
         .interrupt = {stops_waiting, r},
     };
     krc_buffer_free(answer);

@@ -248,7 +248,7 @@ START_TEST(tokens_by_url)
     ck_assert_str_eq(source->client_secret, SECRET);
     ck_assert_str_eq(source->scope, "a b");
     ck_assert_str_eq(source->tls.truststore_location, "/ca.pem");
-    ck_assert(!source->encodes && source->connect_ms == 10000 && source->answer_ms == 10000);
+    ck_assert(!source->encodes && source->connect_ms == 10000 && source->response_ms == 10000);
     tempdir_write_text("secret", SECRET "2\n");
     char *lines;
     ck_assert_int_gt(asprintf(&lines,
@@ -266,7 +266,7 @@ START_TEST(tokens_by_url)
     ck_assert_str_eq(source->client_secret, SECRET "2");
     ck_assert_str_eq(source->scope, "e");
     ck_assert_str_eq(source->tls.truststore_location, "");
-    ck_assert(source->encodes && source->connect_ms == 1 && source->answer_ms == 2);
+    ck_assert(source->encodes && source->connect_ms == 1 && source->response_ms == 2);
     check_refused(BY_URL "sasl.jaas.config=" OAUTH " required clientId=c;", KRC_E_INVALID,
                   "needs a client id and secret: set clientId and clientSecret in");
 #else

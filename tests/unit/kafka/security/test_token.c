@@ -196,7 +196,7 @@ static void serve_with(const char *answer, int then)
     source.url = server.url;
     source.client_id = "client";
     source.client_secret = SECRET;
-    source.connect_ms = source.answer_ms = 60000;
+    source.connect_ms = source.response_ms = 60000;
 }
 
 static void end_server(void)
@@ -309,7 +309,7 @@ END_TEST
 START_TEST(a_server_that_does_not_answer)
 {
     serve_with("", WAITS);
-    source.answer_ms = source.connect_ms = 100;
+    source.response_ms = source.connect_ms = 100;
     check_none(KRC_E_TIMEOUT, NO_TOKEN);
     end_server();
     check_none(KRC_E_IO, NO_TOKEN);
