@@ -5,10 +5,11 @@
  * timestamps, so some are wrong, and one far ahead must not stop rotation:
  *
  *   - A timestamp of 14 digits or more is in microseconds or nanoseconds, and is ignored.
- *   - A batch is a *stray* if it is more than a period behind.  If strays follow each other in
- *     order into a later period of their own while the newest timestamp stands still, that one was
- *     wrong: they begin a file, and set the time.
- *   - A wrong timestamp may recur.  So a jump to it is ignored, and one beyond it is a stray, too.
+ *   - A batch is a *stray* if it is more than a period behind the newest timestamp.  If a series of
+ *     strays advances into a new period while the newest timestamp does not change, then the newest
+ *     timestamp was wrong.  The last stray begins a file, and its timestamp becomes the newest.
+ *   - A wrong timestamp may recur, so it is remembered.  A batch that jumps ahead to exactly that
+ *     timestamp is ignored, and a batch that jumps beyond it is treated as a stray.
  *   - Timestamps that are merely unordered must not cause a file every few batches.  So each sign
  *     of disorder raises the number of strays that have to be in order first.
  *

@@ -44,8 +44,8 @@ static int refuse_decoded(const char *name, krc_error *error)
 {
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "\"%s\" shows that the record was decoded, so its original bytes are lost; "
-                    "restore lines that were written without --decode and --encoding json, or "
-                    "kcat's -s",
+                    "restore lines that were written without --decode, without --encoding json, "
+                    "and without kcat's -s",
                     name);
 }
 

@@ -61,8 +61,9 @@ static int add_unlisted(struct krc_restore_input *b, struct krc_input_part *part
                : krc_report(
                      b->findings, KRC_FOUND_HISTORY_CHANGED,
                      KRC_IN_PARTITION(part->topic, part->partition), error,
-                     "%s-%d has several histories, and only %s is restored; put the replay's store "
-                     "into the archive as krc.db, or name another history's directory",
+                     "%s-%d has several histories, because it was recreated or truncated, and only "
+                     "%s is restored; to let krc choose, put the file of replay --store into the "
+                     "archive as krc.db, or name another history's directory",
                      part->topic, (int)part->partition, place->folder);
 }
 

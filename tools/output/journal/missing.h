@@ -37,7 +37,8 @@ int krc_missing_check(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, int64_t policy,
                       krc_error *error) KRC_MUST_USE;
 
-/* Fills the error for an owner that cannot write the missing files again. */
+/* Returns the error which says that this run cannot write the missing files again, and that the next
+ * replay of the partition will do so. */
 int krc_missing_defer(const struct krc_commit_object *commit,
                       const struct krc_missing_files *missing, krc_error *error) KRC_MUST_USE;
 

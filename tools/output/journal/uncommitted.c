@@ -35,12 +35,13 @@ static int judge_page(const struct krc_commit_object *c, const struct krc_naming
             first = page->entries[i].name;
     if (first == NULL)
         return KRC_OK;
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "cannot continue in %s: no commit names %s, and a file is not written if "
-                    "another object has that name or its records; copy or restore the rest of "
-                    "_krc/, run krc repair on a backup, or move away all files of %s-%d from that "
-                    "offset on (at least %zu)",
-                    c->storage->location, first, c->topic, (int)c->partition, count);
+    return krc_fail(
+        error, KRC_E_MISMATCH,
+        "cannot continue in %s: no commit names the object %s, and krc does not write a file if "
+        "another object has that name or the same records; copy or restore the rest of "
+        "_krc/, run krc repair on a backup, or move away that object and all later files of %s-%d "
+        "(at least %zu)",
+        c->storage->location, first, c->topic, (int)c->partition, count);
 }
 
 int krc_refuse_uncommitted(const struct krc_commit_object *c, const struct krc_naming *naming,
