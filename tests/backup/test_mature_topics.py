@@ -129,3 +129,32 @@ def test_retention_may_overtake_the_stored_progress(s: Scene) -> None:
     s.target.tell("trim", *OLD, 2)
     krc(*words, "--store", store, status=0)
     assert s.target.dump()["old"][1][0][1] == s.cluster.log(OLD).records(4)
+
+
+def test_a_complete_standby_warns_of_overdue_records_that_a_group_needs(s: Scene) -> None:
+    back_up_old_topic(s, 5, "retention.ms", WEEK_MS)
+    words = s.restore_words("-qtold", "--as-it-was", "--saved-retention", "--no-groups")
+    assert [krc(*words, status=0).stderr for _ in range(2)] == ["", ""]
+    s.cluster.commit(OLD, 1)
+    s.back_up()
+    assert "set it to -1" in krc(*words, status=0).stderr
+    s.target.tell("set old retention.ms -1")
+    assert "set it to -1" not in krc(*words, status=0).stderr
+    assert s.target.dump()["old"][0]["retention.ms"] == "-1"
+
+
+def test_a_restore_says_when_it_replaces_unlimited_retention(s: Scene) -> None:
+    back_up_old_topic(s, 5, "retention.ms", WEEK_MS)
+    words = s.restore_words("-told", "--as-it-was", "--saved-retention")
+    assert "in place of" not in krc(*words, status=0).stderr
+    s.target.tell("set old retention.ms -1")
+    assert "in place of -1" in krc(*words, status=0).stderr
+
+
+def test_compaction_is_no_warning_if_the_saved_topic_had_it(s: Scene) -> None:
+    s.back_up()
+    for topic in "a", "b":
+        s.target.tell("create", topic, len(s.source.dump()[topic][1]))
+        s.target.tell("set", topic, "cleanup.policy compact")
+    said = krc(*s.restore_words("-q"), status=0).stderr
+    assert "topic a is compacted" in said and "topic b is compacted" not in said

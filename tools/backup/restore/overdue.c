@@ -90,3 +90,23 @@ int krc_restore_judge_overdue(krc_restore *r, struct krc_restore_topic *t)
     t->overdue.are_given_up = t->overdue.objection == NULL;
     return KRC_OK;
 }
+
+int krc_restore_report_retention(krc_restore *r, const struct krc_restore_topic *t)
+{
+    static const char *const names[] = {"retention.ms", "retention.bytes"};
+    bool is_at_risk = t->overdue.objection != NULL && !krc_restore_lacks_records(t);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        long long actual = krc_settings_number(&t->settings, names[i]);
+        long long next = krc_settings_number(&t->changes, names[i]);
+        if (t->converges && next >= 0 && (actual < 0 || actual > next))
+            KRC_TRY(KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name),
+                               "topic %s gets its saved %s=%lld in place of %lld", t->to_name,
+                               names[i], next, actual));
+        else if (is_at_risk && krc_retention_would_delete(t, &t->settings, names[i]))
+            KRC_TRY(KRC_REPORT(r, WARNING, KRC_IN_TOPIC(t->name),
+                               "topic %s has %s=%lld, which may delete restored records at any "
+                               "time (%s); set it to -1 until the records are consumed",
+                               t->to_name, names[i], actual, t->overdue.objection));
+    }
+    return KRC_OK;
+}

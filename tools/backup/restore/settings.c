@@ -58,9 +58,8 @@ bool krc_settings_have_retention(const struct krc_topic_settings *settings)
            krc_settings_contain(settings, POLICY, "delete");
 }
 
-/* Whether `name` is a retention that would delete restored records at once. */
-static bool would_delete(const struct krc_restore_topic *t,
-                         const struct krc_topic_settings *settings, const char *name)
+bool krc_retention_would_delete(const struct krc_restore_topic *t,
+                                const struct krc_topic_settings *settings, const char *name)
 {
     if (!krc_settings_have_retention(settings))
         return false;
@@ -69,12 +68,12 @@ static bool would_delete(const struct krc_restore_topic *t,
     return strcmp(name, "retention.bytes") == 0 && exceeds(extremes_of(t).bytes, settings, name);
 }
 
-/* The same, but overdue records that the restore gives up do not count. */
+/* Like krc_retention_would_delete, but ignores the overdue records that the restore gives up. */
 static bool would_delete_needed(const struct krc_restore_topic *t,
                                 const struct krc_topic_settings *settings, const char *name)
 {
     int64_t saved = krc_settings_number(&t->wanted, name);
-    return would_delete(t, settings, name) &&
+    return krc_retention_would_delete(t, settings, name) &&
            (!t->overdue.are_given_up || saved < 0 || exceeds(saved, settings, name));
 }
 
@@ -378,7 +377,8 @@ static bool is_hold(const struct krc_restore_topic *t, const struct krc_topic_se
     if (strcmp(s->name, MESSAGE_MAX) == 0)
         return number > message_max_of(&t->wanted) && number <= krc_settings_number(ample, s->name);
     return has_setting(ample, s->name, s->value) ||
-           (would_delete(t, &t->wanted, s->name) && exceeds(number, &t->wanted, s->name));
+           (krc_retention_would_delete(t, &t->wanted, s->name) &&
+            exceeds(number, &t->wanted, s->name));
 }
 
 static bool overrides_keeping(const struct krc_restore_topic *t)
@@ -455,7 +455,7 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
     if (t->overdue.objection != NULL)
         return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                           "topic %s does not get its saved %s=%s, which would delete restored "
-                          "records at once, although %s; set it after the records are consumed",
+                          "records at once (%s); set it after the records are consumed",
                           t->to_name, s->name, s->value, t->overdue.objection);
     return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                       "topic %s does not get its saved %s=%s, which would delete restored records "
@@ -498,7 +498,7 @@ bool krc_restore_holds_retention(const struct krc_restore_topic *t)
     bool holds = false;
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
         holds |= would_delete_needed(t, &t->wanted, names[i]) &&
-                 !would_delete(t, &t->settings, names[i]);
+                 !krc_retention_would_delete(t, &t->settings, names[i]);
     return holds && t->converges;
 }
 
@@ -531,7 +531,7 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
     const char *value = krc_settings_find(&t->settings, name)->value;
     if (!r->forces && r->wants_saved_retention && stage_of(name) == STAGE_RETENTION)
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
-                          "topic %s has %s=%s, which would %s, although %s; set it to -1 until the "
+                          "topic %s has %s=%s, which would %s (%s); set it to -1 until the "
                           "records are consumed",
                           t->to_name, name, value, harm,
                           t->overdue.objection != NULL ? t->overdue.objection
@@ -573,10 +573,11 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (checks[i].does_harm)
             KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
-    if (is_compacting(s) && !has_setting(s, LAG_MIN, NO_LIMIT))
-        KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                           "topic %s is compacted: it rejects records without a key", t->to_name));
-    return KRC_OK;
+    if (!is_compacting(s) || has_setting(s, LAG_MIN, NO_LIMIT))
+        return KRC_OK;
+    enum krc_found kind = is_compacting(&t->wanted) ? KRC_FOUND_NOTE : KRC_FOUND_TARGET_DIFFERS;
+    return krc_report(&r->findings, kind, KRC_IN_TOPIC(t->name), r->error,
+                      "topic %s is compacted: it rejects records without a key", t->to_name);
 }
 
 int krc_restore_report_differences(krc_restore *r, const struct krc_restore_topic *t)

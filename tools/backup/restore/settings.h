@@ -98,4 +98,8 @@ size_t krc_settings_batch_max(const struct krc_topic_settings *settings);
 bool krc_settings_include(const struct krc_topic_settings *settings,
                           const struct krc_topic_settings *some);
 
+/* Whether the setting `name` is a retention that would delete restored records at once. */
+bool krc_retention_would_delete(const struct krc_restore_topic *t,
+                                const struct krc_topic_settings *settings, const char *name);
+
 #endif

@@ -269,7 +269,9 @@ int krc_restore_check_topic(krc_restore *r, struct krc_restore_topic *t)
         KRC_TRY(krc_restore_pack_to_fit(r, t));
         KRC_TRY(krc_restore_check_settings(r, t));
     }
-    return t->converges ? check_changes(r, t, &t->settings) : krc_restore_report_differences(r, t);
+    KRC_TRY(t->converges ? check_changes(r, t, &t->settings)
+                         : krc_restore_report_differences(r, t));
+    return krc_restore_report_retention(r, t);
 }
 
 /* ---- Before the records ---------------------------------------------------------------------- */
