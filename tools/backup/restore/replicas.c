@@ -165,11 +165,11 @@ static int report_other_end(struct krc_findings *findings, const struct disk_rep
         p->high_watermark = seen;
     return other->end == best->end
                ? KRC_OK
-               : krc_report(findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(p->topic, p->partition),
-                            error,
-                            "the replicas of %s-%d differ in length: krc restores %s, which ends "
-                            "at offset %lld",
-                            p->topic, (int)p->partition, p->folder, (long long)best->end);
+               : krc_report(
+                     findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(p->topic, p->partition), error,
+                     "the replicas of %s-%d differ in length: the restore takes %s, which ends "
+                     "at offset %lld",
+                     p->topic, (int)p->partition, p->folder, (long long)best->end);
 }
 
 static int report_other_start(struct krc_findings *findings, const struct disk_replica *best,
