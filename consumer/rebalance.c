@@ -32,8 +32,8 @@ int krc_report_moved(krc *handle, enum krc_event_type type, const char *topic, i
         [KRC_EVENT_ASSIGNED] = "assigned by the group",
         [KRC_EVENT_REVOKED] = ("the group assigns it to another member: offsets that are "
                                "acknowledged by the next krc_poll are committed first"),
-        [KRC_EVENT_FENCED] = "this member has lost the partition; its next owner gets the records "
-                             "that were not committed",
+        [KRC_EVENT_FENCED] = ("this member has lost the partition; its next owner gets the records "
+                              "that were not committed"),
     };
     bool goes = type != KRC_EVENT_ASSIGNED;
     if (handle->config->reports_sets)

@@ -49,8 +49,8 @@ static const char *const cause_texts[] = {
     [NO_LEADER] = "no leader",
     [NO_REPLICA] = "the broker names a replica to read from that krc cannot use",
     [NO_RESULT] = "the broker responds to an offset query without a result",
-    [DOUBTED] = "the leader is behind the position; asking the other replicas whether there is a "
-                "new leader",
+    [DOUBTED] = ("the leader is behind the position; asking the other replicas whether there is a "
+                 "new leader"),
     [OLDER_RECORDS] = "the broker returns only records before the position",
     [NO_RECORDS] = "the broker returns no records, but its log ends later",
     [EARLIER_END] = "the broker's log ends before the end that the leader has reported",
