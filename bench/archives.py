@@ -123,8 +123,8 @@ def main() -> None:
           "broker, with zstd's level 1 on one thread. Only krc\nflushes its files and writes page "
           "checksums and indexes. Python's start and imports are not counted.\n")
     print(table(["way", "runs", "CPU s", "× pyarrow", "file MB", "peak MB"], parquet))
-    print("## Filters\n\nThe same records, read with `-f ''`, which prints nothing.\n")
-    print(table(["filter", "CPU s", "× none", "peak MB"], filters))
+    print("Filters, in a read that prints nothing:", file=sys.stderr)  # not for RESULTS.md
+    print(table(["filter", "CPU s", "× none", "peak MB"], filters), file=sys.stderr)
     print("## Tables and typed values\n\nCPU seconds of three runs, beside confluent-kafka with "
           "its own deserializers and pyarrow. The typed records are orders\nwith a customer and "
           "up to four lines; the registry is a mock. krc writes with `--portable`. Python reads "

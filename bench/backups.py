@@ -28,7 +28,7 @@ is a directory. Seconds are the minimum and the median of {ROUNDS} runs.
 {{}}
 A whole cluster has {TOPICS * PARTITIONS:,} partitions in {TOPICS} topics, with {EACH:,} such
 records in each partition, and {TOPICS} groups.
-MinIO is {DELAY_MS} ms away. Each job ran once; the goal is 256 MB.
+MinIO is {DELAY_MS} ms away. Each job ran once.
 
 {{}}"""
 

@@ -12,6 +12,8 @@ $B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/pool $B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
+$B/krc_reader-core: $B/krc_reader.o $(BUILD)/libkrc-core.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CORE_LIBS)
 $B/escape: $B/escape.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc-unchecked: $B/no_checksum.o $(CMD_OBJ) $(BUILD)/libkrc.a
@@ -23,10 +25,12 @@ $B/measure $B/delay $B/wire: %: %.o
 RDKAFKA = $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread \
           $(BUILD)/libkrc.a -Wl,--as-needed $(LIBS)
 RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h $(BUILD)/libkrc.a
-$(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS)
+$(PEERS)/wheel/$(subst =,-,$(WHEEL)):
 	@rm -rf $(PEERS)/wheel
 	@python3 -m pip install -q --root-user-action=ignore --no-deps --only-binary :all: \
 	    --target $(PEERS)/wheel $(WHEEL)
+	@touch $@
+$(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS) $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 	$(Q)$(RDKAFKA) -o $@ $(PEERS)/wheel/*.libs/librdkafka-*.so.1 \
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h $(PEERS)/rdkafka-wheel
@@ -46,17 +50,16 @@ BEFORE_READER := $(if $(BENCH_BEFORE),$B/krc_reader-before)
 $B/krc_reader-before: $B/krc_reader.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $< $(BENCH_BEFORE)/libkrc.a -o $@ $(LIBS)
 
-# Each part has a target bench-PART, which prints its sections, or appends them to BENCH_APPEND.
-BENCH_PARTS := quick habits readers folders links \
-              growth rebalances size workers connect groups migrate all-groups compare archives tables \
-              restore restore-far restore-links s3 s3-read backup recipes age checksums
+# Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
+# are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
+BENCH_PARTS := headlines size habits latency distance connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
-BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel \
+BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
 BENCH_NEEDS = $(BENCH_BIN) $(BUILD)/krc $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes
 
 .PHONY: bench
-bench: $(BUILD)/krc $B/measure ## measures bench/RESULTS.md anew, as root; BENCH_PARTS="quick size" only those
+bench: $(BUILD)/krc $B/measure ## measures bench/RESULTS.md anew, as root; BENCH_PARTS="headlines size" only those
 	$(if $(filter file,$(origin BENCH_PARTS)),@scripts/setup bench)
 	@failed=; for part in $(BENCH_PARTS); do began=$$(date +%s); rm -f $B/$$part.md; \
 	    $(MAKE) -s bench-$$part BENCH_APPEND=$B/$$part.md && \
@@ -64,24 +67,41 @@ bench: $(BUILD)/krc $B/measure ## measures bench/RESULTS.md anew, as root; BENCH
 	    echo "bench-$$part: $$(($$(date +%s) - began)) s"; \
 	done; test -z "$$failed" || { echo "bench: failed:$$failed" >&2; exit 1; }
 
-.PHONY: bench-quick bench-traffic bench-readers bench-first bench-folders bench-links bench-regressions
-bench-quick bench-traffic: $(BENCH_NEEDS) $(BEFORE_READER) $(PEERS)/rdkafka-wheel $(PEERS)/franz
-bench-quick: ## the headline in ten minutes, as root: full and small batches, Python, distance
-	@$(BENCH_PYTHON) bench/headlines.py $(BENCH_OUT)
-bench-traffic: ## only its small batches with headers, in C and Python, also live
-	@$(BENCH_PYTHON) bench/traffic.py $(BENCH_OUT)
+# What the headlines need is built once, so that the machine has to be quiet only while they are measured.
+READERS_NEED := $(BENCH_NEEDS) $(BEFORE_READER) $(PEERS)/rdkafka-wheel $(PEERS)/franz
+LOGS_MADE    := $B/logs.made$(BENCH_RECORDS)
+$(LOGS_MADE): $(addprefix bench/,headlines.py builds.py traffic.py generate.c) | $(READERS_NEED)
+	@rm -rf $B/logs* && mkdir $B/logs && $(BENCH_PYTHON) bench/headlines.py prepare && touch $@
+$B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
+	+@$(MAKE) -s wheel >&2
+	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
+
+.PHONY: $(addprefix bench-,prepare headlines quick traffic distance readers first latency folders links regressions)
+bench-prepare bench-quick: $(READERS_NEED) $B/krc_reader-core $(LOGS_MADE)
+bench-prepare: $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
+	+@$(MAKE) -s static BUILD=build/static >&2
+bench-headlines: bench-prepare ## the README's tables, the core, the wheel and the static command
+	@$(BENCH_PYTHON) bench/headlines.py all $(BENCH_OUT)
+bench-quick: ## the same without Java, the wheel and the commands; BENCH_BEFORE=DIR compares two builds
+	@$(BENCH_PYTHON) bench/headlines.py quick
+bench-traffic: $(READERS_NEED) ## more kinds of small batches, in C and Python
+	@$(BENCH_PYTHON) bench/traffic.py
+bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root
+	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/distance.py $(BENCH_OUT)
 
 .PHONY: bench-habits bench-python
 bench-habits: $(BENCH_NEEDS) $(PEERS)/rdkafka-wheel ## programs that sleep or commit often, on krc.confluent and confluent-kafka
 	@$(BENCH_PYTHON) bench/habits.py $(BENCH_OUT)
 bench-python: bench-habits ## those, and a short run of the Python rows of bench-traffic
-	@BENCH_RUNS=1 $(BENCH_PYTHON) bench/traffic.py "krc's Python" krc.confluent confluent-kafka
+	@BENCH_RUNS=1 $(BENCH_PYTHON) bench/traffic.py krc.Consumer krc.confluent confluent-kafka
 
 bench-readers: $(BENCH_NEEDS) ## codecs, sizes, TLS, latency and many partitions, beside other clients
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
 	@$(BENCH_PYTHON) bench/peers.py $(BENCH_OUT)
 bench-first: ## only its round trips until the first record, and of some commands
 	@$(MAKE) -s bench-readers BENCH_SECTIONS=first
+bench-latency: ## only its time from a commit to the reader
+	@$(MAKE) -s bench-readers BENCH_SECTIONS=latency
 
 bench-folders: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## reading and replaying log directories
 	@$(BENCH_PYTHON) bench/folders.py $(BENCH_OUT)

@@ -1,10 +1,11 @@
-"""Readers whose broker is far away, over the kernel's TCP (wire.py)."""
+"""Readers whose broker is far away, over the kernel's TCP (wire.py): make bench-distance."""
 import tempfile
 from statistics import median
 from typing import NamedTuple
 
 from loaded import Broker
 from measure import IN_MEMORY, Runs, table
+from processes import end_all
 from readers import KRC, RIVALS, Topic, measure, readers, same_records, warm_up
 from wire import FAR_SERVER, TUNED_BUFFERS, own_network, wire
 
@@ -30,9 +31,8 @@ class Link(NamedTuple):
                 ", large fetches" * self.has_large_fetches)
 
 
-HEADLINE_LINKS = [Link(buffers, 40, count) for buffers in BUFFERS for count in (12, 1)]
-LINKS = [*HEADLINE_LINKS, Link("default", 40, 12, "bbr"),
-         Link("tuned", 40, 1, has_large_fetches=True)]
+LINKS = [*(Link(buffers, 40, count) for buffers in BUFFERS for count in (12, 1)),
+         Link("default", 40, 12, "bbr"), Link("tuned", 40, 1, has_large_fetches=True)]
 
 
 def read_over(link: Link, broker: Broker, work: str) -> dict[str, Runs]:
@@ -61,9 +61,17 @@ def distance_section(taken: dict[Link, dict[str, Runs]]) -> str:
             for link, runs in taken.items()]
     return f"""## A broker that is far away
 
-Wall seconds for 48 MB, over Linux's TCP with CUBIC, between two network namespaces. A tuned broker
-has `socket.send.buffer.bytes=-1`. With *large fetches*, the other clients ask for \
+Wall seconds for 48 MB, over Linux's TCP with CUBIC, between two network namespaces
+(`make bench-distance`). A tuned broker has `socket.send.buffer.bytes=-1`.
+With *large fetches*, the other clients ask for \
 {LARGE_FETCH_MB} MB at once.
 What one connection carries can double from one run to the next, for every client.
 
 {table(["broker", "round trip ms", "partitions", *taken[LINKS[0]], "krc's peak MB"], rows)}"""
+
+
+if __name__ == "__main__":
+    try:
+        print(distance_section(measure_distance()), end="")
+    finally:
+        end_all()

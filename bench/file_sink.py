@@ -25,7 +25,7 @@ TEXT = f"""
 lines to disk. Connect runs `FileStreamSinkConnector` in a standalone worker with G1 and a heap of
 256 MB to 2 GB. Its CPU time leaves out the JVM's start. A warm worker has copied the topic before.
 krc's time is that of the whole process, with checksums and `fdatasync`; the file sink has neither.
-Minimum / median of {RUNS} runs. The goals are a tenth of the CPU, and a twentieth of the memory.
+Minimum / median of {RUNS} runs.
 """
 
 

@@ -1,72 +1,125 @@
-"""krc beside the best other client, on full batches, small batches and long links.  Prints
-Markdown.
+"""Measures the first sections of RESULTS.md and the tables of the README, in one run on one broker.
 
-make bench-quick; BENCH_BEFORE=DIR adds another build of krc.
+    headlines.py prepare    writes the broker's logs, which all later runs reuse
+    headlines.py quick      prints Markdown, without Java, kcat, the wheel and the static command
+    headlines.py all        prints Markdown
+
+With BENCH_BEFORE=DIR, a comparison with that build of krc goes to standard error.
 """
 import os
+import subprocess
 import sys
 import tempfile
 from statistics import median
 
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka")
 
+import builds  # noqa: E402
 import traffic  # noqa: E402
-from distance import HEADLINE_LINKS, distance_section, measure_distance  # noqa: E402
+from certificates import Certificates  # noqa: E402
 from loaded import Broker  # noqa: E402
-from measure import IN_MEMORY, Runs, table  # noqa: E402
-from processes import end_all  # noqa: E402
-from readers import (BEFORE, KRC, RECORDS, RIVALS, Topic, measure, readers,  # noqa: E402
-                     same_records, warm_up)
+from measure import BUILD, IN_MEMORY, Runs, table  # noqa: E402
+from processes import NEWEST, end_all  # noqa: E402
+from readers import (BEFORE, KRC, NATIVE, READERS, RECORDS, RIVALS, Topic, in_turns,  # noqa: E402
+                     readers, same_records, warm_up)
 
-FIGURES = {"CPU s": "cpu", "wall s": "wall", "peak MB": "peak"}
-FULL_BATCHES = [("full batches", Topic(), ["CPU s", "peak MB"]),
-                ("full batches, zstd", Topic(codec="zstd"), ["CPU s"]),
-                ("records of 10 KB", Topic(RECORDS // 40, value_bytes=10_000), ["CPU s"]),
-                ("2,000 partitions", Topic(RECORDS // 2, 2000), ["CPU s", "wall s"])]
-SMALL_BATCHES = {"1 record": "1 record a batch", "5, lz4": "5 records a batch, lz4",
-                 traffic.LIVE: f"live, {traffic.RATE} records a second"}
-LANGUAGES = {"C": ([KRC, "krc before"], ["librdkafka", "franz-go"]),
-             "Python": (["krc's Python", "Python before"], ["confluent-kafka"])}
+LOGS = os.path.abspath(f"{BUILD}/bench/logs")
+ROUNDS = int(os.environ.get("BENCH_RUNS", 3))
+PLAIN, TLS, JAVA = "uncompressed", "over TLS", "Java"
+FULL_BATCHES = {PLAIN: Topic(), "zstd": Topic(codec="zstd"), TLS: Topic(),
+                "records of 10 KB": builds.TOPICS["10 KB", "none"],
+                "1,000 partitions": Topic(RECORDS // 2, 1000)}
+SMALL_BATCHES = {"1 record": "1", "5, lz4": "5, with lz4",
+                 traffic.LIVE: f"1, live at {traffic.RATE} a second"}
+IN_README = {KRC: "krc in C", "librdkafka": "librdkafka", "krc.Consumer": "`krc.Consumer`",
+             "krc.confluent": "`krc.confluent`", "confluent-kafka": "confluent-kafka"}
 
-
-def row(what: str, figure: str, values: dict[str, float], language: str = "C") -> list[str]:
-    ours, others = LANGUAGES[language]
-    best = min(others, key=values.__getitem__)
-    return [what, figure, *(f"{values[name]:.3g}" for name in [*ours, best] if name in values),
-            best, f"{values[best] / values[ours[0]]:.1f}"]
+Full = dict[str, dict[str, Runs]]
 
 
-def medians(taken: dict[str, Runs], figure: str) -> dict[str, float]:
-    return {name: median(getattr(runs, FIGURES[figure])) for name, runs in taken.items()}
+def prepare(work: str) -> None:
+    topics = {*FULL_BATCHES.values(), *builds.TOPICS.values()}
+    broker = Broker(f"{work}/broker", {topic.name: topic.folders(work) for topic in topics})
+    os.symlink(LOGS, broker.logs)
+    with broker:
+        traffic.fill(broker)
+        broker.stop()  # so that the next start recovers no log
 
 
-def full_batch_rows(work: str) -> list[list[str]]:
-    rows, logs = [], {topic.name: topic.folders(work) for _, topic, _ in FULL_BATCHES}
-    with Broker(f"{work}/near", logs) as broker:
-        for what, topic, figures in FULL_BATCHES:
-            commands = readers(broker.bootstrap, topic, RIVALS)
-            warm_up(commands, work)
-            taken = measure(broker, commands, work)
-            same_records(taken)
-            rows += [row(what, figure, medians(taken, figure)) for figure in figures]
-    return rows
+def measure_full_batches(broker: Broker, work: str, has_java: bool) -> Full:
+    taken = {}
+    for what, topic in FULL_BATCHES.items():
+        names = [*RIVALS, *[JAVA] * (has_java and what == PLAIN)]
+        commands = readers(broker.secure if what == TLS else broker.bootstrap, topic, names)
+        if what == TLS:
+            trust = ["env", f"BENCH_CA={work}/certificates/authority.crt"]
+            commands = {name: trust + command for name, command in commands.items()}
+        warm_up({KRC: commands[KRC]}, work)
+        taken[what] = in_turns(commands, work, ROUNDS)
+        same_records(taken[what])
+    return taken
 
 
-def main(work: str) -> None:
-    far = measure_distance()  # first, because it needs root
-    rows, small = full_batch_rows(work), traffic.measure_traffic()
-    rows += [row(f"{language}: {what}", "CPU µs a record", small[key], language)
-             for language in LANGUAGES for key, what in SMALL_BATCHES.items()]
-    rows += [row(f"{it.round_trip_ms} ms away, {it.partitions} partition{'s' * (it.partitions > 1)}"
-                 f", {it.title}", "wall s", medians(far[it], "wall s")) for it in HEADLINE_LINKS]
-    head = ["reading", "median of", KRC, *BEFORE, "best other", "which is", "× krc"]
-    print(f"## At a glance\n\nAll clients at their defaults, in one run of `make bench-quick`.\n\n"
-          f"{table(head, rows)}\n{traffic.traffic_section(small)}\n{distance_section(far)}", end="")
+def full_batch_section(taken: Full) -> str:
+    versions = [subprocess.check_output(READERS[name], text=True).strip() for name in NATIVE[1:]]
+    rows = [[what * (name == KRC), name, f"{median(runs.cpu):.2f}", f"{median(runs.wall):.2f}",
+             f"{median(runs.peak):.0f}"]
+            for what, it in taken.items() for name, runs in it.items() if name not in BEFORE]
+    return f"""## Full batches
+
+Each client reads {RECORDS:,} records of about 107 bytes from one partition of Apache Kafka \
+{NEWEST} on the same machine
+(`make bench-headlines`). The batches have 16 KB, and 6 % of the transactions are aborted. The last \
+two topics have
+{" and ".join(f"{it.records:,}" for it in [*FULL_BATCHES.values()][-2:])} records. \
+The figures are medians of {ROUNDS} runs. krc is `libkrc.a` as `make` builds it, with ISA-L.
+The peers are {", ".join(versions)}, and Kafka's own Java consumer.
+
+{table(["topic", "client", "CPU s", "wall s", "peak MB"], rows)}"""
+
+
+def readme_tables(full: Full, small: traffic.Costs) -> str:
+    names = {JAVA: "Java client, with the start of its JVM"}
+    first = [[names.get(name, name), f"{median(runs.cpu):.2f} s", f"{median(runs.peak):.0f} MB"]
+             for name, runs in full[PLAIN].items() if name not in BEFORE]
+    second = [[title, *(traffic.cell(small, key, name) for name in IN_README)]
+              for key, title in SMALL_BATCHES.items()]
+    return (f"## Speed\n\n{table(['', 'CPU', 'memory'], first)}\n"
+            f"{table(['records in a batch', *IN_README.values()], second)}")
+
+
+def changes(full: Full, small: traffic.Costs) -> str:
+    pairs = {f"{what}: CPU s": (median(it["krc before"].cpu), median(it[KRC].cpu))
+             for what, it in full.items()}
+    pairs |= {f"{name}, {what}: CPU µs": (it[f"{name} before"], it[name])
+              for what, it in small.items() for name in it if f"{name} before" in it}
+    rows = [[what, f"{old:.3g}", f"{new:.3g}", f"{new / old - 1:+.0%}"]
+            for what, (old, new) in pairs.items()]
+    return table(["job", "before", "now", "change"], rows)
+
+
+def measure(work: str, is_whole: bool) -> None:
+    broker = Broker(f"{work}/broker", {}, Certificates(f"{work}/certificates").path("server.pem"))
+    os.symlink(LOGS, broker.logs)
+    broker.begin()
+    broker.ready()
+    full = measure_full_batches(broker, work, is_whole)
+    print(full_batch_section(full), flush=True)
+    others = [traffic.WHEEL] * is_whole + [it for it in traffic.READERS if it.endswith("before")]
+    small = traffic.measure_traffic(broker, [*IN_README, *others], SMALL_BATCHES, ROUNDS)
+    print(traffic.traffic_section(small, ROUNDS), flush=True)
+    print(builds.core_section(broker.bootstrap, work, 2 * ROUNDS + 1), flush=True)
+    if is_whole:
+        print(builds.command_section(broker.bootstrap, work, ROUNDS))
+        print(readme_tables(full, small))
+    if BEFORE:
+        print(changes(full, small), file=sys.stderr)
+    broker.stop()
 
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(dir=IN_MEMORY) as folder:
         try:
-            main(folder)
+            prepare(folder) if sys.argv[1] == "prepare" else measure(folder, sys.argv[1] == "all")
         finally:
             end_all()

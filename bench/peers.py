@@ -306,7 +306,8 @@ def measure_latency(broker, work):
         commits = times(log.read())
     print(f"## Latency\n\nKafka's producer commits up to {TRANSACTIONS_A_SECOND} transactions of one "
           f"record a second. Milliseconds from its call of\n`commitTransaction` until the reader has "
-          f"the record; that includes the broker's work for the commit.\n{RUNS} runs of "
+          f"the record; that includes the broker's work for the commit.\n"
+          f"`make bench-latency` makes {RUNS} runs of "
           f"{LATENCY_SECONDS} s each, without their first second.\n")
     print(table(["reader", "transactions", "p50 ms", "p99 ms", "CPU s"],
                 [latency_row(name, runs, commits) for name, runs in taken.items()]))

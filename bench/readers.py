@@ -1,5 +1,6 @@
 """The clients that the benchmark compares, the topics that they read, and their runs."""
 import os
+import subprocess
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
@@ -13,7 +14,7 @@ JARS = os.environ.get("JARS", f"{BROKERS}/{NEWEST}/libs")
 ENOUGH_SECONDS = 4  # a command that has run this long in all is not repeated
 WARM_UP_SECONDS = 2
 
-KRC = "krc"
+KRC, CORE = "krc", "core"
 JAVA = ["java", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error", "-cp", f"{BUILD}/peers:{JARS}/*"]
 BEFORE = {"krc before": [f"{BUILD}/bench/krc_reader-before"]} \
     if "BENCH_BEFORE" in os.environ else {}
@@ -51,7 +52,7 @@ class Topic(NamedTuple):
 
 
 def present(names: Iterable[str] = tuple(READERS)) -> Commands:
-    known = READERS | BEFORE
+    known = READERS | BEFORE | {CORE: [f"{BUILD}/bench/krc_reader-core"]}
     return {name: known[name] for name in names if os.path.exists(BUILT.get(name, known[name][0]))}
 
 
@@ -74,6 +75,14 @@ def measure(broker: Broker, commands: Commands, work: str) -> dict[str, Runs]:
     taken = {name: Runs(broker) for name in commands}
     for name in rotation(taken):
         taken[name].run(commands[name], work)
+    return taken
+
+
+def in_turns(commands: Commands, work: str, rounds: int,
+             output: int = subprocess.PIPE) -> dict[str, Runs]:
+    taken = {name: Runs() for name in commands}
+    for name in [*commands] * rounds:
+        taken[name].run(commands[name], work, output)
     return taken
 
 

@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Collection
 from pathlib import Path
 from statistics import mean, median
 
@@ -17,32 +18,36 @@ sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka
 
 from confluent_kafka import Producer  # noqa: E402
 from kafka import Broker, Helper  # noqa: E402
-from measure import BUILD, Runs, table  # noqa: E402
+from measure import BUILD, table  # noqa: E402
 from processes import end_all, start  # noqa: E402
-from readers import rotation  # noqa: E402
+from readers import RUNS, in_turns  # noqa: E402
 
 PARTITIONS, SAMPLE, REPEATS = 6, 600, 500
-RATE, LIVE_TURNS, WARM_TURNS, TURN_RECORDS = 300, 40, 8, 30
-LIVE, BOUND, WALL = "live", "the lower limit", f"{BUILD}/bench/wall"
+RATE, LIVE_TURNS, WARM_TURNS, TURN_RECORDS = 300, 20, 6, 30
+LIVE, BOUND, WHEEL = "live", "the lower limit", "krc.Consumer in the wheel"
+WALL, LIVE_TOPICS = f"{BUILD}/bench/wall", [f"live{number}" for number in range(12)]
 # The topic, the records in a batch, and the codec.
 ROWS = {"1 record": ("one", 1, "none"), "1, zstd": ("zstd", 1, "zstd"),
         "1 in each transaction": ("txn", 1, "none"), "5, lz4": ("five", 5, "lz4"),
         "100": ("hundred", 100, "none")}
 
+Costs = dict[str, dict[str, float]]  # microseconds for a record, by batches and reader
 
-def in_python(path: str, way: str) -> list[str]:
-    return ["env", f"PYTHONPATH={path}", sys.executable, "bench/peers/service.py", way]
+
+def in_python(path: str, way: str, python: str = sys.executable) -> list[str]:
+    return ["env", f"PYTHONPATH={path}", python, "bench/peers/service.py", way]
 
 
 READERS = {"krc": [f"{BUILD}/bench/krc_reader"], "librdkafka": [f"{BUILD}/peers/rdkafka-wheel"],
            "franz-go": [f"{BUILD}/peers/franz"],
-           "krc's Python": in_python(f"{BUILD}/python", "done"),
+           "krc.Consumer": in_python(f"{BUILD}/python", "done"),
+           WHEEL: in_python("", "done", f"{BUILD}/bench/wheel/bin/python"),
            "with acks": in_python(f"{BUILD}/python", "ack"),
            "krc.confluent": in_python(f"{BUILD}/python:{BUILD}/peers/wheel", "krc.confluent"),
            "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent_kafka")}
 if before := os.environ.get("BENCH_BEFORE"):
     READERS |= {"krc before": [f"{BUILD}/bench/krc_reader-before"],
-                "Python before": in_python(f"{before}/python", "done")}
+                "krc.Consumer before": in_python(f"{before}/python", "done")}
 
 
 def send(producer: Producer, topic: str, partition: int) -> None:
@@ -87,19 +92,17 @@ def command_of(name: str, servers: str, topic: str, records: int, *more: str) ->
     return [*READERS[name], servers, topic, str(PARTITIONS), *ending]
 
 
-def seconds_of(broker: Broker, topic: str, records: int) -> dict[str, float]:
-    runs, bound = {name: Runs() for name in READERS}, Runs()
-    for name in rotation(runs | {BOUND: bound}):
-        if name == BOUND:
-            bound.run([WALL, *map(str, Path(broker.logs).glob(f"{topic}-*/*.log"))], broker.folder)
-        else:
-            runs[name].run(command_of(name, broker.bootstrap, topic, records), broker.folder)
-    kinds = {command[0] == "env" for command in READERS.values()}  # Python prints another sum
-    if len(said := {text for run in runs.values() for text in run.said}) != len(kinds):
+def seconds_of(broker: Broker, names: list[str], topic: str, records: int,
+               rounds: int) -> dict[str, float]:
+    commands = {name: command_of(name, broker.bootstrap, topic, records) for name in names}
+    commands[BOUND] = [WALL, *map(str, Path(broker.logs).glob(f"{topic}-*/*.log"))]
+    runs = in_turns(commands, broker.folder, rounds)
+    kinds = {READERS[name][0] == "env" for name in names}  # Python prints another sum
+    if len(said := {text for name in names for text in runs[name].said}) != len(kinds):
         raise SystemExit(f"the readers of {topic} disagree: {said}")
-    if int(bound.said[0].split()[0]) != records:
-        raise SystemExit(f"the bare loop has not read all of {topic}: {bound.said[0]}")
-    return {name: median(run.cpu) for name, run in (runs | {BOUND: bound}).items()}
+    if int(runs[BOUND].said[0].split()[0]) != records:
+        raise SystemExit(f"the bare loop has not read all of {topic}: {runs[BOUND].said[0]}")
+    return {name: median(run.cpu) for name, run in runs.items()}
 
 
 def nanoseconds_of(pid: int) -> int:
@@ -107,15 +110,12 @@ def nanoseconds_of(pid: int) -> int:
     return sum(int(thread.read_text().split()[0]) for thread in threads)
 
 
-def live_topics() -> dict[str, str]:
-    return {name: f"live{number}" for number, name in enumerate([*READERS, BOUND])}
-
-
-def live(servers: str) -> dict[str, float]:
+def live(servers: str, names: list[str]) -> dict[str, float]:
     """Microseconds for a record.  A virtual machine changes its speed within seconds, so the
     readers' topics get their records in short turns.  The bare loop knows only one partition."""
-    producer, topics = Producer({"bootstrap.servers": servers, "linger.ms": 0}), live_topics()
-    commands = {name: command_of(name, servers, topics[name], 10**9, "600") for name in READERS}
+    producer = Producer({"bootstrap.servers": servers, "linger.ms": 0})
+    topics = dict(zip([BOUND, *names], LIVE_TOPICS, strict=False))
+    commands = {name: command_of(name, servers, topics[name], 10**9, "600") for name in names}
     commands[BOUND] = [WALL, "-f", servers.split(":")[1], topics[BOUND]]
     readers = {name: start(*it, stdout=subprocess.DEVNULL) for name, it in commands.items()}
     turns: dict[str, list[int]] = {name: [] for name in readers}
@@ -136,7 +136,7 @@ def live(servers: str) -> dict[str, float]:
 
 def fill(broker: Broker) -> None:
     with Helper(broker.bootstrap, broker.folder) as helper:
-        for topic in "start", *live_topics().values(), *(row[0] for row in ROWS.values()):
+        for topic in "start", *LIVE_TOPICS, *(row[0] for row in ROWS.values()):
             helper("create", topic, PARTITIONS)
     for row in ROWS.values():
         produce(broker.bootstrap, *row)
@@ -145,43 +145,53 @@ def fill(broker: Broker) -> None:
     for topic, *_ in ROWS.values():
         for folder in Path(broker.logs).glob(f"{topic}-*"):
             repeat_log(folder)
-    broker.start()
+    broker.begin()
+    broker.ready()
 
 
-def measure_traffic() -> dict[str, dict[str, float]]:
-    """Microseconds for a record, by batches and reader."""
+def measure_traffic(broker: Broker, names: list[str], titles: Collection[str],
+                    rounds: int) -> Costs:
     costs, records = {}, SAMPLE * REPEATS
-    with tempfile.TemporaryDirectory() as work, Broker(work) as broker:
-        fill(broker)
-        starts = seconds_of(broker, "start", PARTITIONS)
-        for title, (topic, *_) in ROWS.items():
-            took = seconds_of(broker, topic, records)
+    starts = seconds_of(broker, names, "start", PARTITIONS, rounds)
+    for title, (topic, *_) in ROWS.items():
+        if title in titles:
+            took = seconds_of(broker, names, topic, records, rounds)
             costs[title] = {it: (took[it] - starts[it]) / records * 1e6 for it in took}
-        return costs | {LIVE: live(broker.bootstrap)}
+    return costs | {LIVE: live(broker.bootstrap, names)}
 
 
-def traffic_section(costs: dict[str, dict[str, float]]) -> str:
-    rows = [[name, *(f"{it[name]:.{0 if title == LIVE else 2}f}" for title, it in costs.items())]
-            for name in costs[LIVE]]
-    if "krc" in READERS:
-        ratios = (f"{it['krc'] / it[BOUND]:.2f}" for it in costs.values())
-        rows.append(["krc × the limit", *ratios])
+def cell(costs: Costs, title: str, name: str) -> str:
+    return f"{costs[title][name]:.{0 if title == LIVE else 2}f}"
+
+
+def traffic_table(costs: Costs, names: list[str]) -> str:
+    rows = [[name, *(cell(costs, title, name) for title in costs)] for name in names]
+    return table(["reader", *costs], rows)
+
+
+def traffic_section(costs: Costs, rounds: int) -> str:
     return f"""## Small batches with headers
 
 CPU microseconds for a record of 200 bytes with a key and three headers, by the records in a batch
-(`make bench-traffic`): the median for {SAMPLE * REPEATS:,} records in \
+(`make bench-headlines`): the median of {rounds} runs over {SAMPLE * REPEATS:,} records in \
 {PARTITIONS} partitions, less the start.
 *Live* is {RATE} records a second, for each reader in {LIVE_TURNS} short turns.
-Python reads key, value and headers, and calls `done` for each
-batch, or `ack` for each record. `krc.confluent` and confluent-kafka run the same `poll` loop.
+The Python programs read key, value and headers. `krc.Consumer` calls `done` for each batch, and
+`krc.confluent` and confluent-kafka run the same `poll` loop.
 The lower limit is a bare loop of system calls, CRC and codec.
 
-{table(["reader", *costs], rows)}"""
+{traffic_table(costs, [name for name in costs[LIVE] if not name.endswith("before")])}"""
+
+
+def main(names: list[str]) -> None:
+    with tempfile.TemporaryDirectory() as work, Broker(work) as broker:
+        fill(broker)
+        costs = measure_traffic(broker, names, ROWS, RUNS)
+    print(f"CPU microseconds for a record:\n\n{traffic_table(costs, [*names, BOUND])}", end="")
 
 
 if __name__ == "__main__":
-    READERS = {name: READERS[name] for name in sys.argv[1:] or READERS}
     try:
-        print(traffic_section(measure_traffic()), end="")
+        main(sys.argv[1:] or [name for name in READERS if name != WHEEL])
     finally:
         end_all()
