@@ -10,13 +10,13 @@ chosen    = $(if $(call is_wanted,$1),$(filter $(or $(ONLY),%),$(sort $2)))
 OWN_LAYERS := base/% kafka/protocol/% kafka/records/% kafka/groups/% offsets/% store/%
 SOURCES    := $(wildcard */*.c */*/*.c)
 OWN_OBJ    := $(patsubst %.c,$(BUILD)/%.o,$(filter $(OWN_LAYERS) tests/support/%,$(SOURCES)))
-COMPILE    := $(CC) -std=c11 -D_GNU_SOURCE -Iinclude -I. -I$(BUILD) -w -pipe $(FLAGS)
+COMPILE    := $(CC) -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools -I$(BUILD) -w -pipe $(FLAGS)
 TODAYS     := -L$(TODAY) -Wl,--no-as-needed -lkrc -Wl,-rpath,$(TODAY)
 
 # A test with any other private header relies on the library's insides.  Arrow's ABI is not krc's.
 # With base/metrics/, a test would read the library's own metrics by the release's private layout.
 headers_of      = $(filter %.h,$(shell $(COMPILE) -MM $1))
-private_among   = $(filter-out $(OWN_LAYERS) tests/% include/% output/arrow/abi.h,$1) \
+private_among   = $(filter-out $(OWN_LAYERS) tests/% include/% %output/arrow/abi.h,$1) \
                   $(filter base/metrics/stats.h,$1)
 private_headers = $(strip $(call private_among,$(call headers_of,$1)))
 API_TESTS := $(wildcard $(patsubst %,tests/unit/%/test_*.c,consumer replay replay/group admin/api \
