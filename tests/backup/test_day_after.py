@@ -88,6 +88,17 @@ def test_a_replay_compares_its_output_with_a_restored_cluster(
     krc(*replay, status=int(is_shifted))
 
 
+@pytest.mark.parametrize("form", ["jsonl", "parquet"])
+@pytest.mark.parametrize("hours", [(0, -1, 0), (-1, 0, -1, 1, 0)])
+def test_late_records_are_no_sign_of_another_log(s: Scene, form: str, hours: list[int]) -> None:
+    replay = "replay", "-qta", "-b", s.source.address, "--to", s.folder / "out", "--format", form
+    for hour in hours:
+        s.cluster.produce(A0, time=NOW_MS + hour * 3_600_000)
+    krc(*replay, "--partition-by", "hour", status=0)
+    s.source.tell("identify another")
+    krc(*replay, "--partition-by", "hour", "--moved-cluster", status=0)
+
+
 def test_a_replay_into_a_table_warns_that_it_cannot_compare(s: Scene) -> None:
     replay = "replay", "-qta", "-b", s.source.address, "--to", f"sqlite:{s.folder}/t.db"
     krc(*replay, status=0)

@@ -91,6 +91,23 @@ static const struct krc_stored_file *last_file_before(const struct krc_manifest_
     return NULL;
 }
 
+/* Whether a file may have a record with this offset and time.  With --partition-by, the offsets of
+ * several files overlap. */
+static bool may_be_in_a_file(const struct krc_manifest_history *h, int64_t offset, int64_t time_ms)
+{
+    for (size_t i = h->file_count; i-- > 0;) {
+        const struct krc_stored_file *row = &h->files[i].row;
+        const struct krc_offset_range range = krc_range_of_file(h, i);
+        if (offset >= range.from && offset < range.to && row->records != 0 &&
+            (row->min_time_ms < 0 || (time_ms >= row->min_time_ms && time_ms <= row->max_time_ms)))
+            return true;
+    }
+    for (size_t i = 0; i < h->expired.count; i++)
+        if (offset >= h->expired.list[i].from && offset < h->expired.list[i].reach)
+            return true;
+    return false;
+}
+
 static struct krc_record_evidence compare_move_samples(const struct move_check *c,
                                                        const struct krc_manifest_history *h,
                                                        const struct krc_stored_file *file)
@@ -107,8 +124,8 @@ static struct krc_record_evidence compare_move_samples(const struct move_check *
             e.equal_records += !e.differs;
         } else if (live->exists && had_all) {
             e.differs = c->saved.is_complete ||
-                        (file->min_time_ms >= 0 && live->time_ms >= 0 &&
-                         (live->time_ms < file->min_time_ms || live->time_ms > file->max_time_ms));
+                        (live->time_ms >= 0 &&
+                         !may_be_in_a_file(h, c->live.range.from + (int64_t)i, live->time_ms));
         }
     }
     return e;
