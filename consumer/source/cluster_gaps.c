@@ -26,7 +26,8 @@ static unsigned facts_of_log(const struct krc_cluster_source *s, int64_t from)
     unsigned kind = is_redpanda(s) ? KRC_FACT_REDPANDA : 0;
     if (from < s->gaps.traces_to)
         return kind | KRC_FACT_TRACES;
-    return kind | (s->gaps.traces_to > 0 || s->base.was_compacted ? KRC_FACT_EARLIER_TRACES : 0);
+    return kind |
+           (s->gaps.traces_to > 0 || s->base.resumed.absent > 0 ? KRC_FACT_EARLIER_TRACES : 0);
 }
 
 static int ask_policy(struct krc_cluster_source *s, krc_error *error)

@@ -133,7 +133,7 @@ static enum krc_notice notice(struct krc_source *source)
     if (recreated && was_known) {
         r->log_start_offset = r->last_stable_offset = r->high_watermark = -1;
         s->gaps.traces_to = 0;
-        source->was_compacted = false;
+        source->resumed = (struct krc_resumption){0};
         return KRC_NOTICE_RECREATED;
     }
     return new_epoch ? KRC_NOTICE_NEW_EPOCH : KRC_NOTICE_NONE;

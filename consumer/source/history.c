@@ -80,7 +80,7 @@ int krc_history_load(struct krc_history *history, struct krc_store *store, const
                                 .epoch = row.leader_epoch,
                                 .topic_id = row.topic_id,
                                 .settled = row.settled,
-                                .was_compacted = row.account.absent > 0};
+                                .absent = row.account.absent};
     history->number = history->stored_history = row.history;
     history->stored_offset = row.offset;
     history->stored_ms = row.commit_time_ms;

@@ -25,7 +25,7 @@ struct krc_start {
     struct krc_epochs epochs;
     struct krc_uuid topic_id; /* all zero: unknown */
     bool settled;             /* no transaction that began before `offset` is open */
-    bool was_compacted;       /* earlier runs have found offsets that compaction had removed */
+    int64_t absent;           /* how many compacted offsets earlier runs have passed */
     /* The offset is from another log, whatever the topic ids say, so a new history begins. */
     bool is_of_other_log;
 };
@@ -55,7 +55,10 @@ struct krc_source {
     struct krc_uuid topic_id; /* the topic's current id, or all zero if unknown */
     int64_t until;            /* where to stop reading, as passed to krc_assign */
     bool asks_group;          /* the committed offset is in the group, not in a store */
-    bool was_compacted;       /* earlier runs have found offsets that compaction had removed */
+    struct krc_resumption {
+        bool is_stored;         /* the reader continues at a committed offset of this log */
+        int64_t offset, absent; /* as in struct krc_start */
+    } resumed;
 };
 
 static inline struct krc_source krc_source_with(const struct krc_source_ops *ops,

@@ -224,7 +224,7 @@ KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
     if (is_of_source && !known)
         t->on_event(t->arg, krc_unprotected(&(struct krc_event){0}, t->place, s->offset), NULL);
     bool same = !s->is_of_other_log && !krc_uuid_differs(&s->topic_id, &t->place->topic_id);
-    t->source->was_compacted = same && s->was_compacted;
+    t->source->resumed = (struct krc_resumption){same && s->found, s->offset, same ? s->absent : 0};
     enum krc_reset_policy policy = t->is_new && !s->found ? KRC_RESET_EARLIEST : policy_of(t);
     struct krc_offset_event event =
         krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);

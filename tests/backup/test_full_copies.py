@@ -1,10 +1,12 @@
 """Compacted topics: when tombstones count as missed, and what --full-every saves anew."""
 
+import json
 import re
 import signal
 import time
 
 import pytest
+from model import NOW_MS
 from processes import wait_until
 from scene import Scene, finish, krc
 
@@ -202,3 +204,59 @@ def test_the_history_that_a_reader_names_is_of_the_current_topic(s: Scene) -> No
     advice = re.search(r"archive.history=\d+", krc(*read, status=0).stderr)
     assert advice
     assert krc(*read, "-X", advice[0], status=0).stdout.split() == s.cluster.log(("b", 1)).records()
+
+
+def copy_twice(s: Scene) -> None:
+    """Offsets 2 to 4 are overwritten before the second copy, and 5 to 7 before the third."""
+    for step in 1, 2, 3:
+        for key in "xyz":
+            s.cluster.produce(B0, key, time=NOW_MS + step)
+        s.cluster.compact(B0)
+        time.sleep(1.05 * (step > 1))
+        s.back_up("--full-every", "1s")
+
+
+def test_a_range_before_the_newest_copy_has_the_values_of_its_time(s: Scene) -> None:
+    def offsets(*more: object) -> list[int]:
+        done = krc("read", "-q", "-d", s.archive, "-tb", "--strict", "-f", "%o ", *more, status=0)
+        assert not done.stderr
+        return sorted(map(int, done.stdout.split()))
+
+    copy_twice(s)
+    assert offsets("--until", f"@{NOW_MS + 2}", "--latest-per-key") == [0, 1, 2, 3, 4]
+    assert offsets("--until", f"@{NOW_MS + 3}", "--latest-per-key") == [0, 1, 5, 6, 7]
+    assert offsets("--until", 10) == list(range(10))
+    assert offsets() == offsets("--until", f"@{NOW_MS + 4}") == [0, 1, 8, 9, 10]
+    assert offsets("-o", 3) == [8, 9, 10]
+
+    for name, first, expected in (
+        ("in-first", ("--until", 3), list(range(11))),
+        ("in-newest", ("-c", 3), [0, 1, 8, 9, 10]),
+    ):
+        for more in first, ():
+            krc("replay", "-d", s.archive, "-tb", "--to", s.folder / name, "--strict", *more)
+        lines = (s.folder / name / "b-0.jsonl").read_text().splitlines()
+        assert [json.loads(line)["offset"] for line in lines] == expected
+
+    time.sleep(1.05)
+    s.back_up("--keep", "1s")
+    assert "overwritten" in krc("read", "-q", "-d", s.archive, "-tb", "--until", 5).stderr
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_reader_of_earlier_copies_reports_missed_tombstones(s: Scene, is_deleted: bool) -> None:
+    read = "read", "-q", "-d", s.archive, "-tb", "--strict"
+    store = "--store", s.folder / "reader.db", "-g", "g"
+    s.cluster.configure("b", "delete.retention.ms", 1)
+    s.cluster.produce(B0, "x")
+    s.back_up()
+    krc(*read, *store, status=0)
+    for key in "xmn" if is_deleted else "xmx":
+        s.cluster.produce(B0, key)
+    for offset in 2, 3:
+        s.source.tell("drop", *B0, offset)
+    s.back_up("--full-every", "30d")
+    for more in store, ("--until", 5):
+        assert ("tombstones" in krc(*read, *more, status=3 * is_deleted).stderr) == is_deleted
+    for more in (), ("--until", 3):
+        assert not krc(*read, *more, status=0).stderr

@@ -8,35 +8,13 @@
 #include <string.h>
 
 #include "archive/reading/times.h"
-#include "archive/reading/unproven.h"
-#include "archive/reading/view.h"
+#include "archive/source/remarks.h"
+#include "archive/source/tombstones.h"
 #include "base/bytes.h"
 #include "base/kind.h"
 #include "consumer/source/time_rule.h"
-#include "txnfilter/lookahead.h"
 
 enum { FIRST_WINDOW_FILES = 16, WINDOW_FILES_MAX = 1024 };
-
-struct archive_source {
-    struct krc_source base;
-    const struct krc_archived_partition *partition;
-    int codec;
-    int64_t offered; /* the last answer to where the log starts, or where a time is; -1: none */
-    enum krc_reader_wish wish;
-    int64_t sought; /* where reading has begun; -1: it has not since the last seek */
-    int64_t start;  /* of the log; for a reader that has begun at expired offsets, their end */
-
-    struct krc_archive_window *window; /* NULL: the partition has the files that are being read */
-    int64_t window_files;              /* of the next one; grows while reading goes on */
-    struct krc_batches *batches;       /* NULL: no file has offsets from `expected` to `limit` */
-    int64_t expected, limit;           /* -1: the files have to be opened again */
-    bool has_batch;                    /* `batch` was read and is not finished */
-    struct krc_batch_view batch;
-
-    struct krc_lookahead ahead; /* with a log of its own, if markers decide */
-    int64_t stable;             /* INT64_MAX: no open transaction was found */
-    int64_t delivered;          /* since the start; -1: reading has left something out */
-};
 
 static struct archive_source *archive_of(struct krc_source *source)
 {
@@ -276,15 +254,90 @@ static int find_archived_time(const struct krc_archive_search *search, int64_t t
     return rc;
 }
 
+/* ---- Full copies ----------------------------------------------------------------------------- */
+
+/* Finds a time in the copies from the index `first` on. */
+static int find_time_in_copies(const struct archive_source *s, size_t first, int64_t time_ms,
+                               enum krc_range_edge edge, int64_t *offset, krc_error *error)
+{
+    struct krc_archive_search search = {NULL, s->base.config, s->base.filter.codecs};
+    *offset = 0;
+    do {
+        search.partition = krc_copy_at(&s->copies, first, *offset);
+        KRC_TRY(find_archived_time(&search, time_ms, edge, offset, error));
+    } while (search.partition != s->copies.newest && *offset >= search.partition->end);
+    return KRC_OK;
+}
+
+/*
+ * Returns the first copy to read.  The newest copy is enough, unless the range ends before it was
+ * made, or the reader continues in an earlier one.  A reader that has passed more compacted offsets
+ * than a copy has was not reading that copy.
+ */
+static size_t first_copy_for(const struct archive_source *s)
+{
+    const struct krc_copies *c = &s->copies;
+    size_t first = 0;
+    if (s->base.until >= 0 && krc_copy_at(c, 0, s->base.until) != c->newest)
+        return 0;
+    if (!s->base.resumed.is_stored)
+        return c->count;
+    while (first < c->count && c->earlier[first].history->account.absent < s->base.resumed.absent)
+        first++;
+    return krc_copy_at(c, first, s->base.resumed.offset) != c->newest ? first : c->count;
+}
+
+/* Turns an end time into an offset, and chooses the copies if the reader has just begun. */
+static int choose_course(struct archive_source *s, krc_error *error)
+{
+    int64_t until = s->base.until;
+    if (krc_until_is_time(until))
+        KRC_TRY(find_time_in_copies(s, 0, krc_until_time(until), KRC_RANGE_END, &until, error));
+    s->base.until = until;
+    if (s->course.state != KRC_COURSE_OPEN)
+        return KRC_OK;
+    s->course = (struct krc_copy_course){KRC_COURSE_CHOSEN, first_copy_for(s),
+                                         .from = s->base.resumed.is_stored ? 0 : INT64_MAX};
+    s->start = krc_copy_at(&s->copies, s->course.first, 0)->start;
+    return KRC_OK;
+}
+
+static void enter_copy_at(struct archive_source *s, int64_t position)
+{
+    const struct krc_archived_partition *p = krc_copy_at(&s->copies, s->course.first, position);
+    s->course.from = krc_least(s->course.from, position);
+    if (p == s->partition)
+        return;
+    close_files(s);
+    s->partition = p;
+    s->expected = -1;
+}
+
+/* A tombstone can only have been missed among compacted offsets. */
+static int check_course(struct archive_source *s, const struct krc_item *item, krc_error *error)
+{
+    struct krc_copy_course *c = &s->course;
+    bool is_sparse = item->type == KRC_ITEM_RECORDS && item->delivered < item->to - item->from;
+    if (is_sparse || (item->type == KRC_ITEM_PASSED && item->fate == KRC_ABSENT))
+        c->last_gap = item->to;
+    if (item->type != KRC_ITEM_END || c->state == KRC_COURSE_CHECKED || c->first == s->copies.count)
+        return KRC_OK;
+    const struct krc_tombstone_search search = {&s->copies,
+                                                c->first,
+                                                {c->from, c->last_gap},
+                                                s->base.filter.codecs,
+                                                krc_archive_source_new};
+    KRC_TRY(krc_count_missed_tombstones(&search, &c->missed_tombstones, error));
+    c->state = KRC_COURSE_CHECKED;
+    return KRC_OK;
+}
+
 static int fetch_archived(struct krc_source *source, int64_t position, bool settled,
                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    const struct krc_archive_search search = {s->partition, source->config, source->filter.codecs};
-    int64_t until = source->until;
-    if (krc_until_is_time(until))
-        KRC_TRY(find_archived_time(&search, krc_until_time(until), KRC_RANGE_END, &until, error));
-    source->until = until;
+    KRC_TRY(choose_course(s, error));
+    enter_copy_at(s, position);
     krc_item_begin(item, position);
     int rc = fill_item(s, settled, scratch, item, error);
     s->expected = rc < 0 ? -1 : item->to;
@@ -295,6 +348,7 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
         s->delivered += item->delivered;
     else if (item->type == KRC_ITEM_PASSED && (item->fate == KRC_LOST || item->fate == KRC_SKIPPED))
         s->delivered = -1;
+    KRC_TRY(check_course(s, item, error));
     return KRC_ANSWERED;
 }
 
@@ -315,9 +369,9 @@ static int find_stable(const struct krc_archived_partition *p, int64_t *stable, 
 static int find_offset(const struct krc_archive_search *search, enum krc_ask ask,
                        int64_t timestamp_ms, int64_t *offset, krc_error *error)
 {
-    int64_t found = ask == KRC_ASK_START ? search->partition->start : INT64_MAX;
+    int64_t found = INT64_MAX;
     *offset = search->partition->end;
-    if (ask != KRC_ASK_START && !search->config->read_uncommitted)
+    if (!search->config->read_uncommitted)
         KRC_TRY(find_stable(search->partition, offset, error));
     if (ask == KRC_ASK_TIME)
         KRC_TRY(find_archived_time(search, timestamp_ms, KRC_RANGE_START, &found, error));
@@ -355,10 +409,18 @@ int krc_archive_answer(const struct krc_log_place *place, struct krc_codecs *cod
 static int where_in_archive(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms,
                             int64_t *offset, krc_error *error)
 {
-    const struct krc_archive_search search = {archive_of(source)->partition, source->config,
+    struct archive_source *s = archive_of(source);
+    const struct krc_archive_search search = {s->copies.newest, source->config,
                                               source->filter.codecs};
-    KRC_TRY(find_offset(&search, ask, timestamp_ms, offset, error));
-    archive_of(source)->offered = *offset = krc_greatest(*offset, archive_of(source)->start);
+    KRC_TRY(choose_course(s, error));
+    if (ask == KRC_ASK_START)
+        *offset = s->start;
+    else if (ask == KRC_ASK_TIME && s->course.first < s->copies.count)
+        KRC_TRY(
+            find_time_in_copies(s, s->course.first, timestamp_ms, KRC_RANGE_START, offset, error));
+    else
+        KRC_TRY(find_offset(&search, ask, timestamp_ms, offset, error));
+    s->offered = *offset = krc_greatest(*offset, s->start);
     return KRC_ANSWERED;
 }
 
@@ -367,7 +429,7 @@ static int range_of_archive(struct krc_source *source, int64_t position, int64_t
 {
     (void)position, (void)error;
     *start = archive_of(source)->start;
-    *end = archive_of(source)->partition->end;
+    *end = archive_of(source)->copies.newest->end;
     return KRC_ANSWERED;
 }
 
@@ -382,7 +444,7 @@ static int unknown_epoch_end(struct krc_source *source, int32_t epoch, int32_t *
 static void offsets_of_archive(const struct krc_source *source, struct krc_log_offsets *log)
 {
     const struct archive_source *s = const_archive_of(source);
-    const struct krc_archived_partition *p = s->partition;
+    const struct krc_archived_partition *p = s->copies.newest;
     bool knows_stable = !needs_markers(p) || s->stable != INT64_MAX ||
                         (s->expected == p->end && krc_reads_committed(source));
     *log = (struct krc_log_offsets){.log_start_offset = s->start,
@@ -402,126 +464,6 @@ static bool is_settled_in_archive(const struct krc_source *source)
 {
     const struct archive_source *s = const_archive_of(source);
     return !needs_markers(s->partition) || (s->ahead.log != NULL && s->stable >= s->expected);
-}
-
-/* ---- Remarks: a loss whose offsets are unknown has an empty range ----------------------------- */
-
-static bool remark_unpublished(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_manifest_file *file = s->partition->unpublished;
-    if (file == NULL || s->expected != s->partition->end)
-        return false;
-    event->type = KRC_EVENT_LOST;
-    snprintf(event->message, sizeof event->message, "%.400s %s", file->path, krc_file_lack(file));
-    krc_event_misses_file((struct krc_path_span){0, strlen(file->path)}, event);
-    return true;
-}
-
-static bool remark_stray(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_manifest_history *h = s->partition->outdated;
-    if (h == NULL || s->expected != s->partition->end)
-        return false;
-    event->type = KRC_EVENT_LOST;
-    snprintf(event->message, sizeof event->message, KRC_STRAY_FORMAT, h->manifest->path, h->stray);
-    krc_event_set_kind(KRC_KIND_MANIFEST_OUTDATED, event);
-    return true;
-}
-
-/* This finds what neither a list of files nor checksums have found, because there are none. */
-static bool remark_count(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_archived_partition *p = s->partition;
-    if (s->expected != p->end || s->delivered < 0 || s->delivered >= p->delivered)
-        return false;
-    event->type = KRC_EVENT_LOST;
-    snprintf(event->message, sizeof event->message,
-             "%.300s counts %lld records, but the files have %lld: a file is missing or damaged",
-             p->history->manifest->path, (long long)p->delivered, (long long)s->delivered);
-    return true;
-}
-
-static const char *word_for_beginning(const struct krc_manifest_history *h)
-{
-    enum krc_beginning beginning = krc_beginning_of(h);
-    if (beginning == KRC_BEGAN_AS_FULL_COPY || beginning == KRC_BEGAN_AS_REPAIR)
-        return "saved anew";
-    return beginning == KRC_BEGAN_BY_TRUNCATION ? "truncated" : "recreated";
-}
-
-static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_manifest_history *h = s->partition->history;
-    if (!s->partition->is_default_history || h->is_newest)
-        return false;
-    event->type = KRC_EVENT_INCOMPLETE;
-    snprintf(event->message, sizeof event->message,
-             "this is the log from before it was %s: set archive.history=%d for the current log",
-             word_for_beginning(h + 1), (int)krc_number_for_newest(h));
-    krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
-    return true;
-}
-
-static bool remark_expired_history(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_manifest_history *h = s->partition->history;
-    snprintf(event->message, sizeof event->message,
-             "krc has read history %d of this partition, because %s", (int)h->number,
-             krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY
-                 ? "it is the newest full copy; archive.history chooses an earlier one"
-                 : "the earlier histories have expired");
-    return s->partition->is_default_history && h->cause != KRC_HISTORY_FIRST;
-}
-
-static bool remark_filter(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_manifest *m = s->partition->history->manifest;
-    snprintf(event->message, sizeof event->message,
-             "%.400s has only the records that a filter has selected", m->storage->location);
-    return m->settings.is_filtered;
-}
-
-static bool remark_expired(const struct archive_source *s, struct krc_event *event)
-{
-    const struct krc_expired *e = &s->partition->expired;
-    if (e->count == 0 || e->list[e->count - 1].to <= s->partition->start)
-        return false;
-    snprintf(event->message, sizeof event->message,
-             "before offset %lld, some files have expired and some are kept",
-             (long long)e->list[e->count - 1].to);
-    return true;
-}
-
-static bool remark_left_out(const struct archive_source *s, int i, struct krc_event *event)
-{
-    for (const struct krc_manifest_history *h = s->partition->history;; h--) {
-        for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
-            if (krc_describe_left_out(h, why, event->message, sizeof event->message) && i-- == 0) {
-                enum krc_kind kind = krc_kind_of_left_out(why);
-                if (kind == KRC_KIND_UNPROVEN && s->base.config->is_strict)
-                    event->type = KRC_EVENT_LOST;
-                krc_event_set_kind(kind, event);
-                return true;
-            }
-        if (h->cause == KRC_HISTORY_FIRST ||
-            (h->cause != KRC_HISTORY_TRUNCATED && h[-1].file_count > 0))
-            return false;
-    }
-}
-
-static bool remark_on_archive(const struct krc_source *source, int i, struct krc_event *event)
-{
-    const struct krc_event blank = *event;
-    static bool (*const remarks[])(const struct archive_source *, struct krc_event *) = {
-        remark_unpublished,     remark_stray,  remark_count,  remark_later_history,
-        remark_expired_history, remark_filter, remark_expired};
-    for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
-        *event = blank;
-        if (remarks[k](const_archive_of(source), event) && i-- == 0)
-            return true;
-    }
-    *event = blank;
-    return remark_left_out(const_archive_of(source), i, event);
 }
 
 /* ---- Begin and end --------------------------------------------------------------------------- */
@@ -551,12 +493,15 @@ int krc_archive_source_expect(const struct krc_log_place *place, int64_t start, 
 static void forget_seek(struct krc_source *source)
 {
     archive_of(source)->sought = -1;
-    archive_of(source)->start = archive_of(source)->partition->start;
+    archive_of(source)->start = archive_of(source)->copies.newest->start;
+    archive_of(source)->course.state = KRC_COURSE_OPEN;
+    source->resumed.is_stored = false;
 }
 
 static void close_archive_source(struct krc_source *source)
 {
     close_files(archive_of(source));
+    krc_copies_free(&archive_of(source)->copies);
     free(source);
 }
 
@@ -574,7 +519,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
         .log_offsets = offsets_of_archive,
         .undecided = undecided_in_archive,
         .settled = is_settled_in_archive,
-        .remark = remark_on_archive,
+        .remark = krc_remark_on_archive,
         .moved = forget_seek,
         .close = close_archive_source,
     };
@@ -583,15 +528,19 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
     *s = (struct archive_source){krc_source_with(&table, &filter, config, codecs, place->topic_id),
-                                 krc_archived(place),
+                                 .partition = krc_archived(place),
                                  .offered = -1,
                                  .sought = -1,
                                  .start = krc_archived(place)->start,
                                  .expected = -1,
                                  .stable = INT64_MAX};
     s->base.filter.read_uncommitted |= !needs_markers(s->partition);
-    *source = &s->base;
-    return KRC_OK;
+    int rc = krc_copies_find(&s->copies, s->partition, error);
+    if (rc < 0)
+        close_archive_source(&s->base);
+    else
+        *source = &s->base;
+    return rc;
 }
 
 void krc_archive_source_set_codec(struct krc_source *source, int codec)
