@@ -9,8 +9,10 @@
 #include "python/extension.h"
 
 #include <math.h>
+#include <time.h>
 
 static const double LONGEST_WAIT = 0.1; /* seconds; log directories have nothing that ends a wait */
+static const double TURN = 0.001;       /* seconds for which a loop of polls keeps the GIL */
 
 struct cursor {
     PyObject head;
@@ -26,6 +28,16 @@ struct cursor {
     /* The ends of the messages that were made, but are not returned yet: */
     struct krc_exact_offset *unstaged;
     size_t unstaged_count, unstaged_capacity;
+    /* The end of the newest message, and a dict of the same for the partitions that came before.
+     * libkrc forgets a lost partition at once, but the program has it until on_lost. */
+    struct {
+        const char *topic; /* NULL: the dict is complete */
+        int32_t partition, leader_epoch;
+        int64_t offset;
+    } last;
+    PyObject *lasts;
+    double turn_ends_at;
+    unsigned long exiting_thread; /* the only one that may use the handle; 0: any */
     long ticked;
     unsigned forks;
 
@@ -134,6 +146,27 @@ static PyObject *returned_offsets(const struct cursor *c, PyObject *places)
     return list;
 }
 
+/* Moves `last` into the dict.  -1: there is an exception. */
+static int file_last(struct cursor *c)
+{
+    if (c->last.topic == NULL)
+        return 0;
+    PyObject *item = Py_BuildValue("(si)(Li)", c->last.topic, (int)c->last.partition,
+                                   (long long)c->last.offset, (int)c->last.leader_epoch);
+    int rc = item == NULL
+                 ? -1
+                 : PyDict_SetItem(c->lasts, PyTuple_GetItem(item, 0), PyTuple_GetItem(item, 1));
+    Py_XDECREF(item);
+    if (rc == 0)
+        c->last.topic = NULL;
+    return rc;
+}
+
+static PyObject *take_last(struct cursor *c, PyObject *place)
+{
+    return file_last(c) < 0 ? NULL : PyObject_CallMethod(c->lasts, "pop", "OO", place, Py_None);
+}
+
 /* ---- The batch ------------------------------------------------------------------------------- */
 
 /* Records that are left are read again, unless a seek follows. */
@@ -192,13 +225,18 @@ static PyObject *take_record(struct cursor *c)
     int collects = PyGC_Disable();
     if (c->topic == NULL)
         c->topic = name_of(c->info.topic);
-    if (c->topic != NULL && lib.next(c->batch, &record) == 1)
+    bool continues = c->last.topic == c->info.topic && c->last.partition == c->info.partition;
+    if (c->topic != NULL && (continues || file_last(c) == 0) && lib.next(c->batch, &record) == 1)
         message = message_of(c->topic, &c->info, &record);
-    if (message == NULL)
+    if (message == NULL) {
         give_back(c);
-    else
-        end->offset = c->returned_to =
+    } else {
+        end->offset = c->last.offset = c->returned_to =
             --c->info.records > 0 ? record.offset + 1 : c->info.next_offset;
+        c->last.topic = c->info.topic;
+        c->last.partition = c->info.partition;
+        c->last.leader_epoch = c->info.leader_epoch;
+    }
     if (collects)
         PyGC_Enable();
     return message;
@@ -226,21 +264,50 @@ static int await_records(struct cursor *c, struct patience *patience)
     c->waiters++;
     wait_for(descriptor, due_ms, left < LONGEST_WAIT ? left : LONGEST_WAIT);
     c->waiters--;
+    c->turn_ends_at = now() + TURN;
     return PyErr_CheckSignals() < 0 ? -1 : 1;
+}
+
+/* A loop over a backlog never waits, so other threads would get the GIL only at Python's switch
+ * interval.  Releasing it is not enough: this thread would have it back before another has woken up.
+ * -1: there is an exception. */
+static int share_gil(struct cursor *c)
+{
+    if (now() < c->turn_ends_at)
+        return 0;
+    PyObject *has_others = PyObject_CallMethod(&c->head, "has_other_threads", NULL);
+    if (has_others == NULL)
+        return -1;
+    if (has_others == Py_True) {
+        PyThreadState *thread = PyEval_SaveThread();
+        nanosleep(&(struct timespec){.tv_nsec = 20000}, NULL);
+        PyEval_RestoreThread(thread);
+    }
+    Py_DECREF(has_others);
+    c->turn_ends_at = now() + TURN;
+    return 0;
+}
+
+static bool is_shut_out(const struct cursor *c)
+{
+    return c->exiting_thread != 0 && c->exiting_thread != PyThread_get_thread_ident();
 }
 
 static bool needs_python(const struct cursor *c)
 {
-    return c->has_news || c->users > 0 || c->forks != forks;
+    return c->has_news || c->users > 0 || c->forks != forks || is_shut_out(c);
 }
 
 /* None: there is none in time; or the caller has messages, and must return them before a rebalance. */
-static PyObject *next_message(struct cursor *c, struct patience *patience, bool has_messages)
+static PyObject *next_message(struct cursor *c, PyObject *consumer, struct patience *patience,
+                              bool has_messages)
 {
+    if (share_gil(c) < 0)
+        return NULL;
     for (bool has_fetched = false, has_polled = false; *c->handle != NULL;) {
         PyObject *result = NULL;
         if (needs_python(c)) {
-            result = PyObject_CallMethod(&c->head, "attend", "i", has_messages);
+            result = PyObject_CallMethod(&c->head, "attend", "Oi", consumer, has_messages);
         } else if (c->info.records > 0 && !has_polled) {
             has_polled = true;
             serve_group(c);
@@ -284,24 +351,27 @@ static PyObject *end_poll(struct cursor *c, PyObject *result)
     return result;
 }
 
-static PyObject *poll_one(struct cursor *c, PyObject *timeout)
+static PyObject *poll_one(struct cursor *c, PyObject *const *arguments, Py_ssize_t count)
 {
-    struct patience patience = {.seconds = PyFloat_AsDouble(timeout)};
+    if (count != 2)
+        return PyErr_Format(PyExc_TypeError, "expected the consumer and a timeout");
+    struct patience patience = {.seconds = PyFloat_AsDouble(arguments[1])};
     if ((patience.seconds == -1 && PyErr_Occurred()) || !check_open(c))
         return NULL;
-    return next_message(c, &patience, false);
+    return end_poll(c, next_message(c, arguments[0], &patience, false));
 }
 
 static PyObject *poll_into(struct cursor *c, PyObject *arguments)
 {
     struct patience patience = {0};
-    PyObject *list;
+    PyObject *consumer, *list;
     Py_ssize_t most;
-    if (!PyArg_ParseTuple(arguments, "O!nd", &PyList_Type, &list, &most, &patience.seconds) ||
+    if (!PyArg_ParseTuple(arguments, "OO!nd", &consumer, &PyList_Type, &list, &most,
+                          &patience.seconds) ||
         !check_open(c))
         return NULL;
     for (Py_ssize_t count = 0; count < most; count++) {
-        PyObject *message = next_message(c, &patience, count > 0);
+        PyObject *message = next_message(c, consumer, &patience, count > 0);
         if (message == NULL || message == Py_None)
             return message;
         int rc = PyList_Append(list, message);
@@ -325,7 +395,8 @@ static void keep_commit_result(void *arg, const krc_error *error)
 static PyObject *bind_cursor(struct cursor *c, PyObject *arguments)
 {
     if (!PyArg_ParseTuple(arguments, "O&O&O&", to_pointer, &c->handle, to_pointer, &c->event,
-                          to_pointer, &c->commit_result))
+                          to_pointer, &c->commit_result) ||
+        (c->lasts = PyDict_New()) == NULL)
         return NULL;
     c->forks = forks;
     return Py_BuildValue("NN", PyLong_FromVoidPtr(__extension__(void *) keep_commit_result),
@@ -341,14 +412,18 @@ static PyObject *place_of(const struct cursor *c)
 static void free_cursor(struct cursor *c)
 {
     Py_XDECREF(c->topic);
+    Py_XDECREF(c->lasts);
     PyMem_Free(c->unstaged);
     free_object(&c->head);
 }
 
 #define CURSOR_METHODS(X)                                                            \
     X(bind, METH_VARARGS, bind_cursor(c, argument))                                  \
-    X(poll, METH_O, end_poll(c, poll_one(c, argument)))                              \
+    X(take_last, METH_O, take_last(c, argument))                                     \
     X(poll_into, METH_VARARGS, end_poll(c, poll_into(c, argument)))                  \
+    X(shut_out_others, METH_NOARGS,                                                  \
+      (c->exiting_thread = PyThread_get_thread_ident(), Py_NewRef(Py_None)))         \
+    X(is_shut_out, METH_NOARGS, PyBool_FromLong(is_shut_out(c)))                     \
     X(place, METH_NOARGS, place_of(c))                                               \
     X(fetch, METH_NOARGS,                                                            \
       (c->info.records > 0 || c->has_news ? (void)0 : fetch(c), Py_NewRef(Py_None))) \
@@ -372,7 +447,9 @@ CURSOR_METHODS(METHOD)
 
 int add_cursor_type(PyObject *module)
 {
-    static PyMethodDef methods[] = {CURSOR_METHODS(METHOD_ROW){0}};
+    static PyMethodDef methods[] = {
+        {"poll", (PyCFunction)(void (*)(void))poll_one, METH_FASTCALL, NULL},
+        CURSOR_METHODS(METHOD_ROW){0}};
     static PyMemberDef members[] = {
         MEMBER(T_DOUBLE, due_at),     MEMBER(T_INT, users),       MEMBER(T_BOOL, stages),
         MEMBER(T_BOOL, owes_staging), MEMBER(T_INT, waiters),     MEMBER(T_BOOL, has_news),

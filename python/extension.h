@@ -19,7 +19,8 @@
 #define LIBRARY_FUNCTIONS(X)                                                                       \
     X(poll) X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
     X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch) X(keep_alive)   \
-    X(next) X(retry) X(poll_events) X(position) X(stage_offset) X(next_staged_commit)
+    X(next) X(retry) X(poll_events) X(position) X(stage_offset) X(next_staged_commit)             \
+    X(close) X(config_set_trace) X(config_set_token)
 /* clang-format on */
 
 /* Of the libkrc that ctypes has loaded. */
@@ -91,13 +92,14 @@ int add_record_types(PyObject *module);
 PyObject *records_of(struct batch *batch);
 PyObject *list_headers(struct krc_bytes encoded);
 
-/* ---- message.c, cursor.c: for krc.confluent -------------------------------------------------- */
+/* ---- message.c, cursor.c, owner.c: for krc.confluent ----------------------------------------- */
 
 int add_message_type(PyObject *module);
 PyObject *message_of(PyObject *topic, const struct krc_batch_info *info,
                      const struct krc_record *record);
 PyObject *disguise_messages(PyObject *module, PyObject *as_class);
 int add_cursor_type(PyObject *module);
+int add_owner_types(PyObject *module);
 
 /* ---- reader.c, stream.c ---------------------------------------------------------------------- */
 

@@ -81,7 +81,7 @@ PyMODINIT_FUNC PyInit__lists(void)
     PyObject *module = PyModule_Create(&definition);
     if (module != NULL && (add_batch_type(module) < 0 || add_record_types(module) < 0 ||
                            add_reader_type(module) < 0 || add_message_type(module) < 0 ||
-                           add_cursor_type(module) < 0))
+                           add_cursor_type(module) < 0 || add_owner_types(module) < 0))
         Py_CLEAR(module);
     return module;
 }

@@ -11,7 +11,6 @@ import logging
 import os
 import sys
 import threading
-import time
 import weakref
 
 from ._native import lib
@@ -20,22 +19,27 @@ OnTrace = ctypes.CFUNCTYPE(None, ctypes.c_ssize_t, ctypes.c_char_p)
 FLUSH_INTERVAL = 0.05
 
 
+def pause(seconds: float) -> None:
+    """Sleeps without time.sleep, which the tests of programs replace with mocks."""
+    threading.Event().wait(seconds)
+
+
 class Trace:
     """It must outlive whatever is opened with the configuration."""
 
     def __init__(self, config: int, logger: logging.Logger) -> None:
         self.logger = logger
         self._lines: list[bytes] = []
-        self._callback = OnTrace(self._lines.insert)
+        self.callback = OnTrace(self._lines.insert)
         self._lock, self._pid = threading.RLock(), os.getpid()
         self._is_over = False
-        lib.krc_config_set_trace(config, self._callback, sys.maxsize)
+        lib.krc_config_set_trace(config, self.callback, sys.maxsize)
         traces.add(self)
         threading.Thread(target=self._run, name="krc-trace", daemon=True).start()
 
     def _run(self) -> None:
         while not self._is_over:
-            time.sleep(FLUSH_INTERVAL)
+            pause(FLUSH_INTERVAL)
             self.flush()
         self.flush()
 

@@ -9,6 +9,7 @@ import select
 import signal
 import socket
 import sqlite3
+import sys
 import threading
 import time
 import weakref
@@ -263,6 +264,19 @@ def test_a_hung_program_leaves_its_group(cluster, count):
         assert consumer.poll(30).error() == KafkaError._MAX_POLL_EXCEEDED
 
 
+@pytest.mark.parametrize("count", [5, 20])
+def test_a_lost_partition_keeps_its_position_until_on_lost(cluster, count):
+    def on_lost(consumer, partitions):
+        seen.append((consumer.position(partitions)[0].offset, consumer.memberid()))
+
+    seen, config = [], cluster.properties | {"max.poll.interval.ms": 2000}
+    with subscribed(config | {"enable.auto.commit": False}, on_lost=on_lost) as consumer:
+        offsets(consumer, count)
+        until(lambda: has_left(consumer))
+        until(seen.copy, lambda: consumer.poll(0))
+    assert seen == [(count, None)]
+
+
 def test_statistics(config):
     reports = []
     with subscribed(
@@ -460,3 +474,28 @@ def test_a_child_cannot_poll(config):
                 os._exit(1)
         assert os.waitpid(child, 0)[1] == 0
         assert offsets(consumer, 49)[-1] == 49
+
+
+def test_a_loop_over_a_backlog_lets_other_threads_run(tmp_path):
+    """With this switch interval, Python itself never takes the GIL from the loop."""
+    write_log(tmp_path, "t", ["x"] * 20_000)
+    asked, answered, interval = threading.Event(), threading.Event(), sys.getswitchinterval()
+    with subscribed({"log.dirs": tmp_path, "group.id": "g"}) as consumer:
+        offsets(consumer, 10)
+        sys.setswitchinterval(1000)
+        try:
+            threading.Thread(target=lambda: (asked.wait(), answered.set())).start()
+            asked.set()
+            while not answered.is_set() and consumer.poll(0) is not None:
+                sum(range(5000))
+            assert answered.is_set()
+        finally:
+            sys.setswitchinterval(interval)
+
+
+def test_a_mock_of_sleep_gets_no_calls(config, monkeypatch):
+    monkeypatch.setattr(time, "sleep", (calls := []).append)
+    with subscribed(config | {"debug": "cgrp"}) as consumer:
+        consumer.commit(consumer.consume(50, 30)[-1])
+        consumer.poll(0.1)
+    assert calls == []

@@ -66,6 +66,17 @@ def test_a_late_call_names_the_modules_and_keeps_an_instrumentation() -> None:
     assert (status, out) == (0, "span\nb'1'\n") and "do not use krc: early;" in err
 
 
+def test_a_wrapper_that_cannot_be_kept_is_named() -> None:
+    program = f"""
+import confluent_kafka, functools
+class Traced(confluent_kafka.Consumer): pass
+Traced.poll = functools.wraps(poll := Traced.poll)(lambda *arguments: poll(*arguments))
+confluent_kafka.Consumer = Traced
+{INSTALL}from confluent_kafka import Consumer as Chosen\n{READ}"""
+    status, out, err = python("-c", START + program)
+    assert (status, out) == (0, "b'1'\n") and "a wrapper of Consumer.poll is left out" in err
+
+
 @pytest.mark.parametrize("command", ["app/main.py", "-m app.main"])
 def test_a_program_sees_what_python_would_show_it(command: str) -> None:
     os.mkdir("app")
@@ -112,7 +123,7 @@ asyncio.run(main())
 def test_a_daemon_thread_that_polls_ends_quietly() -> None:
     program = """
 import atexit, threading
-atexit.register(lambda: thread.join())  # it runs after krc has closed the consumer
+atexit.register(lambda: thread.join())  # it runs after krc has shut that thread out
 from krc.confluent import Consumer
 
 def work():

@@ -125,9 +125,9 @@ class Assignment:
             self._move(place, self._start_of(place, offset))
 
     def _move(self, place: Place, start: int) -> None:
+        self.offsets.update([place])
         if place not in self.assigned or self.client.position(place) is None:  # it is lost
             return
-        self.offsets.update([place])
         self.client.forget_messages([place])
         self.client.call(lib.krc_seek, text(place[0]), place[1], start)
         self._locate_soon(place)

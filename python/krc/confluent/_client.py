@@ -1,8 +1,15 @@
-"""The handle, and the news that polls pass on before the next record."""
+"""The handle, and the news that polls pass on before the next record.
 
+python/owner.c closes the handle.  Only the program's own close() commits and leaves the group, and
+the program may call it as long as it can reach the consumer: also in __del__, and during its exit.
+"""
+
+import _thread
 import atexit
 import collections
+import contextlib
 import ctypes
+import enum
 import functools
 import logging
 import os
@@ -11,17 +18,17 @@ import threading
 import time
 import weakref
 from collections.abc import Callable, Collection
-from typing import Literal, NoReturn, TypeAlias, TypeVar
+from typing import Any, Literal, NoReturn, TypeAlias, TypeVar
 
 from confluent_kafka import KafkaError, KafkaException
 
 from .. import _native, errors
 from .._calls import ROUTINE, Config, call, event_of, exception_of, text
-from .._handle import close_handle
-from .._lists import Cursor, Message
+from .._lists import Cursor, Message, Owner
 from .._native import lib
 from .._partitions import Place, with_its_set
 from .._stats import Stats
+from .._trace import pause
 from .._types import Event, EventType, Kind, Rebalance
 from ._errors import LOSSES, failure, kafka_error
 from ._settings import Settings
@@ -31,27 +38,42 @@ News: TypeAlias = "Message | Rebalance | KafkaError | Callable[[], object]"
 
 REFUSALS = (Kind.GROUP_DENIED, Kind.TOPIC_DENIED, Kind.MEMBER_REJECTED)
 RETRY_PAUSE = 0.05  # seconds after an error that each poll of libkrc repeats
+EXIT_PATIENCE = 1  # seconds for which an exit waits for the calls of other threads
 clients: "weakref.WeakSet[Client]" = weakref.WeakSet()
 
 
+class Alarm(enum.Enum):
+    """Why the thread of the timers is woken."""
+
+    WORK = enum.auto()
+    DROPPED = enum.auto()  # Python has freed the consumer, so the thread closes the client
+    EXIT = enum.auto()
+
+
+def address_of(callback: Any) -> int:
+    return ctypes.cast(callback, ctypes.c_void_p).value or 0
+
+
 class Client(Cursor):
-    on_rebalance: Callable[[Rebalance], None]
+    on_rebalance: Callable[[object, Rebalance], None]
     on_new_history: Callable[[Place, int | None], None]
     advance_commits: Callable[[], None]
     run_timers: Callable[[], None]
+    timer_thread: threading.Thread | None = None
 
     def __init__(self, settings: Settings) -> None:
         self.settings, self.handle, self.is_closed = settings, ctypes.c_void_p(), False
-        self.is_closing = self.is_closed_by_exit = False
+        self.is_closing = False
         self.stats = Stats() if settings.stats_interval else None
         self.commit_result, self._event = _native.Error(), _native.Event()
         self.keep_commit_result = self.bind(
             *map(ctypes.addressof, (self.handle, self._event, self.commit_result))
         )
-        self.telling = threading.RLock()  # callbacks hold only this, so other threads can commit
-        self._lock, self._pid = threading.RLock(), os.getpid()
+        self.telling: Any = threading.RLock()  # callbacks hold only this, so others can commit
+        self._lock: Any = threading.RLock()
+        self._pid = os.getpid()
         self._news: collections.deque[News] = collections.deque()
-        self.alarm: queue.SimpleQueue[None] = queue.SimpleQueue()  # safe in a signal handler
+        self.alarm: queue.SimpleQueue[Alarm] = queue.SimpleQueue()  # safe in a signal handler
         self.refused: set[Place | None] = set()  # to be tried again; None: the membership
         self._told: set[int] = set()  # errors of the whole consumer since the last assigned set
         self._deadline: float | None = None  # of within()
@@ -68,8 +90,14 @@ class Client(Cursor):
             config.trace.logger = self.settings.logger
         if self.settings.token:
             config.set_token(weakref.proxy(self.settings.token))  # it may refer to the consumer
-        self._free = functools.partial(close_handle, lib.krc_close, self.handle, config, self._pid)
-        weakref.finalize(self, self._free).atexit = False
+        self._trace = config.trace
+        self._owner = Owner(
+            ctypes.addressof(self.handle),
+            config.pointer,
+            address_of(config.trace and config.trace.callback),
+            address_of(self.settings.token and config.token),
+            (self.handle, config),
+        )
         clients.add(self)
         call(lib.krc_open, self.handle, config.pointer)
         lib.krc_swap_timeout(self.handle, timeout_ms := lib.krc_swap_timeout(self.handle, 0))
@@ -97,7 +125,7 @@ class Client(Cursor):
         if self.is_inherited:
             raise RuntimeError("the consumer belongs to the parent process: create another one")
         with self._lock:
-            if self.is_closed:
+            if self.is_closed or self.is_shut_out():
                 self.refuse_closed()
             self.users += 1
             try:
@@ -110,12 +138,18 @@ class Client(Cursor):
                     self.stage_returned()
                 if self.is_closed and not self.users:
                     self.give_back()
-                    self._free()
+                    self._close_handle()
                 elif self.waiters:
                     lib.krc_wakeup(self.handle)
 
+    def _close_handle(self) -> None:
+        self._owner.close()
+        clients.discard(self)
+        if self._trace:
+            self._trace.flush()
+
     def refuse_closed(self) -> NoReturn:
-        if self.is_closed_by_exit and threading.current_thread() is not threading.main_thread():
+        if self.is_shut_out():
             raise SystemExit  # it ends a daemon thread without a traceback
         raise RuntimeError("Consumer closed")
 
@@ -161,7 +195,7 @@ class Client(Cursor):
                     raise
                 if (seconds := deadline - time.monotonic()) < RETRY_PAUSE:
                     raise failure(late, error.args[0].str()) from error
-            time.sleep(RETRY_PAUSE)
+            pause(RETRY_PAUSE)
             self.use(lib.krc_keep_alive, self.handle, None)
 
     def limit_waits_to_session(self) -> None:
@@ -169,13 +203,30 @@ class Client(Cursor):
         lib.krc_swap_timeout(self.handle, min(int(self._default_timeout * 1000), self._session_ms))
 
     def close(self) -> None:
-        if not self.is_inherited:
+        if not self.is_inherited and not self.is_shut_out():
             self.use_if_open(setattr, self, "is_closed", True)
             self.wake_timers()
 
+    def take_over(self, deadline: float) -> None:
+        """For the exiting thread.  Python will stop the others wherever they are, even with a
+        lock.  They are shut out by now, so the locks can go once their last call has ended."""
+        lock, self._lock = self._lock, contextlib.nullcontext()
+        self.telling = self._lock
+        if not lock.acquire(timeout=max(0, deadline - time.monotonic())):
+            self.is_closed = True  # if that call ever ends, it closes the handle
+            return
+        lock.release()
+        self._owner.close_at_end()
+        if self.timer_thread and self.timer_thread.is_alive():  # it may keep __del__ from running
+            self.timer_thread.join(max(0, deadline - time.monotonic()))
+
+    def has_other_threads(self) -> bool:
+        """For the cursor.  The count has a thread for each consumer, and lacks the main thread."""
+        return _thread._count() > len(clients)
+
     def wake_timers(self) -> None:
         if self.alarm.empty():
-            self.alarm.put(None)
+            self.alarm.put(Alarm.WORK)
 
     def call(self, function: Callable[..., int], *arguments: object) -> None:
         try:
@@ -219,7 +270,7 @@ class Client(Cursor):
     def _tell_once(self, error: KafkaError) -> None:
         """libkrc may repeat it in each poll."""
         if error.code() in self._told:
-            self.tell(functools.partial(time.sleep, RETRY_PAUSE))
+            self.tell(functools.partial(pause, RETRY_PAUSE))
         else:
             self._told.add(error.code())
             self.tell_in_message(error)
@@ -288,15 +339,15 @@ class Client(Cursor):
         self.advance_commits()
         self.has_news = bool(self._news)
 
-    def attend(self, has_messages: bool) -> Message | Literal[True] | None:
+    def attend(self, consumer: object, has_messages: bool) -> Message | Literal[True] | None:
         """For the cursor.  True: it may go on; anything else is the result of its poll."""
-        if self.is_inherited:
+        if self.is_inherited or self.is_shut_out():
             self.use(self._gather_news)  # raises, before a lock that the fork has copied
         with self.telling:
             self.use_if_open(self._gather_news)
-            return None if self.is_closed else self._pass_on(has_messages)
+            return None if self.is_closed else self._pass_on(consumer, has_messages)
 
-    def _pass_on(self, has_messages: bool) -> Message | Literal[True] | None:
+    def _pass_on(self, consumer: object, has_messages: bool) -> Message | Literal[True] | None:
         with self._lock:
             if not self._news:
                 return True
@@ -306,24 +357,28 @@ class Client(Cursor):
         if isinstance(news, Message):
             return news
         if isinstance(news, Rebalance):
-            self.on_rebalance(news)
+            self.on_rebalance(consumer, news)
         elif not isinstance(news, KafkaError):
             news()
         elif self.settings.on_error and (not self.is_closing or news.code() in LOSSES.values()):
             self.settings.on_error(news)
         return True
 
-    def run_callbacks(self) -> None:
+    def run_callbacks(self, consumer: object) -> None:
         """All that are due, while the consumer gives up its partitions.  Messages are dropped."""
         with self.telling:
             self.use_if_open(self._read_events)
             while self._news and not self.is_closed:
-                self._pass_on(False)
+                self._pass_on(consumer, False)
 
 
 @atexit.register
-def close_clients() -> None:
-    """As in _handle.py.  Only the program's own close() commits."""
-    for client in list(clients):
-        client.is_closed_by_exit = True
-        client.close()
+def begin_exit() -> None:
+    """The handles stay open, because the destructors of globals run later."""
+    ours = [client for client in clients if not client.is_inherited]
+    for client in ours:
+        client.shut_out_others()
+        client.alarm.put(Alarm.EXIT)
+    deadline = time.monotonic() + EXIT_PATIENCE
+    for client in ours:
+        client.take_over(deadline)

@@ -2,18 +2,17 @@
 
 import contextlib
 import functools
-import weakref
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
 import confluent_kafka
 from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition
 
-from .._lists import Message, disguise_messages
+from .._lists import Message, OnRelease, disguise_messages
 from .._partitions import Place
 from .._types import EventType
 from ._assignment import Assignment
-from ._client import Client
+from ._client import Alarm, Client
 from ._cluster import Cluster
 from ._errors import failure, unsupported
 from ._group import Group
@@ -87,24 +86,25 @@ class Consumer(Base):  # type: ignore[misc]
         self.__group = group = Group(assignment)
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
         client.advance_commits = offsets.advance
-        client.run_timers = Timers(group).start(self)
+        client.run_timers = Timers(group).start()
+        self.__on_release = OnRelease(functools.partial(client.alarm.put, Alarm.DROPPED))
 
     def close(self) -> None:
         """Calls on_revoke, commits the stored offsets under "enable.auto.commit", and leaves."""
         client = self.__client
-        if client.is_inherited:
+        if client.is_inherited or client.is_shut_out():
             return
         with client.telling, contextlib.ExitStack() as later:
             if client.is_closed or client.is_closing:
                 return
             client.is_closing = True
             later.callback(client.close)
-            later.callback(client.run_callbacks)
+            later.callback(client.run_callbacks, self)
             later.callback(client.use_if_open, self.__offsets.flush)
             later.callback(client.use_if_open, self.__assignment.clear)
             client.use(client.limit_waits_to_session)
             client.use(self.__group.unsubscribe)
-            self.__group.finish_unsubscribing()
+            self.__group.finish_unsubscribing(self)
 
     def __enter__(self: Self) -> Self:
         return self
@@ -118,7 +118,7 @@ class Consumer(Base):  # type: ignore[misc]
     # ---- Reading
 
     def poll(self, timeout: float = -1) -> "Message | Any | None":
-        return self.__client.poll(timeout)
+        return self.__client.poll(self, timeout)
 
     def consume(self, num_messages: int = 1, timeout: float = -1) -> "list[Message | Any]":
         """A rebalance ends the list early, so its callback comes after these messages."""
@@ -127,7 +127,7 @@ class Consumer(Base):  # type: ignore[misc]
         messages: list[Message] = []
         try:
             self.__offsets.unreturned[id(messages)] = messages
-            self.__client.poll_into(messages, num_messages, timeout)
+            self.__client.poll_into(self, messages, num_messages, timeout)
         except BaseException:
             if messages:
                 self.__client.use_if_open(self.__assignment.unread, messages)
@@ -157,26 +157,21 @@ class Consumer(Base):  # type: ignore[misc]
         if not topics or len(set(topics)) < len(topics):
             raise failure(KafkaError._INVALID_ARG,
                           "subscribe() needs at least one topic, and no topic twice")
-        reference = weakref.ref(self)
-
-        def call(callback: Callback, places: Collection[Place]) -> None:
-            callback(reference(), [TopicPartition(*place) for place in places])
-
-        callbacks = {kind: functools.partial(call, one) for kind, one in given.items() if one}
+        callbacks = {kind: one for kind, one in given.items() if one}
         self.__client.use(self.__group.subscribe, [str(topic) for topic in topics], callbacks)
 
     def unsubscribe(self) -> None:
         self.__client.use(self.__group.unsubscribe)
 
     def assign(self, partitions: Partitions) -> None:
-        self.__group.finish_unsubscribing()
+        self.__group.finish_unsubscribing(self)
         self.__client.use(self.__group.assign, starts_of(partitions))
 
     def unassign(self) -> None:
         self.__client.use(self.__group.assign, {})
 
     def incremental_assign(self, partitions: Partitions) -> None:
-        self.__group.finish_unsubscribing()
+        self.__group.finish_unsubscribing(self)
         self.__client.use(self.__assignment.change, (), starts_of(partitions))
 
     def incremental_unassign(self, partitions: Partitions) -> None:

@@ -1,9 +1,10 @@
 """The subscription, and the callbacks of a rebalance."""
 
 import time
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Mapping
+from typing import Any
 
-from confluent_kafka import OFFSET_STORED
+from confluent_kafka import OFFSET_STORED, TopicPartition
 
 from .. import _native, errors
 from .._calls import texts, values_of
@@ -12,7 +13,7 @@ from .._partitions import Place
 from .._types import EventType, GroupMetadata, Rebalance
 from ._assignment import Assignment
 
-Callbacks = Mapping[EventType, Callable[[Collection[Place]], object]]
+Callbacks = Mapping[EventType, Callable[[Any, list[TopicPartition]], object]]
 
 
 class Group:
@@ -61,7 +62,8 @@ class Group:
                 self.subscribe(topics, self._callbacks)
 
     def metadata(self) -> GroupMetadata:
-        """Brokers do not check generation -1, so a member that is out gets one that they refuse."""
+        """Brokers do not check generation -1, so a member that is out gets one that they refuse.
+        So does one that libkrc has joined again, until the program has given up what it lost."""
         group = self.settings.properties["group.id"]
         try:
             self.client.call(lib.krc_group_metadata, found := _native.GroupMetadata())
@@ -70,6 +72,8 @@ class Group:
         except errors.FencedError:
             return GroupMetadata(group, "", None, 0)
         _, member, instance, _ = values_of(found)
+        if self.assignment.offsets.has_lost(self.assignment.assigned):
+            return GroupMetadata(group, "", None, 0)
         return GroupMetadata(group, member, instance, found.generation_id)
 
     def join_state(self) -> str:
@@ -119,7 +123,7 @@ class Group:
 
     # ---- These run callbacks, and take the handle themselves
 
-    def rebalance(self, event: Rebalance) -> None:
+    def rebalance(self, consumer: object, event: Rebalance) -> None:
         assignment, changes = self.assignment, self.assignment.changes
         try:
             self.client.use_if_open(self._begin, event)
@@ -127,17 +131,18 @@ class Group:
                 self._told = event.type
                 self.last_rebalance = self.last_rebalance[0] + 1, time.monotonic(), event.message
                 if callback := self._callbacks.get(event.type):
-                    callback([place for place in event.partitions if place in assignment.owned])
+                    places = [place for place in event.partitions if place in assignment.owned]
+                    callback(consumer, [TopicPartition(*place) for place in places])
         finally:
             self.client.use_if_open(self._end, event, assignment.changes != changes)
 
-    def finish_unsubscribing(self) -> None:
+    def finish_unsubscribing(self, consumer: object) -> None:
         """What the next polls would do."""
         client = self.client
         if self._topics or self._running:  # a callback may be waiting for this thread
             return
         with client.telling:
             while not self._topics and not self._running and client.use(client.is_member):
-                client.run_callbacks()
+                client.run_callbacks(consumer)
                 client.use(self.assignment.offsets.flush)
                 client.use(lib.krc_poll_events, client.handle)

@@ -1,5 +1,6 @@
 """Puts krc under confluent-kafka's own classes, so that a program needs no changed line."""
 
+import inspect
 import sys
 import types
 from collections.abc import Iterator
@@ -19,9 +20,34 @@ SOURCES = (
     "confluent_kafka.cimpl",
     "confluent_kafka.deserializing_consumer",
 )
+# These keep the old classes, but create no consumer.
+MAKERS = (__name__, "ddtrace.contrib.internal.kafka.patch")
 
 Bridge = type("Bridge", (Consumer, ORIGINAL), {})
 replacements: dict[type, type] = {ORIGINAL: Consumer}
+
+
+def rewrapped(method: Any, name: str) -> Any:
+    """Returns krc's method inside the same wrappers.  Those of the package wrapt, which ddtrace and
+    other tracers use, can be made again; any other wrapper is lost."""
+    if not hasattr(method, "__wrapped__"):
+        return getattr(Consumer, name)
+    inner = rewrapped(method.__wrapped__, name)
+    if hasattr(method, "_self_wrapper"):
+        return type(method)(inner, method._self_wrapper)
+    advice = "a wrapper of Consumer.%s is left out: call krc.confluent.install() before it is made"
+    log.warning(advice, name)
+    return inner
+
+
+def wrapped_methods(derived: type) -> dict[str, Any]:
+    """A wrapper around a method of confluent-kafka's Consumer calls it without super()."""
+    found = {name: inspect.getattr_static(derived, name) for name in vars(ORIGINAL)}
+    return {
+        name: rewrapped(method, name)
+        for name, method in found.items()
+        if hasattr(method, "__wrapped__") and inspect.unwrap(method) is vars(ORIGINAL)[name]
+    }
 
 
 def on_krc(derived: type) -> type:
@@ -30,7 +56,7 @@ def on_krc(derived: type) -> type:
     if derived not in replacements:
         generic: Any = derived
         base = generic[names] if (names := getattr(derived, "__parameters__", ())) else derived
-        body = {"__module__": __package__, "__doc__": derived.__doc__}
+        body = {"__module__": __package__, "__doc__": derived.__doc__, **wrapped_methods(derived)}
         replacements[derived] = types.new_class(
             derived.__name__, (base, Bridge), exec_body=lambda namespace: namespace.update(body)
         )
@@ -79,8 +105,8 @@ def install() -> None:
         if found and module not in (confluent_kafka, cimpl):
             module = replace_by_copy(module)
         vars(module).update({name: on_krc(old) for name, old in found.items()})
-    modules = dict(sys.modules)
-    if late := [name for name in modules if name != __name__ and any(old_classes(modules[name]))]:
+    modules = {name: module for name, module in [*sys.modules.items()] if name not in MAKERS}
+    if late := [name for name in modules if any(old_classes(modules[name]))]:
         log.warning(
             "these modules have already imported confluent-kafka's consumer, and do not use krc: "
             "%s; call krc.confluent.install() earlier, or use python -m krc.confluent",

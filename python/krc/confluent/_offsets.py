@@ -96,7 +96,7 @@ class Offsets:
         for place in places:
             self.assigned[place].stored = NO_OFFSET
             self.stage(place)
-        if self._has_lost(places):  # the coordinator may be gone, and a poll must not wait for it
+        if self.has_lost(places):  # the coordinator may be gone, and a poll must not wait for it
             waiting, self._waiting = self._waiting, []
             if waiting:
                 self._report(waiting, KafkaError(KafkaError._ASSIGNMENT_LOST))
@@ -115,9 +115,11 @@ class Offsets:
         """Also before a seek or pause, which begins libkrc's account anew."""
         firsts = first_offsets(one for some in [*self.unreturned.values()] for one in some)
         for place in self.assigned.keys() & places:
-            progress = self.assigned[place]
+            progress, last = self.assigned[place], self.client.take_last(place)
             if (found := self.client.progress(place)) is None:
-                progress.position = NO_OFFSET
+                # It is lost, but keeps its position: only a transaction with offsets is fenced.
+                if last is not None:
+                    progress.position = (min(last[0], firsts.get(place, last[0])), None, last[1])
                 continue
             returned, epoch, committed = found
             if committed >= 0:
@@ -156,7 +158,7 @@ class Offsets:
         ])
         return {at: one.stored for at, one in assigned if one.stored[0] > committed.get(at, -1)}
 
-    def _has_lost(self, places: Iterable[Place]) -> bool:
+    def has_lost(self, places: Iterable[Place]) -> bool:
         """The program learns it later, in on_lost."""
         return bool(ours := self.assigned.keys() & places) and (
             lib.krc_keep_alive(self.client.handle, None) < 0
@@ -276,7 +278,7 @@ class Offsets:
 
     def _rows(self, commits: list[Commit]) -> Any:
         """libkrc may have joined again, and would then overwrite the new owner's offsets."""
-        if self._has_lost(offsets := valid_offsets(commits)):
+        if self.has_lost(offsets := valid_offsets(commits)):
             raise errors.FencedError("cannot commit: the member has lost its partitions")
         return exact_rows(offsets, sends_nul=True)
 

@@ -12,7 +12,9 @@ from types import BuiltinFunctionType
 from confluent_kafka import KafkaException
 
 from .._native import lib
+from .._trace import pause
 from ._brokers import Brokers
+from ._client import Alarm
 from ._group import Group
 
 # Seconds.
@@ -37,11 +39,13 @@ class Timers:
             self.intervals[Statistics(group, self.brokers).report] = settings.stats_interval
         self.due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
 
-    def start(self, consumer: object) -> Callable[[], None]:
+    def start(self) -> Callable[[], None]:
         """Returns the function for polls.  Under gevent or eventlet they must run the jobs, too:
         the thread is then a greenlet, which gets no turn in a loop that only polls."""
-        arguments = weakref.ref(self), weakref.ref(consumer), self.client.alarm
-        threading.Thread(target=keep_time, args=arguments, name="krc timers", daemon=True).start()
+        arguments = weakref.ref(self), self.client.alarm
+        thread = threading.Thread(target=keep_time, args=arguments, name="krc timers", daemon=True)
+        self.client.timer_thread = thread
+        thread.start()
         if not isinstance(select.select, BuiltinFunctionType):
             self.client.due_at = time.monotonic()
         return self._run_in_poll
@@ -78,23 +82,19 @@ class Timers:
             self.assignment.locate()
 
 
-def keep_time(
-    reference: "weakref.ref[Timers]",
-    consumer: "weakref.ref[object]",
-    alarm: "queue.SimpleQueue[None]",
-) -> None:
-    """The thread.  While it sleeps it has only weak references, because the program's callbacks may
-    refer to the consumer.  A consumer that was collected is closed without a commit."""
-    tick = TICK
-    while (timers := reference()) is not None:
-        if consumer() is None or timers.client.is_closed:
+def keep_time(reference: "weakref.ref[Timers]", alarm: "queue.SimpleQueue[Alarm]") -> None:
+    """The thread.  While it sleeps it has only a weak reference, because the program's callbacks
+    may refer to the consumer."""
+    tick, reason = TICK, Alarm.WORK
+    while reason is not Alarm.EXIT and (timers := reference()) is not None:
+        if reason is Alarm.DROPPED or timers.client.is_closed:
             return timers.client.close()
         seconds = timers.run()
         if timers.awaits_responses or timers.watches_brokers:
             seconds = min(tick, seconds)
         del timers
         try:
-            alarm.get(timeout=seconds)
-            time.sleep(tick := TICK)  # a program may bring new work with each message
+            if (reason := alarm.get(timeout=seconds)) is Alarm.WORK:
+                pause(tick := TICK)  # a program may bring new work with each message
         except queue.Empty:
             tick = min(1.5 * tick, RETRY_INTERVAL)

@@ -1,7 +1,7 @@
 """confluent-kafka judges krc.confluent: the same program runs on both, and must say the same.
 
-SEEDS sequences and half as many services, from FIRST_SEED on, run under each protocol.
-CONFLUENT_RUNS selects the runs whose names have one of its words.
+SEEDS sequences and half as many services and transactional loops, from FIRST_SEED on, run under
+each protocol.  CONFLUENT_RUNS selects the runs whose names have one of its words.
 """
 
 import concurrent.futures
@@ -91,6 +91,7 @@ def check_confluent():
         seeds = range(first, first + count)
         jobs = [("service", p, seed) for seed in seeds[::2] for p in PROTOCOLS]
         jobs += [("sequence", p, seed) for seed in seeds for p in PROTOCOLS]
+        jobs += [("transactions", p, seed) for seed in seeds[::2] for p in PROTOCOLS]
         cases, problem = run("cases")
         check("the list of cases", problem)
         jobs += [("cases", *case.split(), broker.ports["USERS"]) for case in cases]

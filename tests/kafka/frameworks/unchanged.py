@@ -15,13 +15,20 @@ from kafka import Broker
 from processes import PATIENCE, start
 
 HERE = Path(__file__).parent.absolute()
+BIN = os.path.abspath("build/unchanged/bin")
 COUNT = 20
+# ddtrace must contact no agent.
+OFFLINE = {"DD_TRACE_AGENT_URL": f"unix://{BIN}/no-agent"} | {
+    f"DD_{name}_ENABLED": "false"
+    for name in ("INSTRUMENTATION_TELEMETRY", "REMOTE_CONFIGURATION", "CRASHTRACKING")
+}
 PROGRAMS = {
     "faststream": "with_faststream.py",
     "bytewax": "-m bytewax.run with_bytewax:flow",
     "kombu": "with_kombu.py",
     "aioconsumer": "with_asyncio.py",
     "opentelemetry": "with_opentelemetry.py",
+    "ddtrace": "with_ddtrace.py",
     "gevent": "with_greenlets.py gevent",
     "eventlet": "with_greenlets.py eventlet",
 }
@@ -30,7 +37,7 @@ PROGRAMS = {
 def python(arguments: str, folder: Path, **variables: str) -> tuple[str, str]:
     path = map(os.path.abspath, [HERE / "witness", os.environ["PYTHONPATH"].split(":")[-1]])
     process = start(
-        os.path.abspath("build/unchanged/bin/python"),
+        f"{BIN}/python",
         "-B",
         *arguments.split(),
         cwd=folder,
@@ -54,6 +61,8 @@ def run(broker: Broker, topic: str, arguments: str, read_by_krc: int) -> int:
         producer.produce(topic, str(number))
         producer.flush(PATIENCE)
     variables = {"SERVERS": broker.bootstrap, "TOPIC": topic, "COUNT": str(COUNT)}
+    if "ddtrace" in arguments:
+        arguments, variables = f"{BIN}/ddtrace-run {BIN}/python -B {arguments}", variables | OFFLINE
     out, err = python(arguments, HERE / "programs", **variables)
     same(f"{topic}: the output", list(map(str, range(COUNT))), out.split())
     check(f"{topic}: the reader", None if f"krc has read {read_by_krc} " in err else err[-2000:])
