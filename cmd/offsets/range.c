@@ -47,7 +47,8 @@ int offsets_measure(krc_admin *admin, const krc_committed_list *list,
                   "find out");
     report_bounds(
         *lags, true,
-        "the broker returns no records for the last offsets, and krc cannot know why; if "
+        "the broker returns no records for the last offsets, and krc cannot know why; "
+        "check its remote storage if the topic is tiered; if "
         "compaction has removed them, set log.gaps=compacted, which counts no gap as lost");
     return rc;
 }

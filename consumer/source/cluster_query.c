@@ -67,7 +67,7 @@ static bool awaits_both_ends(struct krc_cluster_source *s)
     }
     if (r->query.state != KRC_QUERY_DONE)
         return true;
-    krc_query_drop(&r->high_query);
+    krc_query_drop(&r->side_query);
     return false;
 }
 

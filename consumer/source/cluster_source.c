@@ -98,7 +98,7 @@ static void doubt_end(struct krc_cluster_source *s)
 {
     if (s->end >= 0)
         s->earlier_end = s->end;
-    krc_query_drop(&s->fetch->high_query);
+    krc_query_drop(&s->fetch->side_query);
     s->end = s->present_end = -1;
     krc_source_cancel_search(s);
 }

@@ -101,13 +101,19 @@ static void scan_response(struct searched_response *r)
  * Confirms the candidate unless it may be aborted.  This Fetch is for the offset after the
  * candidate, where a transaction that includes the candidate has begun and not yet ended.  Since
  * Kafka 2.0, the list has such a transaction however few bytes are fetched.  Without a list, the
- * broker has not read the log: it may be in remote storage.
+ * broker has not read the log: it may be in remote storage.  A remote read has a list only if it
+ * returns a batch.  The first look may then have been dropped, whatever the candidate's size, so only
+ * that batch can show that the candidate is no marker.
  */
 static bool examine_aborted(const struct krc_partition_query *query,
                             const struct krc_fetch_partition *p)
 {
     struct krc_time_search *search = (struct krc_time_search *)query->examiner;
-    bool is_delivered = p->aborted_count >= 0;
+    struct krc_bytes rest = p->records;
+    struct krc_batch_view batch;
+    bool is_delivered =
+        p->aborted_count >= 0 &&
+        (!krc_split_off_batch(&rest, &batch) || batch.header.base_offset <= search->scan.candidate);
     for (int32_t i = 0; i < p->aborted_count && !search->config->read_uncommitted; i++)
         is_delivered &= p->aborted[i].first_offset > search->scan.candidate;
     if (is_delivered)
@@ -188,7 +194,9 @@ void krc_time_search_ask(struct krc_time_search *search, struct krc_partition_qu
     query->timestamp = search->step == KRC_SEARCH_END      ? KRC_TIMESTAMP_LATEST
                        : search->step == KRC_SEARCH_NEWEST ? KRC_TIMESTAMP_MAX
                        : search->step == KRC_SEARCH_START  ? KRC_TIMESTAMP_EARLIEST
-                                                           : krc_greatest(search->scan.time_ms, 0);
+                       : search->step == KRC_SEARCH_LOCAL_START
+                           ? KRC_TIMESTAMP_EARLIEST_LOCAL
+                           : krc_greatest(search->scan.time_ms, 0);
     query->position = reads ? search->scan.next + lists_aborted : 0;
     search->examiner.examine = lists_aborted ? examine_aborted : examine_for_time;
     search->examiner.needs_no_records = lists_aborted;
@@ -255,15 +263,33 @@ static void take_scanned(struct krc_time_search *search, const struct krc_partit
         note_search_progress(search, query);
 }
 
+/* Empty responses prove nothing about records in remote storage.  A broker that is too old for the
+ * query has no such storage. */
+static void take_local_start(struct krc_time_search *search,
+                             const struct krc_partition_query *query)
+{
+    search->step = KRC_SEARCH_RECORDS;
+    search->examiner.local_start = query->rc >= 0 ? query->offset : 0;
+    if (search->scan.next < search->examiner.local_start)
+        return;
+    search->scan.state = KRC_TIME_BLOCKED;
+    take_scanned(search, query);
+}
+
 int krc_time_search_take(struct krc_time_search *search, const struct krc_partition_query *query)
 {
-    bool is_too_old = query->rc == KRC_E_UNSUPPORTED && search->step == KRC_SEARCH_NEWEST;
+    bool is_too_old = query->rc == KRC_E_UNSUPPORTED &&
+                      (search->step == KRC_SEARCH_NEWEST || search->step == KRC_SEARCH_LOCAL_START);
     if (search->step == KRC_SEARCH_ABORTED && query->rc != KRC_E_TIMEOUT) {
         search->step = search->scan.state == KRC_TIME_FOUND ? KRC_SEARCH_DONE : KRC_SEARCH_RECORDS;
+    } else if (query->rc == KRC_E_INCOMPLETE) {
+        search->step = KRC_SEARCH_LOCAL_START;
     } else if (query->type == KRC_QUERY_RECORDS && query->rc != KRC_E_TIMEOUT) {
         take_scanned(search, query);
     } else if (query->rc < 0 && !is_too_old) {
         return query->rc;
+    } else if (search->step == KRC_SEARCH_LOCAL_START) {
+        take_local_start(search, query);
     } else if (query->type == KRC_QUERY_CLEANUP) {
         search->gap_facts &= ~(unsigned)KRC_FACT_UNASKED;
         search->gap_facts |= krc_fact_of_policy(query->topic);

@@ -43,7 +43,8 @@ struct krc_time_search {
         KRC_SEARCH_RECORDS,
         /* Check whether the large batch at the offset that the broker has found may be aborted. */
         KRC_SEARCH_ABORTED,
-        KRC_SEARCH_POLICY, /* request cleanup.policy, to decide what a gap means */
+        KRC_SEARCH_POLICY,      /* request cleanup.policy, to decide what a gap means */
+        KRC_SEARCH_LOCAL_START, /* find out whether remote storage explains empty responses */
         KRC_SEARCH_DONE
     } step;
     /* The offset of the record with the largest timestamp, if it matches; otherwise -1. */

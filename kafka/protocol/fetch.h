@@ -4,6 +4,14 @@
 
 #include "kafka/protocol/wire.h"
 
+/* How a broker reads from remote storage, with Kafka's defaults. */
+enum {
+    KRC_REMOTE_READERS = 10,      /* remote.log.reader.threads */
+    KRC_REMOTE_QUEUE = 100,       /* further reads fail with UNKNOWN_SERVER_ERROR */
+    KRC_REMOTE_DEADLINE_MS = 500, /* remote.fetch.max.wait.ms; a later read returns no records */
+    KRC_REMOTE_LATE_MS = 480,     /* a response that took this long may have met the deadline */
+};
+
 /* Returns whether this version identifies topics by id instead of name. */
 static inline bool krc_fetch_by_id(int16_t version)
 {

@@ -22,6 +22,7 @@ struct broker_request {
     bool is_full; /* the response has all partitions */
     struct world_part parts[WORLD_PARTS];
     int count;
+    int64_t remote_ms; /* how long the response waits for remote reads */
 };
 
 /* Reads a request; one that is not valid fails the test. */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "tests/support/coordinator.h"
 
 static const struct krc_fetch_request *body_of(const struct broker_request *r)
@@ -112,17 +113,6 @@ static void go_on_with_session(struct broker_request *r)
     memcpy(r->parts, session->parts, sizeof r->parts);
 }
 
-void broker_begin_fetch(struct broker_request *r)
-{
-    r->error_code = world_fault(KRC_API_FETCH, -1);
-    if (r->error_code != 0)
-        return;
-    if (body_of(r)->session_epoch <= 0)
-        open_session(r);
-    else
-        go_on_with_session(r);
-}
-
 /* ---- Records -------------------------------------------------------------------------------- */
 
 static int64_t end_for(const struct broker_request *r, const struct world_partition *p)
@@ -217,7 +207,8 @@ static struct krc_fetch_partition look(const struct broker_request *r,
                                      .diverging_end_offset = -1,
                                      .leader_id = -1,
                                      .leader_epoch = -1};
-    to.error_code = error_of(r, part, p);
+    to.error_code =
+        part->remote == WORLD_REMOTE_FAILED ? KRC_KAFKA_UNKNOWN_SERVER_ERROR : error_of(r, part, p);
     tell_leader(r, p, &to);
     if (to.error_code != 0)
         return to;
@@ -231,7 +222,8 @@ static struct krc_fetch_partition look(const struct broker_request *r,
         return to;
     }
     bool is_withheld = world.throttle_ms > 0 && world.lists_when_throttled;
-    if (!is_withheld && (part->offset >= p->local_start || p->is_remote_fast))
+    if (!is_withheld &&
+        (part->offset >= p->local_start || p->is_remote_fast || part->remote == WORLD_REMOTE_READ))
         to.records = slice(r, p, part, budget, is_first);
     if (to.records.len > 0 && p->earlier_end > 0) /* a broker takes its ends before it reads */
         to.high_watermark = to.last_stable_offset = p->earlier_end;
@@ -241,6 +233,48 @@ static struct krc_fetch_partition look(const struct broker_request *r,
     if (body_of(r)->isolation_level == 1 && !is_left_out)
         to.aborted_count = world_aborted(p, part->offset, world_high(p), &to.aborted);
     return to;
+}
+
+/* ---- Remote storage ------------------------------------------------------------------------- */
+
+/*
+ * Kafka 4.3 starts a read for each remote partition, even if the request's limit is used up, and charges
+ * it its whole limit.  Without reserves_for_remote, it reads only the first one, as Kafka 3.9 does.
+ */
+static void plan_remote_reads(struct broker_request *r)
+{
+    struct world_remote *store = &world.remote;
+    int64_t busy_ms[WORLD_PARTS] = {0}, budget = body_of(r)->max_bytes;
+    for (int i = 0, reads = 0; i < r->count && (reads == 0 || world.reserves_for_remote); i++) {
+        struct world_part *part = &r->parts[i];
+        const struct world_partition *p = log_of(r, part);
+        if (error_of(r, part, p) != 0 || part->offset >= p->local_start)
+            continue;
+        part->remote = WORLD_REMOTE_FAILED;
+        if (store->is_down || reads >= store->threads + store->queue)
+            continue;
+        int64_t bytes = (int64_t)slice(r, p, part, (size_t)budget, true).len;
+        int64_t *done_ms = &busy_ms[reads++ % store->threads];
+        *done_ms += store->read_ms + (store->bytes_per_ms > 0 ? bytes / store->bytes_per_ms : 0);
+        part->remote = *done_ms < store->deadline_ms ? WORLD_REMOTE_READ : WORLD_REMOTE_DROPPED;
+        r->remote_ms = krc_greatest(r->remote_ms, krc_least(*done_ms, store->deadline_ms));
+        budget -= krc_least(budget, part->max_bytes);
+        store->reads++;
+        store->dropped += part->remote == WORLD_REMOTE_DROPPED;
+    }
+}
+
+void broker_begin_fetch(struct broker_request *r)
+{
+    r->error_code = world_fault(KRC_API_FETCH, -1);
+    if (r->error_code != 0)
+        return;
+    if (body_of(r)->session_epoch <= 0)
+        open_session(r);
+    else
+        go_on_with_session(r);
+    if (world.remote.read_ms > 0)
+        plan_remote_reads(r);
 }
 
 /* ---- The response --------------------------------------------------------------------------- */
@@ -259,7 +293,7 @@ bool broker_has_news(const struct broker_request *r)
 {
     if (group_knows(r->frame.api))
         return group_has_news(r);
-    if (r->frame.api != KRC_API_FETCH || r->error_code != 0 || world.is_hasty)
+    if (r->frame.api != KRC_API_FETCH || r->error_code != 0 || world.is_hasty || r->remote_ms > 0)
         return true;
     for (size_t i = 0; i < sizeof world.faults / sizeof *world.faults; i++)
         if (is_met(r, &world.faults[i]))

@@ -173,7 +173,8 @@ static void answer(struct client *c)
 {
     bool is_late =
         c->waits && c->request.frame.api == KRC_API_FETCH && now_ms() >= c->came_ms + PATIENCE_MS;
-    if (!c->waits || world.nodes[c->node].is_mute || (!is_late && !broker_has_news(&c->request)))
+    if (!c->waits || world.nodes[c->node].is_mute || now_ms() < c->came_ms + c->request.remote_ms ||
+        (!is_late && !broker_has_news(&c->request)))
         return;
     struct krc_buffer plain = {0};
     broker_answer(&c->request, c->tls == NULL ? &c->out : &plain);

@@ -276,7 +276,7 @@ static void put_on_the_way(struct sim_link *link, struct broker_request *request
 static int64_t soonest_ms(const struct pending *p)
 {
     bool is_beat = p->request.frame.api == KRC_API_CONSUMER_GROUP_HEARTBEAT;
-    return p->came_ms + 1 + sim.delay_ms + (is_beat ? sim.beat_delay_ms : 0);
+    return p->came_ms + 1 + sim.delay_ms + p->request.remote_ms + (is_beat ? sim.beat_delay_ms : 0);
 }
 
 static bool may_answer(const struct pending *p)

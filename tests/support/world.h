@@ -56,6 +56,7 @@ struct world_part {
     int32_t index, epoch, max_bytes;
     int64_t offset;
     int64_t told_high, told_start; /* last sent in this session; -1: nothing yet */
+    enum { WORLD_UNTIMED, WORLD_REMOTE_READ, WORLD_REMOTE_DROPPED, WORLD_REMOTE_FAILED } remote;
 };
 
 /* A fetch session. */
@@ -112,7 +113,15 @@ extern struct world {
     bool is_hasty; /* fetches are answered at once, also without new data */
     bool
         reserves_for_remote; /* Kafka 4.2: a remote read counts with its limit, whatever it brings */
-    int32_t throttle_ms;     /* a quota is exceeded: fetches are answered without partitions */
+    /* How long remote reads take.  With `read_ms` 0, is_remote_fast decides instead. */
+    struct world_remote {
+        int64_t read_ms, bytes_per_ms; /* bytes_per_ms 0: the size does not matter */
+        int64_t deadline_ms;           /* reads that end later are dropped */
+        int threads, queue;            /* further reads fail */
+        bool is_down;                  /* all reads fail */
+        int reads, dropped;            /* counters */
+    } remote;
+    int32_t throttle_ms;       /* a quota is exceeded: fetches are answered without partitions */
     bool lists_when_throttled; /* as Event Hubs does: with their ends, but without records */
     const char *cluster_id;
     bool stops_at_fences; /* as in Redpanda, the last stable offset is that of the hidden batch */

@@ -21,6 +21,7 @@ struct krc_anchor_check {
     struct krc_anchors anchors;
     struct krc_batch_header found;          /* by the query; size 0: nothing */
     bool has_answer;                        /* if so, `found` is final */
+    bool asks_why_empty;                    /* the open query is that of ask_why_empty */
     uint64_t failures, metadata_generation; /* of the client, at that answer */
     int64_t rejected_ms; /* since when the leader has not known the client's epoch; 0: it does */
     const struct krc_source_ops *plain;
@@ -86,6 +87,17 @@ static bool examine_for_anchor(const struct krc_partition_query *query,
     return c->has_answer;
 }
 
+/* Continues after empty responses.  KRC_E_INCOMPLETE: the offset is in the local log, which has no batch
+ * from there on.  Otherwise the batch is requested again, because remote storage is only slow. */
+static int ask_why_empty(struct krc_partition_writer *w, int64_t offset, krc_error *error)
+{
+    int64_t *local_start = &w->anchor->examiner.local_start;
+    int rc = krc_source_ask_offset(krc_cluster_source_of(w->tracker.source),
+                                   KRC_TIMESTAMP_EARLIEST_LOCAL, false, local_start, error);
+    w->anchor->asks_why_empty = rc == KRC_NOT_YET;
+    return rc == KRC_ANSWERED && offset >= *local_start ? KRC_E_INCOMPLETE : rc;
+}
+
 /* Sets `found`, and `refusal` to Kafka's error code, or 0.  If the log cannot be read, the fetch of its new
  * records fails, too. */
 static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, int16_t *refusal,
@@ -95,9 +107,14 @@ static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, int16_t
     const struct krc_partition_query query = {KRC_QUERY_RECORDS, .position = offset,
                                               .examiner = &c->examiner};
     int rc;
-    do
-        rc = krc_source_ask(krc_cluster_source_of(w->tracker.source), query, error);
-    while (rc == KRC_ANSWERED && !c->has_answer);
+    c->examiner.timeout_ms = w->run->options->follow ? 0 : w->run->config->api_timeout_ms;
+    do {
+        rc = c->asks_why_empty
+                 ? KRC_E_INCOMPLETE
+                 : krc_source_ask(krc_cluster_source_of(w->tracker.source), query, error);
+        if (rc == KRC_E_INCOMPLETE)
+            rc = ask_why_empty(w, offset, error);
+    } while (rc == KRC_ANSWERED && !c->has_answer);
     *refusal = rc == KRC_E_REFUSED ? krc_writer_fetch(w)->query.last_error : 0;
     if (rc >= 0 || rc == KRC_E_TIMEOUT || rc == KRC_E_NOMEM)
         return rc;
@@ -240,7 +257,8 @@ static const struct krc_source_ops *doubt_anchor(struct krc_source *source)
 {
     struct krc_anchor_check *c = krc_writer_of(source)->anchor;
     c->state = KRC_ANCHOR_UNCHECKED;
-    c->examiner.needs_more = false;
+    c->examiner = (struct krc_records_examiner){.examine = examine_for_anchor};
+    c->asks_why_empty = false;
     return c->plain;
 }
 

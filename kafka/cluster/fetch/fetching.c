@@ -18,20 +18,13 @@ static void high_query_done(void *arg)
 {
     struct krc_partition_fetch *fetch = arg;
     bool is_first = fetch->query.state == KRC_QUERY_OPEN || fetch->query.state == KRC_QUERY_SENT;
-    if (is_first && fetch->high_query.rc >= 0 && fetch->high_watermark < 0)
-        fetch->high_watermark = fetch->high_query.offset;
+    if (is_first && fetch->side_query.rc >= 0 && fetch->high_watermark < 0)
+        fetch->high_watermark = fetch->side_query.offset;
 }
 
 void krc_fetch_ask_high_watermark(struct krc_partition_fetch *fetch)
 {
-    krc_query_drop(&fetch->high_query);
-    fetch->high_query = (struct krc_partition_query){.type = KRC_QUERY_OFFSET,
-                                                     .topic = fetch->topic,
-                                                     .partition = fetch->index,
-                                                     .timestamp = KRC_TIMESTAMP_LATEST,
-                                                     .done = high_query_done,
-                                                     .owner = fetch};
-    krc_query_ask(fetch->fetching->queries, &fetch->high_query);
+    krc_fetch_ask_aside(fetch, KRC_TIMESTAMP_LATEST, high_query_done);
 }
 
 int krc_fetch_open(struct krc_partition_fetch **out, struct krc_fetching *fetching,
@@ -91,7 +84,7 @@ void krc_fetch_close(struct krc_partition_fetch *fetch)
     struct krc_fetching *fetching = fetch->fetching;
     struct krc_partition_info *p = krc_partition_info(fetch->topic, fetch->index);
     krc_query_drop(&fetch->query);
-    krc_query_drop(&fetch->high_query);
+    krc_query_drop(&fetch->side_query);
     krc_fetch_discard(fetch);
     if (fetch->session != NULL)
         krc_session_leave(fetch->session, fetch);
@@ -117,9 +110,10 @@ static void leader_changed(void *arg, struct krc_topic *topic, int32_t index)
     enum krc_query_type asked = fetch->query.type;
     if (asked == KRC_QUERY_OFFSET || asked == KRC_QUERY_EPOCH_END || asked == KRC_QUERY_RECORDS)
         krc_query_drop(&fetch->query);
-    krc_query_drop(&fetch->high_query);
+    krc_query_drop(&fetch->side_query);
     krc_fetch_discard(fetch);
     fetch->preferred = -1;
+    fetch->local_start = fetch->local_start_asked_ms = 0;
     fetching->unplaced = true;
     fetch->backoff.not_before_ms = 0;
     fetch->new_epoch = true;

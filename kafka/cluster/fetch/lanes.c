@@ -26,19 +26,22 @@ struct krc_lane_totals krc_lanes_total(const struct krc_session *session)
 int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching)
 {
     int64_t bytes = 0;
-    for (const struct krc_session *first = fetching->sessions; first != NULL; first = first->next)
+    for (const struct krc_session *first = fetching->sessions; first != NULL; first = first->next) {
+        if (first->remote.lane != NULL && first->remote.lane->in_flight)
+            bytes += first->remote.lane->sent_max_bytes;
         for (const struct krc_session *lane = first; lane != NULL; lane = lane->next_lane)
             bytes += lane->in_flight && lane->is_shared ? lane->sent_max_bytes : 0;
+    }
     return bytes;
 }
 
-static bool is_idle(const struct krc_session *lane)
+bool krc_lanes_is_idle(const struct krc_session *lane)
 {
     return !lane->in_flight && lane->undrained < KRC_COMPLETED_MAX &&
            !krc_backoff_waits(lane->fetching->link, &lane->backoff);
 }
 
-static struct krc_session *new_lane(const struct krc_session *last)
+struct krc_session *krc_lanes_new(const struct krc_session *last)
 {
     struct krc_session *lane = calloc(1, sizeof *lane);
     if (lane == NULL)
@@ -58,9 +61,9 @@ struct krc_session *krc_lanes_next_idle(struct krc_session *lane)
         return NULL;
     while (lane != NULL && lane->lane_number + 1 < first->sizing.lanes) {
         if (lane->next_lane == NULL)
-            lane->next_lane = new_lane(lane);
+            lane->next_lane = krc_lanes_new(lane);
         lane = lane->next_lane;
-        if (lane != NULL && is_idle(lane))
+        if (lane != NULL && krc_lanes_is_idle(lane))
             return lane;
     }
     return NULL;

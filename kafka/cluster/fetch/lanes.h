@@ -50,6 +50,12 @@ struct krc_lane_totals krc_lanes_total(const struct krc_session *session);
  * together with other fetches to the same broker. */
 int64_t krc_lanes_reserved_bytes(const struct krc_fetching *fetching);
 
+/* Returns whether a lane other than the first may send a request, if memory allows. */
+bool krc_lanes_is_idle(const struct krc_session *lane);
+
+/* Creates the lane that follows `last`, but does not link it.  NULL: out of memory. */
+struct krc_session *krc_lanes_new(const struct krc_session *last);
+
 /* Returns the broker's next lane that may send a fetch now.  Returns NULL if there is no such lane,
  * or if out of memory. */
 struct krc_session *krc_lanes_next_idle(struct krc_session *lane);

@@ -191,3 +191,16 @@ void krc_fetch_answered(struct krc_partition_fetch *fetch)
         krc_fetch_ready(fetch);
     fetch->awaited = false;
 }
+
+void krc_fetch_ask_aside(struct krc_partition_fetch *fetch, int64_t timestamp,
+                         void (*done)(void *fetch))
+{
+    krc_query_drop(&fetch->side_query);
+    fetch->side_query = (struct krc_partition_query){.type = KRC_QUERY_OFFSET,
+                                                     .topic = fetch->topic,
+                                                     .partition = fetch->index,
+                                                     .timestamp = timestamp,
+                                                     .done = done,
+                                                     .owner = fetch};
+    krc_query_ask(fetch->fetching->queries, &fetch->side_query);
+}

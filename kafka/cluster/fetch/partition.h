@@ -40,7 +40,7 @@ struct krc_partition_fetch {
     void *owner;
     krc_stats *stats;                      /* the partition's metrics; NULL: none */
     struct krc_partition_query query;      /* the partition's current query, such as ListOffsets */
-    struct krc_partition_query high_query; /* the query of krc_fetch_ask_high_watermark */
+    struct krc_partition_query side_query; /* the query of krc_fetch_ask_aside */
 
     int64_t wanted; /* the next offset to read; -1: fetch nothing */
     int64_t until;  /* fetch nothing from this offset on */
@@ -85,6 +85,8 @@ struct krc_partition_fetch {
     /* The last stable offset and high watermark last reported in the fetch session, even by a
      * discarded response; -1: unknown. */
     int64_t reported_stable, reported_high;
+    /* Earlier offsets are in remote storage (remote.h).  Both are 0 until the leader is asked. */
+    int64_t local_start, local_start_asked_ms;
     struct krc_probe probe;
     /* Advice for the user about empty responses at the log's end, or NULL. */
     const char *tail_advice;
@@ -117,8 +119,9 @@ struct krc_fetching {
     /* The partition that the next request starts with, or NULL for the first partition in the
      * list. */
     struct krc_partition_fetch *rotation;
-    bool unplaced;      /* some partitions may need brokers that are not connected yet */
-    uint64_t placed_at; /* the metadata generation for which `unplaced` was computed */
+    bool unplaced;        /* some partitions may need brokers that are not connected yet */
+    uint64_t placed_at;   /* the metadata generation for which `unplaced` was computed */
+    bool has_new_queries; /* this tick has started queries, which only the next tick sends */
     uint32_t mark;
     uint64_t queue_end;    /* the highest queued_at */
     int64_t dropped_bytes; /* counts records that were received, but not read */
@@ -143,6 +146,16 @@ static inline int64_t krc_fetch_visible_end(const struct krc_partition_fetch *r)
 {
     return r->fetching->link->settings.read_committed ? r->last_stable_offset : r->high_watermark;
 }
+
+/* Returns whether the next fetch is known to read from the broker's remote storage. */
+static inline bool krc_fetch_is_remote(const struct krc_partition_fetch *r)
+{
+    return r->wanted >= 0 && krc_fetch_next_offset(r) < r->local_start;
+}
+
+/* Starts a ListOffsets query beside the reader's own query, in `side_query`. */
+void krc_fetch_ask_aside(struct krc_partition_fetch *fetch, int64_t timestamp,
+                         void (*done)(void *fetch));
 
 /* Returns the partition's fetch state, or NULL if the partition is not being read. */
 struct krc_partition_fetch *krc_fetch_find(const struct krc_fetching *fetching,

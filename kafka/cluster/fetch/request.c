@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "kafka/cluster/fetch/enlist.h"
 #include "kafka/cluster/fetch/lanes.h"
+#include "kafka/cluster/fetch/remote.h"
 #include "kafka/cluster/fetch/response.h"
 #include "kafka/cluster/fetch/sizing.h"
 
@@ -46,11 +48,6 @@ static struct krc_node *node_of(struct krc_partition_fetch *r)
     return node;
 }
 
-static int32_t leader_epoch(const struct krc_partition_fetch *r)
-{
-    return krc_partition_info(r->topic, r->index)->leader_epoch;
-}
-
 /* Returns how many partitions a request may include. */
 static size_t most_partitions(const struct krc_session *session)
 {
@@ -65,8 +62,16 @@ static enum krc_fetch_purpose purpose_of(const struct krc_session *session,
                                          const struct krc_partition_fetch *r)
 {
     int64_t now_ms = session->fetching->link->now_ms;
+    if (krc_is_remote_lane(session))
+        return KRC_FETCH_USUAL; /* the cause of empty responses is known */
     enum krc_fetch_purpose purpose = krc_probe_wants(&r->probe, krc_fetch_next_offset(r), now_ms);
     return krc_probe_may(&session->probes, purpose, now_ms) ? purpose : KRC_FETCH_USUAL;
+}
+
+static bool belongs_in(struct krc_session *lane, struct krc_partition_fetch *r)
+{
+    struct krc_session *first = lane->first_lane, *route = krc_remote_route(first, r);
+    return route == lane || (route == first && !krc_is_remote_lane(lane) && krc_lanes_flows(r));
 }
 
 /* Lists the partitions that this lane could request, in the order in which the broker should serve
@@ -82,7 +87,7 @@ static size_t gather(struct krc_session *session, const struct krc_node *node,
         if (r == NULL)
             r = fetching->list;
         if (!is_fetchable(r) || node_of(r) != node || krc_lanes_have(session, r) ||
-            (session != session->first_lane && !krc_lanes_flows(r)))
+            !belongs_in(session, r))
             continue;
         enum krc_fetch_purpose purpose = purpose_of(session, r);
         if (purpose < session->purpose)
@@ -106,6 +111,8 @@ static size_t choose(struct krc_session *session, const struct krc_node *node,
                      struct krc_partition_fetch **list)
 {
     size_t count = gather(session, node, list), flowing = 0, elsewhere = 0;
+    if (krc_is_remote_lane(session))
+        return krc_sizing_select_remote(session, list, count);
     for (size_t i = 0; i < count; i++)
         flowing += krc_lanes_flows(list[i]);
     for (const struct krc_session *lane = session->first_lane; lane != NULL; lane = lane->next_lane)
@@ -122,112 +129,6 @@ static size_t choose(struct krc_session *session, const struct krc_node *node,
 
 /* ---- The request ---------------------------------------------------------------------------- */
 
-/* Returns whether the partition's fetch parameters are unchanged since they were sent.  A change of
- * the adaptive size limit (window.h) alone is ignored, because the request would then list every
- * idle partition again. */
-static bool is_as_sent(const struct krc_partition_fetch *r)
-{
-    return r->sent_offset == krc_fetch_next_offset(r) && r->sent_epoch == leader_epoch(r) &&
-           r->sent_max_bytes == r->max_bytes && krc_uuid_equal(&r->sent_topic_id, &r->topic->id);
-}
-
-static struct krc_fetch_request_partition describe(const struct krc_partition_fetch *r,
-                                                   int32_t max_bytes)
-{
-    return (struct krc_fetch_request_partition){
-        .index = r->index,
-        .current_leader_epoch = leader_epoch(r),
-        .fetch_offset = krc_fetch_next_offset(r),
-        .last_fetched_epoch = -1,
-        .log_start_offset = -1,
-        .max_bytes = r->max_bytes > max_bytes ? r->max_bytes : max_bytes,
-    };
-}
-
-/* Lists partitions that are new or changed in the session, grouped by topic. */
-static int name_partitions(struct krc_arena *arena, struct krc_fetch_request *request,
-                           struct krc_partition_fetch **list, size_t count,
-                           const struct krc_session *known)
-{
-    struct krc_fetch_request_partition *parts = krc_arena_take(arena, (count + 1) * sizeof *parts);
-    request->topics = krc_arena_take(arena, (count + 1) * sizeof *request->topics);
-    if (parts == NULL || request->topics == NULL)
-        return KRC_E_NOMEM;
-    const struct krc_topic *last = NULL;
-    for (size_t i = 0; i < count; i++) {
-        const struct krc_partition_fetch *r = list[i];
-        if (known->id != 0 && r->session == known && is_as_sent(r))
-            continue;
-        if (r->topic != last)
-            request->topics[request->topic_count++] = (struct krc_fetch_request_topic){
-                .name = krc_bytes_of(r->topic->name), .id = r->topic->id, .partitions = parts};
-        last = r->topic;
-        request->topics[request->topic_count - 1].partition_count++;
-        *parts++ = describe(r, krc_sizing_partition_bytes(known));
-    }
-    return KRC_OK;
-}
-
-static int name_forgotten(struct krc_arena *arena, struct krc_fetch_request *request,
-                          struct krc_session *session)
-{
-    size_t count = session->forgotten_count;
-    request->forgotten = krc_arena_take(arena, (count + 1) * sizeof *request->forgotten);
-    if (request->forgotten == NULL)
-        return KRC_E_NOMEM;
-    for (size_t i = 0; i < count; i++) {
-        struct krc_forgotten *f = &session->forgotten[i];
-        request->forgotten[request->forgotten_count++] =
-            (struct krc_fetch_forgotten_topic){.name = krc_bytes_of(f->topic->name),
-                                               .id = f->topic_id,
-                                               .partitions = &f->index,
-                                               .partition_count = 1};
-    }
-    return KRC_OK;
-}
-
-/* Removes partitions that are not requested now, or whose topic id changed. */
-static int forget_members(struct krc_session *session, uint32_t mark)
-{
-    for (size_t i = 0; i < session->count; i++) {
-        struct krc_partition_fetch *r = session->members[i];
-        if (r == NULL)
-            continue;
-        bool renamed = session->by_id && !krc_uuid_equal(&r->sent_topic_id, &r->topic->id);
-        if (r->mark == mark && !renamed)
-            continue;
-        r->session = NULL;
-        if (session->id != 0 && krc_session_forget(session, r) < 0)
-            return KRC_E_NOMEM;
-    }
-    return KRC_OK;
-}
-
-static int set_members(struct krc_session *session, struct krc_partition_fetch **list, size_t count)
-{
-    if (count > session->capacity) {
-        struct krc_partition_fetch **members = realloc(session->members, count * sizeof *members);
-        if (members == NULL)
-            return KRC_E_NOMEM;
-        session->members = members;
-        session->capacity = count;
-    }
-    for (size_t i = 0; i < count; i++) {
-        struct krc_partition_fetch *r = list[i];
-        session->members[i] = r;
-        r->member_at = i;
-        r->session = session;
-        r->in_flight = true;
-        r->sent_generation = r->fetch_generation;
-        r->sent_offset = krc_fetch_next_offset(r);
-        r->sent_epoch = leader_epoch(r);
-        r->sent_max_bytes = r->max_bytes;
-        r->sent_topic_id = r->topic->id;
-    }
-    session->count = count;
-    return KRC_OK;
-}
-
 /* Chooses the Fetch version.  Version 13 and later name topics by id, so they require that every
  * topic has an id. */
 static int16_t version_for(const struct krc_conn *conn, struct krc_partition_fetch **list,
@@ -240,23 +141,18 @@ static int16_t version_for(const struct krc_conn *conn, struct krc_partition_fet
     return version;
 }
 
-/* Marks the listed partitions and removes them from other sessions.  A partition can be in only one
- * session, and may have moved from another broker. */
-static void leave_others(struct krc_session *session, struct krc_partition_fetch **list,
-                         size_t count, uint32_t mark)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (list[i]->session != NULL && list[i]->session != session)
-            krc_session_leave(list[i]->session, list[i]);
-        list[i]->mark = mark;
-    }
-    krc_session_check_returned(session, mark);
-}
-
 static bool has_spread_backlog(const struct krc_session *session)
 {
     const struct krc_sizing *sizing = &session->first_lane->sizing;
     return sizing->spread.state != KRC_SPREAD_SINGLE && sizing->behind > 0;
+}
+
+/* Returns whether the remote lane's next request would have to wait behind a long poll. */
+static bool delays_remote_lane(const struct krc_session *session)
+{
+    const struct krc_session *remote = session->remote.lane;
+    return remote != NULL && remote->sizing.fetchable_count > 0 &&
+           krc_remote_shares_conn(krc_node_find(session->fetching->nodes, session->node_id));
 }
 
 static bool are_caught_up(struct krc_partition_fetch **list, size_t count)
@@ -281,7 +177,9 @@ static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_parti
     const struct krc_cluster_settings *s = &session->fetching->link->settings;
     int64_t times = krc_sooner(TIMES_MAX, 1 + (int64_t)(count / s->many_partitions));
     bool somebody_waits = session->fetching->wake_ms != INT64_MAX; /* a partition is in backoff */
-    if (has_spread_backlog(session) && are_caught_up(list, count))
+    if (krc_is_remote_lane(session)) /* Kafka 3.6 and 3.7 take the wait as their deadline */
+        return (int32_t)krc_greatest(s->fetch_max_wait_ms, KRC_REMOTE_DEADLINE_MS);
+    if ((has_spread_backlog(session) || delays_remote_lane(session)) && are_caught_up(list, count))
         return (int32_t)krc_sooner(s->fetch_max_wait_ms, BACKLOG_WAIT_MS);
     if (!session->nothing_came || somebody_waits || session->undrained > 0 || session->is_shared ||
         s->fetch_min_bytes > 1)
@@ -304,18 +202,13 @@ static int send(struct krc_session *session, struct krc_conn *conn,
                                      fetch_wait_ms(session, list, count), fetching->link->now_ms);
     struct krc_fetch_request request = {
         .max_wait_ms = wait_ms,
-        .min_bytes = has_spread_backlog(session) ? 1 : s->fetch_min_bytes,
+        .min_bytes =
+            has_spread_backlog(session) || krc_is_remote_lane(session) ? 1 : s->fetch_min_bytes,
         .max_bytes = krc_sizing_max_bytes(session),
         .isolation_level = s->read_committed,
         .rack = krc_bytes_of(s->rack),
     };
-    uint32_t mark = ++fetching->mark;
-    leave_others(session, list, count, mark);
-    if (forget_members(session, mark) < 0 ||
-        name_partitions(&fetching->link->arena, &request, list, count, session) < 0 ||
-        name_forgotten(&fetching->link->arena, &request, session) < 0 ||
-        set_members(session, list, count) < 0)
-        return krc_fail_nomem(error, count * sizeof *list);
+    KRC_TRY(krc_session_enlist(session, &request, list, count, error));
     request.session_id = session->id;
     request.session_epoch = session == session->first_lane ? session->epoch : -1;
     /* Include the waits of the requests that are ahead of this one. */
@@ -323,7 +216,9 @@ static int send(struct krc_session *session, struct krc_conn *conn,
     KRC_TRY(krc_conn_send(conn, &krc_fetch_api, version, &request,
                           (int32_t)krc_sooner(INT32_MAX, waits_ms), krc_session_answered, session,
                           error));
-    fetching->link->frames->expected = (size_t)request.max_bytes;
+    const struct krc_session *remote = session->first_lane->remote.lane;
+    fetching->link->frames->expected = (size_t)krc_greatest(
+        request.max_bytes, remote != NULL && remote->in_flight ? remote->sent_max_bytes : 0);
     fetching->full.note_ms = 0;
     session->forgotten_count = 0;
     session->sent_count = count;
@@ -402,7 +297,7 @@ bool krc_fetch_expects_more(struct krc_partition_fetch *r)
     const struct krc_session *session = krc_session_of(r->fetching, node->id);
     if (session == NULL)
         return false;
-    return session->in_flight || krc_lanes_have(session, r)
+    return session->in_flight || krc_lanes_have(session, r) || krc_fetch_is_remote(r)
                ? is_asked_for(r, session)
                : !krc_backoff_waits(r->fetching->link, &session->backoff) && has_room(session);
 }
@@ -442,7 +337,8 @@ static void cut_short(struct krc_session *session, struct krc_node *node)
         fetching->link->now_ms < usual_end(session) ||
         fetching->link->now_ms >= session->sent_at_ms + session->wait_ms)
         return;
-    while (r != NULL && (!is_fetchable(r) || node_of(r) != node || is_asked_for(r, session)))
+    while (r != NULL && (!is_fetchable(r) || node_of(r) != node || is_asked_for(r, session) ||
+                         krc_fetch_is_remote(r)))
         r = r->next;
     if (r == NULL) {
         note_miss(session);
@@ -473,7 +369,8 @@ static bool fetch_in_lane(struct krc_session *lane, struct krc_node *node)
      * the size limit of each. */
     if (!has_memory(lane))
         return false;
-    struct krc_conn *conn = krc_lanes_conn(lane, node);
+    struct krc_conn *conn =
+        krc_is_remote_lane(lane) ? krc_remote_conn(node) : krc_lanes_conn(lane, node);
     if (conn == NULL && krc_lanes_are_spread(lane)) {
         note_miss(lane->first_lane);
         return true;
@@ -498,8 +395,10 @@ static void fetch_from(struct krc_session *session, struct krc_node *node)
     if (krc_session_lacks_memory(session))
         take_memory_of_paused(session);
     if (!session->in_flight && !krc_backoff_waits(fetching->link, &session->backoff) &&
-        has_room(session))
+        fetching->link->now_ms >= session->remote.held_to_ms && has_room(session))
         fetch_in_lane(session, node);
+    if (session->remote.lane != NULL && krc_lanes_is_idle(session->remote.lane))
+        fetch_in_lane(session->remote.lane, node);
     for (struct krc_session *lane = session; (lane = krc_lanes_next_idle(lane)) != NULL;)
         if (!has_memory(lane) || !fetch_in_lane(lane, node))
             break;
@@ -550,6 +449,8 @@ static int64_t fetch_next(const struct krc_session *session, int64_t next_ms)
     const struct krc_fetching *fetching = session->fetching;
     if (krc_backoff_waits(fetching->link, &session->backoff))
         next_ms = krc_sooner(next_ms, session->backoff.not_before_ms);
+    if (session->remote.held_to_ms > fetching->link->now_ms)
+        next_ms = krc_sooner(next_ms, session->remote.held_to_ms);
     if (is_resting(session))
         next_ms = krc_sooner(next_ms, session->rest_to_ms);
     if (session->in_flight && usual_end(session) > fetching->link->now_ms)
@@ -560,6 +461,7 @@ static int64_t fetch_next(const struct krc_session *session, int64_t next_ms)
 int64_t krc_fetching_tick(struct krc_fetching *fetching)
 {
     int64_t next_ms = next_wake(fetching);
+    fetching->has_new_queries = false;
     krc_sessions_sweep(fetching);
     open_fetch_connections(fetching);
     for (struct krc_conn *conn = fetching->nodes->conns; conn != NULL; conn = conn->next) {
@@ -570,6 +472,8 @@ int64_t krc_fetching_tick(struct krc_fetching *fetching)
             return fetching->link->now_ms + fetching->link->settings.retry_backoff_ms;
         fetch_from(session, conn->node);
         next_ms = fetch_next(session, next_ms);
+        if (session->remote.lane != NULL)
+            next_ms = fetch_next(session->remote.lane, next_ms);
     }
-    return next_ms;
+    return fetching->has_new_queries ? fetching->link->now_ms + 1 : next_ms;
 }

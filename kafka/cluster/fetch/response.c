@@ -4,6 +4,7 @@
 #include "kafka/cluster/fetch/response.h"
 
 #include "kafka/cluster/fetch/backlog.h"
+#include "kafka/cluster/fetch/remote.h"
 #include "kafka/cluster/fetch/sizing.h"
 #include "kafka/cluster/metadata/error_action.h"
 #include "kafka/cluster/metadata/metadata.h"
@@ -342,18 +343,21 @@ static void take_response(struct krc_session *session, const struct krc_response
     struct krc_fetching *fetching = session->fetching;
     enum use use = USELESS, got;
     size_t bytes = 0, filled = count_filled(response, &bytes);
+    bool is_remote = krc_is_remote_lane(session);
     const struct krc_empty_response empty = {
         .node = session->node_id,
         .now_ms = fetching->link->now_ms,
         .is_throttled = response->throttle_time_ms > 0,
         .is_crowded = filled > 0,
-        .is_alone = session->sent_count == 1,
+        .is_alone =
+            session->sent_count == 1 || is_remote, /* remote reads have limits of their own */
         .is_full_wait = session->wait_ms >= KRC_FULL_WAIT_MS,
     };
     bool reopen = false;
     uint64_t queue_end = fetching->queue_end;
     int64_t idle_from_ms = session->first_lane->sizing.window.read_ms;
-    krc_sizing_answered(session, bytes, filled, krc_node_round_trip_ms(answer->node));
+    if (!is_remote)
+        krc_sizing_answered(session, bytes, filled, krc_node_round_trip_ms(answer->node));
     session->nothing_came = filled == 0;
     session->is_throttled = empty.is_throttled && filled == 0;
     learn_endpoints(fetching, response);
@@ -368,8 +372,12 @@ static void take_response(struct krc_session *session, const struct krc_response
             use = got > use ? got : use;
         }
     handle_omitted_partitions(session, &empty);
-    if (!empty.is_throttled)
+    if (is_remote) {
+        krc_remote_answered(session, answer);
+    } else if (!empty.is_throttled) {
         krc_sizing_find_stuck(session, queue_end);
+        krc_remote_look(session, answer);
+    }
     krc_backlog_answered(session, answer, bytes, idle_from_ms);
     pace(session, use);
     if (reopen)

@@ -88,6 +88,8 @@ static void free_session(struct krc_session *session)
         session->next_lane = lane->next_lane;
         free_lane(lane);
     }
+    if (session->remote.lane != NULL)
+        free_lane(session->remote.lane);
     free_lane(session);
 }
 

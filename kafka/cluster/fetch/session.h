@@ -10,6 +10,7 @@
 #define KRC_KAFKA_CLUSTER_FETCH_SESSION_H
 
 #include "kafka/cluster/fetch/partition.h"
+#include "kafka/cluster/fetch/remote_size.h"
 #include "kafka/cluster/fetch/spread.h"
 #include "kafka/cluster/fetch/window.h"
 
@@ -39,6 +40,16 @@ struct krc_sizing {
     size_t behind;
 };
 
+/* The state of a broker's remote reads (remote.h), which its first lane keeps. */
+struct krc_remote {
+    struct krc_session *lane; /* NULL: no partition has needed it; it is not in the list of lanes */
+    struct krc_remote_size size;
+    int32_t partition_limit, limit; /* the size limits of the lane's newest request */
+    int64_t dropped_bytes;          /* krc_fetching.dropped_bytes at the lane's last response */
+    int64_t look_ms;    /* the earliest time to look for remote partitions again; 0: never looked */
+    int64_t held_to_ms; /* the first lane waits for the result until this time */
+};
+
 struct krc_session {
     struct krc_session *next;
     struct krc_session *first_lane, *next_lane;
@@ -65,6 +76,7 @@ struct krc_session {
     /* How many more requests ask for one partition each, after a response was too large. */
     int alone;
     struct krc_sizing sizing;
+    struct krc_remote remote;
     struct krc_partition_fetch **members; /* the session's partitions; removed entries are NULL */
     size_t count, capacity;
     size_t sent_count; /* how many partitions the last request asked for */

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "kafka/cluster/fetch/lanes.h"
+#include "kafka/cluster/fetch/remote.h"
 
 enum { BYTES_MAX = 50 << 20 }; /* the default of Kafka's clients, so every broker serves it */
 
@@ -99,6 +100,8 @@ void krc_sizing_count_lanes(struct krc_session *session, size_t flowing)
 int32_t krc_sizing_partition_bytes(const struct krc_session *session)
 {
     const struct krc_cluster_settings *s = settings_of(session);
+    if (krc_is_remote_lane(session))
+        return session->first_lane->remote.partition_limit;
     return (int32_t)krc_greatest(s->partition_max_bytes,
                                  s->partition_grows ? window_bytes(session) : 0);
 }
@@ -108,6 +111,8 @@ int32_t krc_sizing_max_bytes(const struct krc_session *session)
     const struct krc_cluster_settings *s = settings_of(session);
     const struct krc_sizing *sizing = &session->first_lane->sizing;
     int64_t window = window_bytes(session);
+    if (krc_is_remote_lane(session))
+        return session->first_lane->remote.limit;
     if (sizing->most_bytes > 0)
         return sizing->most_bytes;
     if (sizing->spread.state == KRC_SPREAD_UNSURE)
@@ -141,6 +146,11 @@ static int32_t grown_bytes(const struct krc_session *session, size_t bytes)
 void krc_sizing_cut(struct krc_session *session, size_t received)
 {
     int64_t half = krc_sooner((int64_t)received, settings_of(session)->fetch_max_bytes) / 2;
+    if (krc_is_remote_lane(session)) {
+        session->first_lane->remote.size.partitions = 1;
+        session->first_lane->remote.size.bytes = half;
+        return;
+    }
     session->first_lane->sizing.most_bytes = half > 0 ? (int32_t)half : 1;
 }
 
@@ -180,6 +190,35 @@ static size_t even_part(const struct krc_session *session, size_t behind)
         return (size_t)krc_greatest(1, (int64_t)sizing->behind / sizing->lanes);
     int64_t idle = sizing->lanes - krc_lanes_total(session).in_flight;
     return idle > 1 ? (behind + (size_t)idle - 1) / (size_t)idle : behind;
+}
+
+/* Returns how much all remote reads of a request may return.  The broker copies them into its heap,
+ * where larger responses cost it much more CPU time. */
+static int64_t remote_budget(const struct krc_session *lane)
+{
+    enum { REMOTE_BYTES_MAX = 16 << 20 };
+    const struct krc_cluster_settings *s = settings_of(lane);
+    int64_t most = s->fetch_grown_bytes > 0 ? krc_greatest(REMOTE_BYTES_MAX, s->partition_max_bytes)
+                                            : s->fetch_max_bytes;
+    return krc_greatest(krc_sizing_least_bytes(lane), krc_least(most, room(lane)));
+}
+
+/* The broker would also read a partition for which the request's limit has no room left. */
+size_t krc_sizing_select_remote(struct krc_session *lane, struct krc_partition_fetch **list,
+                                size_t count)
+{
+    const struct krc_cluster_settings *s = settings_of(lane);
+    struct krc_remote *remote = &lane->first_lane->remote;
+    int64_t budget = remote_budget(lane), batch = krc_greatest(1, remote->size.batch_bytes);
+    int64_t taken = krc_greatest(
+        1, krc_least((int64_t)count, krc_least(remote->size.partitions, budget / batch)));
+    int64_t each = krc_least(krc_greatest(remote->size.bytes, batch), budget / taken);
+    remote->partition_limit =
+        (int32_t)(s->partition_grows ? each : krc_least(each, s->partition_max_bytes));
+    remote->limit = (int32_t)taken * remote->partition_limit;
+    lane->sizing.fetchable_count = count;
+    qsort(list, count, sizeof *list, by_longest_wait);
+    return count > 0 ? (size_t)taken : 0;
 }
 
 size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,

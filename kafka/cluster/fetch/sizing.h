@@ -28,6 +28,10 @@ int64_t krc_sizing_least_bytes(const struct krc_session *session);
 size_t krc_sizing_select(struct krc_session *session, struct krc_partition_fetch **list,
                          size_t count);
 
+/* Does the same for the remote lane (remote.h), and chooses the size limits of its request. */
+size_t krc_sizing_select_remote(struct krc_session *lane, struct krc_partition_fetch **list,
+                                size_t count);
+
 /* Updates the limits after a response with `bytes` of records in `filled` partitions. */
 void krc_sizing_answered(struct krc_session *session, size_t bytes, size_t filled,
                          int64_t round_trip_ms);

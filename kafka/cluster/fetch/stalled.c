@@ -82,7 +82,7 @@ static enum cause cause_of(const struct krc_partition_fetch *r, int16_t *code)
     if (*code != 0)
         return asks ? QUERY_ERROR : FETCH_ERROR;
     if (asks && r->query.had_response)
-        return NO_RESULT;
+        return r->query.type == KRC_QUERY_RECORDS ? NO_RECORDS : NO_RESULT;
     if (r->is_misdirected)
         return NO_REPLICA;
     enum krc_probe_state probe =
@@ -149,7 +149,7 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_
         if (its != NOTHING && its == cause && its_code == code)
             add_partition(&list, i);
         if (its == NO_RECORDS && cause == NO_RECORDS && list.advice == NULL)
-            list.advice = r->tail_advice;
+            list.advice = krc_fetch_is_remote(r) ? KRC_SLOW_REMOTE_ADVICE : r->tail_advice;
     }
     end_partitions(&list);
     if (cause == NOTHING)
@@ -179,8 +179,12 @@ static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan 
 void krc_fetching_look(struct krc_fetching *fetching, struct krc_stall_scan *scan)
 {
     look_at_memory(fetching, scan);
-    for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next)
-        look_at_session(scan, s, krc_node_find(fetching->nodes, s->node_id));
+    for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next) {
+        const struct krc_node *node = krc_node_find(fetching->nodes, s->node_id);
+        look_at_session(scan, s, node);
+        if (s->remote.lane != NULL)
+            look_at_session(scan, s->remote.lane, node);
+    }
     for (size_t i = 0; i < fetching->metadata->count; i++)
         if (fetching->metadata->list[i]->read_count > 0)
             look_at_topic(fetching, scan, fetching->metadata->list[i]);

@@ -86,6 +86,12 @@ int krc_query_explain(const struct krc_partition_query *q, krc_error *error)
     else if (p == NULL || p->leader_id < 0)
         (void)krc_fail(error, q->rc, "%s-%d: %s timed out: no leader", q->topic->name,
                        (int)q->partition, api);
+    else if (krc_query_reads_remote(q))
+        (void)krc_fail(
+            error, q->rc,
+            "%s-%d: %s timed out: the broker returns %s at offset %lld; " KRC_SLOW_REMOTE_ADVICE,
+            q->topic->name, (int)q->partition, api, q->last_error != 0 ? name : "no records",
+            (long long)q->position);
     else
         (void)krc_fail(error, q->rc, "%s-%d: %s timed out; the last response was %s",
                        q->topic->name, (int)q->partition, api, name);
@@ -189,6 +195,7 @@ static bool goes_with(struct krc_queries *queries, const struct krc_partition_qu
                       const struct krc_partition_query *first, const struct krc_conn *conn)
 {
     return q->type == first->type && q->read_committed == first->read_committed &&
+           krc_query_reads_remote(q) == krc_query_reads_remote(first) &&
            !krc_backoff_waits(queries->link, &q->backoff) &&
            (q->type == KRC_QUERY_COMMITTED || conn_for(queries, q) == conn);
 }
@@ -199,10 +206,11 @@ static bool gather(struct krc_query_batch *batch, struct krc_partition_query *fi
                    const struct krc_conn *conn)
 {
     struct krc_queries *queries = batch->queries;
-    size_t count = 0;
+    size_t count = 0, most = krc_query_reads_remote(first) ? KRC_REMOTE_READERS : SIZE_MAX;
     struct krc_partition_query **list =
         krc_arena_take(&queries->link->arena, length(queries->open) * sizeof *list);
-    for (struct krc_partition_query *q = first; q != NULL && list != NULL; q = q->next)
+    for (struct krc_partition_query *q = first; q != NULL && list != NULL && count < most;
+         q = q->next)
         if (goes_with(queries, q, first, conn))
             list[count++] = q;
     if (count > 0)
@@ -299,8 +307,8 @@ static bool ask_one_group(struct krc_queries *queries, int64_t *next_ms)
             continue;
         }
         struct krc_conn *conn = q->type == KRC_QUERY_COMMITTED ? NULL : conn_for(queries, q);
-        if (conn == NULL)
-            continue;
+        if (conn == NULL || (conn->in_flight > 0 && krc_query_reads_remote(q)))
+            continue; /* queued remote reads would delay other requests beyond their timeout */
         ask_together(queries, q, conn, NULL, next_ms);
         return true;
     }

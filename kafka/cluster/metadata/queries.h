@@ -25,7 +25,15 @@ struct krc_records_examiner {
     bool needs_more;       /* the examiner needs more than the small first Fetch returns */
     bool needs_no_records; /* needs only the list of aborted transactions */
     bool is_batch_large; /* set by the query if the batch did not fit into the small first Fetch */
+    bool seems_remote;   /* set by the query if the broker behaves as it does for remote storage */
+    /* After seconds of empty responses, the query fails with KRC_E_INCOMPLETE.  Its caller then asks
+     * for the local log start offset, and sets it here: before that offset, the query keeps trying. */
+    int64_t local_start;
+    int64_t timeout_ms; /* how long it tries remote storage before KRC_E_TIMEOUT; 0: no limit */
 };
+
+#define KRC_SLOW_REMOTE_ADVICE \
+    "check the broker's remote storage, or raise its remote.fetch.max.wait.ms"
 
 struct krc_partition_query {
     enum krc_query_type type;
@@ -84,6 +92,13 @@ struct krc_queries {
     /* The last topic for which a timestamp search reported a missing permission. */
     const struct krc_topic *unsearchable;
 };
+
+/* Returns whether the query probably occupies one of the broker's few threads for remote reads. */
+static inline bool krc_query_reads_remote(const struct krc_partition_query *q)
+{
+    return q->type == KRC_QUERY_RECORDS &&
+           (q->examiner->seems_remote || q->position < q->examiner->local_start);
+}
 
 /* Starts a query.  The caller must have set its fields up to `stable`.  The newest query is sent
  * first. */

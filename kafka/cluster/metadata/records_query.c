@@ -17,8 +17,9 @@ enum {
     FIRST_LOOK_MIN = 1 << 10, /* the smallest limit of a partition; any transaction marker fits */
     FETCH_OF_KAFKA_2 = 8,
     RECORDS_RESPONSE_MAX = 8 << 20,
-    RECORDS_WAIT_MS = 500,     /* gives the broker time to read from remote storage */
-    RECORDS_SILENCE_MS = 3000, /* the query fails after getting empty responses for this long */
+    RECORDS_WAIT_MS = 500, /* gives the broker time to read from remote storage */
+    RECORDS_SILENCE_MS =
+        3000, /* after empty responses for this long, the caller must find out why */
 };
 
 static int32_t records_response_limit(const struct krc_link *link)
@@ -42,6 +43,9 @@ static int32_t bytes_wanted(const struct krc_records_examiner *examiner,
     int64_t share = krc_least(FIRST_LOOKS_BYTES / (int64_t)batch->count, FIRST_LOOK_BYTES);
     if (examiner->needs_no_records)
         return 0;
+    if (krc_query_reads_remote(batch->list)) /* the broker charges each read its whole limit */
+        return (int32_t)krc_least(limit, records_response_limit(batch->queries->link) /
+                                             (int64_t)batch->count);
     return examiner->needs_more ? limit
                                 : (int32_t)krc_greatest(krc_least(limit, share), FIRST_LOOK_MIN);
 }
@@ -87,6 +91,17 @@ static const void *put_records_query(const struct krc_query_batch *batch)
     return request;
 }
 
+static void retry_remote_read(struct krc_queries *queries, struct krc_partition_query *q,
+                              int16_t error_code)
+{
+    int64_t timeout_ms = q->examiner->timeout_ms;
+    if (timeout_ms > 0 && q->backoff.failures > 1 &&
+        queries->link->now_ms - q->asked_ms >= timeout_ms)
+        krc_query_fail(q, KRC_E_TIMEOUT, error_code);
+    else
+        krc_query_retry(queries, q, error_code);
+}
+
 static void handle_records_error(struct krc_queries *queries, struct krc_partition_query *q,
                                  int16_t error_code)
 {
@@ -97,7 +112,10 @@ static void handle_records_error(struct krc_queries *queries, struct krc_partiti
     }
     if (action != KRC_DO_RETRY)
         krc_metadata_refresh(queries->metadata);
-    krc_query_retry(queries, q, error_code);
+    if (error_code == KRC_KAFKA_UNKNOWN_SERVER_ERROR)
+        retry_remote_read(queries, q, error_code);
+    else
+        krc_query_retry(queries, q, error_code);
 }
 
 /* Passes a partition's records to the examiner.  Only the first partition with records is sure to
@@ -110,23 +128,44 @@ static void examine_records(struct krc_queries *queries, struct krc_partition_qu
     bool is_throttled = ((const struct krc_fetch_response *)answer->response)->throttle_time_ms > 0;
     struct krc_link *link = queries->link;
     bool had_room = used + FIRST_LOOK_BYTES <= records_response_limit(link);
-    q->examiner->is_batch_large = !q->examiner->needs_more && had_room && used > 0 &&
-                                  p->records.len == 0 && p->aborted_count < 0 &&
-                                  answer->version >= FETCH_OF_KAFKA_2 && !answer->is_mock;
+    q->examiner->is_batch_large = !q->examiner->needs_more && !krc_query_reads_remote(q) &&
+                                  had_room && used > 0 && p->records.len == 0 &&
+                                  p->aborted_count < 0 && answer->version >= FETCH_OF_KAFKA_2 &&
+                                  !answer->is_mock;
     bool has_advanced = q->examiner->examine(q, p);
     q->examiner->needs_more |= had_room;
     if (has_advanced || (used > 0 && p->records.len == 0))
         krc_query_done(q);
-    else if (is_throttled || link->now_ms - q->asked_ms < RECORDS_SILENCE_MS)
+    else if (q->position < q->examiner->local_start)
+        retry_remote_read(queries, q, 0);
+    else if (is_throttled || q->backoff.failures == 0 ||
+             link->now_ms - q->asked_ms < RECORDS_SILENCE_MS)
         krc_query_retry(queries, q, 0);
     else
         krc_query_fail(q, KRC_E_INCOMPLETE, 0);
+}
+
+/* Returns whether the broker seems to have dropped or refused remote reads.  A request with more of them
+ * than its queue holds always gets errors. */
+static bool shows_remote_reads(const struct krc_query_batch *batch,
+                               const struct krc_response *answer)
+{
+    const struct krc_fetch_response *r = answer->response;
+    for (int32_t t = 0; t < r->topic_count; t++)
+        for (int32_t i = 0; i < r->topics[t].partition_count; i++)
+            if (r->topics[t].partitions[i].error_code == KRC_KAFKA_UNKNOWN_SERVER_ERROR)
+                return true;
+    return batch->count <= KRC_REMOTE_READERS + KRC_REMOTE_QUEUE &&
+           answer->began_ms - answer->sent_at_ms >= KRC_REMOTE_LATE_MS;
 }
 
 static void take_records_query(struct krc_query_batch *batch, const struct krc_response *answer)
 {
     const struct krc_fetch_response *r = answer->response;
     int64_t used = 0;
+    if (answer->rc >= 0 && shows_remote_reads(batch, answer))
+        for (const struct krc_partition_query *q = batch->list; q != NULL; q = q->next)
+            q->examiner->seems_remote = true;
     while (answer->rc == KRC_E_TOO_LARGE && batch->list != NULL)
         krc_query_fail(batch->list, answer->rc, 0);
     for (int32_t t = 0; answer->rc >= 0 && t < r->topic_count; t++) {

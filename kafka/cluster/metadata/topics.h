@@ -47,6 +47,7 @@ struct krc_topic {
     uint8_t recreations; /* counts how often the topic was recreated, and wraps around */
     bool is_known;       /* some Metadata response has listed the topic */
     bool is_internal;
+    bool is_tiered;   /* some of its records were found in remote storage */
     bool is_wanted;   /* the topic is to be requested by name */
     bool was_asked;   /* the newest Metadata request has named the topic */
     bool is_answered; /* the response that is being handled includes the topic */

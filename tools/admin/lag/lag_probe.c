@@ -45,6 +45,7 @@ struct probe {
         BACKWARDS, /* ever longer ranges before the empty tail */
         FORWARDS,  /* after a failure there: from each committed offset to its first record */
         COUNTING,  /* from the lowest committed offset to the end */
+        GIVEN_UP,  /* remote storage does not answer */
     } way;
     enum { IDLE, READING, ABANDONED } state; /* in this round */
     int64_t from, span;                      /* of its range */
@@ -55,6 +56,7 @@ struct probing {
     struct krc_scan scan;
     struct probe *probes;
     size_t count;
+    int64_t progress_ms; /* when the round began, or last got a batch */
     krc_error *error;
 };
 
@@ -139,7 +141,7 @@ static int assign(struct probing *all, struct probe *p)
 {
     while (p->decided < p->count && has_record(p, p->lags[p->decided]))
         p->decided++;
-    if (p->tail.is_denied || p->decided == p->count)
+    if (p->tail.is_denied || p->way == GIVEN_UP || p->decided == p->count)
         return 0;
     const struct krc_lag *lag = p->lags[p->decided];
     int64_t to = p->tail.empty_from;
@@ -166,6 +168,7 @@ static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc
     struct probe *p = owner;
     struct krc_record record;
     (void)error;
+    all->progress_ms = krc_loop_now_ms();
     while (krc_next(batch, &record) == 1) {
         p->tail.record = record.offset;
         if (p->way == COUNTING)
@@ -207,21 +210,28 @@ static void take_failure(void *arg, void *owner, const krc_error *failure)
         fail_groups(arg, p, failure);
 }
 
-/* Whether the broker has returned nothing where the log has offsets, and is now asked why. */
-static bool meets_empty_tail(krc *handle, const struct probe *p)
+/* NULL: the partition is not being read from a cluster. */
+static const struct krc_partition_fetch *fetch_of_probe(krc *handle, const struct probe *p)
 {
     struct krc_assigned_partition *a =
         krc_find_assigned(handle, p->lags[0]->topic, p->lags[0]->partition);
-    return handle->client != NULL && a != NULL && a->state == KRC_ASSIGNED_OPEN &&
-           krc_probe_at(&krc_cluster_source_of(a->tracker.source)->fetch->probe,
-                        a->tracker.offsets.position) >= KRC_PROBE_FIRST_WAIT;
+    return handle->client != NULL && a != NULL && a->state == KRC_ASSIGNED_OPEN
+               ? krc_cluster_source_of(a->tracker.source)->fetch
+               : NULL;
+}
+
+/* Whether the broker has returned nothing where its local log has offsets, and is now asked why. */
+static bool meets_empty_tail(krc *handle, const struct probe *p)
+{
+    const struct krc_partition_fetch *f = fetch_of_probe(handle, p);
+    return f != NULL && !krc_fetch_is_remote(f) &&
+           krc_probe_at(&f->probe, f->wanted) >= KRC_PROBE_FIRST_WAIT;
 }
 
 /* That takes seconds.  So it is left to the range that has the last record, or reaches all groups,
  * and is not needed if all of them have a record. */
-static void leave_empty_tails(void *arg)
+static void leave_empty_tails(struct probing *all)
 {
-    struct probing *all = arg;
     for (struct probe *p = all->probes; p < all->probes + all->count; p++) {
         if (p->state != READING || p->way != BACKWARDS || !meets_empty_tail(all->scan.handle, p))
             continue;
@@ -231,6 +241,39 @@ static void leave_empty_tails(void *arg)
         p->state = IDLE;
         krc_scan_drop(&all->scan, p->lags[0]->topic, p->lags[0]->partition);
     }
+}
+
+/* Lag matters most during an outage, so an upper bound is better than waiting for remote storage. */
+static void leave_remote_logs(struct probing *all)
+{
+    for (struct probe *p = all->probes; p < all->probes + all->count; p++) {
+        const struct krc_partition_fetch *f =
+            p->state == READING ? fetch_of_probe(all->scan.handle, p) : NULL;
+        if (f == NULL || p->way == COUNTING ||
+            !(krc_fetch_is_remote(f) || f->last_error == KRC_KAFKA_UNKNOWN_SERVER_ERROR))
+            continue;
+        p->state = ABANDONED;
+        p->way = GIVEN_UP;
+        krc_scan_drop(&all->scan, p->lags[0]->topic, p->lags[0]->partition);
+    }
+}
+
+static void leave_stalled_logs(void *arg)
+{
+    enum { REMOTE_PATIENCE_MS = 3000 };
+    struct probing *all = arg;
+    int64_t patience_ms =
+        krc_least(REMOTE_PATIENCE_MS, all->scan.handle->config->api_timeout_ms / 2);
+    leave_empty_tails(all);
+    if (krc_loop_now_ms() - all->progress_ms >= patience_ms)
+        leave_remote_logs(all);
+}
+
+static int note_passed(void *all, void *owner, const struct krc_item *item, krc_error *error)
+{
+    (void)owner, (void)item, (void)error;
+    ((struct probing *)all)->progress_ms = krc_loop_now_ms();
+    return KRC_OK;
 }
 
 static void end_range(struct probe *p)
@@ -246,6 +289,7 @@ static void end_range(struct probe *p)
 static int read_round(struct probing *all)
 {
     int rc = 0, has_read = 0;
+    all->progress_ms = krc_loop_now_ms();
     for (size_t i = 0; rc >= 0 && i < all->count; i++) {
         rc = assign(all, &all->probes[i]);
         has_read |= rc > 0;
@@ -288,7 +332,7 @@ static void end_probe(const struct probe *p)
             lag->offsets = lag->records = -1;
         else if (p->tail.is_denied)
             lag->is_upper_bound = lag->offsets > 0;
-        else if (i >= p->decided && p->tail.is_unsure)
+        else if (i >= p->decided && (p->tail.is_unsure || p->way == GIVEN_UP))
             lag->is_upper_bound = lag->has_empty_tail = lag->offsets > 0;
         else if (i >= p->decided)
             lag->offsets = 0;
@@ -299,7 +343,7 @@ int krc_probe_lags(krc *handle, struct krc_lag **lags, size_t count, bool exact,
                    krc_log_tails *tails, int64_t read_max, krc_error *error)
 {
     static const struct krc_scan_ops ops = {take_batch, NULL, take_failure,
-                                            .idle = leave_empty_tails};
+                                            .idle = leave_stalled_logs, .passed = note_passed};
     struct probing all = {
         {handle, &ops, .arg = &all}, calloc(count + 1, sizeof *all.probes), .error = error};
     if (all.probes == NULL)

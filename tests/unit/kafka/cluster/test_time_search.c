@@ -141,9 +141,31 @@ START_TEST(a_quota_only_delays_it)
 }
 END_TEST
 
+START_TEST(it_waits_for_remote_storage)
+{
+    int64_t right = p->local_start = put_misleading(2);
+    struct reader *r = read_from_time(0);
+    sim.is_quiet = true;
+    sim_run(20000);
+    ck_assert_int_eq(reader_position(r), -1);
+    p->is_remote_fast = true;
+    sim_run(3000);
+    ck_assert_int_eq(reader_position(r), right + 1);
+    ck_assert_int_eq(readers.records, 1);
+}
+END_TEST
+
+static void forget_records(enum krc_api_name api, void *response)
+{
+    struct krc_fetch_response *r = response;
+    if (api == KRC_API_FETCH && r->topic_count > 0)
+        r->topics->partitions->records.len = 0;
+}
+
 START_TEST(it_stops_where_the_broker_returns_nothing)
 {
-    p->local_start = put_misleading(2);
+    put_misleading(2);
+    world.edit = forget_records;
     struct reader *r = read_from_time(0);
     sim_run(5000);
     ck_assert_int_eq(reader_position(r), 0);
@@ -178,6 +200,7 @@ int main(void)
         without_the_right_to_read_the_broker_decides,
         a_search_outlives_errors_and_leaders,
         a_quota_only_delays_it,
+        it_waits_for_remote_storage,
         it_stops_where_the_broker_returns_nothing,
         a_marker_makes_up_for_the_brokers_list,
     };
