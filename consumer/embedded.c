@@ -45,7 +45,9 @@ static bool deliver(krc *handle)
         if (i > 0 && krc_loop_is_overdue(handle->client->loop))
             return true;
         rc = krc_next_batch(handle, &batch, &error);
+        handle->next_batch = batch;
         report_events(handle);
+        handle->next_batch = NULL;
         if (handle->close_asked)
             return false;
         if (rc < 0)

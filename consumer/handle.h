@@ -57,9 +57,11 @@ struct krc_assigned_partition {
     struct krc_history history;
     struct krc_reading_origin origin;
     /*
-     * After a rollback, this function opens the partition, and `start` is unused.  Otherwise NULL.
+     * After a rollback or a seek to a checkpoint, this function opens the partition, and `start` is
+     * unused.  It may leave the partition WAITING for newer metadata.  Otherwise NULL.
      */
     int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
+    struct krc_sought_checkpoint *sought; /* of the last krc_seek_checkpoint, or NULL */
     /* The links in handle->changed.  `back_changed` is NULL if the partition is not in this
      * list. */
     struct krc_assigned_partition *next_changed, **back_changed;
@@ -354,6 +356,8 @@ struct krc {
     bool is_closed;
     bool reported_refusal, reported_end;
     struct krc_callbacks callbacks;
+    /* During callbacks for events, the batch that was read and follows them; otherwise NULL. */
+    const struct krc_batch *next_batch;
 };
 
 static inline void krc_end_hold(struct krc_client *const *client)

@@ -12,6 +12,12 @@ int krc_swap_timeout(krc *handle, int timeout_ms)
     return former;
 }
 
+void krc_set_max_poll_records(krc *handle, int32_t records)
+{
+    KRC_HOLD(handle);
+    handle->config->max_poll_records = handle->pace.records_max = krc_greatest(records, 1);
+}
+
 static int begin_lookup(krc *handle, krc_error *error)
 {
     if (handle->is_embedded || handle->in_callback)
@@ -158,7 +164,10 @@ static int await_position(struct krc_assigned_partition *assigned, krc_error *er
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     int rc = KRC_OK;
     KRC_TRY(krc_await_partition(handle, place->topic, place->partition, error));
-    KRC_TRY(krc_assigned_open_or_end(assigned, error));
+    while ((rc = krc_assigned_open_or_end(assigned, error)) >= 0 &&
+           assigned->state == KRC_ASSIGNED_WAITING)
+        KRC_TRY(krc_client_wait(handle->client, deadline_ms, "the position was not found", error));
+    KRC_TRY(rc);
     while (assigned->state == KRC_ASSIGNED_OPEN &&
            (rc = krc_tracker_locate(&assigned->tracker, error)) == KRC_NOT_YET)
         KRC_TRY(krc_client_wait(handle->client, deadline_ms, "the position was not found", error));

@@ -39,6 +39,8 @@
  *     must never block             krc_done                  krc_commit_async
  *     writes to SQLite, and needs  krc_done                  krc_commit inside its transaction; see
  *     each record exactly once                               krc_store_sqlite_attach
+ *     does so in another database, krc_release               nothing: it stores krc_checkpoint's
+ *     or in a group                                          value in its transaction
  *     tracks offsets itself        krc_release               krc_commit_exactly
  *
  * Offsets are committed to the group "group.id" in Kafka, or else to an offset store: the SQLite file
@@ -499,6 +501,9 @@ KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
 /* Replaces "default.api.timeout.ms" of a consumer, and returns the former value.  That timeout limits
  * a whole call, however many requests the call makes. */
 KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
+
+/* Replaces "max.poll.records" of a consumer, from its next batch on.  Less than 1 counts as 1. */
+KRC_API void krc_set_max_poll_records(krc *krc, int32_t records);
 
 /* Makes a waiting krc_poll return 0.  May be called from any thread, and from a signal handler. */
 KRC_API void krc_wakeup(krc *krc);
@@ -1183,6 +1188,45 @@ KRC_API int krc_position(const krc *krc, const char *topic, int32_t partition,
  * "auto.offset.reset" is none. */
 KRC_API int krc_locate(krc *krc, const char *topic, int32_t partition, int64_t *position,
                        krc_error *error) KRC_MUST_USE;
+
+/*
+ * A checkpoint is a partition's position as a value.  Store it in any database, in the transaction
+ * that saves the records before it.  docs/consume/database.md shows how the members of a group do that.
+ */
+struct krc_checkpoint {
+    int64_t next_offset;
+    /* Printable ASCII with the ids of the cluster and the topic, the leader epochs, and the offset that
+     * they belong to.  Store it unchanged; every later version of krc reads it. */
+    char text[1024];
+};
+
+/*
+ * Gets the checkpoint after all batches of a partition that you have received, finished or not.  It
+ * also passes the markers and aborted records that krc has fetched after them, and offsets that an
+ * event reports as lost.  If the position is not known yet, this looks it up, with the errors of
+ * krc_locate.  It commits and acknowledges nothing.
+ */
+KRC_API int krc_checkpoint(krc *krc, const char *topic, int32_t partition,
+                           struct krc_checkpoint *checkpoint, krc_error *error) KRC_MUST_USE;
+
+/* Like krc_checkpoint, but stops before a batch that you still hold, and have not saved yet.  It uses
+ * the handle. */
+KRC_API int krc_checkpoint_before(const krc_batch *batch, struct krc_checkpoint *checkpoint,
+                                  krc_error *error) KRC_MUST_USE;
+
+/*
+ * Seeks to a checkpoint, without waiting.  Polls then check it as they check an offset from an offset
+ * store: deleted records, a truncated log and a recreated topic raise events, and "auto.offset.reset"
+ * decides where reading continues.  With an empty text, this is krc_seek.  If `next_offset` was
+ * changed, the leader epochs are ignored, but the ids are still checked.
+ *
+ * KRC_E_MISMATCH: the checkpoint is from another cluster (but see "offset.store.moved.cluster"); if the
+ * cluster's id is not known yet, krc_poll returns this.  KRC_E_INVALID: the text is damaged.
+ * KRC_E_UNSUPPORTED: a newer krc has written it.  Other errors as krc_seek.
+ */
+KRC_API int krc_seek_checkpoint(krc *krc, const char *topic, int32_t partition,
+                                const struct krc_checkpoint *checkpoint,
+                                krc_error *error) KRC_MUST_USE;
 
 /* Events, and the meaning of their offsets. */
 #define KRC_EVENTS(X)                                                                           \

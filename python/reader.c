@@ -75,18 +75,19 @@ static void release_collected(struct reader *r)
         PyList_SetSlice(r->collected, 0, count, NULL); /* emptying needs no memory */
 }
 
-/* A batch that no poll has returned is kept. */
+/* A batch that no poll has returned is kept, also after stop(), so that no checkpoint passes it. */
 static int fetch(struct reader *r)
 {
     release_collected(r);
     if (r->is_stopped)
         lib.stop(*r->handle);
-    if (is_set(r->returned_by) || r->is_stopped)
+    if (is_set(r->returned_by))
         retire(r);
-    if (r->fetched != NULL)
+    if (r->fetched != NULL && !r->is_stopped)
         return 1;
     PyThreadState *thread = PyEval_SaveThread();
-    int rc = lib.poll(*r->handle, 0, &r->fetched);
+    krc_batch *none; /* a stopped consumer only serves its group */
+    int rc = lib.poll(*r->handle, 0, r->fetched == NULL ? &r->fetched : &none);
     PyEval_RestoreThread(thread);
     return rc;
 }

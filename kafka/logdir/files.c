@@ -182,8 +182,8 @@ static int checkpoint_end(int64_t declared, int64_t found, krc_error *error)
                     (long long)declared);
 }
 
-int krc_checkpoint_parse(const char *chars, size_t len, krc_checkpoint_fn *fn, void *arg,
-                         krc_error *error)
+int krc_offset_file_parse(const char *chars, size_t len, krc_offset_line_fn *fn, void *arg,
+                          krc_error *error)
 {
     struct text text = {chars, chars + len}, line;
     int64_t declared, found = 0;

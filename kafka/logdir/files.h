@@ -54,10 +54,10 @@ struct krc_epoch_start {
 };
 
 /* Called for each line "TOPIC PARTITION OFFSET". */
-typedef int krc_checkpoint_fn(void *arg, const char *topic, size_t topic_len, int32_t partition,
-                              int64_t offset);
-int krc_checkpoint_parse(const char *text, size_t len, krc_checkpoint_fn *line, void *arg,
-                         krc_error *error) KRC_MUST_USE;
+typedef int krc_offset_line_fn(void *arg, const char *topic, size_t topic_len, int32_t partition,
+                               int64_t offset);
+int krc_offset_file_parse(const char *text, size_t len, krc_offset_line_fn *line, void *arg,
+                          krc_error *error) KRC_MUST_USE;
 int krc_epochs_parse(const char *text, size_t len, struct krc_epoch_start **epochs, size_t *count,
                      krc_error *error) KRC_MUST_USE;
 

@@ -196,7 +196,7 @@ static int read_checkpoint(const char *folder, const char *name, struct family *
     struct krc_buffer text = {0};
     int rc = krc_load_file(folder, name, &text, error);
     if (rc == 1) {
-        rc = krc_checkpoint_parse((const char *)text.data, text.len, note_offset, family, error);
+        rc = krc_offset_file_parse((const char *)text.data, text.len, note_offset, family, error);
         if (rc < 0)
             krc_fail_in_file(error, rc, folder, name);
     }

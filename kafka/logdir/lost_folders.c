@@ -51,8 +51,8 @@ static int read_checkpoint(struct adding *adding, const char *folder, const char
     struct krc_buffer text = {0};
     int rc = krc_load_file(folder, name, &text, adding->error);
     if (rc == 1)
-        rc = krc_checkpoint_parse((const char *)text.data, text.len, add_line, adding,
-                                  adding->error);
+        rc = krc_offset_file_parse((const char *)text.data, text.len, add_line, adding,
+                                   adding->error);
     krc_buffer_free(&text);
     return rc;
 }

@@ -20,6 +20,7 @@ import typing as _typing
 
 from . import errors
 from ._batch import Batch
+from ._checkpoints import Checkpoint
 from ._consumer import Consumer
 from ._findings import Finding, Findings, FindingSeverity, Outcome
 from ._lists import Record
@@ -36,7 +37,7 @@ __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "
            "Error", "Event", "EventType", "LogOffsets", "Position", "Progress", "Record",
            "Range", "ReplayResult", "Sample", "Stats", "errors", "read", "replay", "until_time"]
 __all__ += ["GroupMetadata", "Kind", "Finding", "Findings", "FindingSeverity", "Outcome"]
-__all__ += ["CommittedOffset", "Rebalance"]
+__all__ += ["Checkpoint", "CommittedOffset", "Rebalance"]
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]

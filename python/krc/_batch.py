@@ -25,6 +25,13 @@ class Batch(BatchBase):
 
     __slots__ = ("__weakref__",)
 
+    @property
+    def topic_id(self) -> str | None:
+        """As Kafka's tools print it.  A recreated topic has another id.  None: there is no id."""
+        from base64 import urlsafe_b64encode
+        raw = self._topic_id
+        return None if raw == NO_TOPIC_ID else urlsafe_b64encode(raw).decode().rstrip("=")
+
     def __getstate__(self) -> dict[str, object]:
         state = {name: getattr(self, name) for name in (*ATTRIBUTES, "_topic_id", "_bytes")}
         return state | {"_rows": array("q", self._rows)}

@@ -7,6 +7,7 @@ Programs derive their own classes from Consumer, so new private names begin with
 import contextlib
 import ctypes
 import functools
+import inspect
 import math
 import os
 import select
@@ -23,13 +24,15 @@ from ._backlog import Outcome, Turns, in_thread, is_in_turn
 from ._batch import NO_TOPIC_ID, Batch
 from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
                      logged_event, text, texts, topic_names, values_of)
+from ._checkpoints import Checkpoint, native_checkpoint, take_checkpoint
 from ._findings import Findings
 from ._handle import Handle, closed_at_exit, exclusive
 from ._lists import Record
 from ._native import lib
 from ._lookups import load_and_call
-from ._partitions import (ExactOffsets, committed_offsets, exact_rows, listed, offsets_of,
-                          set_and_commit, with_its_set)
+from ._overrides import commit_through
+from ._partitions import (ExactOffsets, commit_offsets, committed_offsets, exact_rows, listed,
+                          offsets_of, with_its_set)
 from ._reader import Reader, wait_until_readable
 from ._stats import Stats
 from ._types import (EARLIEST, NO_END, STORED, CommittedOffset, Event, GroupMetadata, LogOffsets,
@@ -266,9 +269,19 @@ class Consumer(Handle):
     def seek(self, topic: str, partition: int, offset: int) -> None:
         """Continues at an offset, EARLIEST, LATEST or STORED.  The account starts again.  No commit
         passes an earlier batch that the program still has, until it is acknowledged or done."""
+        self.__seek(lib.krc_seek, topic, partition, integer(offset))
+
+    @exclusive
+    def seek_checkpoint(self, topic: str, partition: int,
+                        checkpoint: tuple[int, str | None]) -> None:
+        """Continues at a result of checkpoint().  Polls report deleted records, a truncation or a
+        recreated topic.  MismatchError: it is from another cluster.  Without a text, this is seek()."""
+        self.__seek(lib.krc_seek_checkpoint, topic, partition, native_checkpoint(checkpoint))
+
+    def __seek(self, function: Callable[..., int], topic: str, partition: int, to: object) -> None:
         self._open_handle()
         self.__reader._release_collected()
-        self._long_call(lib.krc_seek, text(topic), integer(partition, 32), integer(offset))
+        self._long_call(function, text(topic), integer(partition, 32), to)
         self._drop_batch_of(topic, partition)
 
     @exclusive
@@ -278,6 +291,10 @@ class Consumer(Handle):
     @exclusive
     def resume(self, topic: str, partition: int) -> None:
         self._call_assigned(lib.krc_resume, topic, partition)
+
+    @exclusive
+    def set_max_poll_records(self, records: int) -> None:
+        lib.krc_set_max_poll_records(self._open_handle(), integer(records, 32))
 
     # ---- Reading
 
@@ -428,10 +445,8 @@ class Consumer(Handle):
         return with_its_set(logged_event(self._event), self._handle) if has_one else None
 
     def _drop_batch_of(self, topic: str, partition: int) -> None:
-        if pointer := self.__reader._fetched():
-            lib.krc_batch_info(pointer, info := _native.BatchInfo())
-            if (info.topic, info.partition) == (text(topic), partition):
-                self.__reader._retire()
+        if self.__reader.fetched_of(topic, partition):
+            self.__reader._retire()
 
     @exclusive
     def _descriptor(self, ms: ctypes.c_int) -> int | None:
@@ -522,6 +537,13 @@ class Consumer(Handle):
         self._long_call(lib.krc_locate, text(topic), integer(partition, 32), at := ctypes.c_int64())
         return at.value
 
+    @exclusive
+    def checkpoint(self, topic: str, partition: int) -> Checkpoint:
+        """The position after all batches that polls have returned, to be stored with their results."""
+        with self._use() as handle:
+            unseen = 0 if self.__reader._returned_by else self.__reader.fetched_of(topic, partition)
+            return take_checkpoint(handle, topic, partition, unseen, self._long_call)
+
     def __commit_of(self, done: Finished | None) -> Callable[[], None]:
         if isinstance(done, Mapping):
             return functools.partial(self._commit_offsets, offsets_of(done))
@@ -535,31 +557,17 @@ class Consumer(Handle):
 
     def _commit_offsets(self, offsets: dict[tuple[str, int], int]) -> None:
         self.__reader._release_collected()
-        at = _native.Position()
-        for (topic, partition), offset in offsets.items():
-            try:
-                self._call_assigned(lib.krc_position, topic, partition, at)
-            except errors.NotFoundError as error:
-                raise errors.NotFoundError(
-                    f"{error}: after subscribe() or join(), poll until it is assigned; or "
-                    "assign() it; or commit without a consumer, with Admin.set_offsets") from None
-            if integer(offset) < 0:
-                raise errors.InvalidError(f"{topic}-{partition}: cannot commit offset {offset}: "
-                                          "must be 0 or greater")
-        self._long_call(set_and_commit, offsets)
-        for (topic, partition), offset in offsets.items():
-            self._call_assigned(lib.krc_position, topic, partition, at)
-            if at.committed < offset:  # krc_commit leaves out offsets of a deleted topic
-                raise errors.RecreatedError(f"{topic}-{partition}: offset {offset} was not "
-                                            "committed: the topic was recreated, or an earlier "
-                                            "batch is not finished; poll again")
+        commit_offsets(offsets, self._call_assigned, self._long_call)
 
     async def commit_async(self, done: Finished | None = None) -> None:
         """commit() in a thread, after all earlier calls.  If it is cancelled, the commit goes on.
         Meanwhile ack(), done() and retry() return at once, and an error of ack() is only logged."""
         import asyncio
-        if getattr(self.commit, "__func__", None) is not OWN_COMMIT:  # a subclass, or a mock
-            return await asyncio.shield(self.__turns.run(functools.partial(self.commit, done)))
+        is_replaced = getattr(self.commit, "__func__", None) is not OWN_COMMIT
+        if is_replaced and not (is_in_turn.get() or inspect.iscoroutinefunction(self.commit)):
+            own = functools.partial(OWN_COMMIT, self, done)
+            turn = functools.partial(commit_through, self.commit, done, own)
+            return await asyncio.shield(self.__turns.run(turn))
         commit = self.__line_up_commit(done)
         await asyncio.shield(in_thread(self._catch_up))
         commit.check()

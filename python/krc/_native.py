@@ -54,6 +54,10 @@ class Position(Structure):
                 ("undecided", c_int64), *fields(Account, "read account")]
 
 
+class Checkpoint(Structure):
+    _fields_ = [("next_offset", c_int64), ("text", c_char * 1024)]
+
+
 class Event(Structure):
     _fields_ = [("type", c_int), ("topic", c_char_p), ("partition", c_int32),
                 *fields(c_int64, "from to"), ("account", Account), ("message", c_char * 512)]
@@ -226,6 +230,10 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_commit_exactly_async": (c_int, P, POINTER(ExactOffset), c_size_t, P, P, ERROR),
     "krc_list_committed": (c_int, P, POINTER(CommittedQuery), c_size_t, ERROR),
     "krc_locate": (c_int, *PARTITION, POINTER(c_int64), ERROR),
+    "krc_checkpoint": (c_int, *PARTITION, POINTER(Checkpoint), ERROR),
+    "krc_checkpoint_before": (c_int, P, POINTER(Checkpoint), ERROR),
+    "krc_seek_checkpoint": (c_int, *PARTITION, POINTER(Checkpoint), ERROR),
+    "krc_set_max_poll_records": (None, P, c_int32),
     "krc_commit": (c_int, P, ERROR),
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),

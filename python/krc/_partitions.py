@@ -82,3 +82,27 @@ def set_and_commit(handle: ctypes.c_void_p, offsets: Mapping[tuple[str, int], in
                 "batch with gaps, whose records can no longer be counted; keep the batch until "
                 "then, or use commit_exactly()")
     return int(lib.krc_commit(handle, error))
+
+
+def commit_offsets(
+    offsets: Mapping[Place, int], call_assigned: Callable[..., None], long_call: Callable[..., None]
+) -> None:
+    """Checks the offsets, commits them, and checks that the commit has covered them."""
+    at = _native.Position()
+    for (topic, partition), offset in offsets.items():
+        try:
+            call_assigned(lib.krc_position, topic, partition, at)
+        except errors.NotFoundError as error:
+            raise errors.NotFoundError(
+                f"{error}: after subscribe() or join(), poll until it is assigned; or "
+                "assign() it; or commit without a consumer, with Admin.set_offsets") from None
+        if integer(offset) < 0:
+            raise errors.InvalidError(f"{topic}-{partition}: cannot commit offset {offset}: "
+                                      "must be 0 or greater")
+    long_call(set_and_commit, offsets)
+    for (topic, partition), offset in offsets.items():
+        call_assigned(lib.krc_position, topic, partition, at)
+        if at.committed < offset:  # krc_commit leaves out offsets of a deleted topic
+            raise errors.RecreatedError(f"{topic}-{partition}: offset {offset} was not "
+                                        "committed: the topic was recreated, or an earlier "
+                                        "batch is not finished; poll again")

@@ -12,7 +12,7 @@ from . import _native, errors
 from ._arrow import Builder
 from ._backlog import Backlog
 from ._batch import Batch
-from ._calls import log
+from ._calls import log, text
 from ._handle import Handle
 from ._lists import ReaderBase
 from ._native import lib
@@ -33,6 +33,13 @@ class Reader(ReaderBase):
         self._has_cluster = self._config.has("bootstrap.servers")
         shared = self._handle, event, self._config.flag, self._config.is_busy
         self._bind(tuple(map(ctypes.addressof, shared)), consumer._lock, Batch, builder)
+
+    def fetched_of(self, topic: str, partition: int) -> int:
+        """libkrc's newest batch if it is of this partition, or else 0."""
+        if not (pointer := self._fetched()):
+            return 0
+        lib.krc_batch_info(pointer, info := _native.BatchInfo())
+        return pointer if (info.topic, info.partition) == (text(topic), partition) else 0
 
     # ---- python/reader.c calls these methods
 

@@ -45,7 +45,7 @@ static void checkpoints(const char *text, size_t len)
 {
     struct krc_epoch_start *epochs;
     size_t count, bytes = 0;
-    if (krc_checkpoint_parse(text, len, line, &bytes, NULL) == KRC_OK && bytes > len)
+    if (krc_offset_file_parse(text, len, line, &bytes, NULL) == KRC_OK && bytes > len)
         abort();
     int rc = krc_epochs_parse(text, len, &epochs, &count, NULL);
     for (size_t i = 1; rc == KRC_OK && i < count; i++)

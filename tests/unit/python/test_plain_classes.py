@@ -52,6 +52,59 @@ def test_commit_async_calls_the_commit_of_a_subclass(group: Properties) -> None:
     assert flushed == [(10, None), (20, 10), (30, 20)] and committed(group) == 30
 
 
+class Awaiting(krc.Consumer):
+    async def commit(self, done: Any = None) -> None:
+        await self.commit_async(done)
+
+
+class Returning(krc.Consumer):
+    def commit(self, done: Any = None) -> Any:
+        return self.commit_async(done)
+
+
+class Scheduling(krc.Consumer):
+    def commit(self, done: Any = None) -> Any:
+        return asyncio.get_running_loop().create_task(self.commit_async(done))
+
+
+class Blocking(krc.Consumer):
+    def commit(self, done: Any = None) -> None:
+        asyncio.run(self.commit_async(done))
+
+
+class WithoutParameter(krc.Consumer):
+    flushes = 0
+
+    def commit(self) -> None:
+        self.flushes += 1
+        super().commit()
+
+
+class WithMoreParameters(krc.Consumer):
+    def commit(self, topic: str, offset: int) -> None:
+        super().commit({(topic, 0): offset})
+
+
+@pytest.mark.parametrize(
+    "kind", [Awaiting, Returning, Scheduling, Blocking, WithoutParameter, WithMoreParameters]
+)
+def test_commit_async_commits_whatever_commit_looks_like(group: Properties, kind: type) -> None:
+    async def main() -> None:
+        await derived.commit_async(derived.poll())
+        assert committed(group) == 10
+        derived.ack(derived.poll())
+        await derived.commit_async()
+        assert committed(group) == 20
+        if kind in (Awaiting, Returning, Scheduling):
+            await derived.commit(derived.poll())
+            assert committed(group) == 30
+
+    with kind(group) as derived:
+        derived.assign("t", 0)
+        asyncio.run(main())
+    assert kind is not WithoutParameter or derived.flushes == 2
+
+
 def test_commit_async_calls_a_patched_commit(consumer: krc.Consumer) -> None:
     for target in consumer, krc.Consumer:
         with mock.patch.object(target, "commit", side_effect=OSError), pytest.raises(OSError):

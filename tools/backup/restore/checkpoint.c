@@ -44,7 +44,7 @@ static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_
 
 static void checkpoint_fields(struct krc_input_part *part, int64_t *fields[CHECKPOINT_FIELDS])
 {
-    struct krc_checkpoint *t = &part->checkpoint;
+    struct krc_restore_checkpoint *t = &part->checkpoint;
     int64_t *const all[CHECKPOINT_FIELDS] = {
         &t->log.until,        &t->records_end,       &t->target,
         &t->mappings,         &t->records,           &t->bytes,
@@ -156,7 +156,7 @@ static int parse_checkpoint(struct krc_input_part *part, const char *text, krc_e
             return 0;
         KRC_TRY(krc_point_leave_out(&part->checkpoint.log, txns, error));
     }
-    const struct krc_checkpoint *t = &part->checkpoint;
+    const struct krc_restore_checkpoint *t = &part->checkpoint;
     return *text == '\0' && t->log.until > 0 && t->target >= 0 && t->mappings >= 0 &&
            t->records >= 0 && t->records <= t->target && t->bytes >= 0 && t->bytes < INT64_MAX / 4;
 }
@@ -175,7 +175,7 @@ static bool continues_checkpoint(const struct krc_restore_input *b,
 static void forget_checkpoint(struct krc_input_part *part)
 {
     free(part->checkpoint.log.later);
-    part->checkpoint = (struct krc_checkpoint){0};
+    part->checkpoint = (struct krc_restore_checkpoint){0};
     part->oldest_ms = part->newest_ms = -1;
     part->largest_batch = part->largest_record = part->transactions_end = 0;
 }
@@ -235,7 +235,7 @@ static void confirm_checkpoint(const krc_restore *r, struct krc_input_part *part
                                const struct krc_offset_query *start,
                                const struct krc_offset_query *end)
 {
-    const struct krc_checkpoint *t = &part->checkpoint;
+    const struct krc_restore_checkpoint *t = &part->checkpoint;
     bool is_emptied = t->records > 0 && start->offset >= t->records_target;
     if (start->error.code < 0 || end->error.code < 0 || end->offset < t->target ||
         (is_emptied && !r->backup.keeps_to_point)) {
@@ -408,7 +408,7 @@ static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_part
 static int begin_at_checkpoint(krc_restore *r, const struct krc_restore_topic *t,
                                struct krc_restore_partition *p)
 {
-    const struct krc_checkpoint *checkpoint = &p->part->checkpoint;
+    const struct krc_restore_checkpoint *checkpoint = &p->part->checkpoint;
     p->done.target = checkpoint->target;
     p->done.records = p->row.restored = checkpoint->records;
     p->row.changes_offsets = checkpoint->changes_offsets;

@@ -13,7 +13,7 @@
 #include "base/partition_map.h"
 
 /* What earlier restores have left in the target (checkpoint.c).  All zero: nothing. */
-struct krc_checkpoint {
+struct krc_restore_checkpoint {
     struct krc_uuid target_id;
     struct krc_point_log log; /* which records were restored; only `until` and `later` are set */
     /* The offset after the last restored record, in the backup and in the target. */
@@ -58,7 +58,7 @@ struct krc_input_part {
     const struct krc_point_log *in_point;
     /* What earlier restores have written.  `from` starts after these records, but the totals below
      * include them. */
-    struct krc_checkpoint checkpoint;
+    struct krc_restore_checkpoint checkpoint;
 
     /* The survey, which reads the input before anything is written, fills the next fields. */
     int64_t records, bytes;

@@ -107,7 +107,7 @@ static int note_line(void *arg, const char *topic, size_t len, int32_t partition
 static int parse_checkpoint(const char *text)
 {
     lines[0] = '\0';
-    return krc_checkpoint_parse(text, strlen(text), note_line, NULL, &error);
+    return krc_offset_file_parse(text, strlen(text), note_line, NULL, &error);
 }
 
 START_TEST(checkpoints)
