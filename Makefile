@@ -46,7 +46,7 @@ WARN   := -Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-protot
 # The C library fortifies only optimised code, and sanitizers find the same faults.  A packager's
 # own setting is kept.
 NO_FORTIFY := $(filter -O0,$(lastword $(filter -O%,$(CFLAGS)))) $(filter -fsanitize=%,$(CFLAGS)) \
-              $(findstring _FORTIFY_SOURCE,$(CFLAGS))
+              $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CFLAGS))
 HARDEN     := -fstack-protector-strong \
               $(if $(strip $(NO_FORTIFY)),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
 CFLAGS_release := -O2 -g $(HARDEN)
@@ -66,7 +66,7 @@ ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
 ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
-               -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CFLAGS)
+               -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
 # GCC spends a tenth of its time on following local variables through optimised code.  Types, lines and
@@ -99,8 +99,8 @@ endif
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
 	@mkdir -p $(@D)
 	@$< > $@
-$(BUILD)/base/crc.o $(BUILD)/core/base/crc.o: $(BUILD)/crc32c_table.h
-$(BUILD)/base/crc.o $(BUILD)/core/base/crc.o: ALL_CFLAGS += -I$(BUILD)
+$(BUILD)/base/crc32c.o: $(BUILD)/crc32c_table.h
+$(BUILD)/base/crc32c.o: ALL_CFLAGS += -I$(BUILD)
 
 # What is built again when an option changes.  Each program depends on one of the two libraries.
 COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED)

@@ -7,7 +7,7 @@ PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path(
 EXTENSION := $(BUILD)/extension/_lists.abi3.so
 $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(HARDEN) $(WARN) -Wno-missing-prototypes \
+	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(HARDEN) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 # The package loads the library by its path, so that has the same name on all systems.

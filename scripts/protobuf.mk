@@ -23,7 +23,7 @@ $(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING
 	@mkdir -p $(@D)
 	@echo "  compiling the module for Protobuf"
 	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
-	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CXXFLAGS) $(PROTOBUF_REST) -c $(PROTOBUF_MAIN) -o $@
+	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CPPFLAGS) $(CXXFLAGS) $(PROTOBUF_REST) -c $(PROTOBUF_MAIN) -o $@
 
 $(BUILD)/krc-protobuf.so: $(PROTOBUF_OBJ) $(OPTIONS)/LINKING
 	$(Q)$(CXX) $(ALL_LDFLAGS) -shared $(filter %.o,$^) -o $@ $(shell $(PKG) --libs protobuf)

@@ -2,7 +2,7 @@
 # uname, so that a cross compiler gets the right flags, too.
 
 TARGET_FACTS := $(shell echo apple=__APPLE__ on_linux=__linux__ clang=__clang__ long=__SIZEOF_LONG__ | \
-                        $(CC) $(CFLAGS) -E -P -x c - 2>/dev/null)
+                        $(CC) $(CPPFLAGS) $(CFLAGS) -E -P -x c - 2>/dev/null)
 FOR_MACOS   := $(filter apple=1,$(TARGET_FACTS))
 FOR_LINUX   := $(filter on_linux=1,$(TARGET_FACTS))
 FOR_32_BITS := $(filter long=4,$(TARGET_FACTS))

@@ -28,7 +28,7 @@ builds "$everything"
 same 'its progress' 'compiling base/ (2 of 13)' "$(grep -o 'compiling base.*' "$dir/out")"
 builds '' WERROR=1 V=1
 set --
-for option in LINK_OPENSSL=1 "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
+for option in LINK_OPENSSL=1 CPPFLAGS=-DNDEBUG "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
     set -- "$@" "$option"
     builds "$everything" "$@"
 done
