@@ -40,20 +40,34 @@ static struct {
     void (*cleanup)(CURL *curl);
     curl_version_info_data *(*version)(CURLversion age);
     CURLcode init_result;
+    void (*clear_openssl_errors)(void); /* NULL: libcurl does not depend on OpenSSL */
 } lib;
 
 static struct krc_library library = {
     .file = KRC_LIBCURL,
     .purpose = "libcurl, which gets tokens and schemas",
     .cure = "install libcurl4, or for tokens set sasl.oauthbearer.token.command",
+    .uses_openssl = true,
     .names = "curl_global_init\0curl_easy_init\0curl_easy_setopt\0curl_easy_perform\0"
              "curl_easy_getinfo\0curl_easy_strerror\0curl_easy_cleanup\0curl_version_info\0",
     .pointers = &lib,
 };
 
+typedef void any_fn(void);
+
+/* Finds a function of a library that libcurl has loaded.  `name` ends with two NULs. */
+static any_fn *find_in_dependencies(const char *name)
+{
+    any_fn *found = NULL;
+    struct krc_library dependency = {
+        .file = library.file, .purpose = "", .cure = "", .names = name, .pointers = &found};
+    return krc_library_load(&dependency, NULL) == KRC_OK ? found : NULL;
+}
+
 static void initialise(void)
 {
     lib.init_result = lib.global_init(CURL_GLOBAL_DEFAULT);
+    lib.clear_openssl_errors = find_in_dependencies("ERR_clear_error\0");
 }
 
 int krc_http_check(krc_error *error)
@@ -76,14 +90,7 @@ static bool has_tls_library(const char *name)
 /* With another TLS library, libcurl may still depend on OpenSSL, for example for SSH. */
 bool krc_http_uses_openssl(void (*ssl_ctx_new)(void))
 {
-    void (*own)(void) = NULL;
-    struct krc_library dependency = {.file = library.file,
-                                     .purpose = "",
-                                     .cure = "",
-                                     .names = "SSL_CTX_new\0",
-                                     .pointers = &own};
-    return has_tls_library("OpenSSL/") && krc_library_load(&dependency, NULL) == KRC_OK &&
-           own == ssl_ctx_new;
+    return has_tls_library("OpenSSL/") && find_in_dependencies("SSL_CTX_new\0") == ssl_ctx_new;
 }
 
 /*
@@ -253,19 +260,21 @@ static sigset_t only_sigpipe(void)
     return set;
 }
 
-void krc_http_block_sigpipe(sigset_t *before)
+void krc_http_enter(sigset_t *before)
 {
     sigset_t set = only_sigpipe();
     pthread_sigmask(SIG_BLOCK, &set, before);
 }
 
-void krc_http_unblock_sigpipe(const sigset_t *before)
+void krc_http_leave(const sigset_t *before)
 {
 #ifndef __APPLE__ /* on macOS, libcurl sets SO_NOSIGPIPE instead */
     sigset_t set = only_sigpipe();
     sigtimedwait(&set, NULL, &(struct timespec){0});
 #endif
     pthread_sigmask(SIG_SETMASK, before, NULL);
+    if (lib.clear_openssl_errors != NULL)
+        lib.clear_openssl_errors();
 }
 
 int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
@@ -277,10 +286,10 @@ int krc_http_send(const struct krc_http_request *request, struct krc_buffer *ans
     CURL *curl = lib.init();
     if (curl == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
-    krc_http_block_sigpipe(&before);
+    krc_http_enter(&before);
     int rc = send_with(curl, request, answer, error);
     lib.cleanup(curl);
-    krc_http_unblock_sigpipe(&before);
+    krc_http_leave(&before);
     return rc;
 }
 

@@ -75,9 +75,10 @@ int krc_http_send(const struct krc_http_request *request, struct krc_buffer *ans
 
 /*
  * Writing to a closed TLS connection may raise SIGPIPE.  Between these two calls, the signal is
- * blocked and discarded, so that the application does not receive it.
+ * blocked and discarded, so that the application does not receive it.  The second call also empties
+ * the queue of OpenSSL errors, which libcurl shares with the application.
  */
-void krc_http_block_sigpipe(sigset_t *before);
-void krc_http_unblock_sigpipe(const sigset_t *before);
+void krc_http_enter(sigset_t *before);
+void krc_http_leave(const sigset_t *before);
 
 #endif

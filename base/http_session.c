@@ -30,6 +30,7 @@ static struct krc_library library = {
     .file = KRC_LIBCURL,
     .purpose = "libcurl, which carries requests to AWS and S3",
     .cure = "install libcurl4",
+    .uses_openssl = true,
     .names = "curl_easy_init\0curl_easy_setopt\0curl_easy_perform\0curl_easy_getinfo\0"
              "curl_easy_strerror\0curl_easy_reset\0curl_easy_cleanup\0curl_getdate\0",
     .pointers = &easy,
@@ -194,9 +195,9 @@ int krc_http_call(void **session, const struct krc_http_call *call,
     KRC_TRY(krc_http_check(error));
     if (*session == NULL && (*session = easy.init()) == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
-    krc_http_block_sigpipe(&before);
+    krc_http_enter(&before);
     int rc = perform(*session, &t, error);
-    krc_http_unblock_sigpipe(&before);
+    krc_http_leave(&before);
     easy.reset(*session);
     krc_strbuf_free(&t.lines);
     return rc;
@@ -207,9 +208,9 @@ void krc_http_session_free(void *session)
     sigset_t before;
     if (session == NULL)
         return;
-    krc_http_block_sigpipe(&before);
+    krc_http_enter(&before);
     easy.cleanup(session);
-    krc_http_unblock_sigpipe(&before);
+    krc_http_leave(&before);
 }
 
 #else

@@ -12,6 +12,8 @@
 #include <strings.h>
 #include <unistd.h>
 
+#include "kafka/security/ca_bundle.h"
+
 #ifdef __GLIBC__
 #include <nss.h>
 #if !__GLIBC_PREREQ(2, 34)
@@ -58,16 +60,8 @@ const EVP_CIPHER *built_in_rc2(void)
     return EVP_CIPHER_meth_dup(real_rc2());
 }
 
-/* OpenSSL knows only the place of the system that built it.  SSL_CERT_FILE takes precedence. */
+/* SSL_CERT_FILE takes precedence. */
 const char *find_ca_bundle(void)
 {
-    static const char *const bundles[] = {
-        "/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Alpine, Arch */
-        "/etc/pki/tls/certs/ca-bundle.crt",   /* Red Hat, Amazon Linux */
-        "/etc/ssl/ca-bundle.pem",             /* SUSE */
-    };
-    for (size_t i = 0; i < sizeof bundles / sizeof *bundles; i++)
-        if (access(bundles[i], R_OK) == 0)
-            return bundles[i];
-    return bundles[0];
+    return krc_ca_bundle();
 }

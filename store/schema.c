@@ -135,6 +135,7 @@ int krc_store_require(struct krc_store *store, const char *tables, krc_error *er
                        " AND lower(name) = t)",
                        tables);
     assert((size_t)len < sizeof sql);
+    (void)len;
     return krc_store_refuse_found(store, sql, fail_missing, error);
 }
 

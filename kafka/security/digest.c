@@ -19,6 +19,8 @@ static struct krc_library library = {
     .file = "libcrypto.so." KRC_OPENSSL_ABI,
     .purpose = "OpenSSL, which computes digests",
     .cure = KRC_OPENSSL_CURE,
+    .how_to_link = KRC_OPENSSL_HOW_TO_LINK,
+    .uses_openssl = true,
     .names = KRC_DIGEST_FUNCTIONS(KRC_OPENSSL_NAME),
     .pointers = &crypto,
     .linked = KRC_OPENSSL_LINKED(KRC_DIGEST_FUNCTIONS),
@@ -40,6 +42,7 @@ static int computed(bool is_computed, krc_error *error)
         return KRC_OK;
     unsigned long code = crypto.ERR_peek_last_error();
     const char *reason = crypto.ERR_reason_error_string(code);
+    crypto.ERR_clear_error(); /* the queue is shared with the application */
     if (ERR_GET_REASON(code) == ERR_R_MALLOC_FAILURE)
         return krc_fail(error, KRC_E_NOMEM, "out of memory in OpenSSL");
     return krc_fail(error, KRC_E_UNSUPPORTED, "OpenSSL cannot compute a digest: %s",

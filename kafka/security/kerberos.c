@@ -62,6 +62,7 @@ static struct krc_library library = {
 #endif
     .purpose = "MIT Kerberos, which GSSAPI needs",
     .cure = "install it (Debian: libgssapi-krb5-2)",
+    .uses_openssl = true, /* on some systems */
     .names = KRC_KERBEROS_FUNCTIONS(KRC_KERBEROS_NAME),
     .pointers = &mit,
 };

@@ -5,10 +5,13 @@
 #include "kafka/security/tls.h"
 
 #include <arpa/inet.h>
+#include <dirent.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/http.h"
+#include "kafka/security/ca_bundle.h"
 #include "kafka/security/openssl_store.h"
 #include "kafka/security/tls_errors.h"
 
@@ -20,10 +23,38 @@ static bool failed_for(int why)
     return ERR_GET_REASON(openssl.ERR_peek_last_error()) == why;
 }
 
+int krc_openssl_leave(int rc)
+{
+    openssl.ERR_clear_error();
+    return rc;
+}
+
 /* ---- Trust store and key store -------------------------------------------------------------- */
 
+static bool has_entries(const char *path)
+{
+    DIR *directory = opendir(path);
+    bool has_one = false;
+    if (directory == NULL)
+        return false;
+    for (const struct dirent *entry; !has_one && (entry = readdir(directory)) != NULL;)
+        has_one = entry->d_name[0] != '.';
+    closedir(directory);
+    return has_one;
+}
+
+static bool finds_authorities_itself(void)
+{
+    return getenv("SSL_CERT_FILE") != NULL || getenv("SSL_CERT_DIR") != NULL ||
+           access(openssl.X509_get_default_cert_file(), R_OK) == 0 ||
+           has_entries(openssl.X509_get_default_cert_dir());
+}
+
+/* A system without authorities is no error here: the handshake says that it trusts nobody. */
 int krc_openssl_trust_system(struct krc_tls_context *context, krc_error *error)
 {
+    if (!finds_authorities_itself())
+        openssl.SSL_CTX_load_verify_file(context->ssl, krc_ca_bundle());
     return openssl.SSL_CTX_set_default_verify_paths(context->ssl) == 1 ? KRC_OK
                                                                        : krc_openssl_nomem(error);
 }
@@ -273,8 +304,8 @@ int krc_openssl_start(struct krc_tls_context *context, krc_error *error)
     SSL_CTX *ssl = context->ssl = openssl.SSL_CTX_new(openssl.TLS_client_method());
     BIO_METHOD *memory = context->memory = openssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "krc");
     if (ssl == NULL || memory == NULL)
-        return krc_fail(error, KRC_E_UNSUPPORTED, "cannot initialise OpenSSL: %s",
-                        krc_openssl_reason());
+        return krc_openssl_leave(krc_fail(error, KRC_E_UNSUPPORTED, "cannot initialise OpenSSL: %s",
+                                          krc_openssl_reason()));
     openssl.BIO_meth_set_read(memory, read_input);
     openssl.BIO_meth_set_write(memory, write_output);
     openssl.BIO_meth_set_ctrl(memory, control);
@@ -341,9 +372,9 @@ static bool set_host(struct krc_tls *tls)
         return false;
     if (!tls->context->checks_host)
         return true;
-    return is_address ? openssl.X509_VERIFY_PARAM_set1_ip_asc(openssl.SSL_get0_param(tls->ssl),
-                                                              tls->host) == 1
-                      : openssl.SSL_set1_host(tls->ssl, tls->host) == 1;
+    X509_VERIFY_PARAM *wanted = openssl.SSL_get0_param(tls->ssl);
+    return is_address ? openssl.X509_VERIFY_PARAM_set1_ip_asc(wanted, tls->host) == 1
+                      : openssl.X509_VERIFY_PARAM_set1_host(wanted, tls->host, 0) == 1;
 }
 
 int krc_openssl_connect(struct krc_tls *tls, struct ssl_session_st *resumed, krc_error *error)
@@ -438,14 +469,15 @@ static int stopped(const struct krc_tls *tls, krc_error *error)
 int krc_tls_handshake(struct krc_tls *tls, krc_error *error)
 {
     prepare(tls, error);
-    return openssl.SSL_do_handshake(tls->ssl) == 1 ? 1 : stopped(tls, error);
+    return krc_openssl_leave(openssl.SSL_do_handshake(tls->ssl) == 1 ? 1 : stopped(tls, error));
 }
 
 int krc_tls_read(struct krc_tls *tls, uint8_t *to, size_t len, krc_error *error)
 {
     size_t n;
     prepare(tls, error);
-    return openssl.SSL_read_ex(tls->ssl, to, len, &n) == 1 ? (int)n : stopped(tls, error);
+    bool has_read = openssl.SSL_read_ex(tls->ssl, to, len, &n) == 1;
+    return krc_openssl_leave(has_read ? (int)n : stopped(tls, error));
 }
 
 int krc_tls_write(struct krc_tls *tls, const uint8_t *bytes, size_t len, krc_error *error)
@@ -454,6 +486,6 @@ int krc_tls_write(struct krc_tls *tls, const uint8_t *bytes, size_t len, krc_err
     if (!openssl.SSL_is_init_finished(tls->ssl))
         return krc_fail(error, KRC_E_STATE, "the TLS handshake is not finished");
     prepare(tls, error);
-    return len == 0 || openssl.SSL_write_ex(tls->ssl, bytes, len, &n) == 1 ? KRC_OK
-                                                                           : stopped(tls, error);
+    bool has_written = len == 0 || openssl.SSL_write_ex(tls->ssl, bytes, len, &n) == 1;
+    return krc_openssl_leave(has_written ? KRC_OK : stopped(tls, error));
 }

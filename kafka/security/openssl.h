@@ -55,6 +55,11 @@ int krc_tls_context_apply(struct krc_tls_context *context, struct ssl_ctx_st *ss
 /* Loads OpenSSL, and returns whether libcurl uses it too.  Returns false if OpenSSL is missing. */
 bool krc_openssl_is_libcurls(void);
 
+/* Empties the thread's queue of OpenSSL errors, and returns `rc`.  Each way out of this module passes
+ * here, because an entry that is left makes the application's own next SSL_read fail.  OpenSSL must
+ * be loaded. */
+int krc_openssl_leave(int rc);
+
 int krc_openssl_start(struct krc_tls_context *context, krc_error *error) KRC_MUST_USE;
 void krc_openssl_end(struct krc_tls_context *context);
 

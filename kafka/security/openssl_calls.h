@@ -23,6 +23,12 @@ int krc_openssl_load(krc_error *error) KRC_MUST_USE;
 
 const char *krc_openssl_reason(void); /* why the last call failed */
 
+static inline struct krc_bytes krc_openssl_bytes(const ASN1_STRING *string)
+{
+    return (struct krc_bytes){openssl.ASN1_STRING_get0_data(string),
+                              (size_t)openssl.ASN1_STRING_length(string)};
+}
+
 static inline int krc_openssl_nomem(krc_error *error)
 {
     return krc_fail(error, KRC_E_NOMEM, "out of memory in OpenSSL");

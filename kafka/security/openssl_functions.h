@@ -12,13 +12,15 @@
 /* Load the version of OpenSSL whose headers krc was compiled with. */
 #define KRC_OPENSSL_ABI OPENSSL_MSTR(OPENSSL_SHLIB_VERSION)
 #define KRC_OPENSSL_CURE "install OpenSSL " KRC_OPENSSL_ABI " (Debian: libssl" KRC_OPENSSL_ABI ")"
+#define KRC_OPENSSL_HOW_TO_LINK \
+    "compile krc with -DKRC_LINK_OPENSSL (make: LINK_OPENSSL=1), and link -lssl -lcrypto"
 
 /* A struct member with the name and the type of a function. */
 #define KRC_OPENSSL_POINTER(function) __typeof__(function) *(function);
 
 /* These macros build the fields `names` and `linked` of a struct krc_library. */
 #define KRC_OPENSSL_NAME(function) #function "\0"
-#ifdef KRC_LOAD_OPENSSL
+#if defined KRC_LOAD_OPENSSL && !defined KRC_LINK_OPENSSL
 #define KRC_OPENSSL_LINKED(FUNCTIONS) NULL
 #else
 #define KRC_OPENSSL_ADDRESS(function) (void (*)(void))(function),
@@ -28,6 +30,7 @@
 /* The functions of libcrypto that digest.c calls. */
 #define KRC_DIGEST_FUNCTIONS(X) \
     X(CRYPTO_memcmp)            \
+    X(ERR_clear_error)          \
     X(ERR_peek_last_error)      \
     X(ERR_reason_error_string)  \
     X(EVP_Digest)               \
@@ -40,6 +43,8 @@
 /* The functions that openssl.c calls.  They are looked up in libssl, which loads libcrypto. */
 #define KRC_TLS_FUNCTIONS(X)              \
     X(ASN1_INTEGER_get)                   \
+    X(ASN1_STRING_get0_data)              \
+    X(ASN1_STRING_length)                 \
     X(ASN1_TIME_print)                    \
     X(ASN1_get_object)                    \
     X(BIO_clear_flags)                    \
@@ -104,6 +109,7 @@
     X(SSL_CTX_free)                       \
     X(SSL_CTX_get0_param)                 \
     X(SSL_CTX_get_cert_store)             \
+    X(SSL_CTX_load_verify_file)           \
     X(SSL_CTX_new)                        \
     X(SSL_CTX_sess_set_new_cb)            \
     X(SSL_CTX_set_cert_cb)                \
@@ -128,7 +134,6 @@
     X(SSL_is_init_finished)               \
     X(SSL_new)                            \
     X(SSL_read_ex)                        \
-    X(SSL_set1_host)                      \
     X(SSL_set_bio)                        \
     X(SSL_set_connect_state)              \
     X(SSL_set_ex_data)                    \
@@ -145,6 +150,7 @@
     X(X509_STORE_CTX_get_error_depth)     \
     X(X509_STORE_CTX_get_ex_data)         \
     X(X509_STORE_add_cert)                \
+    X(X509_VERIFY_PARAM_set1_host)        \
     X(X509_VERIFY_PARAM_set1_ip_asc)      \
     X(X509_VERIFY_PARAM_set_flags)        \
     X(X509_check_issued)                  \
@@ -152,6 +158,8 @@
     X(X509_free)                          \
     X(X509_get0_notAfter)                 \
     X(X509_get0_notBefore)                \
+    X(X509_get_default_cert_dir)          \
+    X(X509_get_default_cert_file)         \
     X(X509_get_ext_d2i)                   \
     X(X509_get_issuer_name)               \
     X(X509_get_subject_name)              \

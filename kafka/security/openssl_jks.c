@@ -101,9 +101,9 @@ static int take_key(struct krc_store_reader *r, struct krc_bytes blob)
     X509_SIG *outer = openssl.d2i_X509_SIG(NULL, &blob.data, (long)blob.len);
     if (outer != NULL)
         openssl.X509_SIG_get0(outer, NULL, &sealed);
-    int rc = sealed == NULL || sealed->length <= 2 * SHA1_BYTES
+    int rc = sealed == NULL || openssl.ASN1_STRING_length(sealed) <= 2 * SHA1_BYTES
                  ? refuse(r)
-                 : unseal(r, (struct krc_bytes){sealed->data, (size_t)sealed->length}, &plain);
+                 : unseal(r, krc_openssl_bytes(sealed), &plain);
     const uint8_t *at = plain.data;
     EVP_PKEY *key =
         rc == 1 ? krc_store_key_of(openssl.d2i_PKCS8_PRIV_KEY_INFO(NULL, &at, (long)plain.len))

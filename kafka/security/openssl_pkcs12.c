@@ -35,8 +35,8 @@ static int spend_on(struct krc_store_reader *r, const X509_ALGOR *scheme)
 {
     if (scheme->parameter == NULL || scheme->parameter->type != V_ASN1_SEQUENCE)
         return KRC_OK;
-    const ASN1_STRING *der = scheme->parameter->value.sequence;
-    for (const uint8_t *at = der->data, *end = at + der->length; at < end;) {
+    struct krc_bytes der = krc_openssl_bytes(scheme->parameter->value.sequence);
+    for (const uint8_t *at = der.data, *end = at + der.len; at < end;) {
         long len;
         int tag, class, form = openssl.ASN1_get_object(&at, &len, &tag, &class, end - at);
         if ((form & 0x80) != 0)

@@ -172,7 +172,7 @@ int krc_tls_context_apply(struct krc_tls_context *context, struct ssl_ctx_st *ss
     context->ssl = ssl;
     int rc = apply(context, settings, error);
     context->ssl = NULL;
-    return rc;
+    return krc_openssl_leave(rc);
 }
 
 /* Returns whether a word in a message is a property name, and not a path such as ssl.pem. */
@@ -204,9 +204,8 @@ static int set_up(struct krc_tls_context *context, const struct krc_tls_settings
 {
     context->checks_host = s->checks_host;
     KRC_TRY(krc_openssl_start(context, error));
-    if (!krc_tls_has_truststore(s))
-        KRC_TRY(krc_openssl_trust_system(context, error));
-    return apply(context, s, error);
+    int rc = krc_tls_has_truststore(s) ? KRC_OK : krc_openssl_trust_system(context, error);
+    return krc_openssl_leave(rc < 0 ? rc : apply(context, s, error));
 }
 
 int krc_tls_context_new(struct krc_tls_context **out, const struct krc_tls_settings *settings,
@@ -256,7 +255,7 @@ int krc_tls_new(struct krc_tls **out, struct krc_tls_context *context, const cha
         krc_tls_free(tls);
     else
         *out = tls;
-    return rc;
+    return krc_openssl_leave(rc);
 }
 
 void krc_tls_free(struct krc_tls *tls)

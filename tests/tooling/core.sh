@@ -11,15 +11,22 @@ tree=$dir/tree
 libs="$(pkg-config --libs libuv sqlite3 libzstd liblz4 zlib) -ldl -pthread"
 
 mkdir -p "$tree/$BUILD"
-cp -pR Makefile include base kafka offsets txnfilter store consumer scripts packaging "$tree"
+cp -pR LICENSE Makefile include base kafka offsets txnfilter store consumer scripts packaging "$tree"
 
 # ---- As one file
 succeeds make -C "$tree" core-amalgamation
 same 'what is compiled for it' '' "$(find "$tree/build" -name '*.o')"
 same 'its files' 'krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && echo *)"
-succeeds ${CC:-cc} -std=c11 -Werror -I"$tree/build/amalgamation" "$tree/build/amalgamation/krc-core.c" \
+one=$tree/build/amalgamation/krc-core.c
+same 'its licence' 1 "$(grep -c '^ \* Redistribution and use' "$one")"
+succeeds clang -Wall -Wextra -Werror -DNDEBUG -D_GNU_SOURCE -fsyntax-only "$one"
+# Some warnings come only from the optimiser.
+succeeds ${CC:-cc} -std=c11 -O2 -Wall -Wextra -Werror -I"$tree/build/amalgamation" "$one" \
     examples/checksum.c -o "$dir/one_file" $libs
 same 'a program with it' 1 "$("$dir/one_file" "$LOGS" txns 2>/dev/null | grep -c '^228 records')"
+case $(uname -m) in x86_64 | aarch64)
+    same 'it has CRC instructions' 1 "$(objdump -d "$dir/one_file" | grep -Ecm1 '[[:space:]]crc32(q|cx)?[[:space:]]')" ;;
+esac
 same 'it has no archives' 1 "$("$dir/one_file" s3://bucket txns 2>&1 | grep -c 'libkrc-core does not have')"
 
 # ---- As a library.  All sources have just compiled, so it may reuse the objects that libkrc has, too.

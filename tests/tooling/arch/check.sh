@@ -69,7 +69,7 @@ use_musl() {
     ln -sf "$(gcc -print-file-name=libstdc++.a)" "$root/lib"
     musl-gcc -O2 -fPIC -fno-builtin -c tests/tooling/arch/glibc_names.c -o "$root/glibc_names.o"
     # Like the static command, these programs cannot load Debian's modules of OpenSSL.
-    musl-gcc -O2 -fPIC -isystem "$root/include" -c packaging/static.c -o "$root/static.o"
+    musl-gcc -O2 -fPIC -I. -isystem "$root/include" -c packaging/static.c -o "$root/static.o"
     static="$root/static.o -Wl,--wrap=EVP_rc2_40_cbc,--wrap=getaddrinfo"
     run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 \
         LDFLAGS="-L$root/lib $root/glibc_names.o $static" \

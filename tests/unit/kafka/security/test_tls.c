@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "kafka/security/tls.h"
+#include "tests/support/openssl_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/tlspeer.h"
 
@@ -777,6 +778,14 @@ START_TEST(other_protocols)
 }
 END_TEST
 
+START_TEST(a_digest_that_fails)
+{
+    uint8_t key[32];
+    struct krc_bytes text = {(const uint8_t *)"text", 4};
+    ck_assert_int_eq(krc_pbkdf2(KRC_SHA256, text, text, 0, key, &error), KRC_E_UNSUPPORTED);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *tests[] = {
@@ -822,6 +831,7 @@ int main(void)
         invalid_suites,
         no_suite_in_common,
         other_protocols,
+        a_digest_that_fails,
     };
     const char *tmp = getenv("TMPDIR");
     char command[300];

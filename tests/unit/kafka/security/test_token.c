@@ -14,6 +14,7 @@
 #include "consumer/config/tls_settings.h"
 #include "kafka/security/token_cache.h"
 #include "base/http.h"
+#include "tests/support/openssl_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 
