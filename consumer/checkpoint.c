@@ -79,7 +79,7 @@ static int open_at_checkpoint(struct krc_assigned_partition *assigned, krc_error
     /* A cluster's source reports a recreation by itself, but that of a log directory does not. */
     if (krc_uuid_differs(&start->topic_id, &assigned->place.topic_id))
         return krc_tracker_assign(tracker, KRC_STORED, start, error);
-    tracker->source->was_compacted = start->was_compacted;
+    tracker->source->resumed = (struct krc_resumption){true, start->offset, start->absent};
     return krc_tracker_recall(tracker, start->epochs, start->epoch, error);
 }
 
@@ -138,8 +138,7 @@ static bool has_seen_compaction(const struct krc_assigned_partition *assigned)
     const struct krc_start *earlier =
         assigned->sought != NULL ? &assigned->sought->facts.start : &assigned->stored;
     return assigned->tracker.offsets.account.absent > 0 ||
-           (earlier->was_compacted &&
-            krc_uuid_equal(&earlier->topic_id, &assigned->place.topic_id));
+           (earlier->absent > 0 && krc_uuid_equal(&earlier->topic_id, &assigned->place.topic_id));
 }
 
 /* Describes the position, or the start of `unsaved` if the position has passed that batch. */
@@ -151,7 +150,7 @@ static struct krc_start describe_position(const struct krc_assigned_partition *a
                               .epoch = o->epoch,
                               .epochs = o->epochs,
                               .topic_id = assigned->place.topic_id,
-                              .was_compacted = has_seen_compaction(assigned)};
+                              .absent = has_seen_compaction(assigned)};
     if (unsaved != NULL && unsaved->assigned == assigned && unsaved->item.from < o->position &&
         !krc_uuid_differs(&unsaved->place.topic_id, &start.topic_id)) {
         start.offset = unsaved->item.from;

@@ -34,7 +34,7 @@ void krc_checkpoint_format(const struct krc_checkpoint_facts *facts,
              "krc%d offset=%lld topic=%s cluster=%s epoch=%d epochs=%s end=%lld incomplete=%d "
              "compacted=%d;",
              CHECKPOINT_VERSION, (long long)start->offset, topic, cluster, (int)start->epoch,
-             epochs, (long long)read->end, read->incomplete, start->was_compacted);
+             epochs, (long long)read->end, read->incomplete, start->absent > 0);
 }
 
 /* ---- Reading: it is lenient, and then checks that the facts yield the same text again --------- */
@@ -106,7 +106,7 @@ int krc_checkpoint_parse(const struct krc_checkpoint *checkpoint,
     start->epoch = (int32_t)number_after(&at, " epoch=");
     if (start->epoch < -1 || !read_epoch_list(&at, start->offset, &start->epochs))
         return KRC_E_INVALID;
-    start->was_compacted = number_after(&at, " compacted=") == 1;
+    start->absent = number_after(&at, " compacted=") == 1;
     krc_checkpoint_format(facts, &again);
     if (strcmp(again.text, checkpoint->text) != 0)
         return KRC_E_INVALID;
