@@ -24,4 +24,9 @@ core-amalgamation: $(BUILD)/crc32c_table.h ## the same as one source file: build
 	@mkdir -p build/amalgamation
 	@packaging/amalgamate build/amalgamation/krc-core.c $(BUILD) $(CORE_SRC)
 
+.PHONY: check-newest
+check-newest: core-amalgamation $(BUILD)/tests/fault/cluster ## the core over TLS with the newest OpenSSL, gcc and clang, and static with musl; as root
+	$(if $(NEWEST_SYSTEM),,@scripts/setup newest)
+	@BUILD=$(BUILD) scripts/tally check-newest "sh tests/tooling/hosts/newest.sh" "sh tests/tooling/hosts/musl.sh"
+
 -include $(CORE_OWN_OBJ:.o=.d)

@@ -5,7 +5,7 @@
 me=tests/tooling/hosts/newest.sh
 . tests/cli/common
 . tests/tooling/hosts/common
-newest=$PWD/build/newest
+newest=${NEWEST_SYSTEM:-$PWD/build/newest}
 
 for cc in gcc clang; do
     echo "$("$newest/bin/$cc" --version | head -n 1), $("$newest/bin/openssl" version)"
