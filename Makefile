@@ -181,7 +181,7 @@ lint: compile_commands.json $(BUILD)/crc32c_table.h ## clang-tidy, ruff, mypy an
 	    scripts/lint $(LIB_SRC)
 	@scripts/lint $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
-	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) -isystem $(PYTHON_INCLUDE)
+	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) $(LIBPQ_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.
 compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)

@@ -1,5 +1,5 @@
 /*
- * What the three members among the examples share: arguments, a log, and signals.
+ * What the members among the examples share: arguments, a log, and signals.
  */
 #ifndef EXAMPLES_SERVICE_H
 #define EXAMPLES_SERVICE_H

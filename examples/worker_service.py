@@ -56,7 +56,8 @@ def serve(consumer: krc.Consumer, dead_letters: str) -> None:
 
 
 def main(topic: str, dead_letters: str, *settings: str) -> None:
-    properties = {"enable.auto.commit": "true"} | dict(one.split("=", 1) for one in settings)
+    properties = {"enable.auto.commit": "true", "max.poll.records": "500"}
+    properties |= dict(one.split("=", 1) for one in settings)
     if "log.dirs" in properties:
         properties.setdefault("group.id", "default")
     with krc.Consumer(properties) as consumer:

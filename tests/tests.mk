@@ -7,7 +7,7 @@ UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c \
                                  tests/unit/*/*/*/test_*.c tests/fault/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)
 SUPPORT_OBJ := $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/support/*.c))
-EXAMPLE_SRC := $(filter-out $(if $(FOR_LINUX),,examples/daemon.c),$(sort $(wildcard examples/*.c)))
+EXAMPLE_SRC := $(filter-out $(if $(FOR_LINUX),,examples/daemon.c) %_postgres.c,$(sort $(wildcard examples/*.c)))
 EXAMPLES    := $(EXAMPLE_SRC:%.c=$(BUILD)/%) $(BUILD)/examples/raii
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += $(CHECK_CFLAGS)
@@ -307,6 +307,7 @@ check-brokers: $(if $(filter cutover rolling,$(SCENARIOS)),$(BROKERS)/mirror/lib
 include tests/old_sqlite/old_sqlite.mk
 include tests/formats/formats.mk
 include tests/confluent/confluent.mk
+include tests/sql/sql.mk
 
 TRANSLATE_NEEDS := $(SPARK)/installed $(patsubst %,$(BROKERS)/%/libs,mirror connect spark)
 .PHONY: check-translate

@@ -1,11 +1,14 @@
 """Read Apache Kafka topics exactly as committed, from a cluster or a broker's log directory.
 
-    with krc.Consumer({"bootstrap.servers": "kafka1:9092", "group.id": "billing"}) as consumer:
+    properties = {"bootstrap.servers": "kafka1:9092", "group.id": "billing", "max.poll.records": 500}
+    with krc.Consumer(properties) as consumer:
         consumer.join("orders")
         for batch in consumer:
             for record in batch:
                 use(record.offset, record.value)
             consumer.commit(batch)
+
+krc.sql.Consumer saves each record once in SQLite, PostgreSQL or MariaDB.
 
 krc.confluent.Consumer takes the place of confluent-kafka's.
 
@@ -49,6 +52,7 @@ __all__ += ["RestorePoint", "list_points", "Pruned", "Pruning", "prune"]
 __all__ += ["BackupStatus", "check_backup", "repair", "run_backup"]
 
 if _typing.TYPE_CHECKING:
+    from . import sql as sql
     from ._admin import Admin, Plan, Restore
     from ._admin_archives import (ArchiveFiles, Backup, Pruning, Verification, back_up, list_files,
                                   list_points, prune, verify_archive)
@@ -63,7 +67,7 @@ if _typing.TYPE_CHECKING:
 else:
     def __getattr__(name: str) -> object:
         """Imports read() and the admin part at their first use, to keep a consumer small."""
-        if name in ("confluent", "testing"):
+        if name in ("confluent", "sql", "testing"):
             return __import__(f"{__name__}.{name}", fromlist=["*"])
         if name in ("Range", "read"):
             from . import _read

@@ -24,9 +24,23 @@ def check_python():
         subprocess.run([sys.executable, "-m", "venv", folder], check=True)
         subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,
                         "pytest"], check=True)
-        status = start(f"{folder}/bin/pytest", "tests/unit/python", f"--junitxml={folder}/results",
-                       *(f"--ignore=tests/unit/python/test_{name}.py" for name in SCRIPTED),
-                       env=os.environ | {"PYTHONPATH": "tests/kafka"}).wait()
-        check("pytest's exit status", status or None)
-        for case in ElementTree.parse(f"{folder}/results").iter("testcase"):
-            check(case.get("name"), case[0].get("message") if len(case) else None)
+        ignored = (f"--ignore=tests/unit/python/test_{name}.py" for name in SCRIPTED)
+        run_pytest(folder, "tests/kafka", f"{folder}/bin/pytest", "tests/unit/python", *ignored)
+
+
+def check_sql():
+    """Runs tests/sql with the wheel, beside the database drivers."""
+    wheel, = glob.glob("build/wheel/krc-*-abi3-manylinux*.whl")
+    python = os.path.abspath("build/sql/bin/python"), "-m"
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run([*python, "pip", "install", "-q", "--no-index", "--target", folder, wheel],
+                       check=True)
+        run_pytest(folder, folder, *python, "pytest", "tests/sql", f"--basetemp={folder}/tmp")
+
+
+def run_pytest(folder, path, *command):
+    environment = os.environ | {"PYTHONPATH": path}
+    status = start(*command, f"--junitxml={folder}/results", env=environment).wait()
+    check("pytest's exit status", status or None)
+    for case in ElementTree.parse(f"{folder}/results").iter("testcase"):
+        check(case.get("name"), case[0].get("message") if len(case) else None)

@@ -42,6 +42,7 @@ succeeds ${CC:-cc} $TEST_CFLAGS -Iinclude tests/tooling/install/open.c -o "$dir/
 mkdir "$dir/examples"
 for source in examples/*.c examples/*.cc; do
     name=$(basename "${source%.*}")
+    [ "$name" != member_postgres ] || continue # it needs libpq, and calls what member_database calls
     if grep -q krc-admin.h "$source"; then
         ln -s "$PWD/$BUILD/examples/$name" "$dir/examples"
     else

@@ -21,6 +21,7 @@ COUNTING = {"own_database": "{address} t {db}", "member_database": f"t {{db}} {M
 SAVING = {"daemon": "{db} {db}.properties t"}
 STATELESS = {"embedded": "{address} t", "raii": "{address} t", "read.py": "{address} t"}
 WITHOUT_A_LIVE_TOPIC = {"checksum", "to_csv", "move_group", "move_group.py"}
+IN_TESTS_OF_SQL = {"member_postgres"}
 signals = pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=["TERM", "KILL"])
 
 
@@ -69,7 +70,8 @@ def site(tmp_path):
 def test_no_example_is_left_out():
     names = {path.name if path.suffix == ".py" else path.stem for path in Path("examples").iterdir()
              if path.suffix in (".c", ".cc", ".py")}
-    assert names == {*PRINTING, *COUNTING, *SAVING, *STATELESS, *WITHOUT_A_LIVE_TOPIC}
+    assert names == {*PRINTING, *COUNTING, *SAVING, *STATELESS, *WITHOUT_A_LIVE_TOPIC,
+                     *IN_TESTS_OF_SQL}
 
 
 @signals

@@ -1,0 +1,158 @@
+"""Keeps a consumer's positions, the database's rows and the group's offsets in step.
+
+A partition is *placed* if the consumer has continued from its row, and all that it has read since
+is in `batches` and `losses`.  Any doubt ends that, and whatever a partition delivers until it is
+placed again is dropped.
+"""
+
+import contextlib
+from collections.abc import Callable, Iterable, Iterator
+from typing import Any
+
+from .. import Batch, Checkpoint, Consumer, Event, EventType, Rebalance, errors
+from ._source import MARK, Source
+from ._tables import Doubt, Loss, Place, Row, Tables, log
+
+Handler = Callable[[Any, list[Batch]], object]
+
+OF_GROUP = EventType.ASSIGNED, EventType.REVOKED, EventType.FENCED
+UNREAD = Checkpoint(0)  # the row of a partition that a recreated topic does not have
+
+
+def losses_of(event: Event, place: Place) -> Iterator[Loss]:
+    start, end = event.from_offset, event.to_offset
+    if start is None or end is None:
+        return
+    match event.type:
+        case EventType.RESET:
+            yield Loss(*place, start, end, "deleted", event.message)
+        case EventType.LOST | EventType.SKIPPED | EventType.MISJUDGED if start < end:
+            yield Loss(*place, start, end, event.type.name.lower(), event.message)
+        case EventType.TRUNCATED:
+            yield Loss(*place, end, None, "truncated", event.message)
+        case EventType.RECREATED:
+            yield Loss(*place, start, None, "recreated", event.message)
+            if end > 0:
+                yield Loss(*place, 0, end, "deleted", "the new topic's first records are deleted")
+
+
+class Progress:
+    def __init__(self, consumer: Consumer, source: Source, is_member: bool) -> None:
+        self._consumer, self._source, self._is_member = consumer, source, is_member
+        self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
+        self.batches: list[Batch] = []
+        self.losses: list[Loss] = []
+        self.must_place = True
+        self._copy_failures = 0  # in a row
+
+    # ---- What the consumer delivers
+
+    def is_placed(self, place: Place) -> bool:
+        self.must_place |= place not in self.rows
+        return place in self.rows
+
+    def take_event(self, event: Event) -> None:
+        places = [] if event.partition is None else [(event.topic, event.partition)]
+        if event.type in OF_GROUP:
+            places = list(event.partitions) if isinstance(event, Rebalance) else places
+            self._forget(places)
+            for place in places if event.type is EventType.ASSIGNED else ():
+                self.must_place = True
+                with contextlib.suppress(errors.NotFoundError):  # it is lost already
+                    self._consumer.pause(*place)  # or it would start at the group's offset
+        elif places and self.is_placed(places[0]):
+            self.losses += losses_of(event, places[0])
+
+    def _forget(self, places: Iterable[Place]) -> None:
+        for place in places:
+            self.rows.pop(place, None)
+        self.batches = [b for b in self.batches if (b.topic, b.partition) in self.rows]
+        self.losses = [loss for loss in self.losses if loss[:2] in self.rows]
+
+    def _unsaved(self) -> set[Place]:
+        return {(b.topic, b.partition) for b in self.batches} | {loss[:2] for loss in self.losses}
+
+    def drop_all(self) -> None:
+        self._forget(list(self.rows))
+
+    def drop_unsaved(self) -> None:
+        self._forget(self._unsaved())
+        self.must_place = True
+
+    # ---- The database
+
+    def save(self, tables: Tables, handler: Handler, with_markers: bool) -> None:
+        """`with_markers`: also move the rows of partitions that have delivered no record."""
+        moves = {p: (self.rows[p], self._consumer.checkpoint(*p)) for p in self._unsaved()}
+        for place in self._consumer.assignment() if with_markers else ():
+            if place not in moves and (row := self.rows.get(place)):
+                at = self._consumer.checkpoint(*place)
+                if at != row.checkpoint and (at.next_offset or row.checkpoint != UNREAD):
+                    moves[place] = row, at
+        if not moves:
+            return
+        vanished, losses = self._vanished(tables), list(self.losses)
+        for place, row in vanished.items():
+            end = moves[place][1] if place in moves else row.checkpoint
+            moves[place] = self.rows.get(place, row), UNREAD
+            losses.append(Loss(*place, end.next_offset, None, "recreated", "the partition is gone"))
+        batches = list(self.batches)  # the handler may change its list
+        work = (lambda db: handler(db, batches)) if batches else None
+        try:
+            token = tables.save(work, moves, losses)
+        except Doubt:
+            self._forget(moves)
+            raise
+        self.rows.update((place, Row(at, token)) for place, (_, at) in moves.items())
+        self.batches, self.losses = [], []
+        if vanished:
+            self._forget(vanished)
+
+    def _vanished(self, tables: Tables) -> dict[Place, Row]:
+        """Nobody reads the partitions that a recreated topic lacks, so the member that has
+        partition 0 accounts for them."""
+        found: dict[Place, Row] = {}
+        for topic in {x.topic for x in self.losses if (x.partition, x.reason) == (0, "recreated")}:
+            rows = tables.read()
+            if count := self._source.count_partitions(topic):
+                found |= {p: row for p, row in rows.items() if p[0] == topic and p[1] >= count}
+        return {place: row for place, row in found.items() if row.checkpoint != UNREAD}
+
+    def place(self, tables: Tables) -> bool:
+        """Reads the rows, and seeks to those that are new to this member.  True: it has sought."""
+        assigned, rows = self._consumer.assignment(), tables.read()
+        for topic in sorted({place[0] for place in assigned if place not in rows}):
+            if starts := self._source.find_starts(topic, tables.read, self._is_member):
+                tables.insert(starts)
+            rows = tables.read()
+        rows = {place: rows[place] for place in assigned if place in rows}
+        self._forget([place for place, row in self.rows.items() if rows.get(place) != row])
+        new = [place for place in rows if place not in self.rows]
+        for place in new:
+            self._consumer.seek_checkpoint(*place, rows[place].checkpoint)
+            self._consumer.resume(*place)
+            self.rows[place] = rows[place]
+        self.must_place = False
+        return bool(new)
+
+    # ---- The group
+
+    def copy_to_group(self, rows: dict[Place, Row], is_last: bool = False) -> None:
+        """Only tools read these offsets, so a failure is no reason to stop saving."""
+        if not self._source.is_cluster:
+            return
+        try:
+            places = [place for place in self._consumer.assignment() if place in rows]
+            offsets = {
+                place: (rows[place].checkpoint.next_offset, MARK)
+                for place, now in self._consumer.committed(places).items()
+                if not now or now.offset != rows[place].checkpoint[0] or MARK not in now.metadata
+                if now or rows[place].checkpoint != UNREAD
+            }
+            if offsets:
+                self._consumer.commit_exactly(offsets)
+            self._copy_failures = 0
+        except errors.Error as error:
+            self._copy_failures += 1  # a rebalance or a recreated topic explains one or two
+            report = log.warning if self._copy_failures % 20 == 3 or is_last else log.debug
+            report("records are saved, but the group's offsets do not follow: %s", error)

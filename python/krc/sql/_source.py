@@ -1,0 +1,116 @@
+"""Opens the consumers of Kafka, and finds where partitions without a row start."""
+
+import contextlib
+import os
+from collections.abc import Callable, Iterator
+
+from .. import EARLIEST, STORED, Checkpoint, Consumer, errors
+from .._calls import Config, Path, Properties, TokenSource
+from .._native import lib
+from ._tables import Doubt, Place, Row
+
+MARK = "krc.sql"  # in the metadata of the offsets that the group gets
+GROUP_LENGTH_MAX = 255
+GROUP_TIMEOUT_MS = 5000  # saving pauses while a copy to the group waits
+
+
+class Source:
+    def __init__(
+        self, properties: Properties, file: Path | None, token: TokenSource | None
+    ) -> None:
+        self._config = Config(properties, file, None)  # it resolves the file and the aliases
+        self._file, self._token = file, token
+        self.is_cluster = bool(self.setting("bootstrap.servers"))
+        self.group = self.setting("group.id") or ("" if self.is_cluster else "default")
+        self._properties = dict(properties)
+        self._properties["group.id"] = self.group
+        if not 0 < len(self.group) <= GROUP_LENGTH_MAX:
+            raise errors.InvalidError(
+                f"set group.id, with at most {GROUP_LENGTH_MAX} characters: it names the "
+                "application's rows in krc_checkpoints"
+            )
+        if (
+            self.setting("offset.store.file")
+            or self.setting("enable.auto.commit").lower() == "true"
+        ):
+            raise errors.InvalidError(
+                "krc.sql keeps the offsets in the application's database: set neither "
+                "offset.store.file nor enable.auto.commit"
+            )
+
+    def setting(self, name: str) -> str:
+        return os.fsdecode(lib.krc_config_get(self._config.pointer, name.encode()) or b"")
+
+    def properties_for_reading(self) -> Properties:
+        """auto.offset.reset chooses only the first start.  Afterwards, "earliest" would repeat a
+        truncated log, and "latest" would skip records that are still there."""
+        stops = self.setting("auto.offset.reset").lower() in ("none", "error")
+        timeout_ms = self.setting("default.api.timeout.ms")
+        return {
+            **self._properties,
+            "auto.offset.reset": "none" if stops else "nearest",
+            "commit.manual": True,
+            "default.api.timeout.ms": GROUP_TIMEOUT_MS if timeout_ms == "60000" else timeout_ms,
+        }
+
+    @contextlib.contextmanager
+    def _scout(self) -> Iterator[Consumer]:
+        """A consumer that is no member, and so may look at all partitions."""
+        with contextlib.ExitStack() as stack:
+            properties = dict(self._properties)
+            if not self.is_cluster:  # a start by auto.offset.reset needs a group or a store
+                import tempfile
+
+                folder = stack.enter_context(tempfile.TemporaryDirectory())
+                properties["offset.store.file"] = f"{folder}/empty.db"
+            with Consumer(properties, config_file=self._file, token=self._token) as scout:
+                try:
+                    yield scout
+                except (errors.TimedOutError, errors.InputOutputError) as error:
+                    if not self.is_cluster:
+                        raise
+                    raise Doubt(error) from error
+
+    def count_partitions(self, topic: str) -> int:
+        """Returns 0 if it is unknown: a log directory need not have all partitions."""
+        if not self.is_cluster:
+            return 0
+        with self._scout() as scout:
+            return len(partitions_of(scout, topic))
+
+    def find_starts(
+        self, topic: str, read_rows: Callable[[], dict[Place, Row]], is_member: bool
+    ) -> dict[Place, Checkpoint]:
+        """Returns a checkpoint for each partition of the topic that has no row."""
+        with self._scout() as scout:
+            places = partitions_of(scout, topic)
+            offsets = scout.committed(places).values()
+            rows = read_rows()  # after the offsets, because members write them in the other order
+            known = [place for place in places if place in rows]
+            if known:
+                scout.assign(*known[0], start=0)
+                scout.seek_checkpoint(*known[0], rows[known[0]].checkpoint)  # is it this cluster?
+            elif any(offset and MARK in offset.metadata for offset in offsets):
+                raise self._lost_rows(topic)
+            # Like krc.Consumer, a member reads log directories from their start.
+            start = 0 if known else EARLIEST if is_member and not self.is_cluster else STORED
+            new = [place for place in places if place not in rows]
+            for place in new:
+                scout.assign(*place, start=start)
+            return {place: scout.checkpoint(*place) for place in new}
+
+    def _lost_rows(self, topic: str) -> errors.Error:
+        return errors.MismatchError(
+            f'group "{self.group}" has saved records of "{topic}" with krc.sql, but the database '
+            "has lost the topic's rows in krc_checkpoints, so any start could skip or repeat "
+            "records: connect to the right database, or restore the rows; to start anew, stop all "
+            f"members, and run krc offsets delete -g {self.group} -t {topic} --execute, "
+            "after which krc offsets reset or auto.offset.reset chooses the start"
+        )
+
+
+def partitions_of(consumer: Consumer, topic: str) -> list[Place]:
+    try:
+        return consumer.partitions(topic)
+    except errors.NotFoundError:  # it was deleted a moment ago
+        return []

@@ -1,0 +1,199 @@
+"""krc.sql on sqlite3: starts, operations and mistakes.  tests/sql/ has the other databases."""
+
+import contextlib
+import sqlite3
+import threading
+from concurrent.futures import ThreadPoolExecutor
+
+import logs
+import pytest
+from brokers import Cluster, committed, until
+
+import krc.sql
+from krc import errors
+
+
+def save(db, batches):
+    rows = [(offset,) for batch in batches for offset in batch.offsets()]
+    db.executemany("INSERT INTO saved VALUES (?)", rows)
+
+
+class Site(Cluster):
+    def __init__(self, path):
+        super().__init__()
+        self.path, self.statements = path, []
+        self.query("CREATE TABLE saved (offset)")
+
+    def connect(self):
+        db = sqlite3.connect(self.path)
+        db.execute("PRAGMA synchronous = OFF")
+        db.set_trace_callback(lambda statement: self.statements.append(statement.split()[0]))
+        return db
+
+    def query(self, statement):
+        with contextlib.closing(sqlite3.connect(self.path, timeout=60)) as db, db:
+            db.execute("PRAGMA synchronous = OFF")
+            return db.execute(statement).fetchall()
+
+    def saved(self):
+        return [offset for (offset,) in self.query("SELECT * FROM saved")]
+
+    def catch_up(self, handler=save, on_event=None, **options):
+        with krc.sql.Consumer(self.properties, self.connect, on_event=on_event) as consumer:
+            consumer.subscribe("t", until=krc.PRESENT_END)
+            consumer.run(handler, **options)
+        return self.saved()
+
+
+@pytest.fixture
+def site(tmp_path):
+    with Site(tmp_path / "db") as started:
+        started.produce(2)
+        yield started
+
+
+@pytest.mark.parametrize("how", ["join", "subscribe"])
+def test_log_directories_need_no_server(site, source, how):
+    for _ in range(2):
+        with krc.sql.Consumer(source, site.connect) as consumer:
+            getattr(consumer, how)("txns")
+            consumer.run(save, records=50)
+        assert len(site.saved()) == 228
+
+
+def test_latest_chooses_only_the_first_start(site):
+    site.properties["auto.offset.reset"] = "latest"
+    assert site.catch_up() == []
+    site.produce(2)
+    site.tell("trim t 0 30")
+    assert site.catch_up() == [*range(30, 40)]
+    assert site.query("SELECT from_offset, to_offset FROM krc_losses") == [(20, 30)]
+
+
+def test_none_stops_at_a_loss_and_so_can_on_event(site):
+    def refuse(event):
+        if event.type is krc.EventType.RESET:
+            raise errors.StateError("not with me")
+
+    site.catch_up()
+    site.produce(2)
+    site.tell("trim t 0 30")
+    with pytest.raises(errors.StateError):
+        site.catch_up(on_event=refuse)
+    site.properties["auto.offset.reset"] = "none"
+    with pytest.raises(errors.OutOfRangeError):
+        site.catch_up()
+    assert site.query("SELECT next_offset FROM krc_checkpoints") == [(20,)]
+
+
+def test_a_group_is_taken_over_but_lost_rows_are_an_error(site):
+    site.tell("commit t 0 15")
+    assert site.catch_up() == [*range(15, 20)]
+    site.query("DROP TABLE krc_checkpoints")
+    with pytest.raises(errors.MismatchError, match="has lost the topic's rows"):
+        site.catch_up()
+    group = "-b", site.address, "-g", "g", "-t", "t"
+    logs.krc("offsets", "reset", *group, "--to-offset", 18, "--execute")
+    assert site.catch_up()[5:] == [18, 19]
+
+
+def test_rows_of_another_cluster_are_refused_until_their_text_is_cleared(site):
+    site.tell("identify old")
+    site.catch_up()
+    site.tell("identify new")
+    for partitions in 1, 2:
+        site.tell("grow t", partitions)
+        with pytest.raises(errors.MismatchError, match="offsets translate"):
+            site.catch_up()
+    site.query("UPDATE krc_checkpoints SET next_offset = 19, checkpoint = NULL")
+    assert site.catch_up()[20:] == [19]
+
+
+def test_a_partition_that_a_recreated_topic_lacks_is_recorded_once(site):
+    site.tell("grow t 2")
+    site.tell("produce t 1 0 0 k v")
+    site.catch_up()
+    for line in "delete t", "create t 1", "topic-id t 9", "grow t 2", "produce t 1 0 0 k v":
+        site.tell(line)
+        if line.startswith(("topic-id", "produce")):
+            site.catch_up()
+            losses = site.query("SELECT partition_id, from_offset, reason FROM krc_losses")
+            assert losses == [(0, 20, "recreated"), (1, 1, "recreated")]
+    assert len(site.saved()) == 22
+
+
+@pytest.mark.parametrize("sets", [False, True])
+def test_a_member_follows_markers_and_rewinds_and_then_writes_nothing(site, monkeypatch, sets):
+    monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0)
+    monkeypatch.setattr("krc.sql._run.WAIT_SECONDS", 0.01)
+    properties = site.properties | {"rebalance.sets": sets}
+    with ThreadPoolExecutor() as pool, krc.sql.Consumer(properties, site.connect) as consumer:
+        consumer.join("t")
+        running = pool.submit(consumer.run, save)
+        until(lambda: committed(properties) == 20)
+        site.produce(commits=False)
+        until(lambda: committed(properties) == 31)
+        site.query("UPDATE krc_checkpoints SET next_offset = 18")
+        until(lambda: site.query("SELECT next_offset FROM krc_checkpoints") == [(31,)])
+        site.statements.clear()
+        until(lambda: site.statements.count("SELECT") > 3)
+    running.result()
+    assert site.saved()[20:] == [18, 19] and {*site.statements} == {"BEGIN", "SELECT", "ROLLBACK"}
+
+
+def test_the_group_goes_back_with_the_database(site):
+    site.catch_up()
+    site.query("UPDATE krc_checkpoints SET next_offset = 5")
+    with pytest.raises(ZeroDivisionError):
+        site.catch_up(lambda db, batches: (save(db, batches), 1 / 0))
+    assert committed(site.properties) == 5 and len(site.saved()) == 20
+
+
+def test_an_update_without_effect_is_tried_for_a_limited_time(site):
+    site.catch_up()
+    site.produce()
+    site.query("CREATE TRIGGER t BEFORE UPDATE ON krc_checkpoints BEGIN SELECT RAISE(IGNORE); END")
+    with pytest.raises(errors.StoreError, match="retry_seconds"):
+        site.catch_up(retry_seconds=0)
+    assert len(site.saved()) == 20
+
+
+async def coroutine(db, batches):
+    save(db, batches)
+
+
+def generator(db, batches):
+    yield save(db, batches)
+
+
+@pytest.mark.parametrize("handler", [coroutine, generator, None])
+def test_a_handler_that_does_not_run_loses_nothing(site, handler):
+    with pytest.raises(TypeError):
+        site.catch_up(handler)
+    assert site.catch_up() == site.records
+
+
+@pytest.mark.parametrize("change", ["format_version = 2", "next_offset = -1", "checkpoint = 'x'"])
+def test_a_row_that_cannot_be_used_is_named(site, change):
+    site.catch_up()
+    site.query(f"UPDATE krc_checkpoints SET {change}")
+    with pytest.raises((errors.InvalidError, errors.UnsupportedError), match="t-0"):
+        site.catch_up()
+
+
+def test_wrong_arguments(site):
+    for wrong in {"group.id": ""}, {"enable.auto.commit": True}, {"offset.store.file": site.path}:
+        with pytest.raises(errors.InvalidError, match=min(wrong)):
+            krc.sql.Consumer(site.properties | wrong, site.connect)
+    with contextlib.closing(site.connect()) as db, pytest.raises(TypeError, match="function"):
+        krc.sql.Consumer(site.properties, db)
+    with krc.sql.Consumer(site.properties, threading.Event) as consumer:
+        with pytest.raises(errors.StateError, match="join"):
+            consumer.run(save)
+        consumer.subscribe("t")
+        with pytest.raises(errors.InvalidError, match="records"):
+            consumer.run(save, records=0)
+        with pytest.raises(TypeError, match="threading.Event"):
+            consumer.run(save)
+    with pytest.raises(errors.InvalidError, match="postgresql"):
+        krc.sql.schema("oracle")

@@ -1,0 +1,181 @@
+"""Random faults around krc.sql, on sqlite3 and scripted brokers.  SEEDS=200 tries more.
+
+An episode may begin with a truncation or a recreation.  Consumers that outlive the episodes then
+run into faults, and at last one catches up.  Each record must be saved once, or lost once.
+"""
+
+import contextlib
+import itertools
+import os
+import random
+import sqlite3
+from collections import Counter
+
+import pytest
+from brokers import Cluster, committed
+
+import krc.sql
+
+
+class Killed(BaseException):
+    pass
+
+
+class Log:
+    def __init__(self):
+        self.start, self.bounds = 0, [0]  # the offsets between transactions
+        self.due = {}  # committed records that this episode must account for, by offset
+
+
+class World:
+    def __init__(self, cluster, path, seed, stack):
+        self.cluster, self.path, self.stack = cluster, path, stack
+        self.random, self.values = random.Random(seed), itertools.count()
+        self.logs, self.fault, self.topic_id = [Log()], None, 1
+        self.db = stack.enter_context(contextlib.closing(sqlite3.connect(path)))
+        self.copy = stack.enter_context(contextlib.closing(sqlite3.connect(":memory:")))
+        unique = self.random.choice(["", "UNIQUE"])
+        self.db.executescript(f"PRAGMA synchronous = OFF; CREATE TABLE saved (value {unique})")
+        policy = self.random.choice(["nearest", "earliest", "latest"])
+        self.properties = cluster.properties | {"auto.offset.reset": policy}
+        self.idle = []
+        self.run()
+
+    # ---- The cluster
+
+    def produce(self):
+        for number, log in enumerate(self.logs):
+            values = [next(self.values) for _ in range(self.random.randint(1, 9))]
+            commits = self.random.choice([None, True, False])
+            in_transaction = int(commits is not None)
+            self.cluster.tell("produce t", number, in_transaction, 0, *(f"k {v}" for v in values))
+            if in_transaction:
+                self.cluster.tell("mark t", number, 1, int(commits))
+            log.due.update(enumerate(values, log.bounds[-1]) if commits is not False else ())
+            log.bounds.append(log.bounds[-1] + len(values) + in_transaction)
+
+    def some_bound(self):
+        number = self.random.randrange(len(self.logs))
+        log = self.logs[number]
+        return number, log, self.random.choice([at for at in log.bounds if at >= log.start])
+
+    def trim(self):
+        number, log, start = self.some_bound()
+        # A broker that deletes the place of a truncation forgets where it was.
+        log.start = min(
+            [start] + [at for *what, at in self.breaks if what == ["truncated", number]]
+        )
+        self.cluster.tell("trim t", number, log.start)
+
+    def elect(self):
+        self.cluster.tell("lead t", self.some_bound()[0], self.random.choice([1, 2]))
+
+    def grow(self):
+        self.logs += [Log()] * (len(self.logs) < 4)
+        self.cluster.tell("grow t", len(self.logs))
+        return []
+
+    def truncate(self):
+        number, log, end = self.some_bound()
+        losses = [("truncated", number, end)] * (end < log.bounds[-1])
+        log.bounds = [at for at in log.bounds if at <= end]
+        self.cluster.tell("truncate t", number, end)
+        return losses
+
+    def recreate(self):
+        losses = [("recreated", number, log.bounds[-1]) for number, log in enumerate(self.logs)]
+        self.logs, self.topic_id = [Log() for _ in self.logs], self.topic_id + 1
+        for line in "delete t", f"create t {len(self.logs)}", f"topic-id t {self.topic_id}":
+            self.cluster.tell(line)
+        return losses
+
+    # ---- The database and the consumers
+
+    def back_up(self):
+        self.db.backup(self.copy)
+
+    def restore(self):
+        self.copy.backup(self.db)
+
+    def strikes(self, fault):
+        if self.fault != fault or self.random.random() < 0.4:
+            return False
+        self.fault = None
+        return True
+
+    def connect(self):
+        world = self
+
+        class Faulty(sqlite3.Connection):
+            def commit(self):
+                has_work = self.in_transaction
+                if has_work and world.strikes("crash"):
+                    raise sqlite3.OperationalError("disk I/O error")
+                super().commit()
+                if has_work and world.strikes("lost response"):
+                    raise sqlite3.OperationalError("disk I/O error")
+                if has_work and world.strikes("kill after commit"):
+                    raise Killed
+
+        db = sqlite3.connect(self.path, factory=Faulty)
+        db.execute("PRAGMA synchronous = OFF")
+        return db
+
+    def run(self, is_new=False):
+        def save(db, batches):
+            assert 0 < sum(map(len, batches)) < 2 * records
+            if self.strikes("freeze"):
+                for step in self.random.choices([self.run, self.restore, self.trim], k=2):
+                    step()
+            rows = [(int(value),) for batch in batches for value in batch.value_bytes()]
+            db.executemany("INSERT INTO saved VALUES (?)", rows)
+            if self.strikes("kill"):
+                raise Killed
+            if self.strikes("deadlock"):
+                raise sqlite3.OperationalError("database is locked")
+
+        if is_new or not self.idle:
+            consumer = self.stack.enter_context(krc.sql.Consumer(self.properties, self.connect))
+            consumer.subscribe("t", until=krc.PRESENT_END)
+        else:
+            consumer = self.idle.pop(self.random.randrange(len(self.idle)))
+        with contextlib.suppress(Killed):
+            consumer.run(save, records := self.random.choice([1, 4, 500]))
+        self.idle.append(consumer)
+
+    def run_into_fault(self):
+        faults = "crash", "lost response", "kill after commit", "kill", "deadlock"
+        self.fault = self.random.choice([*faults, "freeze", "freeze"])
+        self.produce()
+        self.run()
+        self.fault = None
+
+    # ---- The judge
+
+    def episode(self):
+        self.db.executescript("DELETE FROM saved; DELETE FROM krc_losses")
+        self.back_up()
+        self.breaks = self.random.choice([self.grow, self.truncate, self.recreate])()
+        steps = [self.produce, self.trim, self.elect, self.back_up, self.restore]
+        for step in self.random.choices(steps + [self.run_into_fault] * 3, k=8):
+            step()
+        self.run(is_new=True)
+        query = "SELECT reason, partition_id, from_offset, to_offset FROM krc_losses"
+        losses = self.db.execute(query).fetchall()
+        assert sorted(loss[:3] for loss in losses if loss[3] is None) == self.breaks
+        counts = Counter(value for (value,) in self.db.execute("SELECT * FROM saved"))
+        for _, number, start, end in (loss for loss in losses if loss[3] is not None):
+            assert end <= self.logs[number].start
+            counts.update(v for at, v in self.logs[number].due.items() if start <= at < end)
+        assert counts == Counter(value for log in self.logs for value in log.due.values())
+        for number, log in enumerate(self.logs):
+            assert committed(self.properties, ("t", number)) == log.bounds[-1]
+            log.due = {}
+
+
+@pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", 3))))
+def test_each_record_is_saved_once_or_lost_once(tmp_path, seed):
+    with Cluster() as cluster, contextlib.ExitStack() as stack:
+        world = World(cluster, tmp_path / "db", seed, stack)
+        for _ in range(5):
+            world.episode()
