@@ -208,7 +208,7 @@ START_TEST(version_1_is_read_and_damage_is_refused)
     struct krc_checkpoint_facts facts;
     ck_assert_int_eq(krc_checkpoint_parse(&stored, &facts), KRC_OK);
     ck_assert_str_eq(facts.cluster_id, "a b\xC3");
-    ck_assert(facts.start.epochs.first[1] == 42 && facts.start.was_compacted);
+    ck_assert(facts.start.epochs.first[1] == 42 && facts.start.absent > 0);
     start_at(0);
     for (size_t i = 1; i < strlen(stored.text); i++) {
         saved = stored;
