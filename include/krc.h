@@ -50,10 +50,12 @@
  *         if (krc_poll(krc, 1000, &batch) < 0)
  *             fail(krc_last_error(krc)->message);
  *         while (krc_event_next(krc, &event) == 1)
- *             report(krc_event_level(&event), event.message);
+ *             report(krc_event_level(&event), event.topic, event.partition, event.message);
  *         while (batch != NULL && krc_next(batch, &record) == 1)
  *             use(record.offset, record.key, record.value);
  *         krc_done(batch);
+ *         if (krc_commit(krc, &error) < 0) // the next commit, or the next owner, makes up for it
+ *             report(krc_error_level(&error), error.topic, error.partition, error.message);
  *     }
  *     if (krc_leave(krc, &error) < 0)
  *         fail(error.message);
@@ -83,8 +85,8 @@
  *     Close a consumer that has a heartbeat thread before the process exits.
  *   - With "work.between.polls", krc_open starts the heartbeat thread for any consumer of a cluster.  The
  *     thread then also fetches ahead, and makes the timed commits.  It never uses an attached database,
- *     and calls no callback.  So after krc_commit_async, its commits (with an offset store, also its
- *     fetches) wait until a call of the application has run that commit's callback.
+ *     and calls no callback.  So after krc_commit_async, its commits wait until a call of the
+ *     application has run that commit's callback.
  *
  * Fork
  *   - A child must not use or close its parent's handles, configurations or batches.  It may exit or
@@ -211,7 +213,11 @@ enum krc_level {
     X(KRC_KIND_FILE_MISSING, KRC_LEVEL_ERROR, "an archive lacks a file")                         \
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
     X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
-    X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a start is ignored, or a group is rewound")
+    X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a start is ignored, or a group is rewound")      \
+    X(KRC_KIND_PASSED_OVER, KRC_LEVEL_WARNING, "a seek or the policy latest skips records")      \
+    X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
+    X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
+    X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -1067,14 +1073,19 @@ struct sqlite3;
  * it is locked, it returns that error, and later polls try again.
  *
  * With "commit.to.group", the group gets only offsets that the database has committed.  krc sends
- * them in the next krc_poll, krc_commit, krc_leave or krc_close outside a transaction.
+ * them in the next krc_poll, krc_commit, krc_leave or krc_close after their transaction, and never
+ * waits for a broker inside a transaction.
+ *
+ * Keep your results in the main database.  In WAL mode, SQLite commits a file from ATTACH by
+ * itself, so a crash can separate it from the offsets; krc warns of that once.
  *
  * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/reference/store.md) are created in
  * a transaction of their own.  `db` must belong to the SQLite library that krc is linked to; its
  * settings apply (busy timeout, "synchronous", "trusted_schema").  Close the handle before `db`.
  * Several handles in one thread may share it.
  *
- * KRC_E_STATE: the handle has an offset store, a partition is assigned, or a transaction is open.
+ * KRC_E_STATE: the handle has an offset store or stages offsets, a partition is assigned, or a
+ * transaction is open.
  * KRC_E_STORE: other tables have these names, a table is missing, a newer krc created them, or `db`
  * is the file of an offset store.  KRC_E_BUSY: `db` is locked for longer than its busy timeout.
  * KRC_E_IO, KRC_E_NO_SPACE: it cannot be read or written.  KRC_E_UNSUPPORTED: `db` belongs to another
@@ -1095,6 +1106,10 @@ KRC_API int krc_store_sqlite_attach(krc *krc, struct sqlite3 *db, krc_error *err
  * `until` stay, and partitions that have ended or failed are read again.  Losses whose records in
  * the database were rolled back are reported and recorded again.
  *
+ * A seek is undone, with all later ones, if records below its target were finished and that work is
+ * not durable.  Every other seek stays; if it passes records that were delivered but not finished,
+ * the next poll warns of them.  To skip a record for good, finish it without saving it.
+ *
  * Release the batches that you still hold, and do not save their records.  For these batches, krc_done
  * and krc_retry only release, and krc_ack_batch returns 1 and acknowledges nothing.
  *
@@ -1107,7 +1122,8 @@ KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
  * Commits without waiting for the disk or the group coordinator.  A later krc_poll, or the
  * application's loop, calls `done` with KRC_OK or an error of krc_commit.  Offsets that are
  * acknowledged meanwhile belong to the next commit.  If `done` calls krc_close, krc_poll returns
- * KRC_E_STATE, and krc_close has to be called again.
+ * KRC_E_STATE, and krc_close has to be called again.  Calls that wait for earlier commits, such as
+ * krc_commit and krc_list_committed, may call `done`, too.
  *
  * The commit is sent at once, or after one that krc has begun by itself.  KRC_E_BUSY: the application's
  * own commit is in progress; with "commit.async.queue", the call waits for that one, too.
@@ -1314,7 +1330,7 @@ struct krc_callbacks {
  *
  * krc_close in a callback takes effect after the callback returns.  The loop must run until it ends
  * by itself, also after krc_open_embedded has failed: it closes the sockets, and gives a member
- * up to a second to leave its group.  krc_commit,
+ * up to a second to leave its group, or "commit.to.group" to send the last offsets.  krc_commit,
  * krc_assign with KRC_STORED, krc_unassign and krc_close wait for a krc_commit_async to an offset
  * store.  krc_close abandons one to a group: call it in `done`.  After krc_pause in `event`, one
  * batch that was read already may follow.

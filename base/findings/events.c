@@ -23,6 +23,7 @@ static enum krc_found found_of_note(const struct krc_event *event)
         return KRC_FOUND_COLUMNS_CHANGED;
     case KRC_KIND_PROPERTY_IGNORED: /* one file of properties may serve several programs */
     case KRC_KIND_BEYOND_END:
+    case KRC_KIND_IDLE:
         return KRC_FOUND_NOTE;
     default:
         return krc_event_level(event) <= KRC_LEVEL_WARNING ? KRC_FOUND_WARNING : KRC_FOUND_NOTE;

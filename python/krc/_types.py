@@ -102,6 +102,10 @@ class Kind(enum.Enum):
     MANIFEST_OUTDATED = 25
     FINDING = 26
     OTHER_START = 27
+    PASSED_OVER = 28
+    NOT_ATOMIC = 29
+    OTHER_CLUSTER = 30
+    IDLE = 31
 
 
 @dataclass(frozen=True)
