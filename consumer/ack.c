@@ -5,10 +5,8 @@
 
 static void expect_commit(struct krc_assigned_partition *assigned)
 {
-    krc *handle = assigned->krc;
     krc_assigned_changed(assigned);
-    krc_commit_timer_start(handle);
-    handle->timer.finishing = KRC_FINISHING_KNOWN;
+    krc_commits_expect_work(assigned->krc);
 }
 
 void krc_assigned_progressed(struct krc_assigned_partition *assigned)

@@ -71,7 +71,6 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     assigned->start = start;
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
-    assigned->mirrored_offset = assigned->named.mark.offset = -1;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;
     assigned->log_offsets = (struct krc_log_offsets){-1, -1, -1, -1};
     krc_offsets_init(&assigned->tracker.offsets);

@@ -17,12 +17,12 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
         return krc_fail(error, KRC_E_STATE,
                         "cannot attach a database with enable.auto.commit: call krc_commit inside "
                         "your transactions");
+    if (krc_is_staging(handle) || krc_is_committing(handle))
+        return krc_fail(error, KRC_E_STATE,
+                        "cannot attach a database after krc_begin_staging, or during a commit, "
+                        "because those offsets go to the group: attach it first, and call "
+                        "krc_commit inside your transactions");
     KRC_TRY(krc_store_attach(&handle->store, db, error));
-    if (krc_commits_to_group(handle) && krc_mirror_open(handle, error) < 0) {
-        krc_store_close(handle->store);
-        handle->store = NULL;
-        return error->code;
-    }
     handle->is_attached = true;
     KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
               "attached the application's database for group %s", krc_store_group(handle->config));

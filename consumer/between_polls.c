@@ -108,50 +108,12 @@ static void start_partitions(krc *handle)
         start_fetching(fetch);
 }
 
-/* ---- Commits -------------------------------------------------------------------------------- */
-
-/* Returns whether the commit in progress will call the application's callback when it ends. */
-static bool is_callback_due(const krc *handle)
-{
-    bool is_staged = handle->staging != NULL && handle->staging->is_committing;
-    bool is_running =
-        handle->store != NULL ? handle->store_jobs != NULL : handle->group_job != NULL;
-    return is_running && krc_is_asked_for(handle->last_scope) && !is_staged;
-}
-
-/*
- * Runs the commit timer.  Collecting the workers' batches here must not count as a poll for
- * max.poll.interval.ms, so `polled_ms` is restored.
- */
-static void commit_by_timer(krc *handle)
-{
-    struct krc_membership *member = handle->client->cluster.member;
-    if (handle->is_attached || handle->timer.tick == NULL || handle->leaving != NULL ||
-        is_callback_due(handle))
-        return;
-    int64_t polled_ms = member != NULL ? member->polled_ms : 0;
-    if (krc_loop_now_ms() >= handle->timer.commit_ms)
-        krc_batches_take_back(handle);
-    if (member != NULL)
-        member->polled_ms = polled_ms;
-    if (handle->group_job_ops != NULL)
-        handle->group_job_ops->advance(handle);
-    handle->timer.tick(handle);
-}
-
 /* ---- The task ------------------------------------------------------------------------------- */
 
-/*
- * Does one round of work.  Returns false, without running the loop, if the loop could complete a
- * commit to the offset store and so call the application.  A consumer with a store sends no
- * heartbeats, so its loop can wait.
- */
-static bool take_turn(struct krc_keeper_task *task)
+static void take_turn(struct krc_keeper_task *task)
 {
     struct between_polls *b = (struct between_polls *)task;
     krc *handle = b->handle;
-    if (handle->store != NULL && is_callback_due(handle))
-        return false;
     struct krc_tracer tracer = handle->config->tracer;
     /* The client's tracer buffers trace lines, so this thread does not call the application. */
     handle->config->tracer = handle->client->cluster.link.tracer;
@@ -159,11 +121,10 @@ static bool take_turn(struct krc_keeper_task *task)
     krc_loop_wait(handle->client->loop, 0);
     if (!handle->close_asked) {
         start_partitions(handle);
-        commit_by_timer(handle);
+        krc_commit_between_polls(handle);
     }
     handle->event_keeper = NULL;
     handle->config->tracer = tracer;
-    return true;
 }
 
 static void free_task(struct krc_keeper_task *task)

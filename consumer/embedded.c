@@ -74,7 +74,7 @@ static bool iterate(void *arg)
         handle->in_callback = false;
     }
     if (!handle->close_asked)
-        return more;
+        return more || krc_commit_has_result(handle);
     krc_close(handle);
     return false;
 }

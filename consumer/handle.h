@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "consumer/cluster_check.h"
+#include "consumer/commit/state.h"
 #include "consumer/driver/client.h"
 #include "consumer/origin.h"
 #include "consumer/pace.h"
@@ -41,10 +42,6 @@ struct krc_assigned_partition {
         KRC_REVOKE_COMMITTING,
         KRC_REVOKE_TRIED,
     } revocation;
-    int64_t mirrored_offset; /* the last offset copied to the group (commit.to.group); -1: none */
-    /* The group's offset was checked, as it must be before the store's offset is first copied to
-     * the group. */
-    bool was_compared;
     bool loaded; /* the stored offset was looked up */
     /*
      * A number that is unique in the consumer for each time that a partition is opened.  The
@@ -66,14 +63,9 @@ struct krc_assigned_partition {
      * list. */
     struct krc_assigned_partition *next_changed, **back_changed;
     struct krc_work work;
-    struct krc_choice committing; /* the offset that krc_choose_commits has chosen to commit */
-    /* The offset that the application has passed to the running krc_commit_exactly. */
-    struct {
-        struct krc_work_mark mark; /* its offset is -1 if no offset was given */
-        const char *metadata;
-        bool sends_nul;
-        bool is_temporary; /* the partition is assigned only for this commit */
-    } named;
+    /* During krc_commit_exactly, the last of its arguments that names this partition. */
+    const struct krc_exact_offset *named;
+    bool is_temporary; /* the partition is assigned only for that call */
     /* The offset that krc_stage_offset has set for the next timed commit. */
     struct krc_staged_offset {
         int64_t offset;
@@ -128,11 +120,9 @@ struct krc_batch {
 };
 
 /*
- * krc_poll and krc_close reach subscriptions, groups and commits only through the following tables,
- * which the first call of such a feature sets.  So a program links only the features that it calls.
+ * The operations of a subscription or a group, which assign partitions without krc_assign.  The
+ * first call of such a feature sets this table, so a program links only the features that it calls.
  */
-
-/* The operations of a subscription or a group, which assign partitions without krc_assign. */
 struct krc_assigner {
     /* Called in each poll, to assign and revoke partitions. */
     int (*follow)(krc *handle, krc_error *error);
@@ -162,39 +152,6 @@ enum krc_joining {
     KRC_LEFT,          /* the consumer has left the group permanently */
 };
 
-enum krc_commit_scope {
-    KRC_COMMIT_ALL,          /* an explicit commit: also stores a start offset or a seek's target */
-    KRC_COMMIT_ACKNOWLEDGED, /* an automatic commit: stores only finished work */
-    KRC_COMMIT_REVOKED,      /* finished work of the partitions in KRC_REVOKE_WILL_COMMIT */
-    KRC_COMMIT_NAMED,        /* only the offsets of krc_commit_exactly */
-};
-
-static inline bool krc_is_asked_for(enum krc_commit_scope scope)
-{
-    return scope == KRC_COMMIT_ALL || scope == KRC_COMMIT_NAMED;
-}
-
-struct krc_commit_timer {
-    void (*tick)(krc *handle); /* called in each poll; NULL until the timer is started */
-    void (*close)(krc *handle);
-    /* When the next commit is due, and when to check next whether commits are held back. */
-    int64_t commit_ms, watch_ms;
-    bool is_watching; /* commits are held back, which may have to be reported later */
-    enum {
-        KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
-        KRC_FINISHING_AWAITED, /* a timed commit has seen a released, unfinished batch */
-        /* The application has finished records, or krc has warned that it finishes no records. */
-        KRC_FINISHING_KNOWN,
-    } finishing;
-};
-
-#define KRC_NOTHING_FINISHED                                                                     \
-    "enable.auto.commit commits only finished records, and the program has finished none: call " \
-    "ack or done for each batch (in C, krc_ack or krc_done)"
-
-/* Points to krc_commit_timer_start, or is NULL if the program links no code that acknowledges. */
-extern void (*krc_linked_commit_timer)(krc *handle);
-
 /* Starts the thread of work.between.polls.  It is NULL if the program does not link this
  * feature. */
 extern int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
@@ -205,44 +162,6 @@ struct krc_event_keeper {
     void *arg;
 };
 
-struct krc_staging {
-    int (*commit)(krc *handle, krc_error *error); /* begins a timed commit of the staged offsets */
-    bool is_committing;
-};
-
-struct krc_commit_queue {
-    void (*advance)(krc *handle); /* begins the queued commit, if possible */
-    void (*close)(krc *handle);
-    bool awaits_seeks; /* the commit waits until the targets of seeks are looked up */
-};
-
-struct krc_group_job_ops {
-    /* Called in each poll.  It completes a commit to the group whose response has arrived, or
-     * starts copying newer offsets from the offset store to the group. */
-    void (*advance)(krc *handle);
-    /*
-     * Whether the commit in progress has an offset for the partition, and is not just a copy of the
-     * offset store.
-     */
-    bool (*has)(const struct krc_assigned_partition *assigned);
-    void (*forget)(krc *handle);
-};
-
-/* Both operations wait for the background commits to the offset store.  After `wait`, the commits'
- * callbacks are still called later; after `forget`, they are never called. */
-struct krc_store_job_ops {
-    void (*wait)(krc *handle);
-    void (*forget)(krc *handle);
-};
-
-/* Copies offsets from an attached database to the group. */
-struct krc_mirror {
-    /* Called after each commit to the database, to mark the offsets that must be copied. */
-    void (*mark)(krc *handle);
-    void (*send)(krc *handle); /* begins a commit to the group, unless a transaction is open */
-    void (*close)(krc *handle);
-};
-
 struct krc {
     krc_config *config;
     struct krc_client *client;    /* NULL if the consumer reads log directories */
@@ -250,23 +169,15 @@ struct krc {
     struct krc_codecs *codecs;
     krc_error error;
     atomic_bool woken;
-    atomic_bool is_stopped; /* set by krc_stop, and by leaving the group */
-    /* These three tables of operations are NULL until their feature is first used. */
-    const struct krc_assigner *assigner;
-    const struct krc_group_job_ops *group_job_ops;
-    const struct krc_store_job_ops *store_job_ops;
+    atomic_bool is_stopped;              /* set by krc_stop, and by leaving the group */
+    const struct krc_assigner *assigner; /* NULL without a subscription or a group */
+    struct krc_commits commits;
     /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {
         int (*take)(void *scan, const struct krc_topic_partition *place,
                     const struct krc_item *item, krc_error *error);
         void *scan;
     } passed;
-    struct krc_commit_timer timer;
-    /* The state for krc_stage_offset.  If it is NULL, timed commits store the acknowledged
-     * offsets. */
-    struct krc_staging *staging;
-    struct krc_commit_queue *commit_queue; /* NULL until a commit has to wait */
-    enum krc_commit_scope last_scope;      /* the scope of the last background commit */
 
     /* The offset store. */
     struct krc_store *store; /* NULL if the consumer has no offset store */
@@ -274,13 +185,8 @@ struct krc {
     /* The store's offsets were checked, as far as possible, to belong to this cluster. */
     bool cluster_checked;
     bool claims_cluster; /* the next commit stores the cluster's id */
-    /* Background commits whose callbacks were not called yet, newest first. */
-    struct krc_store_job *store_jobs;
     /* The backoff after the last failed read of the store, or 0 if the last read has succeeded. */
     int64_t store_backoff_ms;
-    /* Copies offsets to the group.  It is NULL unless a database is attached and commit.to.group is
-     * set. */
-    struct krc_mirror *mirror;
 
     /* The assigned partitions. */
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
@@ -312,7 +218,7 @@ struct krc {
     const struct krc_event_keeper *event_keeper;
     size_t minor_events; /* the number of queued NOTE and CAUGHT_UP events */
     /* Each flag records a warning that is given only once. */
-    bool noted_unprotected, noted_lack_of_times, noted_rewind;
+    bool noted_unprotected, noted_lack_of_times;
 
     /* The state of a group member. */
     enum krc_joining joining;
@@ -333,11 +239,6 @@ struct krc {
     uint64_t seen_generation;
     /* The member's count of assignment `changes` that polls have fully processed. */
     uint64_t followed_changes;
-    struct krc_group_job *group_job; /* the commit to the group in progress; NULL: none */
-    bool awaits_commit;              /* krc_commit is waiting for `group_job`, and commits next */
-    bool must_mirror;                /* the store has newer offsets than `group_job` */
-    /* The last krc_commit has reported that copying its offsets to the group was interrupted. */
-    bool mirror_was_interrupted;
     bool has_group_events;       /* the assignment has changed: krc_poll returns at once */
     struct krc_stall absence;    /* for reporting assigned partitions that do not exist */
     struct krc_leaving *leaving; /* the state of a running krc_leave_async, or NULL */

@@ -129,21 +129,14 @@ static void free_batches(krc *handle)
 static void close_reading(krc *handle)
 {
     krc_client_stop_keeper(handle->client);
-    if (handle->mirror != NULL)
-        handle->mirror->close(handle);
-    if (handle->store_job_ops != NULL)
-        handle->store_job_ops->forget(handle);
-    if (handle->group_job_ops != NULL)
-        handle->group_job_ops->forget(handle);
-    if (handle->commit_queue != NULL)
-        handle->commit_queue->close(handle);
-    if (handle->timer.close != NULL)
-        handle->timer.close(handle);
+    krc_commits_close(handle);
     if (handle->assigner != NULL)
         handle->assigner->close(handle);
     free_batches(handle);
     krc_free_assigned(handle);
     krc_index_free(&handle->by_key);
+    krc_store_close(handle->store);
+    handle->store = NULL;
     handle->is_closed = true;
 }
 
@@ -177,7 +170,8 @@ void krc_close(krc *handle)
     if (is_first)
         close_reading(handle);
     const struct krc_assigner *assigner = handle->assigner;
-    if (assigner != NULL && assigner->lingers != NULL && assigner->lingers(handle)) {
+    if (krc_commits_linger(handle) ||
+        (assigner != NULL && assigner->lingers != NULL && assigner->lingers(handle))) {
         if (is_first)
             detach(handle);
         return; /* consumer/embedded.c calls krc_close again after each loop iteration */
@@ -188,7 +182,6 @@ void krc_close(krc *handle)
     free(handle->set.entries);
     free(handle->member_id);
     krc_arena_free(&handle->answers);
-    krc_store_close(handle->store);
     krc_places_close(&handle->places);
     krc_codecs_free(handle->codecs);
     krc_config_free(handle->config);
@@ -287,6 +280,7 @@ int krc_unassign(krc *handle, const char *topic, int32_t partition)
     if (assigned == NULL)
         return KRC_E_NOT_FOUND;
     KRC_TRY(krc_refuse_member(handle, topic, NULL));
+    krc_commits_flush_store(handle);
     krc_assigned_remove(assigned);
     return KRC_OK;
 }

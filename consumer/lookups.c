@@ -42,7 +42,7 @@ static int keep_committed(krc *handle, struct krc_committed_query *query,
 static int load_committed(krc *handle, struct krc_committed_query *query, krc_error *error)
 {
     struct krc_stored row;
-    int rc = krc_store_load(handle->store, krc_store_group(handle->config), query->topic,
+    int rc = krc_store_load(krc_idle_store(handle), krc_store_group(handle->config), query->topic,
                             query->partition, &row, error);
     return rc == 1 ? keep_committed(handle, query, &row, error) : rc;
 }

@@ -4,14 +4,14 @@
  */
 #include "consumer/private.h"
 
-int krc_refuse_sink(const krc *handle, krc_error *error)
+int krc_refuse_sink(struct krc_store *store, const char *path, krc_error *error)
 {
-    int rc = krc_store_has_sink(handle->store, error);
+    int rc = krc_store_has_sink(store, error);
     if (rc == 1)
         rc = krc_fail(error, KRC_E_STATE,
                       "%s holds the position of a replay output; moving it would duplicate or "
                       "lose records: use another store",
-                      handle->config->store_file);
+                      path);
     return rc;
 }
 
@@ -29,7 +29,7 @@ int krc_open_offset_store(krc *handle, krc_error *error)
     KRC_TRY(krc_store_open_until(&handle->store, handle->config->store_file, KRC_STORE_CREATE,
                                  &handle->config->interrupt, error));
     krc_note_upgrade(handle);
-    return krc_refuse_sink(handle, error);
+    return krc_refuse_sink(handle->store, handle->config->store_file, error);
 }
 
 void krc_retry_store_later(krc *handle)
@@ -66,7 +66,9 @@ int krc_check_store(krc *handle, krc_error *error)
         handle->cluster_checked = handle->client == NULL;
         return KRC_OK;
     }
-    int rc = krc_take_cluster(handle->store, krc_store_group(handle->config), &here, error);
+    krc_commits_join_writer(handle);
+    int rc =
+        krc_take_cluster(krc_idle_store(handle), krc_store_group(handle->config), &here, error);
     handle->cluster_checked = rc >= 0;
     handle->claims_cluster = rc == 1;
     return rc < 0 ? rc : KRC_OK;

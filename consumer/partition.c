@@ -67,8 +67,9 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
     bool follows = assigned->start == KRC_STORED;
     if (handle->store == NULL || assigned->loaded)
         return KRC_OK;
-    int rc = krc_history_load(&assigned->history, handle->store, krc_store_group(handle->config),
-                              follows, &assigned->stored, error);
+    krc_assigned_changed(assigned); /* with commit.to.group, the group may lack the stored offset */
+    int rc = krc_history_load(&assigned->history, krc_idle_store(handle),
+                              krc_store_group(handle->config), follows, &assigned->stored, error);
     if (follows || rc < 0)
         krc_trace_loaded(handle->config, &assigned->place, rc, &assigned->stored, error);
     assigned->loaded = rc >= 0;
@@ -117,8 +118,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
 static int read_store(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;
-    if (handle->client != NULL)
-        krc_store_jobs_wait(handle); /* background commits use the store, too */
+    krc_commits_join_writer(handle);
     KRC_TRY(krc_check_store(handle, error));
     return krc_assigned_load(assigned, error);
 }
@@ -259,7 +259,7 @@ void krc_assigned_end(struct krc_assigned_partition *assigned)
 void krc_assigned_remove(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
-    krc_store_jobs_wait(handle); /* background commits point to the partition */
+    krc_commits_join_writer(handle); /* its job points to the partition */
     for (struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)
         if (batch->assigned == assigned)
             batch->assigned = NULL;

@@ -63,12 +63,7 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
 void krc_advance_commits(krc *handle)
 {
     krc_batches_take_back(handle);
-    if (handle->group_job_ops != NULL)
-        handle->group_job_ops->advance(handle);
-    if (handle->commit_queue != NULL)
-        handle->commit_queue->advance(handle);
-    if (handle->timer.tick != NULL && !handle->close_asked)
-        handle->timer.tick(handle);
+    krc_commits_advance(handle);
 }
 
 /* Whether the pause of krc_retry_store_later is over. */
@@ -88,13 +83,11 @@ int krc_follow_metadata(krc *handle, krc_error *error)
         KRC_TRY(handle->assigner->follow(handle, error));
     if (!may_read_store(handle))
         return KRC_OK;
-    if (handle->mirror != NULL)
-        handle->mirror->send(handle);
+    KRC_TRY(krc_commits_follow_store(handle, error));
     if (!krc_has_new_metadata(handle))
         return KRC_OK;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED &&
-            handle->group_job != NULL && handle->group_job_ops->has(a))
+        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_is_sending(a))
             generation = 0; /* wait, because a commit is about to change the partition's offset */
         else
             KRC_TRY(open_known(a, error));
@@ -263,8 +256,8 @@ static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *e
             return 0;
         if (has_run)
             KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
-        krc_loop_iterate(handle->client->loop, krc_client_look_ms(handle->client, until_ms),
-                         may_deliver(handle));
+        until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);
+        krc_loop_iterate(handle->client->loop, until_ms, may_deliver(handle));
     }
 }
 
@@ -326,7 +319,8 @@ int krc_descriptor(krc *handle, int *timeout_ms)
     stop_delivering(handle);
     int ready_ms = handle->last_call == KRC_POLLED_FOR_EVENTS ? BACK_PRESSURE_MS : 0;
     handle->last_call = KRC_GAVE_DESCRIPTOR;
-    if (handle->has_group_events || atomic_load(&handle->returned) != NULL)
+    if (handle->has_group_events || atomic_load(&handle->returned) != NULL ||
+        krc_commit_has_result(handle))
         *timeout_ms = 0;
     else if (krc_fetch_first_ready(&handle->client->cluster.fetching) && may_deliver(handle) &&
              (*timeout_ms < 0 || *timeout_ms > ready_ms))

@@ -6,19 +6,12 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
- *     commit_holds.c, committable.c  what holds commits back; what a commit stores
- *     commit_group.c, commit_store.c commits that are in progress
- *     commit_mirror.c, attach.c      a store in the application's database, and its copy in the group
+ *     attach.c                       a store in the application's database
  *     partition.c                    an assigned partition is opened, read, ended
- *     commit_seeks.c                 a commit first looks up where seeks have led
- *     commit.c, commit_async.c       krc_commit; krc_commit_async
- *     commit_timer.c                 enable.auto.commit
- *     commit_staged.c                timed commits of offsets that the application names
+ *     commit/                        all commits; commit/commits.h is their interface
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
- *     rebalance.c, group_leave.c     how a member gets partitions, and gives them up
- *     group_member.c, group_alone.c  a member with a coordinator; a member without one
- *     group_calls.c                  krc_join, and the other calls of a member
+ *     group/                         joining, rebalances and leaving
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
  *     between_polls.c                what the heartbeat thread does between polls
@@ -29,6 +22,7 @@
 #ifndef KRC_CONSUMER_PRIVATE_H
 #define KRC_CONSUMER_PRIVATE_H
 
+#include "consumer/commit/commits.h"
 #include "consumer/handle.h"
 
 /* ---- events.c ------------------------------------------------------------------------------- */
@@ -88,7 +82,7 @@ void krc_note_upgrade(krc *handle);
 
 /* Returns KRC_E_STATE if the offset store belongs to a replay, whose offsets nobody else may
  * change. */
-int krc_refuse_sink(const krc *handle, krc_error *error) KRC_MUST_USE;
+int krc_refuse_sink(struct krc_store *store, const char *path, krc_error *error) KRC_MUST_USE;
 
 /* Returns KRC_E_MISMATCH if the store's offsets belong to another cluster.  It does nothing until
  * the cluster's id is known. */
@@ -153,93 +147,6 @@ void krc_wake_embedded(krc *handle);
 /* Marks a partition that was read or acknowledged, so that the next commit considers it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
-/* ---- commit_holds.c ------------------------------------------------------------------------- */
-
-/* These functions report at once that an unfinished batch holds commits back.  The first is called
- * when the application asks for a commit, and the second when it finishes a later batch. */
-void krc_note_mistake(struct krc_assigned_partition *assigned);
-void krc_note_released(struct krc_assigned_partition *assigned);
-
-/* Reports partitions whose commits have been held back for too long.  Returns true if other
- * partitions may have to be reported later. */
-bool krc_watch_holds(krc *handle, int64_t now_ms);
-
-/* ---- committable.c -------------------------------------------------------------------------- */
-
-struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
-                                  enum krc_commit_scope scope);
-
-/*
- * Sets `committing` to krc_committable's result for each partition in handle->changed.  Returns how
- * many partitions have an offset to commit.
- */
-size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope);
-
-/* Returns the position that an offset store gets for `committing`. */
-struct krc_commit_position
-krc_assigned_commit_position(const struct krc_assigned_partition *assigned);
-bool krc_assigned_settled(const struct krc_assigned_partition *assigned);
-
-/*
- * Identifies a partition's state when a commit began.  If the position has jumped or the history
- * has changed since, the commit's result is partly or wholly ignored.
- */
-struct krc_commit_stamp {
-    uint64_t opening;
-    uint32_t seek_generation;
-    int32_t history;
-    bool is_named;
-};
-struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned,
-                                           enum krc_commit_scope scope);
-int krc_assigned_committed(struct krc_assigned_partition *assigned, struct krc_commit_stamp stamp,
-                           int64_t offset, krc_error *error) KRC_MUST_USE;
-
-static inline bool krc_is_committing(const krc *handle)
-{
-    return handle->group_job != NULL || handle->store_jobs != NULL ||
-           (handle->commit_queue != NULL && handle->commit_queue->awaits_seeks);
-}
-
-/* ---- commit_group.c: commits to a group of the cluster -------------------------------------- */
-
-/* Returns whether offsets go to group.id in the cluster, directly or as a copy of the store. */
-bool krc_commits_to_group(const krc *handle);
-
-/* Begins to commit to the group: the offset store's offsets if there is a store, otherwise the
- * acknowledged offsets.  Returns KRC_E_BUSY if a commit is in progress.  It may also return
- * KRC_E_FENCED. */
-int krc_group_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                        krc_error *error) KRC_MUST_USE;
-
-/* Begins to commit the given offsets, except negative ones.  No commit may be in progress. */
-int krc_group_job_send(krc *handle, const struct krc_commit_entry *entries, size_t count,
-                       krc_committed_fn *done, void *arg, krc_error *error) KRC_MUST_USE;
-
-int krc_group_job_wait(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* Copies the store's offsets to the group, after the commit in progress if there is one. */
-void krc_mirror_to_group(krc *handle);
-
-/* Whether the group has refused an offset because the topic is deleted, and the topic is still gone. */
-bool krc_assigned_is_deleted(const struct krc_assigned_partition *assigned);
-
-/* ---- commit_mirror.c ------------------------------------------------------------------------ */
-
-/* Creates handle->mirror, which copies offsets from an attached database to the group. */
-int krc_mirror_open(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* ---- commit_store.c: commits to the offset store in the background -------------------------- */
-
-int krc_store_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                        krc_error *error) KRC_MUST_USE;
-
-static inline void krc_store_jobs_wait(krc *handle)
-{
-    if (handle->store_jobs != NULL)
-        handle->store_job_ops->wait(handle);
-}
-
 /* ---- partition.c ---------------------------------------------------------------------------- */
 
 /* Loads the partition's offset and history from the store. */
@@ -279,37 +186,6 @@ void krc_assigned_end(struct krc_assigned_partition *assigned);
 /* Unassigns the partition. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
-/* ---- commit_seeks.c ------------------------------------------------------------------------- */
-
-/* Looks up the target offsets of seeks that no poll has resolved yet.  Returns 1 if all are known,
- * and 0 if a lookup is still in progress. */
-int krc_locate_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
-int krc_await_seeks(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* ---- commit.c, commit_timer.c --------------------------------------------------------------- */
-
-/* Waits for background and queued commits.  Their results go to their callbacks. */
-int krc_await_commits(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* With commit.to.group, copies the store's offsets to the group.  It does not wait for the response
- * inside the application's database transaction. */
-void krc_copy_to_group(krc *handle);
-
-/* These do the work of krc_commit and krc_commit_async. */
-int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error) KRC_MUST_USE;
-int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                     krc_error *error) KRC_MUST_USE;
-
-/* Starts the timer with which polls commit under enable.auto.commit, and check whether commits are
- * held back. */
-void krc_commit_timer_start(krc *handle);
-
-/* Between polls: begins a timed commit that is due.  It calls no callback of the application. */
-void krc_commit_timer_catch_up(krc *handle);
-
-/* Warns, once, if enable.auto.commit has had nothing to commit because nothing was finished. */
-void krc_note_unfinished(krc *handle);
-
 /* ---- ack.c, rollback.c, seek.c -------------------------------------------------------------- */
 
 /* Calls krc_origin_locate with the present position. */
@@ -324,50 +200,6 @@ void krc_assigned_progressed(struct krc_assigned_partition *assigned);
 /* Moves the position.  The caller must first record the seek or retry in assigned->work. */
 int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset,
                       krc_error *error) KRC_MUST_USE;
-
-/* ---- rebalance.c ---------------------------------------------------------------------------- */
-
-/* Raises the event ASSIGNED, REVOKED or FENCED of a partition; with rebalance.sets, adds it to a set. */
-int krc_report_moved(krc *handle, enum krc_event_type type, const char *topic, int32_t partition,
-                     krc_error *error) KRC_MUST_USE;
-
-/* Raises the event for the set that krc_report_moved has collected.  False: nothing was raised. */
-bool krc_report_set(krc *handle, enum krc_event_type type, bool even_if_empty);
-
-/* Assigns a partition at its committed offset, and reports the assignment. */
-int krc_accept_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
-                        int32_t partition, bool is_new, krc_error *error) KRC_MUST_USE;
-
-/* Takes the next step of a revocation.  Returns 1 once the partition may be removed. */
-int krc_revoke_assigned(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
-
-/* Calls krc_revoke_assigned for all partitions, and removes each partition that is ready. */
-int krc_revoke_all(krc *handle, krc_error *error) KRC_MUST_USE;
-
-/* Commits the offsets of all revoked partitions together. */
-void krc_commit_revoked(krc *handle);
-
-/* ---- group_leave.c -------------------------------------------------------------------------- */
-
-/* Unassigns the partition, and releases it to the group. */
-void krc_release_owned(krc *handle, struct krc_owned_partition *owned);
-
-/* Unassigns all partitions, and tells the coordinator that the member leaves. */
-void krc_quit_group(krc *handle);
-
-/* Advances krc_leave_async.  Each poll calls it while handle->leaving is set. */
-void krc_advance_leaving(krc *handle);
-
-/* The `close` and `lingers` operations of a group's krc_assigner. */
-void krc_leave_on_close(krc *handle);
-bool krc_is_still_leaving(const krc *handle);
-
-/* ---- group_member.c, group_alone.c ---------------------------------------------------------- */
-
-int krc_begin_membership(krc *handle, const char *const *topics, size_t count,
-                         krc_error *error) KRC_MUST_USE;
-int krc_begin_alone(krc *handle, const char *const *topics, size_t count,
-                    krc_error *error) KRC_MUST_USE;
 
 /* ---- list_offsets.c ------------------------------------------------------------------------- */
 

@@ -67,12 +67,12 @@ void krc_assigned_locate_origin(struct krc_assigned_partition *assigned)
 void krc_assigned_forget(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
-    krc_store_jobs_wait(handle);
+    krc_commits_join_writer(handle);
     krc_assigned_end(assigned);
     krc_offsets_init(&assigned->tracker.offsets);
     krc_history_free(&assigned->history);
     krc_history_init(&assigned->history, &assigned->place);
-    assigned->work.committed = assigned->mirrored_offset = -1;
+    assigned->work.committed = -1;
     assigned->loaded = false;
     assigned->opening = 0;
     assigned->open_again = handle->store != NULL ? open_again : NULL;

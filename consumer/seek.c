@@ -102,6 +102,8 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
         return krc_fail(error, KRC_E_INVALID, "%s-%d: cannot seek to offset %lld", topic,
                         (int)partition, (long long)offset);
     krc_batches_take_back(handle); /* an earlier krc_retry must not undo this seek */
+    if (offset == KRC_STORED)
+        krc_commits_flush_store(handle);
     krc_work_seek(&assigned->work, offset, handle->config->is_garbage_collected);
     move_origin(assigned, offset);
     KRC_TRY(krc_assigned_jump(assigned, offset, error));

@@ -88,12 +88,22 @@ struct krc_store {
     bool ends;        /* the application has asked to stop, and `waited_ms` counts from then on */
     bool is_in_doubt; /* a commit has failed, but may still have reached the disk */
     bool nested;      /* krc_store_begin found an open transaction */
+    unsigned written_version; /* krc_store_data_version when that transaction was last written to */
+    sqlite3_int64 host_rowid; /* the connection's last_insert_rowid() before krc_store_begin */
     /* Whether new tables enforce their column types with STRICT or with CHECK (store/create.c). */
     enum { KRC_TYPES_UNDECIDED, KRC_TYPES_STRICT, KRC_TYPES_CHECKED } typing;
     sqlite3_stmt *statements[KRC_STATEMENTS];
     struct krc_snapshot_statements snapshot_statements[KRC_SNAPSHOT_TABLES];
     struct krc_buffer text; /* the text that the last call returned */
 };
+
+/* Returns a number that changes with each commit to the file, also by this connection. */
+static inline unsigned krc_store_data_version(const struct krc_store *store)
+{
+    unsigned version = 0;
+    sqlite3_file_control(store->db, "main", SQLITE_FCNTL_DATA_VERSION, &version);
+    return version;
+}
 
 /* krc_store_check_row validates a row's columns from index `first` on, and returns KRC_E_STORE for
  * a value that krc would not write.  `key` is NULL if the row begins with its key columns. */

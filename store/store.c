@@ -405,6 +405,7 @@ int krc_store_begin(struct krc_store *store, krc_error *error)
         return krc_fail(error, KRC_E_STATE, "the offset store %s already has an open transaction",
                         store->path);
     store->nested = is_open;
+    store->host_rowid = sqlite3_last_insert_rowid(store->db);
     return krc_store_execute(store, is_open ? "SAVEPOINT krc_store" : "BEGIN IMMEDIATE",
                              "begin a transaction", error);
 }
@@ -449,6 +450,8 @@ int krc_store_end(struct krc_store *store, int rc, krc_error *error)
         rc = krc_store_commit(store, error);
     if (rc < 0)
         krc_store_rollback(store);
+    store->written_version = krc_store_data_version(store);
+    sqlite3_set_last_insert_rowid(store->db, store->host_rowid);
     return rc;
 }
 

@@ -3,7 +3,8 @@
  * the partition.
  */
 #include "base/list.h"
-#include "consumer/private.h"
+#include "base/vec.h"
+#include "consumer/commit/private.h"
 
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
@@ -17,8 +18,6 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                      .needs_account = assigned->krc->store != NULL,
                                      .keeps_start = resumes && has_moving_start,
                                      .keeps_passed = resumes && config->auto_commit};
-    if (scope == KRC_COMMIT_NAMED)
-        return (struct krc_choice){.mark = assigned->named.mark};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
         return (struct krc_choice){.mark.offset = -1};
     return krc_work_choose(&assigned->work, rules);
@@ -36,62 +35,67 @@ static void pass_markers(struct krc_assigned_partition *assigned)
         krc_tracker_pass_ahead(&assigned->tracker, assigned->krc->client != NULL);
 }
 
-size_t krc_choose_commits(krc *handle, enum krc_commit_scope scope)
+bool krc_assigned_is_gone(const struct krc_assigned_partition *assigned)
 {
-    size_t count = 0;
+    return krc_uuid_differs(&assigned->place.topic_id, &assigned->topic->id) ||
+           (assigned->is_deleted &&
+            assigned->place.partition >= krc_topic_live_partitions(assigned->topic));
+}
+
+int krc_commit_job_add(struct krc_commit_job *job, struct krc_chosen_offset offset,
+                       krc_error *error)
+{
+    const struct krc_assigned_partition *a = offset.assigned;
+    KRC_ASSERT(job->state == KRC_JOB_CHOOSING && offset.mark.offset >= 0);
+    if (a != NULL) {
+        if (a->krc->store == NULL && a->topic != NULL && krc_assigned_is_gone(a))
+            return KRC_OK;
+        offset.topic = a->topic;
+        offset.partition = a->place.partition;
+        offset.topic_id = a->place.topic_id;
+        offset.opening = a->opening;
+        offset.seek_generation = a->tracker.offsets.seek_generation;
+        offset.history = a->history.number;
+    }
+    KRC_TRY(KRC_GROW(job->offsets, job->count, error));
+    job->offsets[job->count++] = offset;
+    return KRC_OK;
+}
+
+int krc_choose_offsets(krc *handle, struct krc_commit_job *job, krc_error *error)
+{
     for (struct krc_assigned_partition *a = handle->changed, *next; a != NULL; a = next) {
         next = a->next_changed;
-        if (scope != KRC_COMMIT_NAMED)
-            pass_markers(a);
-        if (scope == KRC_COMMIT_ALL)
+        pass_markers(a);
+        if (job->scope == KRC_COMMIT_ALL)
             krc_note_mistake(a);
-        a->committing = krc_committable(a, scope);
-        count += a->committing.mark.offset >= 0;
-        if (krc_work_is_fully_committed(&a->work) && a->named.mark.offset < 0)
+        struct krc_choice choice = krc_committable(a, job->scope);
+        struct krc_chosen_offset chosen = {
+            .assigned = a, .mark = choice.mark, .needs_check = choice.is_tentative};
+        if (choice.mark.offset >= 0)
+            KRC_TRY(krc_commit_job_add(job, chosen, error));
+        else if (krc_work_is_fully_committed(&a->work))
             KRC_LIST_REMOVE(a, next_changed, back_changed);
     }
-    return count;
+    return KRC_OK;
 }
 
-struct krc_commit_position
-krc_assigned_commit_position(const struct krc_assigned_partition *assigned)
+int krc_record_commit(const struct krc_chosen_offset *chosen, enum krc_commit_scope scope,
+                      krc_error *error)
 {
-    const struct krc_work_mark *mark = &assigned->committing.mark;
-    struct krc_commit_position point = {.topic_id = assigned->place.topic_id,
-                                        .offset = mark->offset,
-                                        .epoch = mark->epoch,
-                                        .epochs = assigned->tracker.offsets.epochs,
-                                        .account = mark->account};
-    krc_epochs_truncate(&point.epochs, point.offset);
-    return point;
-}
-
-bool krc_assigned_settled(const struct krc_assigned_partition *assigned)
-{
-    return assigned->state == KRC_ASSIGNED_OPEN ? krc_tracker_settled(&assigned->tracker)
-                                                : assigned->settled;
-}
-
-struct krc_commit_stamp krc_assigned_stamp(const struct krc_assigned_partition *assigned,
-                                           enum krc_commit_scope scope)
-{
-    return (struct krc_commit_stamp){assigned->opening, assigned->tracker.offsets.seek_generation,
-                                     assigned->history.number, scope == KRC_COMMIT_NAMED};
-}
-
-int krc_assigned_committed(struct krc_assigned_partition *assigned, struct krc_commit_stamp stamp,
-                           int64_t offset, krc_error *error)
-{
+    struct krc_assigned_partition *assigned = chosen->assigned;
     struct krc_tracker *tracker = &assigned->tracker;
-    if (stamp.history != assigned->history.number)
+    int64_t offset = chosen->mark.offset;
+    if (chosen->history != assigned->history.number)
         return KRC_OK;
-    bool has_jumped = stamp.opening != assigned->opening ||
-                      stamp.seek_generation != tracker->offsets.seek_generation;
+    bool has_jumped = chosen->opening != assigned->opening ||
+                      chosen->seek_generation != tracker->offsets.seek_generation;
     bool is_read = krc_work_committed(&assigned->work, offset,
-                                      stamp.is_named ? KRC_NAMED
-                                      : has_jumped   ? KRC_CHOSEN_BEFORE_JUMP
-                                                     : KRC_CHOSEN);
+                                      krc_is_named(scope) ? KRC_NAMED
+                                      : has_jumped        ? KRC_CHOSEN_BEFORE_JUMP
+                                                          : KRC_CHOSEN);
     tracker->commits_later = !is_read;
     krc_stats_set(tracker->stats, KRC_STAT_COMMITTED, offset);
-    return is_read ? krc_tracker_committed(tracker, stamp.seek_generation, offset, error) : KRC_OK;
+    return is_read ? krc_tracker_committed(tracker, chosen->seek_generation, offset, error)
+                   : KRC_OK;
 }

@@ -4,7 +4,7 @@
  * returns.
  */
 #include "base/names.h"
-#include "consumer/private.h"
+#include "consumer/commit/private.h"
 
 static int assign_temporarily(krc *handle, const char *topic, int32_t partition,
                               struct krc_assigned_partition **assigned, krc_error *error)
@@ -20,12 +20,11 @@ static int assign_temporarily(krc *handle, const char *topic, int32_t partition,
         known == NULL ? krc_log_places_get(&handle->places, topic, partition) : NULL;
     KRC_TRY(
         krc_add_assigned(handle, known, log, partition, KRC_EARLIEST, KRC_NO_END, assigned, error));
-    (*assigned)->named.is_temporary = (*assigned)->paused = true;
-    krc_assigned_changed(*assigned);
+    (*assigned)->is_temporary = (*assigned)->paused = true;
     return KRC_OK;
 }
 
-static int name_offset(krc *handle, const struct krc_exact_offset *named, krc_error *error)
+static int open_named(krc *handle, const struct krc_exact_offset *named, krc_error *error)
 {
     struct krc_assigned_partition *assigned =
         krc_find_assigned(handle, named->topic, named->partition);
@@ -37,31 +36,31 @@ static int name_offset(krc *handle, const struct krc_exact_offset *named, krc_er
                 ? krc_await_partition(handle, named->topic, named->partition, error)
                 : assign_temporarily(handle, named->topic, named->partition, &assigned, error));
     KRC_TRY(krc_assigned_open_or_end(assigned, error));
-    assigned->named.mark = krc_work_mark_at(&assigned->work, named->offset, krc_count_records);
-    assigned->named.metadata = named->metadata;
-    assigned->named.sends_nul = named->sends_nul;
+    assigned->named = named;
     krc_assigned_changed(assigned);
     return KRC_OK;
 }
 
-static int name_all(krc *handle, const struct krc_exact_offset *offsets, size_t count,
-                    krc_error *error)
+static int name_all(krc *handle, struct krc_commit_job *job, const struct krc_exact_offset *offsets,
+                    size_t count, krc_error *error)
 {
     krc_batches_take_back(handle);
-    handle->timer.finishing = KRC_FINISHING_KNOWN;
+    handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
     for (size_t i = 0; i < count; i++)
-        KRC_TRY(name_offset(handle, &offsets[i], error));
-    return KRC_OK;
-}
-
-static void forget_named(krc *handle)
-{
-    for (struct krc_assigned_partition *a = handle->changed, *next; a != NULL; a = next) {
-        next = a->next_changed;
-        a->named.mark.offset = -1;
-        if (a->named.is_temporary)
-            krc_assigned_remove(a);
+        KRC_TRY(open_named(handle, &offsets[i], error));
+    for (size_t i = 0; i < count; i++) {
+        const struct krc_exact_offset *named = &offsets[i];
+        struct krc_assigned_partition *a =
+            krc_find_assigned(handle, named->topic, named->partition);
+        struct krc_chosen_offset chosen = {
+            .assigned = a,
+            .mark = krc_work_mark_at(&a->work, named->offset, krc_count_records),
+            .metadata = named->metadata,
+            .sends_nul = named->sends_nul};
+        if (a->named == named)
+            KRC_TRY(krc_commit_job_add(job, chosen, error));
     }
+    return KRC_OK;
 }
 
 /* Checks that a named offset was committed.  A commit leaves out the offsets of deleted topics. */
@@ -70,7 +69,7 @@ static int check_committed(const krc *handle, const struct krc_exact_offset *nam
 {
     const struct krc_assigned_partition *a =
         krc_find_assigned(handle, named->topic, named->partition);
-    if (a != NULL && a->work.pinned == a->named.mark.offset)
+    if (a->work.pinned == a->named->offset)
         return KRC_OK;
     return krc_fail(error, KRC_E_RECREATED,
                     "%s-%d: offset %lld was not committed: the topic was deleted or recreated; "
@@ -78,19 +77,34 @@ static int check_committed(const krc *handle, const struct krc_exact_offset *nam
                     named->topic, (int)named->partition, (long long)named->offset);
 }
 
+/* No callback runs in this function, so the temporary partitions stay at the end of the list. */
+static int commit_named(krc *handle, struct krc_commit_job *job, enum krc_commit_manner manner,
+                        const struct krc_exact_offset *offsets, size_t count, krc_error *error)
+{
+    struct krc_assigned_partition *const *temporary = handle->last_assigned;
+    krc_error why = {0};
+    int rc = name_all(handle, job, offsets, count, &why);
+    if (rc < 0)
+        krc_commit_job_drop(handle, job);
+    else
+        rc = (manner == KRC_IN_THIS_CALL ? krc_commit_job_run : krc_commit_job_begin)(handle, job,
+                                                                                      &why);
+    for (size_t i = 0; rc >= 0 && manner == KRC_IN_THIS_CALL && i < count; i++)
+        rc = check_committed(handle, &offsets[i], &why);
+    while (*temporary != NULL)
+        krc_assigned_remove(*temporary);
+    return krc_return(rc, &why, error);
+}
+
 int krc_commit_exactly(krc *handle, const struct krc_exact_offset *offsets, size_t count,
                        krc_error *error)
 {
     KRC_HOLD(handle);
     KRC_TIME_CALL(handle->client);
-    krc_error why = {0};
-    int rc = name_all(handle, offsets, count, &why);
-    if (rc >= 0)
-        rc = krc_commit_now(handle, KRC_COMMIT_NAMED, &why);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = check_committed(handle, &offsets[i], &why);
-    forget_named(handle);
-    return krc_return(rc, &why, error);
+    struct krc_commit_job *job;
+    KRC_TRY(krc_await_commits(handle, error));
+    KRC_TRY(krc_commit_job_new(handle, KRC_COMMIT_NAMED, NULL, NULL, &job, error));
+    return commit_named(handle, job, KRC_IN_THIS_CALL, offsets, count, error);
 }
 
 int krc_commit_exactly_async(krc *handle, const struct krc_exact_offset *offsets, size_t count,
@@ -98,16 +112,14 @@ int krc_commit_exactly_async(krc *handle, const struct krc_exact_offset *offsets
 {
     KRC_HOLD(handle);
     KRC_TIME_CALL(handle->client);
-    krc_error why = {0};
+    struct krc_commit_job *job;
     if (handle->store != NULL || !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "krc_commit_exactly_async needs a cluster and group.id, and does not work "
                         "with an offset store: use krc_commit_exactly");
-    if (krc_is_committing(handle) || handle->awaits_commit)
+    if (!krc_commit_may_begin(handle) ||
+        (krc_machine_of(handle)->queued != NULL && !handle->in_callback))
         return krc_fail(error, KRC_E_BUSY, "a commit is in progress: wait for its callback");
-    int rc = name_all(handle, offsets, count, &why);
-    if (rc >= 0)
-        rc = krc_group_job_begin(handle, KRC_COMMIT_NAMED, done, arg, &why);
-    forget_named(handle);
-    return krc_return(rc, &why, error);
+    KRC_TRY(krc_commit_job_new(handle, KRC_COMMIT_NAMED, done, arg, &job, error));
+    return commit_named(handle, job, KRC_IN_BACKGROUND, offsets, count, error);
 }

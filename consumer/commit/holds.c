@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "consumer/private.h"
+#include "consumer/commit/private.h"
 
 enum { PATIENCE_MS = 5000 };
 

@@ -2,7 +2,7 @@
  * Implements krc_set_commit_offset, which seeks if no batch was delivered yet, and otherwise
  * acknowledges.
  */
-#include "consumer/private.h"
+#include "consumer/commit/private.h"
 
 /* ---- Before the first batch ------------------------------------------------------------------ */
 

@@ -2,7 +2,7 @@
  * Resolves the targets of seeks to offsets, so that krc_commit can store them.  Polls also resolve
  * them, but there may have been no poll since the seek, and polls skip paused partitions.
  */
-#include "consumer/private.h"
+#include "consumer/commit/private.h"
 
 /* Returns 1 if the partition has a position or does not exist, and 0 if the lookup continues. */
 static int locate_seek(struct krc_assigned_partition *assigned, krc_error *error)

@@ -1,29 +1,24 @@
 /* Commits at intervals the offsets that the application has set with krc_stage_offset, and queues
  * the results. */
-#include "consumer/private.h"
+#include "base/vec.h"
+#include "consumer/commit/private.h"
 
 enum { RESULTS_MAX = 64 };
 
 struct staged_result {
     krc_error error;
-    struct krc_arena arena; /* holds the offsets and their metadata */
+    struct krc_arena arena; /* holds the metadata of the offsets */
     struct krc_committed_query *offsets;
     size_t count;
     struct staged_result *next;
 };
 
-struct staging {
-    struct krc_staging ops; /* must be the first member, because staging_of casts it */
+struct krc_staging {
     enum krc_staging_mode mode;
     struct staged_result *sent;  /* receives the result of the commit in progress */
     struct staged_result *ended; /* the results of finished commits, oldest first */
     struct staged_result *shown; /* the result that the application is reading */
 };
-
-static struct staging *staging_of(const krc *handle)
-{
-    return (struct staging *)handle->staging;
-}
 
 /* ---- Results -------------------------------------------------------------------------------- */
 
@@ -34,12 +29,13 @@ static void drop_first_result(struct staged_result **list)
         return;
     *list = first->next;
     krc_arena_free(&first->arena);
+    free(first->offsets);
     free(first);
 }
 
 static void keep_result(void *arg, const krc_error *error)
 {
-    struct staging *staging = arg;
+    struct krc_staging *staging = arg;
     struct staged_result **end = &staging->ended;
     int count = 0;
     for (; *end != NULL; end = &(*end)->next)
@@ -47,7 +43,6 @@ static void keep_result(void *arg, const krc_error *error)
     staging->sent->error = *error;
     *end = staging->sent;
     staging->sent = NULL;
-    staging->ops.is_committing = false;
     if (count == RESULTS_MAX)
         drop_first_result(&staging->ended);
 }
@@ -55,7 +50,7 @@ static void keep_result(void *arg, const krc_error *error)
 bool krc_next_staged_commit(krc *handle, struct krc_staged_commit *commit)
 {
     KRC_HOLD(handle);
-    struct staging *staging = staging_of(handle);
+    struct krc_staging *staging = handle->commits.staging;
     struct staged_result *result = staging != NULL ? staging->ended : NULL;
     if (result == NULL || commit == NULL)
         return result != NULL;
@@ -76,12 +71,12 @@ static int64_t offset_to_commit(const struct krc_assigned_partition *a)
     const struct krc_membership *member = krc_member_of(a->krc);
     bool is_staged = a->staged.is_set && a->staged.history == a->history.number;
     int64_t offset = is_staged ? a->staged.offset : -1;
-    if (a->state == KRC_ASSIGNED_WAITING || krc_assigned_is_deleted(a) ||
-        krc_uuid_differs(&a->place.topic_id, &a->topic->id) ||
+    if (a->state == KRC_ASSIGNED_WAITING || krc_assigned_is_gone(a) ||
         (member != NULL && !krc_member_owns(member, a->topic, a->place.partition)))
         return -1;
     bool is_all_staged = o->account.delivered == 0 ? !a->paused : offset == a->work.last_ack;
-    if (staging_of(a->krc)->mode == KRC_STAGE_PAST_MARKERS && o->acked.control > 0 && is_all_staged)
+    if (a->krc->commits.staging->mode == KRC_STAGE_PAST_MARKERS && o->acked.control > 0 &&
+        is_all_staged)
         offset = o->acknowledged;
     return offset > krc_work_committed_offset(&a->work) ? offset : -1;
 }
@@ -90,46 +85,47 @@ static int64_t offset_to_commit(const struct krc_assigned_partition *a)
  * Adds the partition's staged offset to the commit.  It does not count records, because the
  * application's thread may be iterating over their batch.
  */
-static int name_staged(struct krc_assigned_partition *a, struct staged_result *result,
-                       krc_error *error)
+static int name_staged(struct krc_assigned_partition *a, struct krc_commit_job *job,
+                       struct staged_result *result, krc_error *error)
 {
     int64_t offset = offset_to_commit(a);
     if (offset < 0)
         return KRC_OK;
     struct krc_bytes metadata = krc_bytes_of(a->staged.metadata != NULL ? a->staged.metadata : "");
-    a->named.metadata = krc_arena_text(&result->arena, metadata);
-    if (a->named.metadata == NULL)
+    struct krc_chosen_offset chosen = {.assigned = a,
+                                       .mark = krc_work_mark_at(&a->work, offset, NULL),
+                                       .metadata = krc_arena_text(&result->arena, metadata),
+                                       .sends_nul = a->staged.sends_nul};
+    if (chosen.metadata == NULL)
         return krc_fail_nomem(error, metadata.len);
-    a->named.sends_nul = a->staged.sends_nul;
-    a->named.mark = krc_work_mark_at(&a->work, offset, NULL);
-    krc_assigned_changed(a);
+    KRC_TRY(KRC_GROW(result->offsets, result->count, error));
     result->offsets[result->count++] = (struct krc_committed_query){
-        a->place.topic, a->place.partition, a->named.mark.epoch, offset, a->named.metadata};
-    return KRC_OK;
+        a->place.topic, a->place.partition, chosen.mark.epoch, offset, chosen.metadata};
+    krc_assigned_changed(a);
+    return krc_commit_job_add(job, chosen, error);
 }
 
-static int send_staged(krc *handle, struct staged_result *result, krc_error *error)
+static int send_staged(krc *handle, struct krc_staging *staging, krc_error *error)
 {
-    size_t size = (handle->assigned_count + 1) * sizeof *result->offsets;
-    if ((result->offsets = krc_arena_take(&result->arena, size)) == NULL)
-        return krc_fail_nomem(error, size);
-    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        KRC_TRY(name_staged(a, result, error));
-    return result->count == 0
-               ? KRC_OK
-               : krc_group_job_begin(handle, KRC_COMMIT_NAMED, keep_result, handle->staging, error);
+    struct krc_commit_job *job;
+    int rc = KRC_OK;
+    KRC_TRY(krc_commit_job_new(handle, KRC_COMMIT_STAGED, keep_result, staging, &job, error));
+    for (struct krc_assigned_partition *a = handle->assigned; rc >= 0 && a != NULL; a = a->next)
+        rc = name_staged(a, job, staging->sent, error);
+    if (rc >= 0 && job->count > 0)
+        return krc_commit_job_begin(handle, job, error);
+    krc_commit_job_drop(handle, job);
+    return rc;
 }
 
 static int commit_staged(krc *handle, krc_error *error)
 {
-    struct staging *staging = staging_of(handle);
+    struct krc_staging *staging = handle->commits.staging;
+    KRC_ASSERT(staging->sent == NULL);
     if ((staging->sent = calloc(1, sizeof *staging->sent)) == NULL)
         return krc_fail_nomem(error, sizeof *staging->sent);
-    int rc = send_staged(handle, staging->sent, error);
-    for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
-        a->named.mark.offset = -1;
-    staging->ops.is_committing = handle->group_job != NULL;
-    if (!staging->ops.is_committing)
+    int rc = send_staged(handle, staging, error);
+    if (rc < 0 || staging->sent->count == 0)
         drop_first_result(&staging->sent);
     return rc;
 }
@@ -138,13 +134,13 @@ static int commit_staged(krc *handle, krc_error *error)
 
 static void close_staging(krc *handle)
 {
-    struct staging *staging = staging_of(handle);
+    struct krc_staging *staging = handle->commits.staging;
     drop_first_result(&staging->sent);
     drop_first_result(&staging->shown);
     while (staging->ended != NULL)
         drop_first_result(&staging->ended);
     free(staging);
-    handle->staging = NULL;
+    handle->commits.staging = NULL;
 }
 
 int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, krc_error *error)
@@ -153,21 +149,22 @@ int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, 
     if (interval_ms <= 0)
         return krc_fail(error, KRC_E_INVALID,
                         "the interval of staged commits must be 1 ms or more");
-    if (handle->staging != NULL)
+    if (handle->commits.staging != NULL)
         return krc_fail(error, KRC_E_STATE, "krc_begin_staging was already called");
     if (handle->store != NULL || !krc_has_offsets(handle) || handle->config->auto_commit)
         return krc_fail(error, KRC_E_STATE,
                         "staged offsets need a cluster and group.id, and cannot be combined with "
                         "an offset store or enable.auto.commit");
-    struct staging *staging = malloc(sizeof *staging);
+    struct krc_staging *staging = malloc(sizeof *staging);
     if (staging == NULL)
         return krc_fail_nomem(error, sizeof *staging);
-    *staging = (struct staging){.ops.commit = commit_staged, .mode = mode};
-    handle->staging = &staging->ops;
+    *staging = (struct krc_staging){.mode = mode};
+    handle->commits.staging = staging;
     handle->config->commit_interval_ms = interval_ms;
     krc_commit_timer_start(handle);
-    handle->timer.commit_ms = krc_loop_now_ms() + interval_ms;
-    handle->timer.close = close_staging;
+    handle->commits.timer.commit_ms = krc_loop_now_ms() + interval_ms;
+    handle->commits.timer.commit = commit_staged;
+    handle->commits.timer.close = close_staging;
     return KRC_OK;
 }
 
@@ -176,7 +173,7 @@ int krc_stage_offset(krc *handle, const struct krc_exact_offset *offset, krc_err
     KRC_HOLD(handle);
     struct krc_assigned_partition *a = krc_find_assigned(handle, offset->topic, offset->partition);
     char *metadata = NULL;
-    if (handle->staging == NULL)
+    if (handle->commits.staging == NULL)
         return krc_fail(error, KRC_E_STATE, "cannot stage an offset: call krc_begin_staging first");
     if (a == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", offset->topic,

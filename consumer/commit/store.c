@@ -1,214 +1,188 @@
 /*
- * Commits to the offset store in the background.  The data is copied, another thread writes it, and
- * the application's thread records the result.
+ * Writes a commit to the offset store: its offsets, their accounts and their resets in one
+ * transaction.  The writer works on copies, so it can run in the caller's thread or in a worker.
  */
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "consumer/private.h"
+#include "base/thread.h"
+#include "consumer/commit/private.h"
 #include "consumer/source/store_trace.h"
+#include "store/host.h"
 
-struct stored_partition {
-    struct krc_assigned_partition *assigned;
+struct written_row {
     struct krc_topic_partition place;
-    struct krc_history history; /* a copy of the partition's state, for the writing thread */
+    struct krc_history history;
     struct krc_commit_position point;
-    struct krc_commit_stamp stamp;
+    int64_t time_ms;
     bool settled;
 };
 
-struct krc_store_job {
-    struct krc_store_job *next; /* the next commit in handle->store_jobs */
-    krc *handle;                /* NULL if the consumer was closed */
+/* All that a worker may use.  Until it is joined, the handle's thread reads only `is_over`. */
+struct krc_store_write {
     struct krc_store *store;
-    const char *group;
-    char cluster_id[64]; /* the cluster id to store, or "" if the store already has it */
-    krc_committed_fn *done;
-    void *arg;
-    int64_t now_ms, took_ms;
-    pthread_mutex_t mutex;
-    pthread_cond_t over;
-    bool is_over;
-    bool is_noted; /* the commit's result was recorded in the partitions */
+    const char *path, *group;
+    char cluster_id[64];   /* the cluster id to store, or "" if the store already has it */
+    struct krc_loop *loop; /* the loop that the worker wakes; NULL if there is no worker */
+    pthread_t worker;
+    atomic_bool is_over;
     int rc;
-    krc_error error;
+    krc_error *error;
+    int64_t took_ms;
     size_t count;
-    struct stored_partition partitions[];
+    struct written_row rows[];
 };
 
-/* ---- In the other thread -------------------------------------------------------------------- */
+/* ---- In either thread ----------------------------------------------------------------------- */
 
-static int put_all(struct krc_store_job *job)
+static int put_rows(struct krc_store_write *w)
 {
-    KRC_TRY(krc_claim_cluster(job->store, job->group, job->cluster_id, &job->error));
-    for (size_t i = 0; i < job->count; i++) {
-        struct stored_partition *p = &job->partitions[i];
-        KRC_TRY(krc_history_put(&p->history, job->store, job->group, &p->point, job->now_ms,
-                                p->settled, &job->error));
-    }
+    /* A replay may have taken over the offset store since krc_open. */
+    KRC_TRY(krc_refuse_sink(w->store, w->path, w->error));
+    KRC_TRY(krc_claim_cluster(w->store, w->group, w->cluster_id, w->error));
+    for (struct written_row *row = w->rows; row < w->rows + w->count; row++)
+        KRC_TRY(krc_history_put(&row->history, w->store, w->group, &row->point, row->time_ms,
+                                row->settled, w->error));
     return KRC_OK;
 }
 
-static void run(void *arg)
+static void *write_rows(void *arg)
 {
-    struct krc_store_job *job = arg;
+    struct krc_store_write *w = arg;
     int64_t began_ms = krc_monotonic_ms();
-    int rc = krc_store_begin(job->store, &job->error);
-    if (rc >= 0)
-        rc = krc_store_end(job->store, put_all(job), &job->error);
-    pthread_mutex_lock(&job->mutex);
-    job->rc = rc;
-    job->took_ms = krc_monotonic_ms() - began_ms;
-    job->is_over = true;
-    pthread_cond_signal(&job->over);
-    pthread_mutex_unlock(&job->mutex);
+    if (w->count > 0 && (w->rc = krc_store_begin(w->store, w->error)) >= 0)
+        w->rc = krc_store_end(w->store, put_rows(w), w->error);
+    w->took_ms = krc_monotonic_ms() - began_ms;
+    atomic_store(&w->is_over, true);
+    if (w->loop != NULL)
+        krc_loop_wake(w->loop);
+    return NULL;
 }
 
-/* ---- In the application's thread ------------------------------------------------------------ */
+/* ---- Before the write ----------------------------------------------------------------------- */
 
-static void note_result(struct krc_store_job *job)
+/*
+ * Returns the commit time to store.  krc_rollback needs commits after a seek to have later times
+ * than all commits before the seek, even within one millisecond, or if the clock was set back.
+ */
+static int64_t commit_time_ms(struct krc_assigned_partition *assigned, int64_t now_ms)
 {
-    if (job->is_noted)
-        return;
-    job->is_noted = true;
-    if (job->handle != NULL && job->count > 0) {
-        krc_trace_store_commit(job->handle->config, job->took_ms, job->rc, &job->error);
-        krc_stats_count_store_commit(job->handle->config->stats, job->rc);
-    }
-    if (job->rc >= 0 && job->handle != NULL)
-        job->handle->claims_cluster = false;
-    for (size_t i = 0; job->rc >= 0 && i < job->count; i++) {
-        struct stored_partition *p = &job->partitions[i];
-        krc_trace_stored(p->assigned->krc->config, &p->place, p->point.offset);
-        krc_history_committed(&p->assigned->history, &p->history, &p->point);
-        int rc = krc_assigned_committed(p->assigned, p->stamp, p->point.offset, &job->error);
-        if (rc < 0)
-            job->rc = rc;
-    }
+    struct krc_reading_origin *origin = &assigned->origin;
+    if (!assigned->krc->is_attached)
+        return now_ms;
+    if (origin->rows_from_ms == KRC_NO_ROW)
+        origin->rows_from_ms = krc_least(assigned->history.stored_ms, KRC_NO_ROW - 2) + 1;
+    return krc_greatest(now_ms, origin->rows_from_ms);
 }
 
-static void free_job(struct krc_store_job *job)
+static bool is_settled(const struct krc_assigned_partition *assigned)
 {
-    for (size_t i = 0; i < job->count; i++)
-        krc_history_free(&job->partitions[i].history);
-    pthread_mutex_destroy(&job->mutex);
-    pthread_cond_destroy(&job->over);
-    free(job);
+    return assigned->state == KRC_ASSIGNED_OPEN ? krc_tracker_settled(&assigned->tracker)
+                                                : assigned->settled;
 }
 
-static void unlink_job(krc *handle, const struct krc_store_job *job)
+static int copy_rows(struct krc_store_write *w, const struct krc_commit_job *job)
 {
-    struct krc_store_job **link = &handle->store_jobs;
-    while (*link != job)
-        link = &(*link)->next;
-    *link = job->next;
-}
-
-/* A krc_close in the callback takes effect in the loop's next iteration (consumer/embedded.c). */
-static void report(krc *handle, struct krc_store_job *job)
-{
-    bool was_in_callback = handle->in_callback;
-    unlink_job(handle, job);
-    note_result(job);
-    job->error.code = job->rc < 0 ? job->rc : KRC_OK;
-    if (job->rc >= 0 && krc_commits_to_group(handle))
-        krc_mirror_to_group(handle);
-    handle->in_callback = true;
-    if (job->done != NULL)
-        job->done(job->arg, &job->error);
-    handle->in_callback = was_in_callback;
-}
-
-static void over(void *arg)
-{
-    struct krc_store_job *job = arg;
-    if (job->handle != NULL)
-        report(job->handle, job);
-    free_job(job);
-}
-
-static void wait_for_jobs(krc *handle)
-{
-    for (struct krc_store_job *job = handle->store_jobs; job != NULL; job = job->next) {
-        pthread_mutex_lock(&job->mutex);
-        while (!job->is_over)
-            pthread_cond_wait(&job->over, &job->mutex);
-        pthread_mutex_unlock(&job->mutex);
-        note_result(job);
-    }
-}
-
-static void forget_jobs(krc *handle)
-{
-    wait_for_jobs(handle);
-    for (struct krc_store_job *job = handle->store_jobs; job != NULL; job = job->next)
-        job->handle = NULL;
-    handle->store_jobs = NULL;
-}
-
-static const struct krc_store_job_ops ops = {wait_for_jobs, forget_jobs};
-
-/* ---- Begin ---------------------------------------------------------------------------------- */
-
-static int copy_partitions(krc *handle, enum krc_commit_scope scope, struct krc_store_job *job,
-                           krc_error *error)
-{
-    for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
-        if (a->committing.mark.offset < 0)
-            continue;
-        struct stored_partition *p = &job->partitions[job->count];
-        *p = (struct stored_partition){.assigned = a,
-                                       .place = a->place,
-                                       .point = krc_assigned_commit_position(a),
-                                       .stamp = krc_assigned_stamp(a, scope),
-                                       .settled = krc_assigned_settled(a)};
-        KRC_TRY(krc_history_copy(&p->history, &a->history, &p->place, error));
-        job->count++;
+    int64_t now_ms = krc_now_ms();
+    for (; w->count < job->count; w->count++) {
+        const struct krc_chosen_offset *chosen = &job->offsets[w->count];
+        struct krc_assigned_partition *a = chosen->assigned;
+        struct written_row *row = &w->rows[w->count];
+        row->place = a->place;
+        row->point = (struct krc_commit_position){.topic_id = a->place.topic_id,
+                                                  .offset = chosen->mark.offset,
+                                                  .epoch = chosen->mark.epoch,
+                                                  .epochs = a->tracker.offsets.epochs,
+                                                  .account = chosen->mark.account,
+                                                  .metadata = chosen->metadata};
+        krc_epochs_truncate(&row->point.epochs, row->point.offset);
+        row->time_ms = commit_time_ms(a, now_ms);
+        row->settled = !krc_is_named(job->scope) && is_settled(a);
+        KRC_TRY(krc_history_copy(&row->history, &a->history, &row->place, w->error));
     }
     return KRC_OK;
 }
 
-static int check(krc *handle, krc_error *error)
+/* Warns, once, if the application's transaction is not atomic. */
+static int check_second_file(krc *handle, krc_error *error)
 {
-    if (handle->store_jobs != NULL && !handle->store_jobs->is_noted)
-        return krc_fail(error, KRC_E_BUSY, "a commit is in progress");
-    if (handle->store == NULL || handle->is_attached || handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "krc_commit_async needs a cluster, and offset.store.file or group.id");
-    return krc_refuse_sink(handle, error);
-}
-
-int krc_store_job_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                        krc_error *error)
-{
-    KRC_TRY(check(handle, error));
-    size_t size = sizeof(struct krc_store_job) +
-                  krc_choose_commits(handle, scope) * sizeof(struct stored_partition);
-    struct krc_store_job *job = calloc(1, size);
-    if (job == NULL)
-        return krc_fail_nomem(error, size);
-    *job = (struct krc_store_job){.handle = handle,
-                                  .store = handle->store,
-                                  .group = krc_store_group(handle->config),
-                                  .done = done,
-                                  .arg = arg,
-                                  .now_ms = krc_now_ms()};
-    if (handle->claims_cluster)
-        snprintf(job->cluster_id, sizeof job->cluster_id, "%s", krc_cluster_name(handle));
-    pthread_mutex_init(&job->mutex, NULL);
-    pthread_cond_init(&job->over, NULL);
-    int rc = copy_partitions(handle, scope, job, error);
-    if (rc >= 0)
-        rc = krc_loop_work(handle->client->loop, run, over, job, error);
-    if (rc < 0) {
-        free_job(job);
+    char name[64], text[400];
+    if (!handle->is_attached || handle->commits.noted_second_file)
+        return KRC_OK;
+    int rc = krc_store_find_second_file(krc_idle_store(handle), name, sizeof name, error);
+    if (rc <= 0)
         return rc;
-    }
-    job->next = handle->store_jobs;
-    handle->store_jobs = job;
-    handle->store_job_ops = &ops;
-    handle->last_scope = scope;
+    handle->commits.noted_second_file = true;
+    snprintf(text, sizeof text,
+             "the transaction includes the database \"%s\" from ATTACH, which SQLite commits "
+             "separately from the offsets (as it does in WAL mode), so a crash can lose or repeat "
+             "results there: keep them in the main database, or use a rollback journal for both "
+             "files",
+             name);
+    krc_note_kind(handle, KRC_KIND_NOT_ATOMIC, "", text);
     return KRC_OK;
+}
+
+int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_manner manner)
+{
+    KRC_ASSERT(manner == KRC_IN_THIS_CALL || (!handle->is_attached && !krc_is_named(job->scope)));
+    size_t size = sizeof(struct krc_store_write) + job->count * sizeof(struct written_row);
+    if (job->count > 0)
+        KRC_TRY(check_second_file(handle, &job->result));
+    struct krc_store_write *w = job->write = calloc(1, size);
+    if (w == NULL)
+        return krc_fail_nomem(&job->result, size);
+    w->store = krc_idle_store(handle);
+    w->path = handle->config->store_file;
+    w->group = krc_store_group(handle->config);
+    w->error = &job->result;
+    if (handle->claims_cluster)
+        snprintf(w->cluster_id, sizeof w->cluster_id, "%s",
+                 handle->client != NULL ? handle->client->cluster.metadata.cluster_id
+                                        : handle->places.cluster_id);
+    KRC_TRY(copy_rows(w, job));
+    krc_commit_job_step(krc_machine_of(handle), job, KRC_JOB_ON_WRITE);
+    if (manner == KRC_IN_BACKGROUND) {
+        w->loop = handle->client->loop;
+        return krc_thread_start(&w->worker, write_rows, w, w->error);
+    }
+    write_rows(w);
+    return KRC_OK;
+}
+
+/* ---- After the write ------------------------------------------------------------------------ */
+
+bool krc_write_is_over(const struct krc_commit_job *job)
+{
+    return atomic_load(&job->write->is_over);
+}
+
+int krc_write_end(krc *handle, struct krc_commit_job *job)
+{
+    struct krc_store_write *w = job->write;
+    if (w->loop != NULL)
+        pthread_join(w->worker, NULL);
+    if (w->count == 0)
+        return KRC_OK;
+    krc_trace_store_commit(handle->config, w->took_ms, w->rc, w->error);
+    krc_stats_count_store_commit(handle->config->stats, w->rc);
+    KRC_TRY(w->rc);
+    handle->claims_cluster = false;
+    for (size_t i = 0; i < w->count; i++) {
+        const struct written_row *row = &w->rows[i];
+        struct krc_assigned_partition *assigned = job->offsets[i].assigned;
+        krc_trace_stored(handle->config, &row->place, row->point.offset);
+        krc_history_committed(&assigned->history, &row->history, &row->point);
+        KRC_TRY(krc_record_commit(&job->offsets[i], job->scope, w->error));
+    }
+    return KRC_OK;
+}
+
+void krc_write_free(struct krc_commit_job *job)
+{
+    for (size_t i = 0; job->write != NULL && i < job->write->count; i++)
+        krc_history_free(&job->write->rows[i].history);
+    free(job->write);
+    job->write = NULL;
 }

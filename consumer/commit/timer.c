@@ -5,15 +5,9 @@
  */
 #include <stdio.h>
 
-#include "consumer/private.h"
+#include "consumer/commit/private.h"
 
 enum { WATCH_MS = 1000 };
-
-static void note_failure(void *handle, const krc_error *error)
-{
-    if (error->code < 0)
-        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error->message);
-}
 
 static bool has_unfinished(const krc *handle, bool only_released)
 {
@@ -25,10 +19,10 @@ static bool has_unfinished(const krc *handle, bool only_released)
 
 void krc_note_unfinished(krc *handle)
 {
-    if (!handle->config->auto_commit || handle->timer.finishing == KRC_FINISHING_KNOWN ||
+    if (!handle->config->auto_commit || handle->commits.timer.finishing == KRC_FINISHING_KNOWN ||
         !has_unfinished(handle, false))
         return;
-    handle->timer.finishing = KRC_FINISHING_KNOWN;
+    handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
     krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
 }
 
@@ -38,32 +32,33 @@ void krc_note_unfinished(krc *handle)
  */
 static void watch_finishing(krc *handle)
 {
-    if (handle->timer.finishing == KRC_FINISHING_AWAITED)
+    if (handle->commits.timer.finishing == KRC_FINISHING_AWAITED)
         krc_note_unfinished(handle);
-    else if (handle->timer.finishing == KRC_FINISHING_UNKNOWN && has_unfinished(handle, true))
-        handle->timer.finishing = KRC_FINISHING_AWAITED;
+    else if (handle->commits.timer.finishing == KRC_FINISHING_UNKNOWN &&
+             has_unfinished(handle, true))
+        handle->commits.timer.finishing = KRC_FINISHING_AWAITED;
 }
 
 static int commit_finished(krc *handle, krc_error *error)
 {
     const enum krc_commit_scope scope = KRC_COMMIT_ACKNOWLEDGED;
     watch_finishing(handle);
-    if (krc_choose_commits(handle, scope) == 0)
+    if (handle->changed == NULL)
         return KRC_OK;
-    /* A commit to the group reports its own failure, so only an offset store needs the callback. */
-    krc_committed_fn *done = handle->store != NULL ? note_failure : NULL;
     return handle->client == NULL ? krc_commit_now(handle, scope, error)
-                                  : krc_commit_begin(handle, scope, done, handle, error);
+                                  : krc_commit_begin(handle, scope, NULL, NULL, error);
 }
 
 static void commit_if_due(krc *handle, int64_t now_ms)
 {
     krc_error error;
-    if (now_ms < handle->timer.commit_ms || krc_is_committing(handle))
+    const struct krc_commit_machine *m = krc_machine_of(handle);
+    if (now_ms < handle->commits.timer.commit_ms || !krc_commit_job_may_begin(m) ||
+        m->queued != NULL || m->reporting != NULL)
         return;
-    handle->timer.commit_ms = now_ms + handle->config->commit_interval_ms;
-    if ((handle->staging != NULL ? handle->staging->commit : commit_finished)(handle, &error) < 0)
-        note_failure(handle, &error);
+    handle->commits.timer.commit_ms = now_ms + handle->config->commit_interval_ms;
+    if (handle->commits.timer.commit(handle, &error) < 0)
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
 /*
@@ -71,7 +66,7 @@ static void commit_if_due(krc *handle, int64_t now_ms)
  */
 static void tick(krc *handle)
 {
-    struct krc_commit_timer *timer = &handle->timer;
+    struct krc_commit_timer *timer = &handle->commits.timer;
     int64_t now_ms = krc_loop_now_ms();
     commit_if_due(handle, now_ms);
     if (now_ms >= timer->watch_ms) {
@@ -84,19 +79,40 @@ static void tick(krc *handle)
             krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
 }
 
+/* Returns whether commits can advance outside a poll, where the application expects no callback. */
+static bool may_advance_quietly(krc *handle)
+{
+    return handle->commits.timer.tick != NULL && !handle->is_attached && handle->leaving == NULL &&
+           !krc_has_asked_job(krc_machine_of(handle));
+}
+
 /* The previous timed commit may need another iteration of the loop before it can end. */
 void krc_commit_timer_catch_up(krc *handle)
 {
     int64_t now_ms = krc_loop_now_ms();
-    if (now_ms < handle->timer.commit_ms || handle->is_embedded || handle->in_callback ||
-        handle->leaving != NULL ||
-        (krc_is_committing(handle) && krc_is_asked_for(handle->last_scope)))
+    if (now_ms < handle->commits.timer.commit_ms || handle->is_embedded || handle->in_callback ||
+        !may_advance_quietly(handle))
         return;
-    if (krc_is_committing(handle) && krc_loop_is_overdue(handle->client->loop))
+    if (krc_machine_of(handle)->sender != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_wait(handle->client->loop, 0);
-    if (handle->group_job != NULL)
-        handle->group_job_ops->advance(handle);
+    if (krc_is_committing(handle))
+        handle->commits.ops->advance(handle);
     commit_if_due(handle, now_ms);
+}
+
+/* Collecting the workers' batches must not count as a poll for max.poll.interval.ms, so `polled_ms`
+ * is restored. */
+void krc_commit_between_polls(krc *handle)
+{
+    struct krc_membership *member = handle->client->cluster.member;
+    if (!may_advance_quietly(handle))
+        return;
+    int64_t polled_ms = member != NULL ? member->polled_ms : 0;
+    if (krc_loop_now_ms() >= handle->commits.timer.commit_ms)
+        krc_batches_take_back(handle);
+    if (member != NULL)
+        member->polled_ms = polled_ms;
+    krc_commits_advance(handle);
 }
 
 /*
@@ -126,14 +142,21 @@ static void warn_of_dropped(krc *handle)
 void krc_commit_timer_start(krc *handle)
 {
     const krc_config *config = handle->config;
-    if (handle->timer.tick != NULL || !krc_has_offsets(handle))
+    if (handle->commits.timer.tick != NULL || !krc_has_offsets(handle))
         return;
-    handle->timer = (struct krc_commit_timer){
+    handle->commits.timer = (struct krc_commit_timer){
         .tick = tick,
+        .commit = commit_finished,
         .close = warn_of_dropped,
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};
     krc_wake_embedded(handle);
+}
+
+void krc_commits_expect_work(krc *handle)
+{
+    krc_commit_timer_start(handle);
+    handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
 }
 
 /*

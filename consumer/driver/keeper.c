@@ -78,10 +78,9 @@ static bool is_racing(const struct krc_cluster *cluster)
 }
 
 /*
- * Runs the loop in place of the owner, without counting as a poll in the metrics.  Returns false if
- * the task does not allow a turn now.
+ * Runs the loop in place of the owner, without counting as a poll in the metrics.
  */
-static bool stand_in(struct keeper *k)
+static void stand_in(struct keeper *k)
 {
     struct krc_link *link = &k->cluster->link;
     krc_noted_fn *note = link->note;
@@ -94,17 +93,17 @@ static bool stand_in(struct keeper *k)
     int64_t until_ms = krc_loop_now_ms() + RACE_STEP_MS;
     while (is_racing(k->cluster) && krc_loop_now_ms() < until_ms)
         krc_loop_wait(k->loop, until_ms);
-    bool has_run = k->task == NULL || k->task->turn(k->task);
-    if (k->task == NULL)
+    if (k->task == NULL) {
         krc_loop_wait(k->loop, 0);
-    else if (has_run)
+    } else {
+        k->task->turn(k->task);
         k->descriptor = krc_loop_descriptor(k->loop, &k->due_ms); /* this may raise notes, too */
+    }
     k->own_turn_ms = link->now_ms;
     link->note = note;
     link->note_arg = note_arg;
     k->cluster->stats = stats;
     k->holds--;
-    return has_run;
 }
 
 static void sleep_for(struct keeper *k, int64_t ms)
@@ -139,7 +138,8 @@ static int64_t heartbeat_patience_ms(const struct krc_cluster *cluster)
 static void keep_alive(struct keeper *k, int64_t wait_max_ms)
 {
     int64_t wait_ms = heartbeat_patience_ms(k->cluster);
-    if (is_owner_busy(k, wait_ms) && stand_in(k)) {
+    if (is_owner_busy(k, wait_ms)) {
+        stand_in(k);
         krc_loop_wake(k->loop);
         wait_ms = krc_sooner(wait_ms, STEP_MAX_MS);
     }
@@ -176,7 +176,8 @@ static void await_responses(struct keeper *k)
  */
 static void work(struct keeper *k)
 {
-    if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS) && stand_in(k)) {
+    if (k->ops.owner != KRC_OWNER_WAITS && is_owner_busy(k, TASK_PATIENCE_MS)) {
+        stand_in(k);
         k->ops.owner = KRC_OWNER_HAS_NEWS;
         if (++k->turns_in_a_row > 1)
             k->look_ms = TASK_LOOK_MIN_MS;

@@ -50,8 +50,8 @@ static inline void krc_keeper_owner_waits(struct krc_keeper *keeper, struct krc_
 /* Additional work for the heartbeat thread.  With such a task, the thread takes over the loop as
  * soon as the application is busy, and handles each response when it arrives. */
 struct krc_keeper_task {
-    /* Runs the event loop once.  Returns false if the loop must not run now. */
-    bool (*turn)(struct krc_keeper_task *task);
+    /* Runs the event loop once. */
+    void (*turn)(struct krc_keeper_task *task);
     /* Called when the application's thread holds the client again. */
     void (*resume)(struct krc_keeper_task *task);
     void (*free)(struct krc_keeper_task *task);

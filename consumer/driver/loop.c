@@ -137,12 +137,6 @@ void krc_loop_wake(struct krc_loop *loop)
 
 /* ---- Work in other threads ------------------------------------------------------------------ */
 
-int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
-                  void *arg, krc_error *error)
-{
-    return krc_thread_job_start(loop->uv, work, done, arg, error);
-}
-
 static void run_login(void *arg)
 {
     krc_login_run(((struct krc_loop *)arg)->login);
@@ -161,7 +155,7 @@ static void begin_login(struct krc_loop *loop)
 {
     krc_error error;
     while (krc_login_begin(loop->login))
-        if (krc_loop_work(loop, run_login, end_login, loop, &error) < 0)
+        if (krc_thread_job_start(loop->uv, run_login, end_login, loop, &error) < 0)
             krc_login_fail(loop->login, &error);
         else
             loop->logins++;

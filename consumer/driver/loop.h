@@ -52,10 +52,6 @@ int64_t krc_loop_now_ms(void);
 /* Ends a wait.  May be called from any thread, and from a signal handler. */
 void krc_loop_wake(struct krc_loop *loop);
 
-/* Runs `work` in another thread, then `done` in the loop's thread. */
-int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
-                  void *arg, krc_error *error) KRC_MUST_USE;
-
 /*
  * Sets the TLS context and the login for all connections; each may be NULL, and must live until the
  * loop is closed.  Also sets SO_SNDBUF and SO_RCVBUF (-1: the system's default).

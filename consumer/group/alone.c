@@ -4,7 +4,7 @@
  * when they change.
  */
 #include "base/names.h"
-#include "consumer/private.h"
+#include "consumer/group/private.h"
 #include "consumer/source/places.h"
 #include "store/snapshot.h"
 

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "consumer/private.h"
+#include "consumer/group/private.h"
 
 /* ---- Topics --------------------------------------------------------------------------------- */
 

@@ -1,7 +1,7 @@
 /* Leaves a group, with or without a last commit, and either blocking or in the background. */
 #include <stdlib.h>
 
-#include "consumer/private.h"
+#include "consumer/group/private.h"
 
 enum { CLOSE_WAIT_MS = 1000 };
 
@@ -51,11 +51,11 @@ static bool has_left(const krc *handle)
 
 static int commit_last(krc *handle, krc_error *error)
 {
+    KRC_TRY(krc_await_commits(handle, error));
     if (!handle->config->commits_manually)
         return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
-    if (handle->is_attached)
-        krc_copy_to_group(handle);
-    return krc_await_commits(handle, error);
+    krc_copy_to_group(handle);
+    return KRC_OK;
 }
 
 /* Checks that the consumer has joined a group, even if it has unsubscribed since. */
@@ -122,8 +122,8 @@ void krc_advance_leaving(krc *handle)
     struct krc_leaving *leaving = handle->leaving;
     if (leaving->step == LEAVING_ASKED && !krc_is_committing(handle)) {
         bool asks_group = handle->alone == NULL && !handle->config->commits_manually;
-        int rc = asks_group ? krc_group_job_begin(handle, KRC_COMMIT_ACKNOWLEDGED, on_committed,
-                                                  leaving, &leaving->error)
+        int rc = asks_group ? krc_commit_begin(handle, KRC_COMMIT_ACKNOWLEDGED, on_committed,
+                                               leaving, &leaving->error)
                             : commit_last(handle, &leaving->error);
         leaving->step = rc >= 0 && asks_group ? LEAVING_COMMITS : LEAVING_COMMITTED;
     }

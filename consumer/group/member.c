@@ -1,7 +1,7 @@
 /* Runs a consumer as a member of a group, which assigns and revokes its partitions. */
 #include <stdio.h>
 
-#include "consumer/private.h"
+#include "consumer/group/private.h"
 
 /* ---- Assigned and revoked ------------------------------------------------------------------- */
 

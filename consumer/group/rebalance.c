@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/vec.h"
-#include "consumer/private.h"
+#include "consumer/group/private.h"
 
 /* ---- Events --------------------------------------------------------------------------------- */
 
@@ -99,7 +99,7 @@ static bool is_needed(const krc *handle, const struct krc_assigned_partition *as
 {
     if (handle->has_group_events && assigned->revocation == KRC_REVOKE_REPORTED)
         return true;
-    if (handle->group_job != NULL && handle->last_scope == KRC_COMMIT_NAMED)
+    if (krc_is_sending_named(handle))
         return true;
     if (handle->config->is_garbage_collected)
         return false;
@@ -146,16 +146,27 @@ int krc_revoke_all(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
+/* The partitions are given up even if their commit has failed. */
+static void end_revocations(void *arg, const krc_error *result)
+{
+    const krc *handle = arg;
+    (void)result;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->revocation == KRC_REVOKE_COMMITTING)
+            a->revocation = KRC_REVOKE_TRIED;
+}
+
 void krc_commit_revoked(krc *handle)
 {
     bool any = false, has_store = handle->store != NULL;
     krc_error error;
     for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         any |= a->revocation == KRC_REVOKE_WILL_COMMIT;
-    if (!any || handle->group_job != NULL)
+    if (!any || (!has_store && !krc_commit_may_begin(handle)))
         return;
-    int rc = has_store ? krc_commit_now(handle, KRC_COMMIT_REVOKED, &error)
-                       : krc_group_job_begin(handle, KRC_COMMIT_REVOKED, NULL, NULL, &error);
+    int rc = has_store
+                 ? krc_commit_now(handle, KRC_COMMIT_REVOKED, &error)
+                 : krc_commit_begin(handle, KRC_COMMIT_REVOKED, end_revocations, handle, &error);
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->revocation == KRC_REVOKE_WILL_COMMIT)
             a->revocation = rc < 0 || has_store ? KRC_REVOKE_TRIED : KRC_REVOKE_COMMITTING;

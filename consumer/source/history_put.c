@@ -119,6 +119,7 @@ void krc_history_committed(struct krc_history *history, const struct krc_history
     history->epochs = point->epochs;
     history->stored_offset = point->offset;
     history->stored_history = put->number;
+    history->stored_ms = put->stored_ms;
     history->reset_count -= reset_count;
     if (history->reset_count > 0)
         memmove(history->resets, history->resets + reset_count,

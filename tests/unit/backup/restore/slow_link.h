@@ -280,11 +280,4 @@ void krc_loop_wake(struct krc_loop *loop)
     (void)loop;
 }
 
-int krc_loop_work(struct krc_loop *loop, void (*work)(void *arg), void (*done)(void *arg),
-                  void *arg, krc_error *error)
-{
-    (void)loop, (void)work, (void)done, (void)arg;
-    return krc_fail(error, KRC_E_UNSUPPORTED, "the simulated loop has no threads");
-}
-
 #endif

@@ -1,0 +1,151 @@
+/* What the rest of the consumer knows of commits.  private.h describes how they are made. */
+#ifndef KRC_CONSUMER_COMMIT_COMMITS_H
+#define KRC_CONSUMER_COMMIT_COMMITS_H
+
+#include "consumer/handle.h"
+
+/* ---- For every reader: these functions link no code ------------------------------------------ */
+
+/* Returns whether a commit or a copy to the group is queued, in progress, or not reported yet. */
+static inline bool krc_is_committing(const krc *handle)
+{
+    const struct krc_commit_machine *m = &handle->commits.machine;
+    return m->queued != NULL || m->writer != NULL || m->sender != NULL || m->reporting != NULL;
+}
+
+static inline bool krc_commit_may_begin(const krc *handle)
+{
+    return krc_commit_job_may_begin(&handle->commits.machine);
+}
+
+static inline bool krc_is_staging(const krc *handle)
+{
+    return handle->commits.staging != NULL;
+}
+
+/* Returns whether offsets that the application has named are on their way to the group. */
+static inline bool krc_is_sending_named(const krc *handle)
+{
+    const struct krc_commit_job *sender = handle->commits.machine.sender;
+    return sender != NULL && krc_is_named(sender->scope);
+}
+
+/* Returns whether a commit is about to change the offset that the partition would start at. */
+static inline bool krc_is_sending(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_commits *commits = &assigned->krc->commits;
+    return commits->machine.sender != NULL && commits->ops->is_sending(assigned);
+}
+
+/* Returns whether a poll would end a commit, or call a callback, without any further I/O. */
+static inline bool krc_commit_has_result(const krc *handle)
+{
+    return handle->commits.ops != NULL && handle->commits.ops->has_result(handle);
+}
+
+/* Ends the commits that have a result, calls their callbacks, and begins those that are due. */
+static inline void krc_commits_advance(krc *handle)
+{
+    if (handle->commits.ops != NULL)
+        handle->commits.ops->advance(handle);
+    if (handle->commits.timer.tick != NULL && !handle->close_asked)
+        handle->commits.timer.tick(handle);
+}
+
+/* Finds out which offsets the application's database has committed, and sends them to the group. */
+static inline int krc_commits_follow_store(krc *handle, krc_error *error)
+{
+    return handle->commits.mirror != NULL ? handle->commits.ops->follow_store(handle, error)
+                                          : KRC_OK;
+}
+
+/* Waits until no other thread uses the offset store.  It calls no callback. */
+static inline void krc_commits_join_writer(krc *handle)
+{
+    if (handle->commits.machine.writer != NULL)
+        handle->commits.ops->join_writer(handle);
+}
+
+/* Like krc_commits_join_writer, but it also writes the commit that is queued for the store. */
+static inline void krc_commits_flush_store(krc *handle)
+{
+    if (handle->commits.ops != NULL)
+        handle->commits.ops->flush_store(handle);
+}
+
+/* Returns the offset store, for any use of its connection outside the writer. */
+static inline struct krc_store *krc_idle_store(const krc *handle)
+{
+    KRC_ASSERT(handle->commits.machine.writer == NULL);
+    return handle->store;
+}
+
+/* Completes the commits to an offset store and their copy, and abandons all others. */
+static inline void krc_commits_close(krc *handle)
+{
+    if (handle->commits.ops != NULL)
+        handle->commits.ops->close(handle);
+    if (handle->commits.timer.close != NULL)
+        handle->commits.timer.close(handle);
+}
+
+/* After krc_commits_close: returns whether the application's event loop must keep running for the
+ * last copy to the group.  Call it until it returns false. */
+static inline bool krc_commits_linger(krc *handle)
+{
+    return handle->commits.mirror != NULL && handle->commits.ops->lingers(handle);
+}
+
+/* ---- Committing ------------------------------------------------------------------------------ */
+
+/* Returns the offset that a commit of finished work would store for the partition. */
+struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
+                                  enum krc_commit_scope scope);
+
+/*
+ * Waits for the commits that were requested before this call; afterwards no commit runs.  Their
+ * results go to their callbacks, so only a timeout or an interruption is an error.  Those callbacks
+ * may run in this call, and may change the assignment.
+ */
+int krc_await_commits(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Commits, and waits for the result.  Without an offset store, call krc_await_commits first. */
+int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error) KRC_MUST_USE;
+
+/* Begins a commit in the background, which krc_commit_may_begin must allow.  `done` is called only
+ * if this succeeds. */
+int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+                     krc_error *error) KRC_MUST_USE;
+
+/* With commit.to.group, sends the store's durable offsets to the group.  It waits for the response,
+ * except in the application's event loop or database transaction. */
+void krc_copy_to_group(krc *handle);
+
+/* ---- Timed commits, and warnings about unfinished work --------------------------------------- */
+
+#define KRC_NOTHING_FINISHED                                                                     \
+    "enable.auto.commit commits only finished records, and the program has finished none: call " \
+    "ack or done for each batch (in C, krc_ack or krc_done)"
+
+/* Points to krc_commit_timer_start, or is NULL if the program links no code that acknowledges. */
+extern void (*krc_linked_commit_timer)(krc *handle);
+
+/* Starts the timer with which polls commit under enable.auto.commit, and check whether commits are
+ * held back. */
+void krc_commit_timer_start(krc *handle);
+
+/* Records that the application finishes records, and starts the timer. */
+void krc_commits_expect_work(krc *handle);
+
+/* These begin a timed commit that is due, in krc_ack and in the heartbeat thread.  They call no
+ * callback of the application. */
+void krc_commit_timer_catch_up(krc *handle);
+void krc_commit_between_polls(krc *handle);
+
+/* Warns, once, if enable.auto.commit has had nothing to commit because nothing was finished. */
+void krc_note_unfinished(krc *handle);
+
+/* Warns if the application has finished a batch after one that it has only released. */
+void krc_note_released(struct krc_assigned_partition *assigned);
+
+#endif

@@ -1,0 +1,47 @@
+/* The state of a consumer's commits.  Only the files of this directory use its fields. */
+#ifndef KRC_CONSUMER_COMMIT_STATE_H
+#define KRC_CONSUMER_COMMIT_STATE_H
+
+#include "consumer/commit/machine.h"
+
+struct krc_assigned_partition;
+
+/* What a reader needs of commits.  commits.h describes each operation. */
+struct krc_commit_ops {
+    void (*advance)(krc *handle);
+    int (*follow_store)(krc *handle, krc_error *error);
+    void (*join_writer)(krc *handle);
+    void (*flush_store)(krc *handle);
+    bool (*has_result)(const krc *handle);
+    bool (*is_sending)(const struct krc_assigned_partition *assigned);
+    void (*close)(krc *handle);
+    bool (*lingers)(krc *handle);
+};
+
+struct krc_commit_timer {
+    void (*tick)(krc *handle); /* called in each poll; NULL until the timer is started */
+    int (*commit)(krc *handle, krc_error *error); /* begins a timed commit */
+    void (*close)(krc *handle);
+    /* When the next commit is due, and when to check next whether commits are held back. */
+    int64_t commit_ms, watch_ms;
+    bool is_watching; /* commits are held back, which may have to be reported later */
+    enum {
+        KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
+        KRC_FINISHING_AWAITED, /* a timed commit has seen a released, unfinished batch */
+        /* The application has finished records, or krc has warned that it finishes no records. */
+        KRC_FINISHING_KNOWN,
+    } finishing;
+};
+
+struct krc_commits {
+    /* The first commit sets this table, so a program that never commits links none of it. */
+    const struct krc_commit_ops *ops;
+    struct krc_commit_machine machine;
+    struct krc_commit_timer timer;
+    struct krc_staging *staging; /* NULL unless krc_begin_staging was called */
+    struct krc_mirror *mirror;   /* NULL until the first commit with commit.to.group */
+    /* Each flag records a warning that is given only once. */
+    bool noted_rewind, noted_second_file;
+};
+
+#endif
