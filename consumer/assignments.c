@@ -87,8 +87,17 @@ static void unmark_changed(struct krc_assigned_partition *assigned)
         KRC_LIST_REMOVE(assigned, next_changed, back_changed);
 }
 
+void krc_assigned_end_suspension(struct krc_assigned_partition *assigned)
+{
+    if (assigned->suspended != NULL)
+        krc_tracker_close(&assigned->tracker);
+    free(assigned->suspended);
+    assigned->suspended = NULL;
+}
+
 static void free_assigned(struct krc_assigned_partition *assigned)
 {
+    krc_assigned_end_suspension(assigned);
     if (assigned->state == KRC_ASSIGNED_OPEN)
         krc_tracker_close(&assigned->tracker);
     unmark_changed(assigned);

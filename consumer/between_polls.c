@@ -48,7 +48,7 @@ static void raise_kept_events(struct krc_keeper_task *task)
 
 static bool may_start(const struct krc_assigned_partition *assigned)
 {
-    return !assigned->paused && !assigned->is_left_to_polls;
+    return !assigned->paused && !assigned->is_left_to_polls && assigned->suspended == NULL;
 }
 
 /* Opens a partition.  On failure it stays WAITING, so a poll tries again and returns the error. */

@@ -53,6 +53,8 @@ struct krc_assigned_partition {
     struct krc_start stored;
     struct krc_history history;
     struct krc_reading_origin origin;
+    /* Set while the partition is WAITING after a rollback, but its source is still open. */
+    struct krc_suspended *suspended;
     /*
      * After a rollback or a seek to a checkpoint, this function opens the partition, and `start` is
      * unused.  It may leave the partition WAITING for newer metadata.  Otherwise NULL.

@@ -1,21 +1,22 @@
 /*
- * Remembers where a partition began, so that it can return there when the application's database
- * has rolled back all commits since.
+ * Remembers where a partition began, and where its seeks have led, so that it can return there when
+ * the application's database has rolled back the commits since.
  *
  * krc installs no hook on the application's connection, so it never sees a transaction end.  After a
- * rollback it reads the partition's row again, and the row's commit time shows whether the row was
- * written before or after the last seek.
+ * rollback it reads the partition's row again, and the row's commit time shows after which seek the
+ * row was written.
  */
 #ifndef KRC_CONSUMER_ORIGIN_H
 #define KRC_CONSUMER_ORIGIN_H
 
 #include "consumer/source/history.h"
+#include "offsets/finished.h"
 
 /* Values of `rows_from_ms`. */
 #define KRC_ANY_ROW INT64_MIN /* the partition was told to start at its stored offset */
 #define KRC_NO_ROW INT64_MAX  /* the partition has another start, and no commit since */
 
-/* The start of a partition's assignment, or the target of its last seek. */
+/* The start of a partition's assignment, or the target of a seek. */
 struct krc_reading_origin {
     int64_t start;            /* as the application gave it: an offset, KRC_LATEST and so on */
     int64_t offset;           /* the offset that `start` resolved to; -1: not known yet */
@@ -27,6 +28,13 @@ struct krc_reading_origin {
     struct krc_history *unsaved; /* resets that were uncommitted at the seek; NULL: none */
     /* The offsets that auto.offset.reset has chosen since the assignment or seek. */
     struct krc_chosen_reset reset;
+    /* These two are set by the next seek or rollback: the records that were finished until then, and
+     * those that were only delivered. */
+    struct krc_finished finished;
+    struct krc_interval unfinished;
+    bool is_rolled_back; /* krc_rollback was called, and the row was not read since */
+    /* With an attached database, the origin before this seek, while the seek can still be undone. */
+    struct krc_reading_origin *earlier;
 };
 
 static inline struct krc_reading_origin krc_origin_at(int64_t start)
@@ -38,11 +46,42 @@ static inline struct krc_reading_origin krc_origin_at(int64_t start)
                                        .end = KRC_NO_END};
 }
 
-static inline void krc_origin_free(struct krc_reading_origin *origin)
+static inline void krc_origin_free_unsaved(struct krc_reading_origin *origin)
 {
     if (origin->unsaved != NULL)
         krc_history_free(origin->unsaved);
     free(origin->unsaved);
+}
+
+/* Makes the seek to this origin final. */
+static inline void krc_origin_forget_earlier(struct krc_reading_origin *origin)
+{
+    for (struct krc_reading_origin *earlier; (earlier = origin->earlier) != NULL; free(earlier)) {
+        origin->earlier = earlier->earlier;
+        krc_origin_free_unsaved(earlier);
+    }
+}
+
+static inline void krc_origin_free(struct krc_reading_origin *origin)
+{
+    krc_origin_forget_earlier(origin);
+    krc_origin_free_unsaved(origin);
+}
+
+/* Returns whether the stored offset was committed since this assignment or seek, or continues it. */
+static inline bool krc_origin_has_row(const struct krc_reading_origin *origin,
+                                      const struct krc_history *stored)
+{
+    return stored->stored_offset >= 0 && stored->stored_ms >= origin->rows_from_ms;
+}
+
+/* Makes final all seeks that came before a stored offset, which must be known to be durable. */
+static inline void krc_origin_settle(struct krc_reading_origin *origin,
+                                     const struct krc_history *stored)
+{
+    while (origin->earlier != NULL && !krc_origin_has_row(origin, stored))
+        origin = origin->earlier;
+    krc_origin_forget_earlier(origin);
 }
 
 /*
@@ -59,5 +98,21 @@ static inline void krc_origin_locate(struct krc_reading_origin *origin,
     origin->offset = reached->account.from;
     origin->topic_id = reached->topic_id;
 }
+
+/* ---- origin.c ------------------------------------------------------------------------------- */
+
+/* Replaces the origin with the target of a seek, and keeps the old one as its `earlier`. */
+int krc_origin_push(struct krc_reading_origin *origin, int64_t target,
+                    krc_error *error) KRC_MUST_USE;
+
+/*
+ * Undoes the first seek that passes finished records which the stored offset does not cover, and all
+ * later seeks.  `stored` must be durable.  Returns whether it has undone any seek.
+ */
+bool krc_origin_undo_seeks(struct krc_reading_origin *origin, const struct krc_history *stored);
+
+/* After that: returns the delivered but unfinished records that the remaining seeks pass. */
+struct krc_interval krc_origin_passed(const struct krc_reading_origin *origin,
+                                      const struct krc_history *stored);
 
 #endif

@@ -93,6 +93,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
 {
     krc *handle = assigned->krc;
     struct krc_source *source;
+    krc_assigned_end_suspension(assigned);
     int rc = new_source(assigned, &source, error);
     krc_error_at(rc < 0 ? error : NULL, assigned->place.topic, assigned->place.partition, -1, -1);
     KRC_TRY(rc);
@@ -252,6 +253,7 @@ void krc_assigned_end(struct krc_assigned_partition *assigned)
         assigned->settled = krc_tracker_settled(&assigned->tracker);
         krc_tracker_close(&assigned->tracker);
     }
+    krc_assigned_end_suspension(assigned);
     assigned->krc->unfinished -= assigned->state != KRC_ASSIGNED_DONE;
     assigned->state = KRC_ASSIGNED_DONE;
 }

@@ -141,7 +141,8 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
         return 0;
     while ((fetch = krc_fetch_first_ready(&handle->client->cluster.fetching)) != NULL) {
         struct krc_assigned_partition *assigned = fetch->owner;
-        int rc = assigned->paused ? KRC_ITEM_WAIT : krc_assigned_next(assigned, batch, error);
+        bool waits = assigned->paused || assigned->state != KRC_ASSIGNED_OPEN;
+        int rc = waits ? KRC_ITEM_WAIT : krc_assigned_next(assigned, batch, error);
         if (rc == KRC_ITEM_WAIT) {
             krc_fetch_not_ready(fetch);
             continue;

@@ -107,6 +107,9 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
                      int32_t partition, int64_t start, int64_t until,
                      struct krc_assigned_partition **out, krc_error *error) KRC_MUST_USE;
 
+/* Closes the source that a rollback has left open, if there is one. */
+void krc_assigned_end_suspension(struct krc_assigned_partition *assigned);
+
 /* Removes the partition from all lists, and frees it.  No commit may be in progress. */
 void krc_drop_assigned(struct krc_assigned_partition *assigned);
 void krc_free_assigned(krc *handle); /* frees all assigned partitions */
@@ -190,6 +193,9 @@ void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
 /* Calls krc_origin_locate with the present position. */
 void krc_assigned_locate_origin(struct krc_assigned_partition *assigned);
+
+/* Records in the origin what was read and finished since it.  Call it before a seek or a rollback. */
+void krc_assigned_sum_up(struct krc_assigned_partition *assigned);
 
 /* Ends the partition, and forgets what it has loaded from the store, which may be rolled back. */
 void krc_assigned_forget(struct krc_assigned_partition *assigned);

@@ -2,7 +2,22 @@
  * Moves partitions back to their stored offsets, for krc_rollback and for a seek to KRC_STORED.
  * Neither call reads the database, which may still be locked: a later poll does that.
  */
+#include <stdio.h>
+
 #include "consumer/private.h"
+#include "consumer/source/cluster_source.h"
+
+/*
+ * What a rollback has taken from a partition whose source it has left open.  If the row shows that
+ * the rollback has cost the partition no record, it continues with the data that it has fetched.
+ */
+struct krc_suspended {
+    struct krc_offsets offsets;
+    struct krc_uuid topic_id;
+    struct krc_account base; /* the history's earlier account */
+    int32_t history;
+    uint64_t opening;
+};
 
 /* ---- When the row has been read again -------------------------------------------------------- */
 
@@ -39,11 +54,77 @@ static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *er
                                 error);
 }
 
+/* Returns whether only markers and aborted records lie between the offset that the partition must
+ * return to and its position before the rollback. */
+static bool may_resume(const struct krc_assigned_partition *assigned, bool has_commit)
+{
+    const struct krc_reading_origin *origin = &assigned->origin;
+    const struct krc_offsets *o = &assigned->suspended->offsets;
+    int64_t offset = has_commit ? assigned->stored.offset : origin->offset;
+    bool are_resets_stored = has_commit ? origin->reset.newest <= offset
+                                        : origin->reset.history == 0 && origin->unsaved == NULL;
+    return are_resets_stored && assigned->suspended->history == assigned->history.number &&
+           o->delivered_to <= offset && offset <= o->position &&
+           (offset == o->position || o->account.lost + o->account.skipped == 0);
+}
+
+static void resume(struct krc_assigned_partition *assigned, bool has_commit)
+{
+    struct krc_suspended *before = assigned->suspended;
+    struct krc_cluster_source *source = krc_cluster_source_of(assigned->tracker.source);
+    krc_work_resume(&assigned->work, &before->offsets, has_commit ? assigned->stored.offset : -1);
+    assigned->place.topic_id = before->topic_id;
+    assigned->history.base = before->base;
+    assigned->opening = before->opening;
+    assigned->state = KRC_ASSIGNED_OPEN;
+    assigned->suspended = NULL;
+    free(before);
+    assigned->tracker.reported_end = source->caught_up_at = -1;
+    krc_assigned_pause(assigned, assigned->paused);
+    krc_fetch_ready(source->fetch);
+}
+
+static void note_passed(const struct krc_assigned_partition *assigned, struct krc_interval passed)
+{
+    struct krc_event event = krc_note_event(KRC_KIND_PASSED_OVER, assigned->place.topic, "");
+    event.partition = assigned->place.partition;
+    event.from = passed.from;
+    event.to = passed.to;
+    snprintf(event.message, sizeof event.message,
+             "the rollback keeps a seek, so offsets %lld to %lld are not delivered again, although "
+             "they were never finished: if your transaction had saved them, seek back, and in "
+             "future finish saved records before you seek",
+             (long long)passed.from, (long long)passed.to - 1);
+    krc_push_event(assigned->krc, &event);
+}
+
+/* After a seek to KRC_STORED, a row may be one of the open transaction, so it proves nothing. */
+static void judge_seeks(struct krc_assigned_partition *assigned)
+{
+    struct krc_reading_origin *origin = &assigned->origin;
+    bool is_rolled_back = origin->is_rolled_back;
+    if ((is_rolled_back || !assigned->stored.found) &&
+        krc_origin_undo_seeks(origin, &assigned->history))
+        krc_assigned_end_suspension(assigned);
+    if (!is_rolled_back)
+        return;
+    struct krc_interval passed = krc_origin_passed(origin, &assigned->history);
+    if (passed.from < passed.to)
+        note_passed(assigned, passed);
+    krc_origin_forget_earlier(origin);
+    origin->is_rolled_back = false;
+}
+
 static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_reading_origin *origin = &assigned->origin;
     const struct krc_history *history = &assigned->history;
-    bool has_commit = assigned->stored.found && history->stored_ms >= origin->rows_from_ms;
+    judge_seeks(assigned);
+    bool has_commit = krc_origin_has_row(origin, history);
+    if (assigned->suspended != NULL && may_resume(assigned, has_commit)) {
+        resume(assigned, has_commit);
+        return KRC_OK;
+    }
     KRC_TRY(has_commit ? krc_assigned_open_at(assigned, KRC_STORED, error)
                        : open_at_origin(assigned, error));
     krc_assigned_keep_end(assigned, origin->end);
@@ -64,11 +145,27 @@ void krc_assigned_locate_origin(struct krc_assigned_partition *assigned)
     krc_origin_locate(&assigned->origin, &assigned->tracker, &reached);
 }
 
-void krc_assigned_forget(struct krc_assigned_partition *assigned)
+void krc_assigned_sum_up(struct krc_assigned_partition *assigned)
+{
+    struct krc_reading_origin *origin = &assigned->origin;
+    const struct krc_work *work = &assigned->work;
+    if (origin->is_rolled_back)
+        return;
+    krc_assigned_locate_origin(assigned);
+    if (assigned->opening != 0)
+        origin->end = krc_assigned_known_end(assigned);
+    origin->finished = work->finished;
+    origin->unfinished = (struct krc_interval){0};
+    if (work->current != NULL)
+        krc_interval_add(&origin->unfinished, work->current->unfinished,
+                         work->offsets->delivered_to);
+    krc_interval_add(&origin->unfinished, krc_greatest(work->retried.from, work->offsets->position),
+                     work->retried.to);
+}
+
+static void forget_row(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
-    krc_commits_join_writer(handle);
-    krc_assigned_end(assigned);
     krc_offsets_init(&assigned->tracker.offsets);
     krc_history_free(&assigned->history);
     krc_history_init(&assigned->history, &assigned->place);
@@ -80,20 +177,64 @@ void krc_assigned_forget(struct krc_assigned_partition *assigned)
         handle->cluster_checked = false; /* the row with the cluster's id may be gone, too */
 }
 
+void krc_assigned_forget(struct krc_assigned_partition *assigned)
+{
+    krc_commits_join_writer(assigned->krc);
+    krc_assigned_end(assigned);
+    forget_row(assigned);
+}
+
+/* Returns whether the partition has no unfinished batch, and is neither in a retry nor in a reset. */
+static bool may_suspend(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_offsets *o = &assigned->tracker.offsets;
+    bool is_starting = o->position < 0 && o->state == KRC_LOCATING;
+    return assigned->state == KRC_ASSIGNED_OPEN && assigned->topic != NULL &&
+           (o->state == KRC_FETCHING || o->state == KRC_VALIDATING || is_starting) &&
+           assigned->work.current == NULL && assigned->work.base.from < 0 &&
+           assigned->history.reset_count == 0;
+}
+
+/* Without memory, the partition is simply opened again. */
+static void suspend(struct krc_assigned_partition *assigned)
+{
+    const struct krc_source *source = assigned->tracker.source;
+    if ((assigned->suspended = malloc(sizeof *assigned->suspended)) == NULL)
+        return;
+    *assigned->suspended = (struct krc_suspended){.offsets = assigned->tracker.offsets,
+                                                  .topic_id = assigned->place.topic_id,
+                                                  .base = assigned->history.base,
+                                                  .history = assigned->history.number,
+                                                  .opening = assigned->opening};
+    source->ops->log_offsets(source, &assigned->log_offsets);
+    assigned->state = KRC_ASSIGNED_WAITING;
+    assigned->krc->seen_generation = 0;
+}
+
 static int roll_back_partition(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    struct krc_reading_origin *origin = &assigned->origin;
-    krc_assigned_locate_origin(assigned);
-    if (assigned->opening != 0)
-        origin->end = krc_assigned_known_end(assigned);
+    krc_assigned_sum_up(assigned);
+    assigned->origin.is_rolled_back = true;
+    if (may_suspend(assigned))
+        suspend(assigned);
+    if (assigned->suspended == NULL)
+        krc_assigned_end(assigned);
     krc_work_roll_back(&assigned->work);
-    krc_assigned_forget(assigned);
+    forget_row(assigned);
     krc_assigned_changed(assigned);
     assigned->seeks++;
     assigned->start = KRC_STORED;
     /* The next commit stores the start offset, even if there is no poll before it. */
-    assigned->has_target |= origin->offset >= 0;
-    return krc_assigned_reopen(assigned, error);
+    assigned->has_target |= assigned->origin.offset >= 0;
+    return assigned->suspended != NULL ? KRC_OK : krc_assigned_reopen(assigned, error);
+}
+
+/* Applies the calls of krc_done so far, but not those of krc_retry, which might read the database. */
+static void count_returned(krc *handle)
+{
+    for (krc_batch *batch = atomic_load(&handle->returned); batch; batch = batch->next_returned)
+        if (!batch->has_failed && batch->assigned != NULL)
+            batch->take_back(batch);
 }
 
 static int roll_back(krc *handle, krc_error *error)
@@ -108,6 +249,7 @@ static int roll_back(krc *handle, krc_error *error)
                         "first");
     KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
               "rollback: each partition returns to its last durable commit");
+    count_returned(handle);
     for (struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)
         batch->retried_from = KRC_ROLLED_BACK;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)

@@ -61,17 +61,24 @@ static bool keeps_origin(const struct krc_assigned_partition *assigned)
                                       : is_by_policy && assigned->history.stored_offset < 0;
 }
 
-static void move_origin(struct krc_assigned_partition *assigned, int64_t offset)
+/* A seek right after krc_rollback is final, because no work is left that it could pass. */
+static int move_origin(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     struct krc_reading_origin *origin = &assigned->origin;
+    krc_assigned_sum_up(assigned);
     if (offset == KRC_STORED && keeps_origin(assigned)) {
-        krc_assigned_locate_origin(assigned);
         origin->rows_from_ms = KRC_ANY_ROW;
         origin->end = KRC_NO_END;
-        return;
+        return KRC_OK;
     }
-    krc_origin_free(origin);
-    *origin = krc_origin_at(offset);
+    if (offset != KRC_STORED && assigned->krc->is_attached && !origin->is_rolled_back) {
+        KRC_TRY(krc_origin_push(origin, offset, error));
+    } else {
+        krc_origin_free(origin);
+        *origin = krc_origin_at(offset);
+    }
+    assigned->work.finished = (struct krc_finished){0};
+    return KRC_OK;
 }
 
 /*
@@ -104,8 +111,8 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
     krc_batches_take_back(handle); /* an earlier krc_retry must not undo this seek */
     if (offset == KRC_STORED)
         krc_commits_flush_store(handle);
+    KRC_TRY(move_origin(assigned, offset, error));
     krc_work_seek(&assigned->work, offset, handle->config->is_garbage_collected);
-    move_origin(assigned, offset);
     KRC_TRY(krc_assigned_jump(assigned, offset, error));
     return keep_unsaved(assigned, error);
 }

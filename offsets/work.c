@@ -236,5 +236,6 @@ void krc_work_truncated(struct krc_work *work, const struct krc_account *read)
 void krc_work_recreated(struct krc_work *work)
 {
     remove_all(work);
+    work->finished = (struct krc_finished){0};
     begin_history(work);
 }

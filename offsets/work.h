@@ -15,6 +15,7 @@
 #ifndef KRC_OFFSETS_WORK_H
 #define KRC_OFFSETS_WORK_H
 
+#include "offsets/finished.h"
 #include "offsets/offsets.h"
 #include "offsets/work_table.h"
 
@@ -112,6 +113,7 @@ struct krc_work {
         struct krc_work_mark from;
         int64_t to; /* -1 if the range is empty */
     } gapless;
+    struct krc_finished finished; /* krc_rollback judges seeks by it */
 };
 
 /* ---- work.c --------------------------------------------------------------------------------- */
@@ -180,6 +182,15 @@ static inline int64_t krc_work_finished(const struct krc_work *work)
     return work->current != NULL ? work->current->unfinished : work->offsets->acknowledged;
 }
 
+/* Records that the application has declared all records below `offset` as finished.  An offset up to
+ * the target of the last seek can only mean the records that this seek has passed. */
+static inline void krc_work_finish_passed(struct krc_work *work, int64_t offset)
+{
+    if (work->limit.offset >= 0 && offset <= krc_work_target(work))
+        krc_interval_add(&work->finished.late, work->limit.offset,
+                         offset < work->read_to ? offset : work->read_to);
+}
+
 static inline bool krc_delivery_has_gaps(const struct krc_delivery *delivery)
 {
     return delivery->delivered != delivery->to - delivery->from;
@@ -223,6 +234,10 @@ void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collec
 
 /* Discards all work, because the store has lost commits.  Call it before the position jumps. */
 void krc_work_roll_back(struct krc_work *work);
+
+/* Continues after a rollback at the position that the partition had, because no record was delivered
+ * beyond `committed`, the offset that the store has kept (-1: none). */
+void krc_work_resume(struct krc_work *work, const struct krc_offsets *before, int64_t committed);
 
 /* Records a retry of the batch.  Returns the offset that the position must move back to, or -1 if
  * the position need not move. */

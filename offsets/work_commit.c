@@ -148,6 +148,18 @@ struct krc_choice krc_work_choose(const struct krc_work *work, struct krc_commit
     return forward_only(work, mark);
 }
 
+/* An application that names its offsets acknowledges nothing, so its commits show what it has finished. */
+static void count_named(struct krc_work *work, int64_t offset)
+{
+    const struct krc_offsets *o = work->offsets;
+    krc_interval_add(&work->finished.in_order, o->start,
+                     offset < o->delivered_to ? offset : o->delivered_to);
+    for (const struct krc_delivery *d = work->overtaken; d != NULL; d = d->next)
+        krc_interval_add(&work->finished.late, d->unfinished, offset < d->to ? offset : d->to);
+    krc_work_finish_passed(work, offset);
+    krc_work_foreign(work);
+}
+
 bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_origin origin)
 {
     const struct krc_offsets *o = work->offsets;
@@ -157,7 +169,7 @@ bool krc_work_committed(struct krc_work *work, int64_t offset, enum krc_commit_o
     work->pinned = pins ? offset : -1;
     work->origin = -1;
     if (origin == KRC_NAMED)
-        krc_work_foreign(work);
+        count_named(work, offset);
     return is_read && !pins;
 }
 

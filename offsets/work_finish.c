@@ -33,8 +33,12 @@ static int advance(struct krc_work *work, krc_error *error)
     struct krc_offset_update nothing;
     while (work->current != NULL && work->current->state == KRC_DELIVERY_DONE) {
         work->last_ack = work->current->to;
+        krc_interval_add(&work->finished.in_order, work->current->from, work->current->to);
         krc_work_remove(work, work->current);
     }
+    if (work->finished.ahead.to <= work->finished.in_order.to &&
+        work->finished.ahead.from >= work->finished.in_order.from)
+        work->finished.ahead = (struct krc_interval){0};
     work->progress = KRC_PROGRESS_SINCE_SEEK;
     struct krc_work_mark mark = work->current != NULL ? work->current->marked : position_mark(o);
     struct krc_offset_event event = {.type = KRC_ON_ACK,
@@ -49,8 +53,10 @@ static int advance(struct krc_work *work, krc_error *error)
  * Updates `progress` for a batch that was delivered before the last seek or retry, but finished
  * after it.  The batch counts for the period in which it was delivered.
  */
-static void count_overtaken(struct krc_work *work, const struct krc_delivery *d)
+static void count_overtaken(struct krc_work *work, const struct krc_delivery *d, int64_t to)
 {
+    bool is_sought = d->state != KRC_DELIVERY_REWOUND && d->state != KRC_DELIVERY_ABANDONED;
+    krc_interval_add(is_sought ? &work->finished.late : &work->finished.ahead, d->unfinished, to);
     if (d->state == KRC_DELIVERY_REWOUND)
         work->progress = KRC_PROGRESS_SINCE_SEEK;
     else if (work->progress < KRC_PROGRESS_BEFORE_SEEK && d->unfinished < work->limit.offset)
@@ -73,7 +79,7 @@ static bool ack_overtaken(struct krc_work *work, int64_t offset, krc_count_fn *c
         if (d->unfinished >= offset || (is_beyond_target && d->holder != NULL))
             continue;
         any = true;
-        count_overtaken(work, d);
+        count_overtaken(work, d, krc_least(offset, d->to));
         if (offset < d->to)
             finish_part(d, offset, count);
         else
@@ -101,6 +107,10 @@ int krc_work_ack(struct krc_work *work, int64_t offset, krc_count_fn *count, krc
     bool is_overtaken = ack_overtaken(work, offset, count);
     if (offset < o->acknowledged)
         return is_overtaken ? KRC_OK : KRC_E_INVALID;
+    krc_work_finish_passed(work, offset);
+    if (work->current != NULL)
+        krc_interval_add(&work->finished.in_order, work->current->from,
+                         krc_least(offset, o->delivered_to));
     while (work->current != NULL && work->current->to <= offset)
         krc_work_remove(work, work->current);
     if (work->current != NULL)
@@ -127,7 +137,9 @@ int krc_work_done(struct krc_work *work, struct krc_delivery *d, krc_error *erro
         return KRC_OK;
     bool is_oldest = d == work->current;
     if (!krc_delivery_is_current(d))
-        count_overtaken(work, d);
+        count_overtaken(work, d, d->to);
+    else if (!is_oldest)
+        krc_interval_add(&work->finished.ahead, d->from, d->to);
     krc_work_step(work, d, KRC_DELIVERY_ON_FINISH);
     return is_oldest ? advance(work, error) : KRC_OK;
 }
@@ -227,4 +239,11 @@ void krc_work_roll_back(struct krc_work *work)
 {
     krc_work_recreated(work);
     work->progress = KRC_PROGRESS_NONE;
+}
+
+void krc_work_resume(struct krc_work *work, const struct krc_offsets *before, int64_t committed)
+{
+    *work->offsets = *before;
+    work->offsets->committed = committed;
+    KRC_CHECK(krc_offsets_invariant(work->offsets));
 }

@@ -26,6 +26,7 @@ struct krc_store_write {
     char cluster_id[64];   /* the cluster id to store, or "" if the store already has it */
     struct krc_loop *loop; /* the loop that the worker wakes; NULL if there is no worker */
     pthread_t worker;
+    bool replaces_durable; /* the rows that this commit replaces can no longer be rolled back */
     atomic_bool is_over;
     int rc;
     krc_error *error;
@@ -137,6 +138,7 @@ int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_man
     w->path = handle->config->store_file;
     w->group = krc_store_group(handle->config);
     w->error = &job->result;
+    w->replaces_durable = krc_store_shows_durable(w->store);
     if (handle->claims_cluster)
         snprintf(w->cluster_id, sizeof w->cluster_id, "%s",
                  handle->client != NULL ? handle->client->cluster.metadata.cluster_id
@@ -173,6 +175,8 @@ int krc_write_end(krc *handle, struct krc_commit_job *job)
         const struct written_row *row = &w->rows[i];
         struct krc_assigned_partition *assigned = job->offsets[i].assigned;
         krc_trace_stored(handle->config, &row->place, row->point.offset);
+        if (w->replaces_durable)
+            krc_origin_settle(&assigned->origin, &assigned->history);
         krc_history_committed(&assigned->history, &row->history, &row->point);
         KRC_TRY(krc_record_commit(&job->offsets[i], job->scope, w->error));
     }
