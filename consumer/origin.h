@@ -24,7 +24,8 @@ struct krc_reading_origin {
     /* After a rollback, a stored offset with this commit time or a later one is used instead of
      * `offset`. */
     int64_t rows_from_ms;
-    int64_t end;                 /* the offset that `until` resolved to, or KRC_NO_END if unknown */
+    bool follows_row; /* there was a seek to KRC_STORED since, so an older row is used, too */
+    int64_t end;      /* the offset that `until` resolved to, or KRC_NO_END if unknown */
     struct krc_history *unsaved; /* resets that were uncommitted at the seek; NULL: none */
     /* The offsets that auto.offset.reset has chosen since the assignment or seek. */
     struct krc_chosen_reset reset;

@@ -120,7 +120,8 @@ static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
     const struct krc_reading_origin *origin = &assigned->origin;
     const struct krc_history *history = &assigned->history;
     judge_seeks(assigned);
-    bool has_commit = krc_origin_has_row(origin, history);
+    bool has_commit =
+        origin->follows_row ? assigned->stored.found : krc_origin_has_row(origin, history);
     if (assigned->suspended != NULL && may_resume(assigned, has_commit)) {
         resume(assigned, has_commit);
         return KRC_OK;

@@ -31,6 +31,7 @@ int krc_resume(krc *handle, const char *topic, int32_t partition)
 int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     assigned->open_again = NULL;
+    krc_assigned_end_suspension(assigned);
     if (offset == KRC_STORED)
         krc_assigned_forget(assigned);
     krc_assigned_changed(assigned);
@@ -67,7 +68,7 @@ static int move_origin(struct krc_assigned_partition *assigned, int64_t offset, 
     struct krc_reading_origin *origin = &assigned->origin;
     krc_assigned_sum_up(assigned);
     if (offset == KRC_STORED && keeps_origin(assigned)) {
-        origin->rows_from_ms = KRC_ANY_ROW;
+        origin->follows_row = true;
         origin->end = KRC_NO_END;
         return KRC_OK;
     }

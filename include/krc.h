@@ -1330,7 +1330,7 @@ struct krc_callbacks {
  *
  * krc_close in a callback takes effect after the callback returns.  The loop must run until it ends
  * by itself, also after krc_open_embedded has failed: it closes the sockets, and gives a member
- * up to a second to leave its group, or "commit.to.group" to send the last offsets.  krc_commit,
+ * up to a second to leave its group, or "commit.to.group" five to send the last offsets.  krc_commit,
  * krc_assign with KRC_STORED, krc_unassign and krc_close wait for a krc_commit_async to an offset
  * store.  krc_close abandons one to a group: call it in `done`.  After krc_pause in `event`, one
  * batch that was read already may follow.

@@ -10,8 +10,7 @@
 #include "base/vec.h"
 #include "consumer/commit/private.h"
 
-/* How long closing waits for the last copy to the group, in krc_close and in an event loop. */
-enum { CLOSE_WAIT_MS = 5000, LINGER_MS = 1000 };
+enum { CLOSE_WAIT_MS = 5000 }; /* how long closing waits for the last copy to the group */
 
 /* ---- Ending --------------------------------------------------------------------------------- */
 
@@ -342,9 +341,8 @@ static void close_commits(krc *handle)
     const struct krc_commit_machine *m = krc_machine_of(handle);
     flush_store(handle);
     if (handle->commits.mirror != NULL) {
-        int64_t now_ms = krc_loop_now_ms();
-        handle->client->call_ends_ms = now_ms + CLOSE_WAIT_MS;
-        handle->client->cluster.alarm_ms = handle->is_embedded ? now_ms + LINGER_MS : 0;
+        struct krc_client *client = handle->client;
+        client->call_ends_ms = client->cluster.alarm_ms = krc_loop_now_ms() + CLOSE_WAIT_MS;
         krc_copy_to_group(handle);
     } else if (m->sender != NULL) {
         krc_commit_job_drop(handle, m->sender);

@@ -121,6 +121,13 @@ BOTH(an_old_copy_does_not_matter)
     (void)is_classic;
 }
 
+static const char *stored_account(void)
+{
+    struct krc_stored row;
+    ck_assert_int_eq(krc_store_load(handle->store, "g", "t", 1, &row, &error), 1);
+    return account_text(&row.account);
+}
+
 BOTH(a_store_keeps_its_account_across_a_retry)
 {
     set("offset.store.file", tempdir_path("offsets.db"));
@@ -129,13 +136,11 @@ BOTH(a_store_keeps_its_account_across_a_retry)
     krc_batch *slow = next_batch(1, 50);
     krc_retry(next_batch(1, 60));
     ck_assert_int_eq(commit(), 50);
-    ck_assert_str_eq(account_text(&handle->assigned->committing.mark.account),
-                     "0-50: delivered 50");
+    ck_assert_str_eq(stored_account(), "0-50: delivered 50");
     krc_done(slow);
     finish_from(60, 100);
     ck_assert_int_eq(commit(), 100);
-    ck_assert_str_eq(account_text(&handle->assigned->committing.mark.account),
-                     "0-100: delivered 100");
+    ck_assert_str_eq(stored_account(), "0-100: delivered 100");
     (void)is_classic;
 }
 
