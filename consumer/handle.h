@@ -30,6 +30,7 @@ struct krc_assigned_partition {
     bool paused;
     bool is_new;     /* the partition appeared after the subscription's first metadata */
     bool is_deleted; /* the last commit to the group showed that its topic is deleted */
+    enum { KRC_BEGINNING_UNKNOWN, KRC_BEGAN_AT_COMMIT, KRC_BEGAN_ELSEWHERE } beginning;
     uint32_t seeks;
     /* The last seek was to an offset or to an end of the log, not to the committed offset. */
     bool has_target;
@@ -194,6 +195,7 @@ struct krc {
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
     size_t assigned_count, most_assigned;
     uint64_t openings;
+    bool has_resumed;  /* some partition has begun at a committed offset */
     size_t unfinished; /* the number of assigned partitions that are not DONE */
     /* Finds assigned partitions by krc_partition_key or, in log directories, by the address of
      * their krc_log_place. */

@@ -85,10 +85,18 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     return KRC_OK;
 }
 
-int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
+static int open_polled(krc **out, const krc_config *config, krc_error *error)
 {
     krc_error why = {0};
     return krc_return(krc_open_handle(out, config, NULL, NULL, &why), &why, error);
+}
+
+int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
+{
+    KRC_TRY(open_polled(out, config, error));
+    if ((*out)->client != NULL)
+        (*out)->client->cluster.link.settings.address_check = KRC_REFUSE_OTHER_CLUSTER;
+    return KRC_OK;
 }
 
 static int begin_work_between_polls(krc *handle, krc_error *error)
@@ -105,7 +113,7 @@ static int begin_work_between_polls(krc *handle, krc_error *error)
 int krc_open(krc **out, const krc_config *config, krc_error *error)
 {
     krc *handle = NULL;
-    KRC_TRY(krc_open_for_tool(&handle, config, error));
+    KRC_TRY(open_polled(&handle, config, error));
     int rc = begin_work_between_polls(handle, error);
     if (rc < 0)
         krc_close(handle);

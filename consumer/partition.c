@@ -204,6 +204,8 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         if (item->type == KRC_ITEM_PASSED && handle->passed.take != NULL)
             KRC_TRY(handle->passed.take(handle->passed.scan, &assigned->place, item, error));
     } while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
+    if (assigned->beginning == KRC_BEGINNING_UNKNOWN)
+        krc_judge_beginning(assigned, item->type != KRC_ITEM_WAIT);
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;
         batch->place = assigned->place;

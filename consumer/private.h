@@ -7,6 +7,7 @@
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
  *     attach.c                       a store in the application's database
+ *     late_start.c                   whether a start at the end skips records by mistake
  *     partition.c                    an assigned partition is opened, read, ended
  *     commit/                        all commits; commit/commits.h is their interface
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
@@ -150,6 +151,12 @@ void krc_wake_embedded(krc *handle);
 /* Marks a partition that was read or acknowledged, so that the next commit considers it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
+/* ---- late_start.c --------------------------------------------------------------------------- */
+
+/* Sets `beginning` as soon as it is known, and warns if records of an added partition are skipped.
+ * `has_read` says that the partition has delivered a batch, or has ended. */
+void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read);
+
 /* ---- partition.c ---------------------------------------------------------------------------- */
 
 /* Loads the partition's offset and history from the store. */
@@ -228,7 +235,8 @@ int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Gets the next batch.  Returns 1, 0 if no batch is ready, or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;
 
-/* krc_open for the tools.  They use the client directly, so this ignores work.between.polls. */
+/* krc_open for the tools.  They use the client directly, so this ignores work.between.polls.
+ * The client refuses to change groups if a broker's address leads to another cluster. */
 int krc_open_for_tool(krc **handle, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 /*

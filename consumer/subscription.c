@@ -33,8 +33,10 @@ static int follow(krc *handle, krc_error *error)
 {
     if (!krc_has_new_metadata(handle))
         return KRC_OK;
-    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
         KRC_TRY(krc_discovery_run(&s->discovery, assign_found, s, error));
+        krc_discovery_note_unmatched(&s->discovery);
+    }
     return KRC_OK;
 }
 

@@ -24,9 +24,28 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job)
     free(job);
 }
 
+/* Adds the cure to KRC_E_FENCED if the application has taken too long for its last batch. */
+static void explain_fence(const krc *handle, int rc, krc_error *error)
+{
+    const struct krc_pace *pace = &handle->pace;
+    if (rc != KRC_E_FENCED || pace->handed.records == 0 || krc_member_of(handle) == NULL)
+        return;
+    int64_t took_ms = krc_loop_now_ms() - pace->polled_ms;
+    bool is_late = took_ms >= handle->config->max_poll_interval_ms;
+    if (is_late ||
+        (handle->client->keeper == NULL && took_ms >= handle->config->session_timeout_ms))
+        (void)krc_fail(error, rc,
+                       KRC_REVOKED_FIRST ", because a batch of %lld records took %lld ms, which is "
+                                         "longer than %s: set max.poll.records to get smaller "
+                                         "batches, or raise that limit",
+                       (long long)pace->handed.records, (long long)took_ms,
+                       is_late ? "max.poll.interval.ms" : "session.timeout.ms");
+}
+
 /* Ends a job, and returns its result.  If `rc` is negative, job->result explains it. */
 static int end_job(krc *handle, struct krc_commit_job *job, int rc, krc_error *error)
 {
+    explain_fence(handle, rc, &job->result);
     job->result.code = rc = krc_return(rc < 0 ? rc : KRC_OK, &job->result, error);
     if (job->send != NULL && job->count > 0)
         krc_stats_count_group_commit(handle->config->stats, rc);
@@ -142,8 +161,9 @@ static int start_job(krc *handle, struct krc_commit_job *job, enum krc_commit_ma
 
 int krc_commit_job_begin(krc *handle, struct krc_commit_job *job, krc_error *error)
 {
-    int rc = krc_return(start_job(handle, job, KRC_IN_BACKGROUND), &job->result, error);
-    if (rc < 0)
+    int rc = start_job(handle, job, KRC_IN_BACKGROUND);
+    explain_fence(handle, rc, &job->result);
+    if (krc_return(rc, &job->result, error) < 0)
         krc_commit_job_drop(handle, job);
     else if (job->count == 0 && !krc_is_asked_for(job->scope))
         end_job(handle, job, KRC_OK, NULL); /* so that it is in nobody's way */

@@ -17,6 +17,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .rack = c->client_rack,
         .group = c->group_id,
         .only_cluster = c->confinement.cluster_id,
+        .address_check = KRC_WARN_OF_OTHER_CLUSTER,
         .read_committed = !c->read_uncommitted,
         .auto_create_topics = c->auto_create_topics,
         .rebootstrap = c->rebootstrap,
@@ -232,8 +233,10 @@ static int give_up(struct krc_client *client, const char *what, krc_error *error
         return krc_error_set_kind(KRC_KIND_UNREACHABLE,
                                   krc_fail(error, KRC_E_IO, "cannot reach the cluster: %s", who),
                                   error);
-    return krc_fail(error, KRC_E_TIMEOUT, "%s within %lld ms (default.api.timeout.ms): %s", what,
-                    (long long)client->config->api_timeout_ms, who);
+    const char *cause = krc_coordinators_trouble(&client->cluster.coordinators);
+    return krc_fail(error, KRC_E_TIMEOUT, "%s within %lld ms (default.api.timeout.ms): %s%s%s",
+                    what, (long long)client->config->api_timeout_ms, who,
+                    cause != NULL && who[0] != '\0' ? "; " : "", cause != NULL ? cause : "");
 }
 
 enum { LOOK_MS = 50, FINISH_MS = 3000 };

@@ -138,8 +138,10 @@ static int accept_found(void *handle, struct krc_topic *topic, int32_t partition
 
 static int assign_discovered(krc *handle, struct krc_sole_member *alone, krc_error *error)
 {
-    for (size_t i = 0; i < alone->count; i++)
+    for (size_t i = 0; i < alone->count; i++) {
         KRC_TRY(krc_discovery_run(&alone->discoveries[i], accept_found, handle, error));
+        krc_discovery_note_unmatched(&alone->discoveries[i]);
+    }
     return KRC_OK;
 }
 

@@ -155,6 +155,7 @@ static void move(struct krc_node *node, char *host, int32_t port)
     free(node->host);
     node->host = host;
     node->port = port;
+    node->is_identified = false;
 }
 
 static bool set_rack(struct krc_node *node, struct krc_bytes rack)

@@ -158,6 +158,45 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_
         report_partitions(scan, topic, cause, code, &list);
 }
 
+/* Returns true, once, if an open transaction has kept records from the reader for half a minute. */
+static bool has_waited_for_transaction(struct krc_partition_fetch *r, int64_t now_ms)
+{
+    enum { PATIENCE_MS = 30000 };
+    int64_t stable = r->last_stable_offset;
+    if (r->paused || stable < 0 || r->wanted < stable || r->wanted >= r->until ||
+        r->high_watermark <= r->wanted) {
+        r->blocked_note_ms = 0;
+    } else if (r->blocked_note_ms == 0 || r->blocked_at != stable) {
+        r->blocked_at = stable;
+        r->blocked_note_ms = now_ms + PATIENCE_MS;
+    } else if (now_ms >= r->blocked_note_ms) {
+        r->blocked_note_ms = INT64_MAX;
+        return true;
+    }
+    return false;
+}
+
+/* One note names the first partition, because a transaction may block thousands. */
+static void look_for_transactions(const struct krc_fetching *fetching)
+{
+    const struct krc_partition_fetch *first = NULL;
+    char text[300], others[48] = "";
+    int count = 0;
+    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next)
+        if (has_waited_for_transaction(r, fetching->link->now_ms) && count++ == 0)
+            first = r;
+    if (first == NULL)
+        return;
+    if (count > 1)
+        snprintf(others, sizeof others, " (%d partitions are blocked)", count);
+    snprintf(text, sizeof text,
+             "partition %d: an open transaction has blocked offsets %lld to %lld for half a "
+             "minute%s: reading goes on when it ends; krc txns shows its producer",
+             (int)first->index, (long long)first->wanted, (long long)first->high_watermark - 1,
+             others);
+    krc_note(fetching->link, KRC_KIND_IDLE, first->topic->name, text);
+}
+
 static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan *scan)
 {
     const struct krc_session *s = fetching->sessions;
@@ -179,6 +218,8 @@ static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan 
 void krc_fetching_look(struct krc_fetching *fetching, struct krc_stall_scan *scan)
 {
     look_at_memory(fetching, scan);
+    if (scan->text == NULL && fetching->link->settings.read_committed)
+        look_for_transactions(fetching);
     for (struct krc_session *s = fetching->sessions; s != NULL; s = s->next) {
         const struct krc_node *node = krc_node_find(fetching->nodes, s->node_id);
         look_at_session(scan, s, node);

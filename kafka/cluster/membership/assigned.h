@@ -137,6 +137,8 @@ struct krc_membership {
 
     int16_t last_error; /* the error code of the last response */
     struct krc_stall stall;
+    /* When to report that the member has no partitions; 0: not planned; INT64_MAX: reported. */
+    int64_t idle_note_ms;
     int16_t error_code; /* in the state REFUSED, the coordinator's error code */
     char why[300];      /* in the state REFUSED, the coordinator's error message */
 };

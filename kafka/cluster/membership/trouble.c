@@ -90,6 +90,30 @@ static bool is_stalled(const struct krc_membership *member, char *why, size_t si
     return *why != '\0';
 }
 
+/* Reports, once, that the member has no partitions.  A handover takes up to two heartbeats. */
+static void note_if_idle(struct krc_membership *member)
+{
+    enum { PATIENCE_MIN_MS = 5000 };
+    int64_t now_ms = member->link->now_ms;
+    char text[400];
+    if (member->idle_note_ms == INT64_MAX && member->owned_count == 0)
+        return;
+    if (member->owned_count > 0 || member->state != KRC_MEMBER_STABLE ||
+        member->stall.note_ms != 0 || member->metadata->missing > 0) {
+        member->idle_note_ms = 0;
+    } else if (member->idle_note_ms == 0) {
+        member->idle_note_ms = now_ms + PATIENCE_MIN_MS + 2 * (int64_t)member->interval_ms;
+    } else if (now_ms >= member->idle_note_ms) {
+        member->idle_note_ms = INT64_MAX;
+        snprintf(text, sizeof text,
+                 "group %.200s has assigned no partitions to this member, because other members "
+                 "have them all: it gets records only when one of them leaves; to read the same "
+                 "records, use another group.id",
+                 member->settings.group);
+        krc_note(member->link, KRC_KIND_IDLE, "", text);
+    }
+}
+
 void krc_member_look(struct krc_membership *member, struct krc_stall_scan *scan)
 {
     char why[300];
@@ -97,4 +121,6 @@ void krc_member_look(struct krc_membership *member, struct krc_stall_scan *scan)
         krc_stall_found(scan, &member->stall, "", "group %s: %s", member->settings.group, why);
     else
         krc_stall_clear(scan, &member->stall);
+    if (scan->text == NULL)
+        note_if_idle(member);
 }

@@ -66,6 +66,34 @@ void krc_coordinator_lost(struct krc_coordinator *c, const char *why)
     note_silence(c, why);
 }
 
+/* A new cluster is unavailable for a moment, and a failed rebalance takes seconds to be repeated. */
+enum { UNAVAILABLE_MIN_MS = 5000, UNAVAILABLE_GAP_MS = 15000 };
+
+static const char too_few_replicas[] =
+    "the group coordinator is unavailable, usually because __consumer_offsets has too few "
+    "replicas: "
+    "compare the running brokers with offsets.topic.replication.factor and min.insync.replicas";
+
+const char *krc_coordinators_trouble(const struct krc_coordinators *all)
+{
+    return all->link->now_ms < all->unavailable_to_ms ? too_few_replicas : NULL;
+}
+
+void krc_coordinator_refused(struct krc_coordinator *c, int16_t error_code)
+{
+    struct krc_coordinators *all = c->all;
+    int64_t now_ms = all->link->now_ms;
+    if (c->of != KRC_GROUP || error_code != KRC_KAFKA_COORDINATOR_NOT_AVAILABLE)
+        return;
+    if (now_ms >= all->unavailable_to_ms)
+        all->unavailable_note_ms = now_ms + UNAVAILABLE_MIN_MS;
+    all->unavailable_to_ms = now_ms + UNAVAILABLE_GAP_MS;
+    if (now_ms < all->unavailable_note_ms)
+        return;
+    all->unavailable_note_ms = INT64_MAX;
+    krc_note(all->link, KRC_KIND_STALLED, "", too_few_replicas);
+}
+
 /* Closes the overdue connections to the previous coordinator, so that unanswered requests go to its
  * successor. */
 static void leave_silent(struct krc_coordinator *c, int32_t successor)
@@ -92,6 +120,8 @@ static void found(void *arg, const struct krc_response *answer)
         krc_backoff_repeat(c->all->link, &c->backoff);
         return;
     }
+    if (answer->rc >= 0)
+        krc_coordinator_refused(c, r->error_code);
     if (answer->rc >= 0 && !krc_kafka_error_retriable(r->error_code))
         c->error_code = r->error_code;
     else

@@ -25,6 +25,8 @@ struct krc_coordinator {
 };
 
 struct krc_coordinators {
+    /* Until when a series of COORDINATOR_NOT_AVAILABLE for groups lasts, and when to report it. */
+    int64_t unavailable_to_ms, unavailable_note_ms;
     struct krc_link *link;
     struct krc_nodes *nodes;
     struct krc_coordinator *list;
@@ -45,6 +47,12 @@ struct krc_conn *krc_coordinator_conn(struct krc_coordinator *coordinator, enum 
 /* Forgets the coordinator because it has moved or cannot be reached.  `why` is reported if the
  * problem persists. */
 void krc_coordinator_lost(struct krc_coordinator *coordinator, const char *why);
+
+/* Records an error code of the coordinator, or of the search for it. */
+void krc_coordinator_refused(struct krc_coordinator *coordinator, int16_t error_code);
+
+/* Returns the usual cause if a group's coordinator was unavailable a moment ago, otherwise NULL. */
+const char *krc_coordinators_trouble(const struct krc_coordinators *all);
 
 /* Records that the coordinator has responded. */
 static inline void krc_coordinator_heard(struct krc_coordinator *coordinator)

@@ -4,6 +4,8 @@
  */
 #include "kafka/cluster/metadata/discovery.h"
 
+#include <stdio.h>
+
 int krc_discovery_open(struct krc_discovery *d, struct krc_metadata *metadata, const char *topics,
                        bool skips_internal, krc_error *error)
 {
@@ -12,6 +14,8 @@ int krc_discovery_open(struct krc_discovery *d, struct krc_metadata *metadata, c
         KRC_TRY(krc_pattern_new(&d->pattern, topics, error));
     else if (topics != NULL && (d->topic = krc_topic_want(metadata, topics)) == NULL)
         return krc_fail_nomem(error, strlen(topics));
+    if (d->pattern != NULL)
+        snprintf(d->unmatched, sizeof d->unmatched, "%s", topics);
     metadata->all_wanted |= d->topic == NULL;
     if (d->topic == NULL || !d->topic->is_known)
         krc_discovery_refresh(d);
@@ -37,6 +41,7 @@ static int report_topic(struct krc_discovery *d, struct krc_topic *topic, krc_fo
     uint64_t key = krc_partition_key(topic, topic->recreations);
     const int64_t *reported = krc_index_number(&d->found, key);
     int32_t before = reported == NULL ? 0 : (int32_t)*reported, p = before;
+    d->unmatched[0] = '\0';
     for (; p < topic->partition_count && !krc_partition_is_gone(topic, p); p++)
         KRC_TRY(found(arg, topic, p, d->was_current || before > 0, error));
     return p > before ? krc_index_put_number(&d->found, key, p, error) : KRC_OK;
@@ -75,4 +80,17 @@ int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg, k
     d->is_current = is_complete;
     d->was_current |= is_complete;
     return KRC_OK;
+}
+
+void krc_discovery_note_unmatched(struct krc_discovery *d)
+{
+    char text[300];
+    if (!d->is_current || d->unmatched[0] == '\0')
+        return;
+    snprintf(text, sizeof text,
+             "no topic matches the pattern \"%s\", among those that this client may describe; "
+             "waiting for such a topic",
+             d->unmatched);
+    d->unmatched[0] = '\0';
+    krc_note(d->metadata->link, KRC_KIND_IDLE, "", text);
 }

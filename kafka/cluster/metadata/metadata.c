@@ -71,7 +71,8 @@ static bool grow(struct krc_topic *topic, int32_t count)
     if (grown == NULL)
         return false;
     for (int32_t i = topic->partition_count; i < count; i++)
-        grown[i] = (struct krc_partition_info){.leader_id = -1, .leader_epoch = -1};
+        grown[i] = (struct krc_partition_info){
+            .leader_id = -1, .leader_epoch = -1, .was_added = topic->partition_count > 0};
     topic->partitions = grown;
     topic->partition_count = count;
     return true;
@@ -336,6 +337,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
         krc_backoff_fail(metadata->link, &metadata->backoff);
         return;
     }
+    krc_cluster_ids_take(&metadata->ids, answer->node, response->cluster_id);
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
     metadata->asked_at_ms = answer->sent_at_ms;

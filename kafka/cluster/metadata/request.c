@@ -85,6 +85,8 @@ int krc_request_explain(const struct krc_request *request, krc_error *error)
         return krc_fail(error, request->rc, "the broker is too old for %s", api);
     if (request->rc == KRC_E_NOMEM)
         return krc_fail(error, request->rc, "%s failed: out of memory", api);
+    if (request->rc == KRC_E_MISMATCH && request->mismatch != NULL)
+        return krc_fail(error, request->rc, "the group was not changed: %s", request->mismatch);
     if (request->error_code == 0)
         return krc_fail(error, request->rc, "no response to %s%s%s", api,
                         request->why[0] == '\0' ? "" : ": ", request->why);
@@ -145,6 +147,8 @@ static void answered(void *arg, const struct krc_response *response)
         done(request, request->rc);
         return;
     case KRC_RESPONSE_MOVED:
+        if (request->coordinator != NULL)
+            krc_coordinator_refused(request->coordinator, request->error_code);
         look_elsewhere(requests, request, krc_kafka_error_name(request->error_code));
         break;
     case KRC_RESPONSE_RETRY:
@@ -211,6 +215,38 @@ static void send(struct krc_requests *requests, struct krc_request *request, str
         done(request, rc);
 }
 
+static bool changes_group(const struct krc_request *request)
+{
+    enum krc_api_name api = request->api->id;
+    return api == KRC_API_OFFSET_COMMIT || api == KRC_API_OFFSET_DELETE ||
+           api == KRC_API_DELETE_GROUPS;
+}
+
+/*
+ * Returns whether a request may go to its coordinator now.  Before a tool changes a group, it also
+ * identifies the other brokers that it has talked to, because the new offsets may come from them.
+ */
+static bool may_reach_coordinator(struct krc_requests *requests, struct krc_request *request,
+                                  struct krc_conn *conn)
+{
+    struct krc_cluster_ids *ids = &requests->metadata->ids;
+    bool refuses = requests->link->settings.address_check == KRC_REFUSE_OTHER_CLUSTER;
+    if (requests->link->settings.address_check == KRC_TRUST_ADDRESSES)
+        return true;
+    bool waits = krc_cluster_ids_ask(ids, conn);
+    if (!refuses || !changes_group(request))
+        return true;
+    for (struct krc_conn *other = requests->nodes->conns; other != NULL; other = other->next)
+        if (other->state == KRC_CONN_READY && other->purpose == KRC_FOR_REQUESTS &&
+            !krc_conn_is_overdue(other))
+            waits |= krc_cluster_ids_ask(ids, other);
+    if (ids->mismatch[0] == '\0')
+        return !waits;
+    request->mismatch = ids->mismatch;
+    done(request, KRC_E_MISMATCH);
+    return false;
+}
+
 static void try_to_send(struct krc_requests *requests, struct krc_request *request,
                         int64_t *next_ms)
 {
@@ -223,7 +259,8 @@ static void try_to_send(struct krc_requests *requests, struct krc_request *reque
         request->error_code = request->coordinator->error_code;
         done(request, KRC_E_REFUSED);
     }
-    if (conn == NULL)
+    if (conn == NULL ||
+        (request->coordinator != NULL && !may_reach_coordinator(requests, request, conn)))
         return;
     request->version = version_for(request, conn);
     if (request->version < 0)

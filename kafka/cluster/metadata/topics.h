@@ -8,6 +8,7 @@
 #include "kafka/cluster/broker/backoff.h"
 #include "kafka/cluster/broker/node.h"
 #include "kafka/cluster/broker/stall.h"
+#include "kafka/cluster/metadata/cluster_ids.h"
 #include "kafka/cluster/metadata/replicas.h"
 #include "kafka/protocol/api.h"
 
@@ -18,7 +19,8 @@ struct krc_partition_info {
     int32_t leader_epoch; /* -1: unknown */
     uint32_t replicas;    /* index into the topic's replica lists */
     int16_t error_code;
-    bool is_read; /* the partition is being read, so its leader must be known */
+    bool is_read;   /* the partition is being read, so its leader must be known */
+    bool was_added; /* earlier metadata had the topic without this partition */
 };
 
 enum krc_cleanup {
@@ -64,6 +66,7 @@ struct krc_metadata {
     char cluster_id[64]; /* "": unknown */
     /* The cluster id is not settings.only_cluster; all later metadata is ignored. */
     bool is_other_cluster;
+    struct krc_cluster_ids ids;
 
     struct krc_topic **list;  /* sorted by name */
     struct krc_topic **by_id; /* topics that have an id, sorted by it */

@@ -62,6 +62,25 @@ START_TEST(without_faults)
 }
 END_TEST
 
+START_TEST(an_open_transaction_is_noted_once)
+{
+    begin();
+    put_txn(p, 7, 5);
+    read_from("t", 0, 0);
+    sim_run(25000);
+    put_commit(p, 7);
+    put_txn(p, 7, 5);
+    sim_run(25000);
+    ck_assert_int_eq(said("note of"), 0);
+    sim_run(100000);
+    ck_assert_int_eq(said("note of"), 1);
+    check_says(sim.noted, "an open transaction has blocked offsets 11 to 15");
+    put_abort(p, 7);
+    well_again();
+    close_readers();
+}
+END_TEST
+
 /* ---- Brokers -------------------------------------------------------------------------------- */
 
 START_TEST(a_leader_that_is_advertised_elsewhere)
@@ -481,6 +500,7 @@ static void nothing(void)
 int main(void)
 {
     const TTest *const tests[] = {without_faults,
+                                  an_open_transaction_is_noted_once,
                                   a_leader_that_is_advertised_elsewhere,
                                   a_leader_that_stops,
                                   a_leader_that_stops_answering,

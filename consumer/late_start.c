@@ -1,0 +1,68 @@
+/*
+ * Warns when auto.offset.reset=latest skips the first records of a partition that was added to a
+ * topic which the application was already reading.  A first start is meant to skip records.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "consumer/private.h"
+
+/*
+ * Returns whether earlier runs have committed only partitions of the topic with lower numbers.  That
+ * shows nothing for a group in which idle partitions are never committed.
+ */
+static bool follows_resumed(const struct krc_assigned_partition *assigned)
+{
+    const krc *handle = assigned->krc;
+    int32_t highest = -1;
+    if (!handle->has_resumed || (handle->store == NULL && handle->config->commits_manually))
+        return false;
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->beginning == KRC_BEGAN_AT_COMMIT && a->place.partition > highest &&
+            strcmp(a->place.topic, assigned->place.topic) == 0)
+            highest = a->place.partition;
+    return highest >= 0 && highest < assigned->place.partition;
+}
+
+static bool was_added(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_topic *topic = assigned->topic;
+    return (assigned->krc->joining != KRC_NOT_JOINED && topic != NULL &&
+            topic->partitions[assigned->place.partition].was_added) ||
+           follows_resumed(assigned);
+}
+
+static void note_skipped(const struct krc_assigned_partition *assigned, int64_t from, int64_t to)
+{
+    struct krc_event event = krc_note_event(KRC_KIND_PASSED_OVER, assigned->place.topic, "");
+    event.partition = assigned->place.partition;
+    event.from = from;
+    event.to = to;
+    snprintf(event.message, sizeof event.message,
+             "auto.offset.reset=latest skips offsets %lld to %lld, because this partition has no "
+             "committed offset, although its topic was being read: seek or reset to offset %lld to "
+             "get them; auto.offset.reset=earliest reads added partitions from their start",
+             (long long)from, (long long)to - 1, (long long)from);
+    krc_push_event(assigned->krc, &event);
+}
+
+KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read)
+{
+    const struct krc_tracker *tracker = &assigned->tracker;
+    struct krc_log_offsets log;
+    bool is_by_policy = assigned->origin.start == KRC_STORED && !assigned->is_new &&
+                        tracker->config->reset_policy == KRC_RESET_LATEST;
+    if (tracker->stored.found && assigned->seeks == 0) {
+        assigned->beginning = KRC_BEGAN_AT_COMMIT;
+        assigned->krc->has_resumed = true;
+        return;
+    }
+    tracker->source->ops->log_offsets(tracker->source, &log);
+    if (is_by_policy && log.log_start_offset < 0 && !has_read)
+        return;
+    assigned->beginning = KRC_BEGAN_ELSEWHERE;
+    int64_t from = krc_greatest(log.log_start_offset, 0);
+    if (is_by_policy && !tracker->stored.found && from < tracker->offsets.start &&
+        was_added(assigned))
+        note_skipped(assigned, from, tracker->offsets.start);
+}
