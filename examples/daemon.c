@@ -1,6 +1,7 @@
 /*
  * A daemon with its own epoll loop.  It saves each record of a topic exactly once in its SQLite
- * database, and goes on after locks, a full disk and other errors.
+ * database, and goes on after locks, a full disk and other errors.  A record that the table
+ * "records" refuses is set aside in the table "bad_records".
  *
  *     daemon DATABASE PROPERTIES-FILE TOPIC
  *
@@ -28,7 +29,7 @@ struct daemon {
     const char *properties, *topic;
     int epoll, signals;
     sqlite3 *db;
-    sqlite3_stmt *insert;
+    sqlite3_stmt *insert, *set_aside;
     krc *consumer;
     krc_batch *queue[QUEUE_MAX];
     int queued;
@@ -84,31 +85,66 @@ static bool run(const struct daemon *d, const char *statement)
     return succeeds(d, sqlite3_exec(d->db, statement, NULL, NULL, NULL), statement);
 }
 
+static bool compile(const struct daemon *d, sqlite3_stmt **statement, const char *sql)
+{
+    return *statement != NULL ||
+           succeeds(d, sqlite3_prepare_v2(d->db, sql, -1, statement, NULL), sql);
+}
+
 /* Even preparing a statement fails while the database is locked, so it is retried like any other. */
 static bool prepare(struct daemon *d)
 {
-    static const char insert[] = "INSERT INTO records VALUES (?, ?, ?, ?)";
     return d->insert != NULL ||
            (run(d, "CREATE TABLE IF NOT EXISTS records (topic, partition, offset, value)") &&
-            succeeds(d, sqlite3_prepare_v2(d->db, insert, -1, &d->insert, NULL), insert));
+            run(d,
+                "CREATE TABLE IF NOT EXISTS bad_records (topic, partition, offset, value, why)") &&
+            run(d, "CREATE INDEX IF NOT EXISTS bad_offsets ON bad_records (offset)") &&
+            compile(d, &d->set_aside, "INSERT INTO bad_records VALUES (?1, ?2, ?3, ?4, ?5)") &&
+            compile(d, &d->insert,
+                    "INSERT INTO records SELECT ?1, ?2, ?3, ?4 WHERE NOT EXISTS (SELECT 1 FROM "
+                    "bad_records WHERE (topic, partition, offset, value) IS (?1, ?2, ?3, ?4))"));
+}
+
+static int insert_row(sqlite3_stmt *insert, const struct krc_batch_info *info,
+                      const struct krc_record *record)
+{
+    sqlite3_bind_text(insert, 1, info->topic, -1, SQLITE_STATIC);
+    sqlite3_bind_int(insert, 2, info->partition);
+    sqlite3_bind_int64(insert, 3, record->offset);
+    int rc = sqlite3_bind_blob64(insert, 4, record->value.data, record->value.len, SQLITE_STATIC);
+    if (rc != SQLITE_OK)
+        return rc;
+    sqlite3_step(insert);
+    return sqlite3_reset(insert); /* it returns the error of the step */
+}
+
+/*
+ * A record that breaks a constraint would fail again after each rollback, so it is set aside, and is
+ * then finished like any other.  If the constraint has rolled back the whole transaction, its row in
+ * bad_records is committed by itself, and makes the next attempt leave the record out.
+ */
+static bool save_record(const struct daemon *d, const struct krc_batch_info *info,
+                        const struct krc_record *record)
+{
+    int rc = insert_row(d->insert, info, record);
+    if (rc == SQLITE_CONSTRAINT || rc == SQLITE_MISMATCH) {
+        warnx("%s-%d: setting offset %lld aside in bad_records: %s", info->topic,
+              (int)info->partition, (long long)record->offset, sqlite3_errmsg(d->db));
+        sqlite3_bind_text(d->set_aside, 5, sqlite3_mprintf("%s", sqlite3_errmsg(d->db)), -1,
+                          sqlite3_free);
+        rc = insert_row(d->set_aside, info, record);
+    }
+    return succeeds(d, rc, "INSERT") && !sqlite3_get_autocommit(d->db);
 }
 
 static bool insert_batch(const struct daemon *d, krc_batch *batch)
 {
     struct krc_batch_info info;
-    int rc = SQLITE_OK;
+    bool is_saved = true;
     krc_batch_info(batch, &info);
-    for (struct krc_record record; rc == SQLITE_OK && krc_next(batch, &record) == 1;) {
-        sqlite3_bind_text(d->insert, 1, info.topic, -1, SQLITE_STATIC);
-        sqlite3_bind_int(d->insert, 2, info.partition);
-        sqlite3_bind_int64(d->insert, 3, record.offset);
-        rc = sqlite3_bind_blob64(d->insert, 4, record.value.data, record.value.len, SQLITE_STATIC);
-        if (rc == SQLITE_OK) {
-            sqlite3_step(d->insert);
-            rc = sqlite3_reset(d->insert); /* it returns the error of the step */
-        }
-    }
-    return succeeds(d, rc, "INSERT");
+    for (struct krc_record record; is_saved && krc_next(batch, &record) == 1;)
+        is_saved = save_record(d, &info, &record);
+    return is_saved;
 }
 
 static bool commit_offsets(struct daemon *d)
@@ -316,6 +352,7 @@ int main(int argc, char **argv)
         warnx("the next run will read the unsaved records again");
     krc_close(d.consumer); /* before the database */
     sqlite3_finalize(d.insert);
+    sqlite3_finalize(d.set_aside);
     sqlite3_close(d.db);
     return d.status;
 }

@@ -1,5 +1,6 @@
-"""Runs examples/daemon.c on a real broker, with locks, a full disk, kills, reloads and deleted
-records.  Java's consumer says which records the database must have.  SEED repeats a run.
+"""Runs examples/daemon.c on a real broker, with bad records, locks, a full disk, kills, reloads
+and deleted records.  Java's consumer says which records the database must have.
+SEED repeats a run.
 """
 
 import base64
@@ -21,6 +22,13 @@ from processes import PATIENCE, start, wait_until
 TOPIC, GROUP, PARTITIONS = "events", "saver", range(3)
 ROUNDS = int(os.environ.get("ROUNDS", "1"))
 
+# Most bad records fail only their statement, and a few the whole transaction.
+IS_BAD = "partition > 0 AND offset % 7 = 3"
+TABLE = f"""
+    CREATE TABLE records (topic, partition, offset, value, CHECK (NOT ({IS_BAD})));
+    CREATE TRIGGER fatal BEFORE INSERT ON records WHEN new.partition > 0 AND new.offset IN (3, 38)
+    BEGIN SELECT raise(ROLLBACK, 'unacceptable'); END"""
+
 
 class Daemon:
     def __init__(self, folder, bootstrap, java):
@@ -33,6 +41,7 @@ class Daemon:
         self.file.write_text(self.properties)
         self.log.touch()
         self.other = sqlite3.connect(self.database, PATIENCE, isolation_level=None)
+        self.other.executescript(TABLE)
 
     @contextlib.contextmanager
     def saying(self, words):
@@ -122,10 +131,12 @@ def judge_records(d, folder):
         for (_, partition), records in sorted(java_read(f"{folder}/java.jsonl")[0].items())
         for record in records
     ]
-    saved = d.rows("SELECT partition, offset, value FROM records ORDER BY 1, 2")
-    check("each committed record is saved once", differ(wanted, saved))
+    saved = d.rows("SELECT partition, offset, value FROM records")
+    bad = d.rows("SELECT partition, offset, value FROM bad_records")
+    check("each committed record is saved or set aside once", differ(wanted, sorted(saved + bad)))
+    same("only bad records are set aside", [(1,)], d.rows(f"SELECT min({IS_BAD}) FROM bad_records"))
     same("the account", [(len(wanted),)], d.rows("SELECT sum(delivered) FROM krc_histories"))
-    print(f"daemon: {len(saved)} records saved")
+    print(f"daemon: {len(saved)} records saved, {len(bad)} set aside")
 
 
 def lose_records(d):
