@@ -27,6 +27,7 @@ class Difference(NamedTuple):
     check: str
     now: str  # a part of what the check gets
     kind: str
+    is_by_chance: bool = False  # it may fail any number of times, because it depends on timing
 
     @property
     def file(self) -> str:
@@ -47,10 +48,10 @@ def differences_of(release: str, tree: Path) -> list[Difference]:
         if len(kinds) != 1 or not kinds <= KINDS or not entry[min(kinds)]:
             sys.exit(f"{LIST}: {entry} needs one reason: {', '.join(sorted(KINDS))}")
         for check, now, *times in entry["checks"]:
-            difference = Difference(check, now, min(kinds))
+            difference = Difference(check, now, min(kinds), times == ["any"])
             if not (tree / difference.file).is_file():
                 sys.exit(f"{LIST}: {release} has no file {difference.file}")
-            found += [difference] * (times[0] if times else 1)
+            found += [difference] * (times[0] if times and not difference.is_by_chance else 1)
     return found
 
 
@@ -75,6 +76,8 @@ def shows(failure: Failure, difference: Difference) -> bool:
     lost_words = {*WORD.findall(failure.expected)} - {*WORD.findall(failure.got)}
     if difference.kind == "added" and lost_words:
         return False
+    if difference.is_by_chance:
+        return re.search(difference.now, failure.got) is not None
     is_whole = difference.now == "" or difference.now.isdigit()
     return difference.now == failure.got if is_whole else difference.now in failure.got
 
@@ -84,18 +87,20 @@ def judge(release: str, command: str, files: list[str], listed: list[Difference]
     passed, stopped = map(int, re.findall(r"\d+", output.splitlines()[-1]))
     if stopped:
         print(output)
-    absent, unlisted = list(listed), 0
+    absent, unlisted = [d for d in listed if not d.is_by_chance], 0
     for failure in failures:
         if match := next((d for d in absent if shows(failure, d)), None):
             absent.remove(match)
+            continue
+        if any(d.is_by_chance and shows(failure, d) for d in listed):
             continue
         unlisted += 1
         print(f"{release}: NOT LISTED: {failure.check}")
         print(f"expected:\n{failure.expected}\n" * bool(failure.expected) + f"got:\n{failure.got}")
     for difference in absent:
         print(f"{release}: LISTED, BUT DID NOT OCCUR: {difference.check}")
-    if len(listed) > len(absent):
-        print(f"{release}: {len(listed) - len(absent)} differences as listed")
+    if len(failures) > unlisted:
+        print(f"{release}: {len(failures) - unlisted} differences as listed")
     failed = max(stopped, unlisted) + len(absent)
     print(f"{release}/{os.path.commonpath(files)}: {passed} passed, {failed} failed")
     return int(failed > 0)

@@ -274,9 +274,14 @@ static void save(void)
     m.held = NULL;
 }
 
+static void commit_all(void);
+
+/* Without unsaved work, the seek outlives any rollback.  test_commit_model.c has the other seeks. */
 static void seek_to(int partition, int64_t target)
 {
     save();
+    if (!sqlite3_get_autocommit(db))
+        commit_all();
     say(" seek(%d:%lld)", partition, (long long)target);
     begin_pass(partition, target < 0 ? UNKNOWN : target);
     if (krc_seek(handle, "t", partition, target, &error) < 0)

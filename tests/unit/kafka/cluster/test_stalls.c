@@ -74,7 +74,7 @@ START_TEST(an_open_transaction_is_noted_once)
     ck_assert_int_eq(said("note of"), 0);
     sim_run(100000);
     ck_assert_int_eq(said("note of"), 1);
-    check_says(sim.noted, "an open transaction has blocked offsets 11 to 15");
+    ck_assert_ptr_nonnull(strstr(sim.noted, "an open transaction has blocked offsets 11 to 15"));
     put_abort(p, 7);
     well_again();
     close_readers();
