@@ -540,9 +540,10 @@ class Consumer(Handle):
     @exclusive
     def checkpoint(self, topic: str, partition: int) -> Checkpoint:
         """The position after all batches that polls have returned, to be stored with their results."""
-        with self._use() as handle:
-            unseen = 0 if self.__reader._returned_by else self.__reader.fetched_of(topic, partition)
-            return take_checkpoint(handle, topic, partition, unseen, self._long_call)
+        self.__reader._backlog.run()
+        handle = self._open_handle()
+        unseen = 0 if self.__reader._returned_by else self.__reader.fetched_of(topic, partition)
+        return take_checkpoint(handle, topic, partition, unseen, self._long_call)
 
     def __commit_of(self, done: Finished | None) -> Callable[[], None]:
         if isinstance(done, Mapping):

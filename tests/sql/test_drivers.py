@@ -187,6 +187,19 @@ def test_the_fence_holds_at_each_isolation_level(site, level):
     site.saves_each_once(first_time(lambda db: (execute(db, "SELECT * FROM other"), site.run())))
 
 
+@only("postgresql")
+def test_the_isolation_level_of_the_connection_applies(site):
+    def handler(db, batches):
+        assert execute(db, "SHOW transaction_isolation").fetchone()[0] == "repeatable read"
+        save(db, batches)
+
+    level = (
+        psycopg.IsolationLevel.REPEATABLE_READ if site.driver == "psycopg" else "REPEATABLE READ"
+    )
+    site.setup = lambda db: setattr(db, "isolation_level", level)
+    site.saves_each_once(handler)
+
+
 def test_members_that_start_at_once(site):
     def count_and_save(db, batches):
         execute(db, "SELECT count(*) FROM saved").fetchall()

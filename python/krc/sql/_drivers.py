@@ -60,6 +60,10 @@ class Driver:
         if self.outer is not None:
             self.outer.begin()
 
+    def command(self, cursor: Any, statement: str) -> None:
+        """Runs a statement of the transaction that has neither parameters nor rows."""
+        cursor.execute(statement)
+
     def limit_idle_time(self) -> None:
         """Applies FROZEN_SECONDS to this transaction, if the dialect's UPDATE cannot."""
 
@@ -117,8 +121,8 @@ class Sqlite(Driver):
             self.raw.execute(statement)  # commit() and rollback() do nothing in this mode
 
 
-class Psycopg(Driver):
-    module, dialect = "psycopg", POSTGRESQL
+class Postgres(Driver):
+    dialect = POSTGRESQL
     errors_keep_savepoints = True
     causes = {
         "40001": Cause.CONFLICT,  # serialization_failure
@@ -128,6 +132,24 @@ class Psycopg(Driver):
         "42710": Cause.DUPLICATE,  # duplicate_object
         "25006": Cause.CONNECTION,  # read_only_sql_transaction
     }
+
+
+class Psycopg(Postgres):
+    module = "psycopg"
+
+    def command(self, cursor: Any, statement: str) -> None:
+        """Uses libpq directly.  A cursor costs more CPU time, and a round trip for BEGIN."""
+        pq, connection = self.api.pq, self.raw.pgconn
+        status = connection.transaction_status
+        if status == pq.TransactionStatus.IDLE and not self.raw.read_only:
+            level = self.raw.isolation_level
+            how = f" ISOLATION LEVEL {level.name.replace('_', ' ')}" if level else ""
+            statement = f"BEGIN{how}; {statement}"
+        elif status != pq.TransactionStatus.INTRANS:
+            return super().command(cursor, statement)
+        result = connection.exec_(statement.encode())
+        if result.status != pq.ExecStatus.COMMAND_OK:
+            raise self.api.errors.error_from_result(result, self.raw.info.encoding)
 
     def cursor(self) -> Any:
         cursor = self.raw.cursor(row_factory=self.api.rows.tuple_row)
@@ -142,7 +164,7 @@ class Psycopg(Driver):
         return bool(self.raw.broken)
 
 
-class Psycopg2(Psycopg):
+class Psycopg2(Postgres):
     module = "psycopg2"
 
     def cursor(self) -> Any:

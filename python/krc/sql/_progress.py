@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 from .. import Batch, Checkpoint, Consumer, Event, EventType, Rebalance, errors
-from ._source import MARK, Source
+from ._source import MARK, Source, in_one_thread
 from ._tables import Doubt, Loss, Place, Row, Tables, log
 
 Handler = Callable[[Any, list[Batch]], object]
@@ -127,13 +127,16 @@ class Progress:
             rows = tables.read()
         rows = {place: rows[place] for place in assigned if place in rows}
         self._forget([place for place, row in self.rows.items() if rows.get(place) != row])
-        new = [place for place in rows if place not in self.rows]
-        for place in new:
-            self._consumer.seek_checkpoint(*place, rows[place].checkpoint)
-            self._consumer.resume(*place)
-            self.rows[place] = rows[place]
+        if new := {place: row for place, row in rows.items() if place not in self.rows}:
+            in_one_thread(lambda: self._continue_at(new))
         self.must_place = False
         return bool(new)
+
+    def _continue_at(self, rows: dict[Place, Row]) -> None:
+        for place, row in rows.items():
+            self._consumer.seek_checkpoint(*place, row.checkpoint)
+            self._consumer.resume(*place)
+            self.rows[place] = row
 
     # ---- The group
 

@@ -3,11 +3,14 @@
 import contextlib
 import os
 from collections.abc import Callable, Iterator
+from typing import TypeVar
 
-from .. import EARLIEST, STORED, Checkpoint, Consumer, errors
-from .._calls import Config, Path, Properties, TokenSource
+from .. import EARLIEST, NO_END, STORED, Checkpoint, CommittedOffset, Consumer, errors
+from .._calls import Config, Path, Properties, TokenSource, Worker
 from .._native import lib
 from ._tables import Doubt, Place, Row
+
+Result = TypeVar("Result")
 
 MARK = "krc.sql"  # in the metadata of the offsets that the group gets
 GROUP_LENGTH_MAX = 255
@@ -84,20 +87,31 @@ class Source:
         """Returns a checkpoint for each partition of the topic that has no row."""
         with self._scout() as scout:
             places = partitions_of(scout, topic)
-            offsets = scout.committed(places).values()
+            offsets = scout.committed(places)
             rows = read_rows()  # after the offsets, because members write them in the other order
             known = [place for place in places if place in rows]
             if known:
                 scout.assign(*known[0], start=0)
                 scout.seek_checkpoint(*known[0], rows[known[0]].checkpoint)  # is it this cluster?
-            elif any(offset and MARK in offset.metadata for offset in offsets):
+                scout.unassign(*known[0])
+            elif any(offset and MARK in offset.metadata for offset in offsets.values()):
                 raise self._lost_rows(topic)
             # Like krc.Consumer, a member reads log directories from their start.
             start = 0 if known else EARLIEST if is_member and not self.is_cluster else STORED
-            new = [place for place in places if place not in rows]
-            for place in new:
-                scout.assign(*place, start=start)
-            return {place: scout.checkpoint(*place) for place in new}
+            new = {place: offsets[place] for place in places if place not in rows}
+            return in_one_thread(lambda: self._locate(scout, new, start), scout.close)
+
+    def _locate(
+        self, scout: Consumer, offsets: dict[Place, CommittedOffset | None], start: int
+    ) -> dict[Place, Checkpoint]:
+        """A poll looks up many starts with one request, and `until` keeps it from reading.  It must
+        not check a group's offsets, because the losses that it found would not be recorded."""
+        polls = self.is_cluster and start == STORED and not any(offsets.values())
+        for place in offsets:
+            scout.assign(*place, start=start, until=0 if polls else NO_END)
+        if polls and offsets:
+            scout.poll(GROUP_TIMEOUT_MS / 1000)
+        return {place: scout.checkpoint(*place) for place in offsets}
 
     def _lost_rows(self, topic: str) -> errors.Error:
         return errors.MismatchError(
@@ -107,6 +121,25 @@ class Source:
             f"members, and run krc offsets delete -g {self.group} -t {topic} --execute, "
             "after which krc offsets reset or auto.offset.reset chooses the start"
         )
+
+
+def in_one_thread(
+    work: Callable[[], Result], interrupt: Callable[[], None] | None = None
+) -> Result:
+    """In the main thread, a consumer starts a thread for each call that Ctrl-C may have to
+    interrupt.  One thread for the calls of all partitions is much faster."""
+    results: list[Result] = []
+    worker = Worker(lambda: results.append(work()))
+    try:
+        worker.finish()
+    except BaseException:
+        if interrupt is not None:
+            interrupt()
+        worker.cancel()
+        raise
+    if worker.errors:
+        raise worker.errors.pop()
+    return results[0]
 
 
 def partitions_of(consumer: Consumer, topic: str) -> list[Place]:

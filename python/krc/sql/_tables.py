@@ -221,7 +221,10 @@ class Tables:
     # ---- The handler: a savepoint shows whether it has left the transaction intact
 
     def _call(self, work: Callable[[Any], object]) -> None:
-        self._execute("begin a transaction", "SAVEPOINT krc_handler")
+        try:
+            self._driver.command(self._cursor, "SAVEPOINT krc_handler")
+        except Exception as error:
+            self._fail("begin a transaction", error)
         try:
             result = work(self._driver.connection)
         except Exception as error:
@@ -230,7 +233,7 @@ class Tables:
         if result is not None:
             refuse_unfinished(result)
         try:
-            self._cursor.execute("RELEASE SAVEPOINT krc_handler")
+            self._driver.command(self._cursor, "RELEASE SAVEPOINT krc_handler")
         except Exception as error:
             self._doubt_if_temporary(error)
             if not self._has_savepoint():

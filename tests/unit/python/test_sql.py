@@ -70,6 +70,14 @@ def test_latest_chooses_only_the_first_start(site):
     assert site.query("SELECT from_offset, to_offset FROM krc_losses") == [(20, 30)]
 
 
+@pytest.mark.parametrize(("offset", "losses"), [(-1, []), (5, [(5, 10)])])
+def test_only_a_start_at_the_offset_of_a_group_can_have_lost_records(site, offset, losses):
+    site.tell("commit t 0", offset)
+    site.tell("trim t 0 10")
+    assert site.catch_up() == [*range(10, 20)]
+    assert site.query("SELECT from_offset, to_offset FROM krc_losses") == losses
+
+
 def test_none_stops_at_a_loss_and_so_can_on_event(site):
     def refuse(event):
         if event.type is krc.EventType.RESET:
@@ -139,6 +147,22 @@ def test_a_member_follows_markers_and_rewinds_and_then_writes_nothing(site, monk
         until(lambda: site.statements.count("SELECT") > 3)
     running.result()
     assert site.saved()[20:] == [18, 19] and {*site.statements} == {"BEGIN", "SELECT", "ROLLBACK"}
+
+
+def test_a_deleted_topic_holds_no_other_topic_up(site, monkeypatch, caplog):
+    monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0)
+    monkeypatch.setattr("krc.sql._run.WAIT_SECONDS", 0.01)
+    site.tell("create u 1")
+    with ThreadPoolExecutor() as pool, krc.sql.Consumer(site.properties, site.connect) as consumer:
+        consumer.subscribe("^[tu]")
+        running = pool.submit(consumer.run, save)
+        until(lambda: committed(site.properties, ("u", 0)) == 0)
+        site.tell("delete u")
+        for _ in range(4):
+            site.produce()
+            until(lambda: committed(site.properties) == site.end or running.done())
+    running.result()
+    assert site.saved() == site.records and "do not follow" not in caplog.text
 
 
 def test_the_group_goes_back_with_the_database(site):
