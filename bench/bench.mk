@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
-BENCH_PARTS := headlines size habits latency distance connect archives restore backup
+BENCH_PARTS := headlines size habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -88,6 +88,10 @@ bench-traffic: $(READERS_NEED) ## more kinds of small batches, in C and Python
 	@$(BENCH_PYTHON) bench/traffic.py
 bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root
 	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/distance.py $(BENCH_OUT)
+
+.PHONY: bench-tiered
+bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that takes 100 ms for each read
+	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/remote_storage.py $(BENCH_OUT)
 
 .PHONY: bench-habits bench-python
 bench-habits: $(BENCH_NEEDS) $(PEERS)/rdkafka-wheel ## programs that sleep or commit often, on krc.confluent and confluent-kafka

@@ -359,7 +359,7 @@ static int assign(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     cmd_report_absent(source, r->krc);
-    int rc = cmd_list_partitions(source, r->krc, &r->parts, &r->count, error);
+    int rc = cmd_list_window(source, r->krc, &r->parts, &r->count, error);
     r->failed |= cmd_has_failed();
     if (rc == KRC_OK) {
         read_explain_start(r->options, r->count);

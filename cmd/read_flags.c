@@ -6,6 +6,7 @@
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/filter_flags.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/verdict.h"
@@ -172,6 +173,8 @@ static int check(void *arg)
     bool is_cluster = cmd_source_is_cluster(&options->source);
     if (status == CMD_DONE)
         status = check_offsets(options, is_cluster);
+    if (status == CMD_DONE)
+        status = cmd_configure_window(&options->source);
     if (status == CMD_DONE && !is_cluster)
         status = options->source.from.kind == CMD_TIME ? announce_start(&options->source)
                                                        : cmd_announce_whole_logs(&options->source);

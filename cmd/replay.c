@@ -155,7 +155,7 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
     cmd_report_absent(&arguments->source, handle);
-    int rc = cmd_list_partitions(&arguments->source, handle, &parts, &count, error);
+    int rc = cmd_list_window(&arguments->source, handle, &parts, &count, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
     arguments->options.partitions = parts;
     arguments->options.partition_count = count;
@@ -469,6 +469,19 @@ static bool is_fixed(const struct cmd_offset_spec *from)
            (from->kind == CMD_TIME && !from->is_relative && from->number <= krc_now_ms());
 }
 
+/* The library gets only the offsets that -o leads to. */
+static int describe_start(struct cmd_source *source)
+{
+    const struct cmd_offset_spec *from = &source->from;
+    char text[24];
+    source->config->is_start_fixed = is_fixed(from);
+    source->config->is_start_moving = from->kind == CMD_BEFORE_END || from->kind == CMD_TAIL ||
+                                      (from->kind == CMD_TIME && from->is_relative);
+    snprintf(text, sizeof text, "%lld", (long long)from->number);
+    return from->kind == CMD_TIME ? cmd_configure(source->config, "replay.start.ms", text)
+                                  : CMD_DONE;
+}
+
 static int check(void *arg)
 {
     struct arguments *arguments = arg;
@@ -508,8 +521,11 @@ static int check(void *arg)
         return status;
     if (source->from.kind == CMD_NOT_GIVEN)
         source->from.kind = CMD_STORED;
-    source->config->is_start_fixed = is_fixed(&source->from);
-    status = cmd_source_check(source, "replay");
+    status = describe_start(source);
+    if (status == CMD_DONE)
+        status = cmd_source_check(source, "replay");
+    if (status == CMD_DONE)
+        status = cmd_configure_window(source);
     return status == CMD_DONE ? check_follow(arguments) : status;
 }
 

@@ -217,7 +217,8 @@ enum krc_level {
     X(KRC_KIND_PASSED_OVER, KRC_LEVEL_WARNING, "a seek or the policy latest skips records")      \
     X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
     X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
-    X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")
+    X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \
+    X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_WARNING, "a range of time may lack records")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -636,8 +637,9 @@ enum {
 
 /* For `until`: the first record with a timestamp at or after `ms`; if there is none, the present
  * end.  A partition of a cluster is followed until such a record arrives, or the local clock passes
- * that time; krc does not wait for a transaction that is open then.  Only records that krc would
- * deliver count, as in krc_offset_for_time.  `ms`: from 0. */
+ * that time; if a transaction that is open then hides older records, krc raises a note of
+ * KRC_KIND_WINDOW_UNPROVEN, and waits for it only with "window.wait.ms".  Only records that krc
+ * would deliver count, as in krc_offset_for_time.  `ms`: from 0. */
 #define KRC_UNTIL_TIME(ms) (INT64_MIN + (int64_t)(ms))
 
 /*
@@ -1468,6 +1470,16 @@ KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caug
  */
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
+
+/*
+ * Like krc_list_offsets, for one query of KRC_OFFSET_FOR_TIME in each partition that will be read
+ * up to `until`.  If that is a time, too, it first waits for open transactions that hide the start,
+ * which uses up some of the handle's "window.wait.ms".  It raises KRC_KIND_WINDOW_UNPROVEN if
+ * deleted records may belong to the range; with "replay.start.ms", it leaves that to krc_replay.
+ * Its notes go to the callback for notes, or else to the findings, or else to the events.
+ */
+KRC_API int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                                   int64_t until, krc_error *error) KRC_MUST_USE;
 
 /*
  * Checks, before reading, that archives have all their files.  A reader would report a missing one

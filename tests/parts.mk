@@ -13,11 +13,11 @@ LONG := $(BUILD)/tests/fault/test_alloc \
             backup/test_points consumer/test_closing consumer/test_commit_model consumer/test_database_model \
             consumer/test_fixtures consumer/test_notes consumer/test_slow consumer/test_teardown \
             consumer/test_work_model kafka/cluster/test_backoff kafka/cluster/test_scale \
-            kafka/cluster/test_spread kafka/logdir/test_seek \
+            kafka/cluster/test_remote kafka/cluster/test_spread kafka/logdir/test_seek \
             replay/group/test_member replay/test_new_outputs) \
         $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth guesses hostile https \
             releases sequences stop terminal) \
-        $(patsubst %,tests/unit/python/test_%.py,all_groups findings ordinary_copies times work_model) \
+        $(patsubst %,tests/unit/python/test_%.py,all_groups findings ordinary_copies times windows work_model) \
         tests/tooling/pip/quick.sh \
         $(filter-out $(QUICK_BACKUPS),$(wildcard tests/backup/test_*.py))
 

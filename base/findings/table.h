@@ -65,7 +65,8 @@
       "Name all disks of the broker with -d, or compare the log with another replica.") \
     X(ARCHIVE_UNPROVEN, "archive-unproven", UNPROVEN, \
       "The archive's list of files is stored elsewhere, or does not include all files of the " \
-      "archive. So krc cannot tell whether files are missing.", \
+      "archive. So krc cannot tell whether files are missing. Or an earlier full copy was read, " \
+      "and the backup has missed tombstones since then.", \
       "If the replay had --store, name that file with -X archive.store.file=FILE. Keep different " \
       "archives in different directories.") \
     X(NO_POINT, "no-point", UNPROVEN, \
@@ -89,6 +90,11 @@
       "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
       "topic is compacted, an old file may have the only value of a key.", \
       "Name the cluster with -b, so that krc can ask.") \
+    X(WINDOW_UNPROVEN, "window-unproven", UNPROVEN, \
+      "A range of time may lack records: an open transaction still hides some, or retention has " \
+      "deleted records that may have belonged to it.", \
+      "Repeat the range when the transaction has ended, or read its start from an archive. For " \
+      "regular exports, continue one replay instead.") \
     \
     X(OFFSETS_LOST, "offsets-lost", INCOMPLETE, \
       "Records were deleted before krc could read them, usually by retention. A gap also counts " \

@@ -14,6 +14,7 @@
 #include "cmd/common/missing.h"
 #include "cmd/common/report.h"
 #include "cmd/common/tail.h"
+#include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 
 struct listing {
@@ -23,6 +24,7 @@ struct listing {
     struct krc_replay_partition *list;
     size_t count;
     bool failed;
+    bool is_window; /* records will be read from a time on */
 };
 
 bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition)
@@ -56,6 +58,39 @@ static bool find(const struct listing *listing, size_t *at, const char *topic, i
     return false;
 }
 
+static int set_window_wait(krc_config *config, int64_t ms, krc_error *error)
+{
+    char text[24];
+    snprintf(text, sizeof text, "%" PRId64, ms > 0 ? ms : 0);
+    return krc_config_set(config, "window.wait.ms", text, error);
+}
+
+/* A wait must end before --timeout-ms takes it for a failure. */
+int cmd_configure_window(const struct cmd_source *source)
+{
+    enum { WAIT_MS = 60000 };
+    krc_error error;
+    bool is_short = source->timeout_ms >= 0 && source->timeout_ms / 2 < WAIT_MS;
+    if (source->until.kind != CMD_TIME || source->config->window_wait_ms >= 0)
+        return CMD_DONE;
+    return set_window_wait(source->config, is_short ? source->timeout_ms / 2 : WAIT_MS, &error) < 0
+               ? cmd_fail(&error)
+               : CMD_DONE;
+}
+
+/* A replay opens the cluster again, and may only wait for the rest of the time. */
+static int ask_window(const struct listing *listing, struct krc_offset_query *queries, size_t count,
+                      krc_error *error)
+{
+    const struct cmd_source *source = listing->source;
+    int64_t deadline_ms = cmd_clock_ms() + source->config->window_wait_ms;
+    int64_t until = source->until.kind == CMD_TIME     ? KRC_UNTIL_TIME(source->until.number)
+                    : source->until.kind == CMD_OFFSET ? source->until.number
+                                                       : KRC_NO_END;
+    int rc = krc_list_window_starts(listing->handle, queries, count, until, error);
+    return rc < 0 ? rc : set_window_wait(source->config, deadline_ms - cmd_clock_ms(), error);
+}
+
 /* Queries the start and end offsets of each partition. */
 static int ask(struct listing *listing, struct cmd_asked *asked, struct krc_partition *partition,
                size_t wanted, struct krc_offset_query *queries, krc_error *error)
@@ -68,7 +103,9 @@ static int ask(struct listing *listing, struct cmd_asked *asked, struct krc_part
         cmd_ask_from(&source->from, asked);
         cmd_ask_until(&source->until, asked);
     }
-    return krc_list_offsets(listing->handle, queries, (size_t)(*asked->next - queries), error);
+    size_t count = (size_t)(*asked->next - queries);
+    return listing->is_window ? ask_window(listing, queries, count, error)
+                              : krc_list_offsets(listing->handle, queries, count, error);
 }
 
 /* Leaves out partitions without an answer. */
@@ -248,10 +285,11 @@ int cmd_load_partitions(const struct cmd_source *source, krc *handle, size_t *co
     return rc == KRC_OK ? refuse_none(&listing, *count, error) : rc;
 }
 
-int cmd_list_partitions(const struct cmd_source *source, krc *handle,
-                        struct krc_replay_partition **list, size_t *count, krc_error *error)
+static int list_ranges(struct listing listing, struct krc_replay_partition **list, size_t *count,
+                       krc_error *error)
 {
-    struct listing listing = {.source = source, .handle = handle};
+    const struct cmd_source *source = listing.source;
+    krc *handle = listing.handle;
     size_t wanted;
     int rc = load(&listing, &wanted, error);
     if (rc == KRC_OK)
@@ -262,6 +300,19 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
     *list = listing.list;
     *count = listing.count;
     return rc == KRC_OK ? refuse_none(&listing, wanted, error) : rc;
+}
+
+int cmd_list_partitions(const struct cmd_source *source, krc *handle,
+                        struct krc_replay_partition **list, size_t *count, krc_error *error)
+{
+    return list_ranges((struct listing){source, .handle = handle}, list, count, error);
+}
+
+int cmd_list_window(const struct cmd_source *source, krc *handle,
+                    struct krc_replay_partition **list, size_t *count, krc_error *error)
+{
+    return list_ranges((struct listing){source, handle, .is_window = source->from.kind == CMD_TIME},
+                       list, count, error);
 }
 
 /* --until END means the present one. */

@@ -30,6 +30,14 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
                         struct krc_replay_partition **list, size_t *count,
                         krc_error *error) KRC_MUST_USE;
 
+/* Makes --until @TIME wait for open transactions.  Returns a status of the command. */
+int cmd_configure_window(const struct cmd_source *source);
+
+/* Like cmd_list_partitions, but -o @TIME has the wait and the warnings of krc_list_window_starts. */
+int cmd_list_window(const struct cmd_source *source, krc *handle,
+                    struct krc_replay_partition **list, size_t *count,
+                    krc_error *error) KRC_MUST_USE;
+
 /* cmd_is_selected for a partition that no source lists: a topic named __* counts as internal.  Its
  * argument is a cmd_source. */
 krc_wants_fn cmd_wants;

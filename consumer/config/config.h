@@ -77,7 +77,7 @@ struct krc_config {
     int64_t max_decompressed_bytes;
     int64_t skip_corrupt;
     int64_t archive_history; /* archive.history, or 0 if unset */
-    int64_t archive_start_ms;
+    int64_t archive_start_ms, replay_start_ms, window_wait_ms;
     int64_t log_gaps; /* enum krc_gap_setting */
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;
@@ -169,6 +169,8 @@ struct krc_config {
     } archived;
     /* A replay's start position is the same in every run, unlike a start such as "an hour ago". */
     bool is_start_fixed;
+    /* The start offsets of a replay are relative to the end of the log, or to the clock. */
+    bool is_start_moving;
     krc_stats *stats;       /* receives the metrics; may be NULL */
     krc_findings *findings; /* receives the findings; may be NULL */
     char ignored[480];      /* a note that names the properties without effect, or "" */

@@ -105,6 +105,9 @@ enum {
         "then let it fetch from replicas in the same rack"), \
     P_FLAG("replay.new.losses.only", "false", new_losses_only, \
         "true: a loss makes a replay incomplete only until one run has reported it"), \
+    P_NUMBER("replay.start.ms", "milliseconds", "-1", krc_value_number, replay_start_ms, -1, INT64_MAX, \
+        "the timestamp from which a replay's start offsets were found, so that it can warn of " \
+        "deleted records; -1: none. The command and krc.replay set it"), \
     P_FLAG("columns.portable", "false", portable_columns, \
         "true: Parquet and Arrow have only types and encodings that all engines read, and JSON " \
         "that has a schema gets columns (--portable)"), \
@@ -167,7 +170,7 @@ enum {
     P_BYTES("fetch.max.bytes", "1048576", fetch_max_bytes, 0, INT32_MAX, \
         "size limit for a fetch response (default of Kafka's clients: 50 MiB); a single batch " \
         "may exceed it. If it is not set, it grows while many partitions are behind or the " \
-        "broker is far away, up to a third of buffered.max.bytes"), \
+        "broker is far away or reads from remote storage, up to a third of buffered.max.bytes"), \
     P_MS("fetch.max.wait.ms", "500", fetch_max_wait_ms, 0, INT32_MAX, \
         "longest time a broker waits for fetch.min.bytes; up to eight times as long if 250 or " \
         "more partitions are idle"), \
@@ -215,7 +218,7 @@ enum {
         "harmless"), \
     P_BYTES("max.partition.fetch.bytes", "1048576", partition_max_bytes, 0, INT32_MAX, \
         "size limit for one partition in a fetch response; a single batch may exceed it. If it " \
-        "is not set, it grows while the broker is far away"), \
+        "is not set, it grows while the broker is far away or reads from remote storage"), \
     P_MS("max.poll.interval.ms", "300000", max_poll_interval_ms, 1, INT32_MAX, \
         "a group member that does not poll for this long leaves the group until it polls again; " \
         "also how long a rebalance waits for it to give up its partitions"), \
@@ -436,6 +439,9 @@ enum {
     P_KEPT("value.subject.name.strategy", "class", "", \
         "TopicNameStrategy or empty: ask the schema registry for an id under the subject " \
         "TOPIC-value; RecordNameStrategy, TopicRecordNameStrategy: without a subject"), \
+    P_MS("window.wait.ms", "-1", window_wait_ms, -1, INT32_MAX, \
+        "how long to wait for an open transaction that hides records from before an end time; " \
+        "-1: a minute in the command's and Python's read and replay, and otherwise not at all"), \
     P_FLAG("work.between.polls", "false", works_between_polls, \
         "true: a consumer's heartbeat thread also fetches ahead and makes the timed commits; " \
         "buffered.max.bytes is then 16 MB by default; krc.confluent sets it")

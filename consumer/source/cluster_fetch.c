@@ -479,11 +479,9 @@ const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source
     return has_one && !may_end ? &s->header : NULL;
 }
 
-int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
+static inline int fetch_item(struct krc_cluster_source *s, int64_t position,
                              struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
-    (void)settled; /* only log directories need this argument */
     /* The volatile size forces a call of memset, because GCC's inline version is slow to start. */
     volatile size_t size = offsetof(struct krc_item, why);
     memset(item, 0, size);
@@ -492,7 +490,7 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
     drop_frame(s);
     note_discarded(s);
     if (awaits_time(s) && krc_source_ms_to_end(s) <= 0)
-        s->end = -1;
+        s->end = s->fetch->high_watermark = -1; /* the last fetch may be older than the end time */
     if (s->end < 0) {
         int rc = krc_source_find_end(s, position, error);
         if (rc <= 0)
@@ -507,4 +505,20 @@ int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool s
     if (rc < 0)
         return skip_broken(s, item, rc, error);
     return rc == 0 ? await_batch(s, item, error) : take(s, scratch, item, error);
+}
+
+int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
+                             struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    (void)settled; /* only log directories need this argument */
+    for (;;) {
+        int rc = fetch_item(s, position, scratch, item, error);
+        if (item->type != KRC_ITEM_END || rc < 0 || !krc_source_ends_at_transaction(s) ||
+            position < s->end || source->filter.records_left <= 0)
+            return rc;
+        item->type = KRC_ITEM_WAIT;
+        if ((rc = krc_source_check_hidden(s, position, error)) <= 0)
+            return rc;
+    }
 }

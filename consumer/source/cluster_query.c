@@ -161,6 +161,15 @@ int64_t krc_source_ms_to_end(const struct krc_cluster_source *s)
     return krc_until_time(s->base.until) - link->now_ms - link->utc_offset_ms;
 }
 
+static void note_unstable_end(struct krc_cluster_source *s)
+{
+    struct krc_unstable_end *u = &s->unstable;
+    u->high = s->fetch->high_watermark;
+    u->seen_ms = s->fetch->fetching->link->now_ms;
+    if (u->deadline_ms == 0)
+        u->deadline_ms = u->seen_ms + s->base.config->window_wait_ms;
+}
+
 /*
  * Finds the end offset for a timestamp.  Once the time has passed, it requests the present end
  * first, so that no record of that time can arrive unseen between the two responses.
@@ -172,12 +181,13 @@ static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_
         int rc = find_present_end(s, &s->present_end, error);
         if (rc <= 0)
             return rc;
+        note_unstable_end(s);
     }
     int rc = run_search(s, &scan, position, error);
     if (rc <= 0)
         return rc;
     bool ends_records = s->present_end >= 0 && scan.candidate >= 0 && scan.next >= scan.end &&
-                        !scan.has_passed_records;
+                        !scan.has_passed_records && s->unstable.high <= s->present_end;
     s->watches_time = scan.state != KRC_TIME_FOUND && !ends_records;
     if (s->watches_time) {
         s->end = s->present_end >= 0 ? s->present_end : KRC_NO_END;

@@ -92,15 +92,16 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask what, int64_t 
 /*
  * Makes the source request its end offset again.  An unclean election may have removed offsets
  * before the end, and the reader must not wait for new records to replace them.  The end can only
- * decrease.
+ * decrease, unless a transaction has held it back.
  */
 static void doubt_end(struct krc_cluster_source *s)
 {
-    if (s->end >= 0)
+    if (s->end >= 0 && !krc_source_ends_at_transaction(s))
         s->earlier_end = s->end;
     krc_query_drop(&s->fetch->side_query);
     s->end = s->present_end = -1;
     krc_source_cancel_search(s);
+    krc_source_cancel_hidden_search(s);
 }
 
 static void forget_end(struct krc_cluster_source *s)
@@ -108,6 +109,7 @@ static void forget_end(struct krc_cluster_source *s)
     s->earlier_end = KRC_NO_END;
     s->end = s->present_end = -1;
     krc_source_cancel_search(s);
+    krc_source_cancel_hidden_search(s);
 }
 
 static enum krc_notice notice(struct krc_source *source)
@@ -228,6 +230,7 @@ static void close_source(struct krc_source *source)
     krc_txn_fates_free(&s->fates);
     krc_index_free(&s->gaps.producers);
     krc_source_cancel_search(s);
+    krc_source_cancel_hidden_search(s);
     krc_fetch_close(s->fetch);
     free(s);
 }

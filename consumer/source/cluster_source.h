@@ -4,6 +4,7 @@
  *   cluster_source.c  the operations, and the answers to the state machine
  *   cluster_fetch.c   the item at a position, from completed fetches
  *   cluster_gaps.c    offsets that the broker does not return
+ *   cluster_hidden.c  records that an open transaction hides from an end time
  *   cluster_query.c   queries to brokers, such as ListOffsets
  */
 #ifndef KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
@@ -39,6 +40,14 @@ struct krc_gap_evidence {
     struct krc_tail tail;
 };
 
+/* With KRC_UNTIL_TIME, what is known of the offsets beyond `present_end`. */
+struct krc_unstable_end {
+    int64_t high;    /* the high watermark when that end was found; 0: nothing is left to check */
+    int64_t seen_ms; /* when that was */
+    int64_t deadline_ms; /* until when the reader waits for open transactions; 0: not set yet */
+    struct krc_hidden_search *search;
+};
+
 struct krc_cluster_source {
     struct krc_source base;
     struct krc_partition_fetch *fetch;
@@ -51,6 +60,7 @@ struct krc_cluster_source {
     /* With KRC_UNTIL_TIME, the first record at or after the end time was not found yet, so each
      * batch must be checked for it. */
     bool watches_time;
+    struct krc_unstable_end unstable;
     int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
     bool fetched;         /* a fetch response has arrived since the last seek */
     bool has_new_leader;  /* the leader has changed since the last batch was read */
@@ -101,7 +111,7 @@ void krc_cluster_source_expect(struct krc_source *source, const struct krc_uuid 
 /* Pauses or resumes fetching.  The last item stays valid only if the caller holds its chunk. */
 void krc_cluster_source_pause(struct krc_source *source, bool paused);
 
-/* ---- Between the four files ----------------------------------------------------------------- */
+/* ---- Between the five files ----------------------------------------------------------------- */
 
 /*
  * Sends a query, or collects its result.  Returns KRC_ANSWERED with the result in fetch->query,
@@ -141,6 +151,18 @@ int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
  */
 int krc_source_watch_time(struct krc_cluster_source *source, const struct krc_batch_view *batch,
                           int64_t position, krc_error *error) KRC_MUST_USE;
+
+/* Returns whether an open transaction, and not a record's time, has set the reader's end. */
+static inline bool krc_source_ends_at_transaction(const struct krc_cluster_source *s)
+{
+    return s->watches_time && s->end >= 0 && s->end == s->present_end && s->unstable.high > s->end;
+}
+
+/* Call it when the reader has reached such an end.  If older records lie beyond it, this function
+ * warns; or it waits for the transaction, and then sets `end` to -1. */
+int krc_source_check_hidden(struct krc_cluster_source *source, int64_t position,
+                            krc_error *error) KRC_MUST_USE;
+void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 
 /* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);

@@ -198,6 +198,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_begin_staging": (c_int, P, c_int, c_int, ERROR),
     "krc_next_staged_commit": (c_bool, P, POINTER(StagedCommit)),
     "krc_swap_timeout": (c_int, P, c_int),
+    "krc_list_window_starts": (c_int, P, POINTER(OffsetQuery), c_size_t, c_int64, ERROR),
     "krc_list_offsets": (c_int, P, POINTER(OffsetQuery), c_size_t, ERROR),
     "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),
     "krc_offset_for_time": (c_int, *PARTITION, c_int64, POINTER(c_int64), ERROR),

@@ -1,16 +1,17 @@
 """A range of records as one table."""
 from collections import Counter
 from collections.abc import Iterable
-from datetime import datetime, timedelta, timezone
+from datetime import datetime
 
 from . import _native, errors
 from ._absent import absent_partitions
 from ._arrow import Builder
-from ._calls import ROUTINE, Config, Path, Properties, topic_names, whole
+from ._calls import ROUTINE, Config, Path, Properties, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
 from ._native import lib
-from ._types import EARLIEST, NO_END, PRESENT_END, STORED, Account, EventType, until_time
+from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, until_time
+from ._window import WAIT, bound, is_time, wait_ms, window_starts
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
 FILL_MS = 100  # then Python handles signals
@@ -25,7 +26,8 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
 
     The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  If
     offsets are lost or skipped, reading fails; with `allow_loss`, that is only logged, and is in
-    Range.accounts and in `findings`.
+    Range.accounts and in `findings`.  A window of time waits up to a minute for open transactions.
+    If it may still lack records, that is logged, and is the finding "window-unproven".
     """
     names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
     if not names:
@@ -35,19 +37,6 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     if end < first and (end >= 0 or is_time(first)):
         raise errors.InvalidError(f"start={start} is after until={until}")
     return Range(properties, config_file, names, first, end, allow_loss, findings)
-
-
-def bound(value: int | datetime, name: str) -> int:
-    """An offset, or a time in the form of until_time(), rounded up to a millisecond."""
-    if not isinstance(value, datetime):
-        return whole(value, f"{name}, if not a datetime,")
-    epoch = datetime.fromtimestamp(0, timezone.utc)
-    moment = datetime.combine(value.date(), value.timetz()).astimezone()  # pandas refuses if naive
-    return until_time(max(0, -((epoch - moment) // timedelta(milliseconds=1))))
-
-
-def is_time(bound: int) -> bool:
-    return bound < STORED
 
 
 class Range:
@@ -64,6 +53,7 @@ class Range:
             self._findings = findings
             self._absent = absent_partitions(consumer, topics, until, findings)
             self._builder = Builder(Config(properties, config_file, None, findings))
+            self._properties[WAIT] = wait_ms(self._builder.config)
             level = lib.krc_config_get(self._builder.config.pointer, b"isolation.level")
             self._reads_committed = level.lower() == b"read_committed"
             if lib.krc_arrow_needs_preview(self._builder.pointer):
@@ -72,11 +62,10 @@ class Range:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         return self._builder.stream(Reading(self).fill)
 
-    def _assign(self, consumer: Consumer) -> None:
+    def _assign(self, consumer: Consumer, starts: list[int]) -> None:
         would_wait = self._until >= 0 and consumer._config.has("bootstrap.servers")
-        for topic, partition in self._partitions:
+        for (topic, partition), start in zip(self._partitions, starts, strict=True):
             until = self._end(consumer, topic, partition) if would_wait else self._until
-            start = self._start
             if is_time(start):
                 start = consumer.offset_for_time(topic, partition, start - until_time(0))
             consumer.assign(topic, partition, start=start, until=until)
@@ -93,7 +82,7 @@ class Range:
     def _sample(self, consumer: Consumer) -> None:
         """The newest version of a schema is at the end of a partition."""
         seen: Counter[tuple[str, int]] = Counter()
-        self._assign(consumer)
+        self._assign(consumer, [self._start] * len(self._partitions))
         for batch in consumer:
             place = batch.topic, batch.partition
             batch._pass_to(lib.krc_arrow_preview, self._builder)
@@ -117,7 +106,10 @@ class Reading:
                 self.report_loss(self.range._absent.message)
             self.consumer = Consumer(self.range._properties, config_file=self.range._config_file,
                                      findings=self.range._findings)
-            self.range._assign(self.consumer)
+            if is_time(self.range._start):
+                self.consumer.partitions(*self.range._topics)
+            self.range._assign(self.consumer, window_starts(
+                self.consumer, self.range._partitions, self.range._start, self.range._until))
         while not self.consumer.ended:
             if self.poll(self.consumer):
                 return True

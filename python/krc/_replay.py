@@ -1,5 +1,7 @@
 """Replays: each record exactly once into files or a SQLite table."""
+import time
 from collections.abc import Callable, Sequence
+from datetime import datetime
 from typing import Any, Literal
 
 from . import _native, errors
@@ -10,14 +12,15 @@ from ._consumer import Consumer
 from ._findings import Findings
 from ._native import lib
 from ._stats import Stats
-from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
+from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult, until_time
+from ._window import WAIT, bound, is_time, wait_ms, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
-           start: int = EARLIEST, until: int = NO_END,
+           start: int | datetime = EARLIEST, until: int | datetime = NO_END,
            format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
            compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
            compression_level: int = 0, partition_by: Literal["day", "hour"] | None = None,
@@ -35,10 +38,17 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in
     any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
     others continue, and the first Error is raised.  Lost offsets raise nothing: check `findings`.
-    krc_replay_options in krc.h has the rest.
+    `start` and `until` are offsets or times, as in read().  krc_replay_options in krc.h has the rest.
     """
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")
+    start, until = bound(start, "start"), bound(until, "until")
+    if is_time(start):
+        if until < start:
+            raise errors.InvalidError("start is after until")
+        properties = {**properties, "replay.start.ms": start - until_time(0)}
+    patience_ms = wait_ms(Config(properties, config_file, None)) if is_time(until) else 0
+    properties, began = {**properties, WAIT: patience_ms}, time.monotonic()
     if join and (start, until) != (EARLIEST, NO_END):
         raise errors.InvalidError("join cannot be combined with start or until: "
                                   "a member continues at the group's offsets")
@@ -58,6 +68,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     if not join and not name_partitions(options, properties, config_file, topics, start, until,
                                         stop, on_event, findings):
         return []
+    waited_ms = int((time.monotonic() - began) * 1000)
+    properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
     run = Run(options, topics, stop, on_event, on_progress)
     return run.run(Config(properties, config_file, stats._pointer if stats else None, findings))
 
@@ -68,8 +80,8 @@ def name_partitions(options: _native.ReplayOptions, properties: Properties, file
                     findings: Findings | None) -> bool:
     """False if it was stopped."""
     with Consumer({**properties, "offset.store.file": ""}, config_file=file) as source:
-        rows = [_native.ReplayPartition(text(topic), partition, integer(start), until)
-                for topic, partition in partitions_of(source, topics, stop)]
+        rows = [_native.ReplayPartition(text(topic), partition, integer(first), until)
+                for (topic, partition), first in starts_of(source, topics, start, until, stop)]
         if rows and (absent := absent_partitions(source, topics, until, findings)) is not None:
             on_event(absent)
     options.partitions = (_native.ReplayPartition * len(rows))(*rows)
@@ -77,11 +89,16 @@ def name_partitions(options: _native.ReplayOptions, properties: Properties, file
     return bool(rows)
 
 
-def partitions_of(source: Consumer, topics: Sequence[str],
-                  stop: Callable[[], bool]) -> list[tuple[str, int]]:
-    """Empty if it was stopped; closing `source` then ends the worker."""
-    found: list[tuple[str, int]] = []
-    worker = Worker(lambda: found.extend(source.partitions(*topics)))
+def starts_of(source: Consumer, topics: Sequence[str], start: int, until: int,
+              stop: Callable[[], bool]) -> list[tuple[tuple[str, int], int]]:
+    """Each partition with its start.  Empty if it was stopped; closing `source` then ends the
+    worker."""
+    found: list[tuple[tuple[str, int], int]] = []
+
+    def find() -> None:
+        places = source.partitions(*topics)
+        found.extend(zip(places, window_starts(source, places, start, until), strict=True))
+    worker = Worker(find)
     worker.start()
     worker.join(0.1)
     while worker.is_alive():

@@ -106,6 +106,7 @@ class Kind(enum.Enum):
     NOT_ATOMIC = 29
     OTHER_CLUSTER = 30
     IDLE = 31
+    WINDOW_UNPROVEN = 32
 
 
 @dataclass(frozen=True)

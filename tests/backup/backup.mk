@@ -5,6 +5,8 @@ $(BACKUP_CLUSTER): $(BACKUP_CLUSTER).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=_mark_point,--wrap=_ck_assert_failed $^ -o $@ \
 	    $(CHECK_LIBS) $(LIBS)
 
+check-formats: $(BACKUP_CLUSTER)
+
 .PHONY: backups
 backups: $(BUILD)/krc $(BACKUP_CLUSTER)
 	@KRC=$(BUILD)/krc $(IN_MEMORY) scripts/tally -j backups \

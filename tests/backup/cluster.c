@@ -275,6 +275,17 @@ static void trim(void)
     world_delete(p, number());
 }
 
+/* Moves a log to remote storage, whose reads take this many milliseconds, or fail if it is negative. */
+static void tier(void)
+{
+    struct world_partition *p = partition();
+    int64_t ms = number();
+    p->local_start = p->end;
+    world.reserves_for_remote = true;
+    world.remote = (struct world_remote){llabs(ms), .deadline_ms = 500, .threads = 10, .queue = 100,
+                                         .is_down = ms < 0};
+}
+
 static void truncate_log(void)
 {
     struct world_partition *p = partition();
@@ -358,6 +369,7 @@ static void obey(char *line)
                  {"restore-mark", restore_mark},
                  {"mark", mark},
                  {"trim", trim},
+                 {"tier", tier},
                  {"truncate", truncate_log},
                  {"roll-back", roll_back},
                  {"drop", drop},

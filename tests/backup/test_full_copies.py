@@ -227,6 +227,7 @@ def test_a_range_before_the_newest_copy_has_the_values_of_its_time(s: Scene) -> 
     assert offsets("--until", f"@{NOW_MS + 3}", "--latest-per-key") == [0, 1, 5, 6, 7]
     assert offsets("--until", 10) == list(range(10))
     assert offsets() == offsets("--until", f"@{NOW_MS + 4}") == [0, 1, 8, 9, 10]
+    assert offsets("-o", f"@{NOW_MS + 2}", "--until", f"@{NOW_MS + 3}") == [5, 6, 7]
     assert offsets("-o", 3) == [8, 9, 10]
 
     for name, first, expected in (

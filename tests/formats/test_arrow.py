@@ -14,7 +14,8 @@ import pytest
 
 import krc
 from judges import assert_same, by_krc_read, connect
-from logs import FIXTURES, TIME, Record, write_log
+from logs import BUILD, FIXTURES, TIME, Record, write_log
+from scripted import Scripted
 from test_parquet import some_records
 
 LOGS = FIXTURES / "kafka-4.3.1"
@@ -151,6 +152,30 @@ def test_mistakes_are_raised_at_once():
         krc.read({"log.dirs": LOGS}, "txns", until=krc.NO_END)
     with pytest.raises(krc.errors.InvalidError, match="schema.registry.url"):
         krc.read({"log.dirs": LOGS, "decode.value": "avro"}, "txns")
+
+
+def test_a_window_waits_for_a_transaction_or_warns(caplog):
+    def offsets(more):
+        start, until = (datetime.fromtimestamp(s, timezone.utc) for s in (2, 9))
+        records = krc.read({"bootstrap.servers": brokers.address, **more}, "t", start=start,
+                           until=until, findings=(findings := krc.Findings()))
+        column = pyarrow.table(records)["offset"].to_pylist()
+        return column, any(finding.name == "window-unproven" for finding in findings)
+
+    def commit_when_awaited(record):
+        if "waiting up to" in record.getMessage():
+            brokers.tell("mark t 0 7 1")
+
+    with Scripted(BUILD / "tests/backup/cluster") as brokers, caplog.at_level("INFO", "krc"):
+        brokers.tell("create t 1")
+        for ms in 1000, 2000, 3000:
+            brokers.tell("produce t 0 7", ms, "k v")
+        assert offsets({"window.wait.ms": 0}) == ([], True)
+        caplog.handler.addFilter(commit_when_awaited)
+        try:
+            assert offsets({}) == ([1, 2], False)
+        finally:
+            caplog.handler.removeFilter(commit_when_awaited)
 
 
 def test_python_ends_with_an_unfinished_stream(tmp_path):

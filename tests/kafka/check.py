@@ -44,6 +44,7 @@ from service import check_service
 from stalls import check_stalls
 from static import check_static
 from stress import check_stress
+from tiered.scenario import check_tiered
 from translate import check_translate
 from txns import check_txns
 from versions import check_versions
@@ -74,6 +75,7 @@ SCENARIOS = {
     "elections": check_elections,
     "gaps": check_gaps,
     "lookups": check_lookups,
+    "tiered": check_tiered,
     "metrics": check_metrics,
     "stalls": check_stalls,
     "refused": check_refused,

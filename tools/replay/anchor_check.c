@@ -60,8 +60,6 @@ void krc_writer_cut_anchors(struct krc_partition_writer *w, int64_t offset)
 
 const char *krc_writer_print_anchors(struct krc_partition_writer *w)
 {
-    if (w->anchor == NULL)
-        return "";
     krc_anchors_print(&w->anchor->anchors, w->anchor->text);
     return w->anchor->text;
 }
@@ -107,7 +105,6 @@ static int ask_for_batch(struct krc_partition_writer *w, int64_t offset, int16_t
     const struct krc_partition_query query = {KRC_QUERY_RECORDS, .position = offset,
                                               .examiner = &c->examiner};
     int rc;
-    c->examiner.timeout_ms = w->run->options->follow ? 0 : w->run->config->api_timeout_ms;
     do {
         rc = c->asks_why_empty
                  ? KRC_E_INCOMPLETE

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "kafka/cluster/cluster.h"
 #include "output/policy.h"
+#include "replay/added.h"
 #include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
@@ -102,7 +103,7 @@ static void begin_partitions(struct krc_replay_job *job)
         if (topic == NULL) /* it was deleted while the partition was postponed */
             end_run(job->run, refuse_unknown_partition(p, &error), &error);
         else if (is_mine(job, p->topic, p->partition))
-            krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
+            krc_job_begin(job, topic, p->partition, krc_run_start_of(job->run, p), p->until, NULL);
     }
     if (!options->join)
         end_run(job->run, krc_explain_starts_in_cluster(job, &error), &error);

@@ -81,6 +81,13 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
     }
 }
 
+static bool awaits_remote_storage(const struct krc_partition_writer *w)
+{
+    const struct krc_partition_fetch *f = krc_writer_fetch(w);
+    return krc_fetch_is_remote(f) ||
+           (f->query.state != KRC_QUERY_IDLE && krc_query_reads_remote(&f->query));
+}
+
 /* A backup that cron starts has to end, and the other topics still get their point. */
 static void end_stalled_writers(struct krc_replay_job *job)
 {
@@ -91,8 +98,9 @@ static void end_stalled_writers(struct krc_replay_job *job)
         struct krc_partition_writer *w = job->writers[i];
         (void)krc_fail(&why, KRC_E_TIMEOUT,
                        "%s-%d is not saved to its end: the cluster has sent nothing for %lld ms "
-                       "(default.api.timeout.ms); check its leader",
-                       w->place.topic, (int)w->place.partition, (long long)job->waited_ms);
+                       "(default.api.timeout.ms); check its leader%s",
+                       w->place.topic, (int)w->place.partition, (long long)job->waited_ms,
+                       awaits_remote_storage(w) ? "'s remote storage" : "");
         give_up_writer(job, w, &why);
     }
 }

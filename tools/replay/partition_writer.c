@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/source/store_trace.h"
+#include "replay/added.h"
 #include "replay/anchor_check.h"
 #include "replay/move.h"
 #include "replay/policy.h"
@@ -176,7 +177,8 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
                                                        : krc_writer_new_policy(w),
                                          .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
-        commits[i].point.metadata = krc_writer_print_anchors(w);
+        commits[i].point.metadata = w->anchor != NULL ? krc_writer_print_anchors(w)
+                                                      : krc_run_metadata_of(w->run, w->place.topic);
         krc_durability_submit(w, commits[i].point.offset);
         w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;

@@ -11,6 +11,7 @@
 #include "consumer/source/places.h"
 #include "output/file_guard.h"
 #include "output/policy.h"
+#include "replay/added.h"
 #include "replay/job.h"
 #include "replay/move_check.h"
 #include "replay/publish.h"
@@ -253,6 +254,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
         KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
     KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
+    KRC_TRY(krc_run_count_first_partitions(run, error));
     return count_records(run, error);
 }
 
@@ -421,6 +423,8 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_client_close(run.client); /* before the run that its callbacks use */
     krc_places_close(&run.places);
     free(run.member_id);
+    free(run.first_counts.list);
+    krc_partition_map_free(&run.first_counts.indexes);
     krc_losses_end(&run.losses, config->new_losses_only);
     pthread_mutex_destroy(&run.mutex);
     krc_config_free(copy);

@@ -8,6 +8,7 @@
 #define KRC_REPLAY_RUN_H
 
 #include "archive/identity.h"
+#include "base/partition_map.h"
 #include "consumer/driver/client.h"
 #include "replay/losses.h"
 #include "replay/protocol.h"
@@ -45,6 +46,12 @@ struct krc_replay_run {
     struct krc_output output;
     /* Detects topics whose names differ only in case.  `mutex` guards it. */
     struct krc_topic_spellings spellings;
+    /* How many partitions the topics had when the output began (replay/added.h). */
+    struct krc_first_counts {
+        struct krc_first_count *list;
+        size_t count;
+        struct krc_partition_map indexes;
+    } first_counts;
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     /* The writer whose turn it is, if only one sink may write at a time. */

@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "output/policy.h"
+#include "replay/deleted_start.h"
 
 enum { START_QUERIES_MS = 5000 };
 
@@ -138,8 +139,35 @@ static bool needs_start_queries(const struct krc_replay_job *job)
     return false;
 }
 
+static void report_deleted_start(void *run, const struct krc_event *note)
+{
+    krc_run_report(run, note);
+}
+
+/* A partition that the output already has ignores the start time. */
+static int check_start_time(struct krc_replay_job *job, krc_error *error)
+{
+    struct krc_window_start *starts = calloc(job->count + 1, sizeof *starts);
+    size_t count = 0;
+    if (starts == NULL)
+        return krc_fail_nomem(error, job->count * sizeof *starts);
+    for (size_t i = 0; i < job->count; i++) {
+        const struct krc_partition_writer *w = job->writers[i];
+        if (w->rewrite == NULL && !w->tracker.stored.found)
+            starts[count++] =
+                (struct krc_window_start){w->policy.topic, w->place.partition,
+                                          job->run->config->replay_start_ms, .offset = w->start};
+    }
+    int rc =
+        krc_check_deleted_starts(job->client, starts, count, report_deleted_start, job->run, error);
+    free(starts);
+    return rc;
+}
+
 int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error)
 {
+    if (job->run->config->replay_start_ms >= 0)
+        KRC_TRY(check_start_time(job, error));
     int64_t deadline_ms =
         krc_loop_now_ms() + krc_least(START_QUERIES_MS, job->run->config->api_timeout_ms / 4);
     if (!needs_start_queries(job))

@@ -192,11 +192,11 @@ static size_t even_part(const struct krc_session *session, size_t behind)
     return idle > 1 ? (behind + (size_t)idle - 1) / (size_t)idle : behind;
 }
 
-/* Returns how much all remote reads of a request may return.  The broker copies them into its heap,
- * where larger responses cost it much more CPU time. */
+/* Returns how much all remote reads of a request may return.  The broker sends them from its heap,
+ * at a cost for each byte that grows with the response, so larger ones are no faster. */
 static int64_t remote_budget(const struct krc_session *lane)
 {
-    enum { REMOTE_BYTES_MAX = 16 << 20 };
+    enum { REMOTE_BYTES_MAX = 12 << 20 };
     const struct krc_cluster_settings *s = settings_of(lane);
     int64_t most = s->fetch_grown_bytes > 0 ? krc_greatest(REMOTE_BYTES_MAX, s->partition_max_bytes)
                                             : s->fetch_max_bytes;

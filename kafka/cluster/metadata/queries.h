@@ -29,7 +29,6 @@ struct krc_records_examiner {
     /* After seconds of empty responses, the query fails with KRC_E_INCOMPLETE.  Its caller then asks
      * for the local log start offset, and sets it here: before that offset, the query keeps trying. */
     int64_t local_start;
-    int64_t timeout_ms; /* how long it tries remote storage before KRC_E_TIMEOUT; 0: no limit */
 };
 
 #define KRC_SLOW_REMOTE_ADVICE \

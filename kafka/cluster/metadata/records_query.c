@@ -91,17 +91,6 @@ static const void *put_records_query(const struct krc_query_batch *batch)
     return request;
 }
 
-static void retry_remote_read(struct krc_queries *queries, struct krc_partition_query *q,
-                              int16_t error_code)
-{
-    int64_t timeout_ms = q->examiner->timeout_ms;
-    if (timeout_ms > 0 && q->backoff.failures > 1 &&
-        queries->link->now_ms - q->asked_ms >= timeout_ms)
-        krc_query_fail(q, KRC_E_TIMEOUT, error_code);
-    else
-        krc_query_retry(queries, q, error_code);
-}
-
 static void handle_records_error(struct krc_queries *queries, struct krc_partition_query *q,
                                  int16_t error_code)
 {
@@ -112,10 +101,7 @@ static void handle_records_error(struct krc_queries *queries, struct krc_partiti
     }
     if (action != KRC_DO_RETRY)
         krc_metadata_refresh(queries->metadata);
-    if (error_code == KRC_KAFKA_UNKNOWN_SERVER_ERROR)
-        retry_remote_read(queries, q, error_code);
-    else
-        krc_query_retry(queries, q, error_code);
+    krc_query_retry(queries, q, error_code);
 }
 
 /* Passes a partition's records to the examiner.  Only the first partition with records is sure to
@@ -136,9 +122,7 @@ static void examine_records(struct krc_queries *queries, struct krc_partition_qu
     q->examiner->needs_more |= had_room;
     if (has_advanced || (used > 0 && p->records.len == 0))
         krc_query_done(q);
-    else if (q->position < q->examiner->local_start)
-        retry_remote_read(queries, q, 0);
-    else if (is_throttled || q->backoff.failures == 0 ||
+    else if (q->position < q->examiner->local_start || is_throttled || q->backoff.failures == 0 ||
              link->now_ms - q->asked_ms < RECORDS_SILENCE_MS)
         krc_query_retry(queries, q, 0);
     else

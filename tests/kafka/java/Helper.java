@@ -70,6 +70,12 @@ public final class Helper {
         case "overlap": return overlap(partition(words, 0));
         case "abort-twice": return abortTwice(partition(words, 0));
         case "attempt": return attempt(words);
+        case "attempt-end":
+            if (words.get(0).equals("commit"))
+                attempting.commitTransaction();
+            else
+                attempting.abortTransaction();
+            return "";
         case "fill": return fill(words.get(0), integer(words.get(1)), integer(words.get(2)));
         case "load": return load(words);
         case "loaded": return loaded(words.get(0));
@@ -243,7 +249,8 @@ public final class Helper {
     }
 
     /** TOPIC PARTITIONS NUMBER COUNT HOW: a transaction with COUNT records in each partition. It
-     *  commits at "once", or aborts and is retried with the "same" timestamps, "later", or "never". */
+     *  commits at "once", or aborts and is retried with the "same" timestamps, "later", or "never",
+     *  or stays "open" until attempt-end. */
     String attempt(List<String> words) throws Exception {
         if (attempting == null) {
             attempting = open(Map.of("transactional.id", "attempts"));
@@ -251,6 +258,10 @@ public final class Helper {
         }
         String how = words.get(4);
         long time = System.currentTimeMillis();
+        if (how.equals("open")) {
+            sendAttempt(words, time);
+            return "";
+        }
         if (!how.equals("once")) {
             sendAttempt(words, time);
             attempting.abortTransaction();

@@ -43,6 +43,7 @@ static void call_readers(void)
     SUCCEEDS(krc_load_topics, handle, (const char *[]){"t"}, 1);
     SUCCEEDS(krc_load_eligible_leaders, handle);
     SUCCEEDS(krc_list_offsets, handle, queries, 2);
+    SUCCEEDS(krc_list_window_starts, handle, queries, 2, KRC_NO_END);
     ck_assert_int_eq(queries[1].error.code, KRC_E_NOT_FOUND);
     SUCCEEDS(krc_log_offsets, handle, "t", 0, &log);
     SUCCEEDS(krc_offset_for_time, handle, "t", 0, 0, &offset);
@@ -59,8 +60,12 @@ static void call_readers(void)
     SUCCEEDS(krc_seek, handle, "t", 0, 0);
     krc_batch *again;
     ck_assert_int_eq(krc_poll(handle, -1, &again), 1);
+    struct krc_checkpoint checkpoint;
+    SUCCEEDS(krc_checkpoint_before, again, &checkpoint);
     SUCCEEDS(krc_ack_batch, again, 0);
     krc_release(again);
+    SUCCEEDS(krc_checkpoint, handle, "t", 0, &checkpoint);
+    SUCCEEDS(krc_seek_checkpoint, handle, "t", 0, &checkpoint);
     SUCCEEDS(krc_seek, handle, "t", 0, 0);
 }
 

@@ -33,6 +33,7 @@ def words_of(job):
             "-o",
             "earliest" if second == str(krc.EARLIEST) else second,
         ],
+        "until": ["read", "-t", first, "-o", "0", "--until", f"@{second}"],
         "jsonl": ["replay", "-t", first, "--to", second],
         "parquet": ["replay", "-t", first, "--to", second, "--format", "parquet"],
         "backup": ["replay", "-t", first, "--to", second, "--format", "segment", "--with-groups"],
@@ -76,10 +77,10 @@ def by_c(job):
     return set(done.stdout.split()), done.returncode
 
 
-def read(job, findings):
+def read(job, findings, start, until):
     with krc.Consumer(job.properties, findings=findings) as consumer:
         for place in consumer.partitions(job.first):
-            consumer.assign(*place, start=job.second, until=krc.PRESENT_END)
+            consumer.assign(*place, start=start, until=until)
         while not consumer.ended:
             with contextlib.suppress(krc.Error):
                 consumer.poll(0.1)
@@ -104,7 +105,9 @@ def by_python(job):
     with contextlib.suppress(krc.Error):
         match job.verb:
             case "read":
-                read(job, findings)
+                read(job, findings, job.second, krc.PRESENT_END)
+            case "until":
+                read(job, findings, 0, krc.until_time(job.second))
             case "jsonl" | "parquet":
                 krc.replay(
                     job.properties, job.first, to=job.second, format=job.verb, findings=findings

@@ -275,6 +275,14 @@ def policy_unknown(s):
     return Job("prune", s.archive(), FAR_FUTURE_MS)
 
 
+@row(0)
+def window_unproven(s):
+    brokers = s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster"))
+    brokers.tell("create t 1")
+    brokers.tell("produce t 0 7 1000 k v")
+    return Job("until", "t", 2000, {"bootstrap.servers": brokers.address, "window.wait.ms": 0})
+
+
 # ---- Evidence
 
 

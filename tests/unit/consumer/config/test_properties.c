@@ -69,6 +69,7 @@ START_TEST(all_properties)
         {"client.id", "krc"},
         {"client.rack", ""},
         {"replay.new.losses.only", "false"},
+        {"replay.start.ms", "-1"},
         {"columns.portable", "false"},
         {"columns.read.ahead", "true"},
         {"commit.async.queue", "false"},
@@ -191,6 +192,7 @@ START_TEST(all_properties)
         {"strict", "false"},
         {"trace", ""},
         {"value.subject.name.strategy", ""},
+        {"window.wait.ms", "-1"},
         {"work.between.polls", "false"},
     };
     struct krc_property p;

@@ -67,7 +67,7 @@ START_TEST(one_partition_takes_few_large_reads)
     read_backlog(1, 40 * MB);
     read_all();
     ck_assert_int_le(world.remote.reads, 6);
-    ck_assert_int_le(largest_response, 16 * MB);
+    ck_assert_int_le(largest_response, 12 * MB);
 }
 END_TEST
 

@@ -93,8 +93,25 @@ START_TEST(a_transaction_is_open_then)
     sim_run(3000);
     check_handed_out("records 0-4\n"
                      "caught up 5\n"
+                     "note of t\n"
                      "end 5\n");
+    ck_assert_ptr_nonnull(strstr(sim.noted, "open transaction at offset 5 hides"));
     ck_assert_int_eq(r->tracker.source->ops->undecided(r->tracker.source), 5);
+}
+END_TEST
+
+START_TEST(the_wait_for_a_transaction_has_a_limit)
+{
+    reader_set("window.wait.ms", "60000");
+    sim.is_quiet = true;
+    put(p, (struct build_batch){.max_timestamp = 500, .transactional = true, .producer_id = 1}, 5);
+    struct reader *r = read_to("t", 0, 0, KRC_UNTIL_TIME(900));
+    sim_run(59000);
+    ck_assert(!r->is_done);
+    sim_run(2000);
+    ck_assert(r->is_done);
+    ck_assert_ptr_nonnull(strstr(sim.noted, "were not read"));
+    ck_assert_int_lt(sim.requests[KRC_API_LIST_OFFSETS], 620);
 }
 END_TEST
 
@@ -166,6 +183,7 @@ int main(void)
         a_record_of_that_time_is_there,
         the_time_has_passed_already,
         a_transaction_is_open_then,
+        the_wait_for_a_transaction_has_a_limit,
         the_leader_changes_meanwhile,
         the_next_read_does_not_wait_behind_the_end,
     };

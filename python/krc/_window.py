@@ -1,0 +1,54 @@
+"""The bounds of read() and replay(), which may be times."""
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta, timezone
+
+from . import _native
+from ._calls import Config, text, whole
+from ._consumer import Consumer
+from ._handle import exclusive
+from ._native import lib
+from ._types import STORED, until_time
+
+WAIT = "window.wait.ms"
+WAIT_MS = 60_000
+OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
+
+
+def bound(value: int | datetime, name: str) -> int:
+    """An offset, or a time in the form of until_time(), rounded up to a millisecond."""
+    if not isinstance(value, datetime):
+        return whole(value, f"{name}, if not a datetime,")
+    epoch = datetime.fromtimestamp(0, timezone.utc)
+    moment = datetime.combine(value.date(), value.timetz()).astimezone()  # pandas refuses if naive
+    return until_time(max(0, -((epoch - moment) // timedelta(milliseconds=1))))
+
+
+def is_time(bound: int) -> bool:
+    return bound < STORED
+
+
+def wait_ms(config: Config) -> int:
+    """How long to wait for open transactions: as long as the user has said, or else a minute."""
+    given = int(lib.krc_config_get(config.pointer, text(WAIT)))
+    return given if given >= 0 else WAIT_MS
+
+
+@exclusive
+def window_starts(
+    consumer: Consumer, partitions: Sequence[tuple[str, int]], start: int, until: int
+) -> list[int]:
+    """The start of each partition, whose topic must be loaded.  It may wait, and warn."""
+    if not is_time(start):
+        return [start] * len(partitions)
+    queries = (_native.OffsetQuery * len(partitions))(
+        *(
+            _native.OffsetQuery(text(topic), partition, OFFSET_FOR_TIME, start - until_time(0))
+            for topic, partition in partitions
+        )
+    )
+    consumer._long_call(lib.krc_list_window_starts, queries, len(queries), until)
+    for query in queries:
+        if query.error.code < 0:
+            raise consumer._config.failure_of(query.error)
+    return [query.offset for query in queries]

@@ -1,0 +1,194 @@
+"""Consecutive windows of time add up to the log, or a run has warned."""
+
+import itertools
+import json
+import logging
+import random
+import subprocess
+import time
+from datetime import datetime, timedelta, timezone
+
+import krc
+import pytest
+from logs import BUILD, KRC
+from logs import krc as command
+from scripted import Scripted
+
+HOUR = 3_600_000
+T0 = int(time.time()) * 1000 - 100 * HOUR
+WAYS = "read", "replay", "krc.replay"
+
+
+class Topic:
+    """One partition of scripted brokers, and a model of it."""
+
+    def __init__(self, brokers, folder):
+        self.tell, self.address = brokers.tell, brokers.address
+        self.outputs = (folder / str(i) for i in itertools.count())
+        self.end, self.times, self.open = 0, {}, {}
+        self.tell("create t 1")
+        self.retain(HOUR)
+
+    def retain(self, ms, size=-1):
+        self.tell("set t retention.ms", ms)
+        self.tell("set t retention.bytes", size)
+
+    def produce(self, ms, producer=0):
+        self.tell("produce t 0", producer, ms, "k v")
+        self.times[self.end] = ms
+        if producer:
+            self.open.setdefault(producer, []).append(self.end)
+        self.end += 1
+
+    def finish(self, producer, commits=True):
+        self.tell("mark t 0", producer, int(commits))
+        self.end += 1
+        for offset in self.open.pop(producer):
+            if not commits:
+                del self.times[offset]
+
+    def stable(self):
+        return min((offsets[0] for offsets in self.open.values()), default=self.end)
+
+    def export(self, way, start, until, meanwhile=None, to=None):
+        """The offsets of a window, and whether it has warned.  It waits only for `meanwhile`."""
+        to = to or next(self.outputs)
+        properties = {"bootstrap.servers": self.address} | (
+            {} if meanwhile else {"window.wait.ms": 0}
+        )
+        if way == "krc.replay":
+            has_warned = replay_in_python(properties, start, until, to, meanwhile)
+            return offsets_in(to), has_warned
+        words = [KRC, way, "-tt", "--strict", f"-o@{start}", f"--until=@{until}"]
+        words += [f"-X{name}={value}" for name, value in properties.items()]
+        words += ["-f%o "] if way == "read" else ["--to", to]
+        pipes = dict.fromkeys(("stdout", "stderr"), subprocess.PIPE)
+        with subprocess.Popen(words, text=True, **pipes) as process:
+            if meanwhile:
+                assert any("waiting up to" in line for line in process.stderr)
+                meanwhile()
+            out, self.said = process.communicate(timeout=120)
+        assert process.returncode in (0, 3), self.said
+        offsets = [*map(int, out.split())] if way == "read" else offsets_in(to)
+        return offsets, process.returncode == 3
+
+
+def offsets_in(folder, partition=0):
+    paths = folder.glob(f"t-{partition}.jsonl")
+    return [json.loads(line)["offset"] for p in paths for line in p.read_text().splitlines()]
+
+
+def moment(ms):
+    return datetime.fromtimestamp(0, timezone.utc) + timedelta(milliseconds=ms)
+
+
+def replay_in_python(properties, start, until, to, meanwhile):
+    def watch(record):
+        if "waiting up to" in record.getMessage():
+            meanwhile()
+
+    findings, logger = krc.Findings(), logging.getLogger("krc")
+    logger.setLevel(logging.INFO)
+    logger.addFilter(watch)
+    try:
+        bounds = {"start": moment(start), "until": moment(until)}
+        krc.replay(properties, "t", to=to, findings=findings, **bounds)
+    finally:
+        logger.removeFilter(watch)
+    return any(finding.name == "window-unproven" for finding in findings)
+
+
+@pytest.fixture
+def t(tmp_path):
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        yield Topic(brokers, tmp_path)
+
+
+@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("commits", [True, False])
+@pytest.mark.parametrize("start", [0, 2])
+def test_both_bounds_are_found_after_the_wait(t, way, commits, start):
+    for ms, producer in enumerate((0, 7, 0, 7, 0, 0)):
+        t.produce(T0 + ms, producer)
+    got = t.export(way, T0 + start, T0 + 5, lambda: t.finish(7, commits))
+    assert got == ([offset for offset in t.times if start <= offset < 5], False)
+
+
+def test_the_wait_outlasts_a_new_leader(t):
+    def elect_and_commit():
+        t.tell("lead t 0 2")
+        t.finish(7)
+
+    t.produce(T0)
+    t.produce(T0, 7)
+    assert t.export("read", T0, T0 + 1, elect_and_commit) == ([0, 1], False)
+
+
+def test_an_end_to_come_waits_when_it_has_come(t):
+    t.produce(T0, 7)
+    soon = int(time.time() * 1000) + 300
+    assert t.export("read", T0, soon, lambda: t.finish(7)) == ([0], False)
+
+
+def test_a_transaction_that_stays_open_is_a_warning(t):
+    t.produce(T0, 7)
+    words = "read", "-qtt", "-b", t.address, f"-o@{T0 + 1}", f"--until=@{T0 + 2}"
+    assert command(*words, "-Xwindow.wait.ms=200", text=True).stderr.count("open transaction") == 1
+    assert not command(*words, "--isolation-level=read_uncommitted", "--strict").stderr
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_deleted_records_are_a_warning_only_if_they_may_belong_to_the_window(t, way, tmp_path):
+    for ms in range(4):
+        t.produce(T0 + ms)
+    assert t.export(way, T0, T0 + 2, to=tmp_path / "begun") == ([0, 1], False)
+    t.tell("trim t 0 2")
+    assert t.export(way, T0, T0 + 9) == ([2, 3], True)
+    assert t.export(way, T0 + 3, T0 + 9) == ([3], False)
+    assert t.export(way, T0, T0 + 9, to=tmp_path / "begun")[1] == (way == "read")
+    for ms, size in (200 * HOUR, -1), (-1, -1), (200 * HOUR, 1000):
+        t.retain(ms, size)
+        assert t.export(way, T0, T0 + 9) == ([2, 3], size > 0)
+    t.tell("deny DescribeConfigs t")
+    assert t.export(way, T0, T0 + 9) == ([2, 3], False)
+    assert way == "krc.replay" or "DescribeConfigs" in t.said
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_windows_add_up_or_warn(t, seed):
+    """The log is ahead of each export by a random time.  Its timestamps ascend."""
+    chance, now, log_start, windows = random.Random(seed), T0, 0, []
+    for start in range(T0, T0 + 120, 10):
+        until = start + 10
+        while now < until or chance.random() < 0.4:
+            t.produce(now, chance.choice((0, 0, 0, 7, 8)))
+            now += chance.randrange(5)
+            if t.open and chance.random() < 0.5:
+                t.finish(chance.choice([*t.open]), chance.random() < 0.7)
+        if chance.random() < 0.2:
+            t.tell("trim t 0", log_start := chance.randint(log_start, t.stable()))
+        may_be_hidden = t.open and t.times[t.stable()] < until
+        has_older = any(at >= log_start and ms < start for at, ms in t.times.items())
+        offsets, has_warned = t.export(chance.choice(WAYS), start, until)
+        assert not has_warned or may_be_hidden or (log_start > 0 and not has_older)
+        windows.append((start, offsets, has_warned))
+    for producer in [*t.open]:
+        t.finish(producer)
+    for start, offsets, has_warned in windows:
+        expected = [at for at, ms in t.times.items() if start <= ms < start + 10]
+        assert set(offsets) <= set(expected) if has_warned else offsets == expected
+
+
+@pytest.mark.parametrize("start", ["-oend", "-o@now", "-o-1", "-Xauto.offset.reset=latest"])
+def test_a_continued_replay_has_all_of_an_added_partition(t, start, tmp_path):
+    replay = "replay", "-tt", "-b", t.address, "--to", tmp_path / "out", start
+    t.tell("grow t 2")
+    command(*replay, "-p0")
+    t.tell("grow t 3")
+    for partition in 1, 2:
+        t.tell("produce t", partition, 0, T0, "k v k v k v")
+    t.produce(T0)
+    command(*replay, "-p0")
+    command(*replay)
+    assert offsets_in(tmp_path / "out", 1) == [2] * (start == "-o-1")
+    assert offsets_in(tmp_path / "out", 2) == [0, 1, 2]

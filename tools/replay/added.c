@@ -1,0 +1,92 @@
+/* Keeps the number of partitions that each topic had when a replay with a moving start began. */
+#include "replay/added.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/bytes.h"
+#include "base/vec.h"
+
+#define FIRST_COUNT_PREFIX "krc-first-partitions "
+
+struct krc_first_count {
+    int64_t present, listed; /* the partitions in the cluster, and in this run */
+    int64_t stored;          /* the highest partition in the output, plus 1 */
+    int64_t first;           /* 0: not known yet */
+    char metadata[48];
+};
+
+static struct krc_first_count *first_count_of(const struct krc_replay_run *run, const char *topic)
+{
+    const size_t *at = krc_partition_map_find(&run->first_counts.indexes, topic, 0);
+    return at != NULL ? &run->first_counts.list[*at] : NULL;
+}
+
+static bool has_moving_start(const struct krc_replay_run *run, const struct krc_replay_partition *p)
+{
+    return p->start == KRC_LATEST || run->config->is_start_moving ||
+           (p->start == KRC_STORED && krc_config_skips_existing(run->config));
+}
+
+static int count_listed(struct krc_replay_run *run, const struct krc_replay_partition *p,
+                        krc_error *error)
+{
+    struct krc_first_counts *all = &run->first_counts;
+    struct krc_first_count *c = first_count_of(run, p->topic);
+    const struct krc_topic *topic =
+        krc_topic_with_partition(&run->client->cluster.metadata, p->topic, p->partition);
+    if (c != NULL) {
+        c->listed++;
+    } else if (topic != NULL) {
+        KRC_TRY(KRC_GROW(all->list, all->count, error));
+        KRC_TRY(krc_partition_map_add(&all->indexes, p->topic, 0, all->count, error));
+        all->list[all->count++] = (struct krc_first_count){topic->partition_count, .listed = 1};
+    }
+    return KRC_OK;
+}
+
+static int count_stored(void *run, const char *group, const char *topic, int32_t partition,
+                        const struct krc_stored *row)
+{
+    struct krc_first_count *c = first_count_of(run, topic);
+    (void)group;
+    if (c == NULL)
+        return 0;
+    c->stored = krc_greatest(c->stored, (int64_t)partition + 1);
+    if (c->first <= 0 &&
+        strncmp(row->metadata, FIRST_COUNT_PREFIX, strlen(FIRST_COUNT_PREFIX)) == 0)
+        c->first = strtoll(row->metadata + strlen(FIRST_COUNT_PREFIX), NULL, 10);
+    return 0;
+}
+
+/* Earlier releases stored no count.  If this run selects the whole topic, their runs probably did, too;
+ * and more records than were asked for are better than fewer. */
+int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
+{
+    const struct krc_first_counts *all = &run->first_counts;
+    for (size_t i = 0; run->client != NULL && i < run->options->partition_count; i++)
+        if (has_moving_start(run, &run->options->partitions[i]))
+            KRC_TRY(count_listed(run, &run->options->partitions[i], error));
+    if (all->count == 0)
+        return KRC_OK;
+    KRC_TRY(krc_store_each(run->output.db, krc_store_group(run->config), count_stored, run, error));
+    for (struct krc_first_count *c = all->list; c < all->list + all->count; c++) {
+        if (c->first <= 0)
+            c->first = c->stored > 0 && c->listed == c->present ? c->stored : c->present;
+        snprintf(c->metadata, sizeof c->metadata, FIRST_COUNT_PREFIX "%lld", (long long)c->first);
+    }
+    return KRC_OK;
+}
+
+int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_replay_partition *p)
+{
+    const struct krc_first_count *c = first_count_of(run, p->topic);
+    return c != NULL && p->partition >= c->first && has_moving_start(run, p) ? KRC_EARLIEST
+                                                                             : p->start;
+}
+
+const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic)
+{
+    const struct krc_first_count *c = first_count_of(run, topic);
+    return c != NULL ? c->metadata : "";
+}

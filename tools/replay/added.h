@@ -1,0 +1,23 @@
+/*
+ * Recognises partitions that were added to a topic after its output began.  A start such as "the end"
+ * means the end at that time, so they are replayed from their beginning.
+ *
+ * An output may also lack a partition because a run was killed, or did not select it.  So the metadata of
+ * its offsets says how many partitions the topic had at first.
+ */
+#ifndef KRC_REPLAY_ADDED_H
+#define KRC_REPLAY_ADDED_H
+
+#include "replay/run.h"
+
+/* Fills run->first_counts.  Call it once, when the store has the offsets of all listed partitions. */
+int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
+
+/* Returns where the partition starts if the output does not have it yet. */
+int64_t krc_run_start_of(const struct krc_replay_run *run,
+                         const struct krc_replay_partition *partition);
+
+/* Returns the metadata for the topic's offsets, which is "" unless its start moves with time. */
+const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic);
+
+#endif

@@ -1,0 +1,201 @@
+/*
+ * krc_list_window_starts: finds where a window of time starts, so that it fits the window before it.
+ */
+#include <stdlib.h>
+
+#include "archive/reading/partition.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "consumer/private.h"
+#include "consumer/scan.h"
+#include "consumer/source/places.h"
+#include "replay/deleted_start.h"
+
+static bool has_found_time(const struct krc_offset_query *q)
+{
+    return q->kind == KRC_OFFSET_FOR_TIME && q->error.code == KRC_OK;
+}
+
+/* Without a callback, only the findings can report a wait while it lasts. */
+static void tell_of_window(void *arg, const struct krc_event *note)
+{
+    krc *handle = arg;
+    if (handle->config->note == NULL && handle->config->findings != NULL)
+        krc_findings_add_event(handle->config->findings, note);
+    else if (handle->config->note != NULL)
+        handle->config->note(handle->config->note_arg, note);
+    else
+        krc_push_event(handle, note);
+}
+
+/* ---- Open transactions ----------------------------------------------------------------------- */
+
+/* If the transaction stays open, the reader of the window warns of it. */
+static void tell_of_wait(void *handle, const struct krc_event *note)
+{
+    if (krc_event_kind(note) != KRC_KIND_WINDOW_UNPROVEN)
+        tell_of_window(handle, note);
+}
+
+static void ignore_range_failure(void *arg, void *owner, const krc_error *failure)
+{
+    (void)arg, (void)owner, (void)failure; /* the reader of the window meets it, too */
+}
+
+static int open_waiter(krc **waiter, krc *handle, krc_error *error)
+{
+    static const char *const settings[][2] = {{"offset.store.file", ""},
+                                              {"commit.to.group", "false"},
+                                              {"enable.auto.commit", "false"},
+                                              {"group.id", ""}};
+    krc_config *config = krc_config_copy(handle->config);
+    int rc = KRC_OK;
+    if (config == NULL)
+        return krc_fail_nomem(error, sizeof *config);
+    krc_config_set_stats(config, NULL);
+    krc_config_set_note(config, tell_of_wait, handle);
+    config->findings = NULL;
+    config->ignored[0] = '\0';
+    for (size_t i = 0; rc >= 0 && i < sizeof settings / sizeof *settings; i++)
+        rc = krc_config_set(config, settings[i][0], settings[i][1], error);
+    if (rc >= 0)
+        rc = krc_open(waiter, config, error);
+    krc_config_free(config);
+    return rc;
+}
+
+/* The window starts where a reader ends that waits for all records before its start time.  `ends` has
+ * the high watermark and the last stable offset of each query's partition. */
+static int settle_starts(krc *handle, struct krc_offset_query *queries,
+                         const struct krc_offset_query *ends, size_t count, krc_error *error)
+{
+    static const struct krc_scan_ops ops = {.failure = ignore_range_failure};
+    const krc_config *config = handle->config;
+    struct krc_scan scan = {.ops = &ops,
+                            .timeout_ms = config->window_wait_ms + config->api_timeout_ms};
+    struct krc_position at;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < count; i++) {
+        const struct krc_offset_query *q = &queries[i];
+        if (!has_found_time(q) || ends[2 * i].offset <= ends[2 * i + 1].offset ||
+            q->timestamp_ms <= 0 || q->timestamp_ms > krc_now_ms())
+            continue;
+        if (scan.handle == NULL)
+            rc = open_waiter(&scan.handle, handle, error);
+        if (rc >= 0)
+            rc = krc_scan_add(&scan, q->topic, q->partition, q->offset,
+                              KRC_UNTIL_TIME(q->timestamp_ms), NULL, error);
+    }
+    if (rc >= 0 && scan.handle != NULL)
+        rc = krc_scan_run(&scan, error);
+    for (struct krc_offset_query *q = queries;
+         rc >= 0 && scan.handle != NULL && q < queries + count; q++)
+        if (has_found_time(q) && krc_position(scan.handle, q->topic, q->partition, &at) == KRC_OK &&
+            at.read.delivered > 0)
+            q->offset = at.position;
+    krc_scan_clear(&scan);
+    krc_close(scan.handle);
+    return rc;
+}
+
+/* The ends are requested first, because a transaction may end after it has misled the look-up. */
+static int list_settled_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                               krc_error *error)
+{
+    int64_t deadline_ms = krc_monotonic_ms() + handle->config->window_wait_ms;
+    struct krc_offset_query *ends = calloc(2 * count + 1, sizeof *ends);
+    if (ends == NULL)
+        return krc_fail_nomem(error, 2 * count * sizeof *ends);
+    for (size_t i = 0; i < 2 * count; i++)
+        ends[i] = (struct krc_offset_query){queries[i / 2].topic, queries[i / 2].partition,
+                                            .kind = i % 2 == 0 ? KRC_HIGH_WATERMARK
+                                                               : KRC_LAST_STABLE_OFFSET};
+    int rc = krc_list_offsets(handle, ends, 2 * count, error);
+    if (rc >= 0)
+        rc = krc_list_offsets(handle, queries, count, error);
+    if (rc >= 0)
+        rc = settle_starts(handle, queries, ends, count, error);
+    handle->config->window_wait_ms = krc_greatest(0, deadline_ms - krc_monotonic_ms());
+    free(ends);
+    return rc;
+}
+
+/* ---- Deleted records ------------------------------------------------------------------------- */
+
+static int check_cluster_starts(krc *handle, const struct krc_offset_query *queries, size_t count,
+                                krc_error *error)
+{
+    struct krc_window_start *starts = calloc(count + 1, sizeof *starts);
+    size_t found = 0;
+    if (starts == NULL)
+        return krc_fail_nomem(error, count * sizeof *starts);
+    for (const struct krc_offset_query *q = queries; q < queries + count; q++) {
+        struct krc_topic *topic =
+            krc_topic_with_partition(&handle->client->cluster.metadata, q->topic, q->partition);
+        if (has_found_time(q) && topic != NULL)
+            starts[found++] = (struct krc_window_start){topic, q->partition, q->timestamp_ms,
+                                                        .offset = q->offset};
+    }
+    int rc = krc_check_deleted_starts(handle->client, starts, found, tell_of_window, handle, error);
+    free(starts);
+    return rc;
+}
+
+/* ---- Log directories and archives ------------------------------------------------------------ */
+
+/* In a backup with several full copies, the end of the window decides which copy has its start. */
+static int find_start_in_archive(krc *handle, const struct krc_log_place *place,
+                                 struct krc_offset_query *q, int64_t until, krc_error *error)
+{
+    struct krc_source *source;
+    KRC_TRY(krc_place_source_new(&source, place, handle->config, handle->codecs, error));
+    source->until = until;
+    int rc = source->ops->where(source, KRC_ASK_TIME, q->timestamp_ms, &q->offset, error);
+    source->ops->close(source);
+    return rc;
+}
+
+/* Files do not have the topic's settings, so deleted records get only a note, and only the first one. */
+static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, size_t count,
+                                 int64_t until, krc_error *error)
+{
+    bool is_noted = false;
+    for (struct krc_offset_query *q = queries; q < queries + count; q++) {
+        if (!has_found_time(q))
+            continue;
+        const struct krc_log_place *place =
+            krc_log_places_get(&handle->places, q->topic, q->partition);
+        if (place->provider != NULL &&
+            krc_beginning_of(krc_archived(place)->history) == KRC_BEGAN_AS_FULL_COPY)
+            KRC_TRY(find_start_in_archive(handle, place, q, until, error));
+        if (is_noted || q->offset == 0 || q->offset != place->log_start_offset)
+            continue;
+        const struct krc_event note =
+            krc_deleted_start_note(KRC_KIND_OTHER, q->topic, q->partition, q->offset,
+                                   "only the cluster knows the topic's retention");
+        tell_of_window(handle, &note);
+        is_noted = true;
+    }
+    return KRC_OK;
+}
+
+static int list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                              int64_t until, krc_error *error)
+{
+    const krc_config *config = handle->config;
+    bool waits = handle->client != NULL && krc_until_is_time(until) && config->window_wait_ms > 0 &&
+                 !config->read_uncommitted;
+    KRC_TRY((waits ? list_settled_starts : krc_list_offsets)(handle, queries, count, error));
+    if (handle->client == NULL)
+        return check_starts_in_files(handle, queries, count, until, error);
+    return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
+                                       : KRC_OK;
+}
+
+int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                           int64_t until, krc_error *error)
+{
+    KRC_HOLD(handle);
+    krc_error why = {0};
+    return krc_return(list_window_starts(handle, queries, count, until, &why), &why, error);
+}
