@@ -111,6 +111,12 @@ static int seek_checkpoint(krc *handle, const char *topic, int32_t partition,
     struct krc_sought_checkpoint sought = {0};
     if (assigned == NULL || checkpoint->text[0] == '\0')
         return krc_seek(handle, topic, partition, checkpoint->next_offset, error);
+    if (handle->is_attached)
+        return krc_fail(error, KRC_E_STATE,
+                        "%s-%d: cannot seek to a checkpoint while a database is attached, because "
+                        "krc_rollback would return there without its checks: store checkpoints "
+                        "instead of attaching, or use krc_seek",
+                        topic, (int)partition);
     KRC_TRY(read_checkpoint(assigned, checkpoint, &sought.facts, error));
     if (handle->client != NULL) /* the next response may be to a request from before this call */
         sought.newer_generation = handle->client->cluster.metadata.generation + 2;

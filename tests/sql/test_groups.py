@@ -18,7 +18,9 @@ from processes import PATIENCE, start, wait_until
 
 from krc import PRESENT_END, errors, sql
 
+# Without the first line, a broker that is killed brings deleted records back.
 QUICK = """\
+log.flush.start.offset.checkpoint.interval.ms=500
 group.min.session.timeout.ms=1000
 group.consumer.session.timeout.ms=6000
 group.consumer.min.session.timeout.ms=6000

@@ -43,6 +43,7 @@ class Progress:
         self.batches: list[Batch] = []
         self.losses: list[Loss] = []
         self.must_place = True
+        self._has_saved = False  # since the last copy to the group
         self._copy_failures = 0  # in a row
 
     # ---- What the consumer delivers
@@ -53,6 +54,8 @@ class Progress:
 
     def take_event(self, event: Event) -> None:
         places = [] if event.partition is None else [(event.topic, event.partition)]
+        if event.type is EventType.REVOKED and self._has_saved:
+            self.copy_to_group(self.rows)  # if all members are stopping, no successor will
         if event.type in OF_GROUP:
             places = list(event.partitions) if isinstance(event, Rebalance) else places
             self._forget(places)
@@ -104,7 +107,7 @@ class Progress:
             self._forget(moves)
             raise
         self.rows.update((place, Row(at, token)) for place, (_, at) in moves.items())
-        self.batches, self.losses = [], []
+        self.batches, self.losses, self._has_saved = [], [], True
         if vanished:
             self._forget(vanished)
 
@@ -142,6 +145,7 @@ class Progress:
 
     def copy_to_group(self, rows: dict[Place, Row], is_last: bool = False) -> None:
         """Only tools read these offsets, so a failure is no reason to stop saving."""
+        self._has_saved = False
         if not self._source.is_cluster:
             return
         try:

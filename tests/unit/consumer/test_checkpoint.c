@@ -1,6 +1,7 @@
 /*
  * Checkpoints: what they pass, what a seek to one detects, and their text.
  */
+#include <sqlite3.h>
 #include <stdio.h>
 #include <string.h>
 #include <uv.h>
@@ -176,6 +177,22 @@ START_TEST(another_cluster_is_refused)
 }
 END_TEST
 
+START_TEST(an_attached_database_is_refused)
+{
+    sqlite3 *db;
+    read_ten();
+    krc_close(handle);
+    open_consumer();
+    ck_assert_int_eq(sqlite3_open(":memory:", &db), SQLITE_OK);
+    ck_assert_int_eq(krc_store_sqlite_attach(handle, db, &error), KRC_OK);
+    consume_assign(handle, "t", 0, 0, KRC_NO_END);
+    ck_assert_int_eq(seek(), KRC_E_STATE);
+    krc_close(handle);
+    handle = NULL;
+    sqlite3_close(db);
+}
+END_TEST
+
 static void save_at_loss(void *arg, krc *consumer, const struct krc_event *event)
 {
     (void)arg;
@@ -239,6 +256,7 @@ int main(void)
         a_recreation_is_found_after_each_seek,
         outdated_metadata_is_no_recreation,
         another_cluster_is_refused,
+        an_attached_database_is_refused,
         an_embedded_consumer_stops_before_the_next_batch,
         version_1_is_read_and_damage_is_refused,
     };

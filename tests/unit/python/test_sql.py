@@ -149,6 +149,21 @@ def test_a_member_follows_markers_and_rewinds_and_then_writes_nothing(site, monk
     assert site.saved()[20:] == [18, 19] and {*site.statements} == {"BEGIN", "SELECT", "ROLLBACK"}
 
 
+def test_a_revoked_partition_leaves_no_lag(site, monkeypatch):
+    def on_event(event):
+        if event.type is krc.EventType.REVOKED:
+            offsets.append(committed(properties))
+            consumer.stop()
+
+    monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 3600)
+    eager = {"partition.assignment.strategy": "range", "metadata.max.age.ms": 20}
+    properties, offsets = site.properties | eager, []
+    with krc.sql.Consumer(properties, site.connect, on_event=on_event) as consumer:
+        consumer.join("t")
+        consumer.run(lambda db, batches: (save(db, batches), site.tell("grow t 2")))
+    assert offsets == [len(site.saved())]
+
+
 def test_a_deleted_topic_holds_no_other_topic_up(site, monkeypatch, caplog):
     monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0)
     monkeypatch.setattr("krc.sql._run.WAIT_SECONDS", 0.01)
