@@ -108,7 +108,6 @@ static void free_assigned(struct krc_assigned_partition *assigned)
     krc_history_free(&assigned->history);
     free(assigned->staged.metadata);
     krc_origin_free(&assigned->origin);
-    free(assigned->sought);
     free(assigned);
 }
 

@@ -51,7 +51,7 @@ static int check_its_cluster(const struct krc_assigned_partition *assigned,
 static bool expect_topic(struct krc_assigned_partition *assigned)
 {
     struct krc_metadata *metadata = &assigned->krc->client->cluster.metadata;
-    const struct krc_uuid *id = &assigned->sought->facts.start.topic_id;
+    const struct krc_uuid *id = &assigned->origin.sought->facts.start.topic_id;
     if (assigned->opening > 0 && krc_uuid_differs(id, &assigned->place.topic_id)) {
         krc_history_begin(&assigned->history);
         krc_work_recreated(&assigned->work);
@@ -59,7 +59,7 @@ static bool expect_topic(struct krc_assigned_partition *assigned)
     if (!krc_uuid_is_zero(id) && !krc_uuid_is_zero(&assigned->topic->id))
         assigned->place.topic_id = *id;
     if (!krc_uuid_differs(id, &assigned->topic->id) ||
-        metadata->generation >= assigned->sought->newer_generation)
+        metadata->generation >= assigned->origin.sought->newer_generation)
         return true;
     krc_metadata_want(metadata);
     return false;
@@ -67,9 +67,9 @@ static bool expect_topic(struct krc_assigned_partition *assigned)
 
 static int open_at_checkpoint(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    const struct krc_start *start = &assigned->sought->facts.start;
+    const struct krc_start *start = &assigned->origin.sought->facts.start;
     struct krc_tracker *tracker = &assigned->tracker;
-    KRC_TRY(check_its_cluster(assigned, &assigned->sought->facts, error));
+    KRC_TRY(check_its_cluster(assigned, &assigned->origin.sought->facts, error));
     if (assigned->topic != NULL && !expect_topic(assigned))
         return KRC_OK; /* the partition keeps waiting */
     KRC_TRY(krc_assigned_open_at(assigned, start->offset, error));
@@ -111,21 +111,21 @@ static int seek_checkpoint(krc *handle, const char *topic, int32_t partition,
     struct krc_sought_checkpoint sought = {0};
     if (assigned == NULL || checkpoint->text[0] == '\0')
         return krc_seek(handle, topic, partition, checkpoint->next_offset, error);
-    if (handle->is_attached)
-        return krc_fail(error, KRC_E_STATE,
-                        "%s-%d: cannot seek to a checkpoint while a database is attached, because "
-                        "krc_rollback would return there without its checks: store checkpoints "
-                        "instead of attaching, or use krc_seek",
-                        topic, (int)partition);
     KRC_TRY(read_checkpoint(assigned, checkpoint, &sought.facts, error));
     if (handle->client != NULL) /* the next response may be to a request from before this call */
         sought.newer_generation = handle->client->cluster.metadata.generation + 2;
-    if (assigned->sought == NULL && (assigned->sought = calloc(1, sizeof sought)) == NULL)
-        return krc_fail_nomem(error, sizeof sought);
-    KRC_TRY(krc_seek(handle, topic, partition, checkpoint->next_offset, error));
+    struct krc_sought_checkpoint *copy = malloc(sizeof *copy);
+    if (copy == NULL)
+        return krc_fail_nomem(error, sizeof *copy);
+    *copy = sought;
+    int rc = krc_seek(handle, topic, partition, checkpoint->next_offset, error);
+    if (rc < 0) {
+        free(copy);
+        return rc;
+    }
     krc_assigned_end(assigned);
-    *assigned->sought = sought;
-    assigned->open_again = open_at_checkpoint;
+    assigned->origin.sought = copy;
+    assigned->open_again = assigned->origin.open_sought = open_at_checkpoint;
     return krc_assigned_reopen(assigned, error);
 }
 
@@ -142,7 +142,7 @@ int krc_seek_checkpoint(krc *handle, const char *topic, int32_t partition,
 static bool has_seen_compaction(const struct krc_assigned_partition *assigned)
 {
     const struct krc_start *earlier =
-        assigned->sought != NULL ? &assigned->sought->facts.start : &assigned->stored;
+        assigned->origin.sought != NULL ? &assigned->origin.sought->facts.start : &assigned->stored;
     return assigned->tracker.offsets.account.absent > 0 ||
            (earlier->absent > 0 && krc_uuid_equal(&earlier->topic_id, &assigned->place.topic_id));
 }
@@ -179,7 +179,7 @@ static int take_checkpoint(krc *handle, const char *topic, int32_t partition,
     struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
     int64_t position;
     if (assigned != NULL && assigned->open_again == open_at_checkpoint) {
-        krc_checkpoint_format(&assigned->sought->facts, checkpoint);
+        krc_checkpoint_format(&assigned->origin.sought->facts, checkpoint);
         return KRC_OK;
     }
     KRC_TRY(krc_locate(handle, topic, partition, &position, error));

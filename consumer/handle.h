@@ -61,7 +61,6 @@ struct krc_assigned_partition {
      * unused.  It may leave the partition WAITING for newer metadata.  Otherwise NULL.
      */
     int (*open_again)(struct krc_assigned_partition *assigned, krc_error *error);
-    struct krc_sought_checkpoint *sought; /* of the last krc_seek_checkpoint, or NULL */
     /* The links in handle->changed.  `back_changed` is NULL if the partition is not in this
      * list. */
     struct krc_assigned_partition *next_changed, **back_changed;

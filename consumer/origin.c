@@ -24,7 +24,7 @@ int krc_origin_push(struct krc_reading_origin *origin, int64_t target, krc_error
 {
     struct krc_reading_origin *earlier = origin->earlier;
     if (!is_worth_keeping(origin))
-        krc_origin_free_unsaved(origin);
+        krc_origin_free_parts(origin);
     else if ((earlier = malloc(sizeof *earlier)) != NULL)
         *earlier = *origin;
     else
@@ -37,7 +37,7 @@ int krc_origin_push(struct krc_reading_origin *origin, int64_t target, krc_error
 static void undo_last_seek(struct krc_reading_origin *origin)
 {
     struct krc_reading_origin *earlier = origin->earlier;
-    krc_origin_free_unsaved(origin);
+    krc_origin_free_parts(origin);
     *origin = *earlier;
     free(earlier);
 }

@@ -16,6 +16,8 @@
 #define KRC_ANY_ROW INT64_MIN /* the partition was told to start at its stored offset */
 #define KRC_NO_ROW INT64_MAX  /* the partition has another start, and no commit since */
 
+struct krc_assigned_partition;
+
 /* The start of a partition's assignment, or the target of a seek. */
 struct krc_reading_origin {
     int64_t start;            /* as the application gave it: an offset, KRC_LATEST and so on */
@@ -27,6 +29,9 @@ struct krc_reading_origin {
     bool follows_row; /* there was a seek to KRC_STORED since, so an older row is used, too */
     int64_t end;      /* the offset that `until` resolved to, or KRC_NO_END if unknown */
     struct krc_history *unsaved; /* resets that were uncommitted at the seek; NULL: none */
+    /* The target of a krc_seek_checkpoint, and the function that opens the partition there; or NULL. */
+    struct krc_sought_checkpoint *sought;
+    int (*open_sought)(struct krc_assigned_partition *assigned, krc_error *error);
     /* The offsets that auto.offset.reset has chosen since the assignment or seek. */
     struct krc_chosen_reset reset;
     /* These two are set by the next seek or rollback: the records that were finished until then, and
@@ -47,11 +52,12 @@ static inline struct krc_reading_origin krc_origin_at(int64_t start)
                                        .end = KRC_NO_END};
 }
 
-static inline void krc_origin_free_unsaved(struct krc_reading_origin *origin)
+static inline void krc_origin_free_parts(struct krc_reading_origin *origin)
 {
     if (origin->unsaved != NULL)
         krc_history_free(origin->unsaved);
     free(origin->unsaved);
+    free(origin->sought);
 }
 
 /* Makes the seek to this origin final. */
@@ -59,14 +65,14 @@ static inline void krc_origin_forget_earlier(struct krc_reading_origin *origin)
 {
     for (struct krc_reading_origin *earlier; (earlier = origin->earlier) != NULL; free(earlier)) {
         origin->earlier = earlier->earlier;
-        krc_origin_free_unsaved(earlier);
+        krc_origin_free_parts(earlier);
     }
 }
 
 static inline void krc_origin_free(struct krc_reading_origin *origin)
 {
     krc_origin_forget_earlier(origin);
-    krc_origin_free_unsaved(origin);
+    krc_origin_free_parts(origin);
 }
 
 /* Returns whether the stored offset was committed since this assignment or seek, or continues it. */

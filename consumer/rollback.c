@@ -50,6 +50,8 @@ static int open_at_origin(struct krc_assigned_partition *assigned, krc_error *er
         krc_history_begin(&assigned->history);
     if (origin->unsaved != NULL)
         KRC_TRY(restore_unsaved(assigned, error));
+    if (origin->sought != NULL)
+        return origin->open_sought(assigned, error);
     return krc_assigned_open_at(assigned, origin->offset >= 0 ? origin->offset : origin->start,
                                 error);
 }
@@ -128,6 +130,8 @@ static int open_again(struct krc_assigned_partition *assigned, krc_error *error)
     }
     KRC_TRY(has_commit ? krc_assigned_open_at(assigned, KRC_STORED, error)
                        : open_at_origin(assigned, error));
+    if (assigned->state != KRC_ASSIGNED_OPEN)
+        return KRC_OK; /* a checkpoint waits for newer metadata */
     krc_assigned_keep_end(assigned, origin->end);
     assigned->tracker.earlier_reset = origin->reset;
     /* The reset that began this history has survived the rollback, so it will not recur. */

@@ -177,7 +177,7 @@ START_TEST(another_cluster_is_refused)
 }
 END_TEST
 
-START_TEST(an_attached_database_is_refused)
+START_TEST(a_rollback_checks_it_again)
 {
     sqlite3 *db;
     read_ten();
@@ -186,7 +186,17 @@ START_TEST(an_attached_database_is_refused)
     ck_assert_int_eq(sqlite3_open(":memory:", &db), SQLITE_OK);
     ck_assert_int_eq(krc_store_sqlite_attach(handle, db, &error), KRC_OK);
     consume_assign(handle, "t", 0, 0, KRC_NO_END);
-    ck_assert_int_eq(seek(), KRC_E_STATE);
+    CHANGE(world_truncate(p0, 5), world_lead(p0, 1), put_plain(p0, 8));
+    ck_assert_int_eq(seek(), KRC_OK);
+    for (int i = 0; i < 2; i++) {
+        ck_assert_int_eq(krc_rollback(handle, &error), KRC_OK);
+        take_batch(0, 5, 12);
+        expect_events("truncated 10 5;");
+    }
+    CHANGE(world_recreate(topic), put_plain(p0, 12));
+    ck_assert_int_eq(krc_rollback(handle, &error), KRC_OK);
+    take_batch(0, 0, 11);
+    expect_events("recreated 10 0;");
     krc_close(handle);
     handle = NULL;
     sqlite3_close(db);
@@ -256,7 +266,7 @@ int main(void)
         a_recreation_is_found_after_each_seek,
         outdated_metadata_is_no_recreation,
         another_cluster_is_refused,
-        an_attached_database_is_refused,
+        a_rollback_checks_it_again,
         an_embedded_consumer_stops_before_the_next_batch,
         version_1_is_read_and_damage_is_refused,
     };
