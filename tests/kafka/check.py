@@ -30,7 +30,7 @@ from nights import check_nights
 from offsets import check_offsets
 from pool import check_pool
 from processes import end_all, start
-from python import check_python
+from python import check_python, check_sql
 from refused import check_refused
 from restore import check_restore
 from restore_kills import check_restore_kills
@@ -102,6 +102,7 @@ SCENARIOS = {
     "nights": check_nights,
     "years": check_years,
     "python": check_python,
+    "sql": check_sql,
     "frameworks": check_frameworks,
     "ledger": check_ledger,
     "versions": check_versions,
