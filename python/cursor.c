@@ -12,7 +12,7 @@
 #include <time.h>
 
 static const double LONGEST_WAIT = 0.1; /* seconds; log directories have nothing that ends a wait */
-static const double TURN = 0.001;       /* seconds for which a loop of polls keeps the GIL */
+static const double TURN = 0.0005;      /* seconds for which a loop of polls keeps the GIL */
 
 struct cursor {
     PyObject head;
@@ -273,18 +273,21 @@ static int await_records(struct cursor *c, struct patience *patience)
  * -1: there is an exception. */
 static int share_gil(struct cursor *c)
 {
-    if (now() < c->turn_ends_at)
+    double left_at = now();
+    if (left_at < c->turn_ends_at)
         return 0;
     PyObject *has_others = PyObject_CallMethod(&c->head, "has_other_threads", NULL);
     if (has_others == NULL)
         return -1;
     if (has_others == Py_True) {
         PyThreadState *thread = PyEval_SaveThread();
-        nanosleep(&(struct timespec){.tv_nsec = 20000}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = 5000}, NULL);
         PyEval_RestoreThread(thread);
     }
     Py_DECREF(has_others);
-    c->turn_ends_at = now() + TURN;
+    double back_at =
+        now(); /* a longer turn follows a busy thread's, so that the loop does not starve */
+    c->turn_ends_at = back_at + TURN + (back_at - left_at) / 8;
     return 0;
 }
 

@@ -96,3 +96,21 @@ time.sleep(0.2)
         finally:
             os.kill(cluster.process.pid, signal.SIGCONT)
     assert result == (0, "", "")
+
+
+def test_what_a_daemon_thread_has_not_received_is_not_committed():
+    program = """
+import atexit, json, sys, threading, time
+atexit.register(lambda: (thread.join(), consumer.close()))  # it runs after krc's own function
+from krc.confluent import Consumer
+
+consumer = Consumer(json.loads(sys.argv[1]))
+consumer.subscribe(["t"])
+consumer.consume(3, 90)
+(thread := threading.Thread(target=consumer.consume, args=[100], daemon=True)).start()
+time.sleep(0.2)
+"""
+    with Cluster() as cluster:
+        cluster.produce()
+        assert python("-c", program, json.dumps(cluster.properties | NO_TIMER)) == (0, "", "")
+        assert committed(cluster.properties) == 3

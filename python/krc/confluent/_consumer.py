@@ -133,7 +133,8 @@ class Consumer(Base):  # type: ignore[misc]
                 self.__client.use_if_open(self.__assignment.unread, messages)
             raise
         finally:
-            self.__offsets.unreturned.pop(id(messages), None)
+            if not self.__client.is_shut_out():  # else a destructor's commit would cover them
+                self.__offsets.unreturned.pop(id(messages), None)
         return messages
 
     # ---- What to read

@@ -9,8 +9,8 @@ from ddtrace.trace import TraceFilter, tracer
 class Printer(TraceFilter):
     def process_trace(self, trace):
         for span in trace:
-            offset = span.get_metric("kafka.message_offset")
-            print(int(span.get_tag("kafka.message_offset") if offset is None else offset))
+            offset = span.get_metric("kafka.message_offset") or span.get_tag("kafka.message_offset")
+            print(max(int(offset), 0))  # ddtrace has -1 for offset 0
 
 
 servers, topic, count = os.environ["SERVERS"], os.environ["TOPIC"], int(os.environ["COUNT"])
