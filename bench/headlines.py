@@ -28,7 +28,7 @@ ROUNDS = int(os.environ.get("BENCH_RUNS", 3))
 PLAIN, TLS, JAVA = "uncompressed", "over TLS", "Java"
 FULL_BATCHES = {PLAIN: Topic(), "zstd": Topic(codec="zstd"), TLS: Topic(),
                 "records of 10 KB": builds.TOPICS["10 KB", "none"],
-                "1,000 partitions": Topic(RECORDS // 2, 1000)}
+                "100 partitions": Topic(RECORDS // 2, 100)}
 SMALL_BATCHES = {"1 record": "1", "5, lz4": "5, with lz4",
                  traffic.LIVE: f"1, live at {traffic.RATE} a second"}
 IN_README = {KRC: "krc in C", "librdkafka": "librdkafka", "krc.Consumer": "`krc.Consumer`",
@@ -48,6 +48,8 @@ def prepare(work: str) -> None:
 
 def measure_full_batches(broker: Broker, work: str, has_java: bool) -> Full:
     taken = {}
+    for _ in range(3):  # a new broker is slow until its compiler has finished
+        warm_up(readers(broker.bootstrap, FULL_BATCHES[PLAIN], [KRC]), work)
     for what, topic in FULL_BATCHES.items():
         names = [*RIVALS, *[JAVA] * (has_java and what == PLAIN)]
         commands = readers(broker.secure if what == TLS else broker.bootstrap, topic, names)

@@ -18,8 +18,9 @@ sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka
 
 from confluent_kafka import Producer  # noqa: E402
 from kafka import Broker, Helper  # noqa: E402
+from loaded import LOAD_SECONDS  # noqa: E402
 from measure import BUILD, table  # noqa: E402
-from processes import end_all, start  # noqa: E402
+from processes import end_all, start, wait_until  # noqa: E402
 from readers import RUNS, in_turns  # noqa: E402
 
 PARTITIONS, SAMPLE, REPEATS = 6, 600, 500
@@ -146,7 +147,7 @@ def fill(broker: Broker) -> None:
         for folder in Path(broker.logs).glob(f"{topic}-*"):
             repeat_log(folder)
     broker.begin()
-    broker.ready()
+    wait_until("a broker that has loaded its logs", broker.listening, LOAD_SECONDS)
 
 
 def measure_traffic(broker: Broker, names: list[str], titles: Collection[str],
