@@ -428,7 +428,14 @@ static void seek(int64_t offset)
     skip_to(target);
     m.lowest_seek =
         m.names ? 0 : krc_least(m.lowest_seek, target); /* it also ends a named offset */
-    OK(krc_seek(handle, "t", 1, offset, &error));
+    if (offset % 2 == 1) {
+        struct krc_checkpoint checkpoint;
+        OK(krc_checkpoint(handle, "t", 1, &checkpoint, &error));
+        checkpoint.next_offset = offset;
+        OK(krc_seek_checkpoint(handle, "t", 1, &checkpoint, &error));
+    } else {
+        OK(krc_seek(handle, "t", 1, offset, &error));
+    }
     OK(krc_keep_alive(handle, &error)); /* an earlier retry takes effect here at the latest */
     require(offset < 0 || consume_position(handle, "t", 1).position == target, "a seek is ignored",
             target);

@@ -189,7 +189,11 @@ class Model:
                 self.may_be_passed |= set(newest.offsets())
         self.skip_to(target)
         self.lowest_seek = 0 if self.has_named else min(target, self.lowest_seek)
-        self.consumer.seek(*self.place, offset)
+        if offset >= 0 and offset % 2:
+            at = self.consumer.checkpoint(*self.place)
+            self.consumer.seek_checkpoint(*self.place, at._replace(next_offset=offset))
+        else:
+            self.consumer.seek(*self.place, offset)
         if self.random.random() < 0.3:
             self.commit()  # an earlier retry takes effect here at the latest
         self.require(offset < 0 or self.consumer.position(*self.place).position == target,
@@ -356,6 +360,9 @@ EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor an
     "krc_close": "tests/support/member.h calls it for the model",
     "krc_begin_staging": "it replaces the timer of the model: test_between_polls.c",
     "krc_stage_offset": "its commits are those of krc_commit_exactly: test_between_polls.c",
+    "krc_checkpoint_before": "it changes only what krc_checkpoint changes: test_checkpoint.c",
+    "krc_set_max_poll_records": "it only sizes batches, as in each run of test_sql_model.py",
+    "set_max_poll_records": "it only sizes batches, as in each run of test_sql_model.py",
     "krc_swap_stats": "it only chooses where metrics are counted",
     "krc_swap_timeout": "it only limits waits",
     "krc_wakeup": "it only ends a wait, and the model's krc_stop calls it",
