@@ -66,9 +66,9 @@ static void describe_log(const struct krc_log_place *place, struct krc_partition
  */
 static void begin_listing(struct krc_listed *listed, const struct krc_metadata *topics, size_t i)
 {
-    if (listed->topic_count != topics->count || listed->changes != topics->changes ||
-        i < listed->first)
-        *listed = (struct krc_listed){.topic_count = topics->count, .changes = topics->changes};
+    uint64_t changes = topics->changes + topics->generation; /* any response may remove a topic */
+    if (listed->topic_count != topics->count || listed->changes != changes || i < listed->first)
+        *listed = (struct krc_listed){.topic_count = topics->count, .changes = changes};
 }
 
 /*
@@ -101,7 +101,7 @@ static bool list_partition(struct krc_client *client, size_t i, struct krc_parti
     begin_listing(listed, topics, i);
     for (; listed->topic < topics->count; listed->topic++) {
         const struct krc_topic *topic = topics->list[listed->topic];
-        size_t count = (size_t)topic->partition_count;
+        size_t count = (size_t)krc_topic_live_partitions(topic);
         if (i - listed->first < count) {
             krc_describe_partition(topic, (int32_t)(i - listed->first), partition);
             copy_ids(client, &partition->replicas, &partition->replica_count);

@@ -178,6 +178,23 @@ def test_a_tool_commits_without_an_assignment(config):
         assert offsets(consumer, 1) == [7]
 
 
+@pytest.mark.parametrize("sees_the_deletion", [False, True])
+def test_a_listing_has_only_what_exists(cluster, sees_the_deletion):
+    def counts(*topic):
+        found = consumer.list_topics(*topic).topics
+        return {name: len(one.partitions) for name, one in found.items() if name[0] != "_"}
+
+    cluster.tell("create a 3")
+    with Consumer(cluster.properties) as consumer:
+        assert counts() == {"a": 3, "t": 1}
+        cluster.tell("delete a")
+        assert not sees_the_deletion or counts() == {"t": 1}
+        cluster.tell("create a 1")
+        assert counts("a") == {"a": 1} and counts() == {"a": 1, "t": 1}
+        cluster.tell("grow a 2")
+        assert counts() == {"a": 2, "t": 1}
+
+
 def test_a_loss_is_reported_and_recorded(cluster, tmp_path, caplog):
     config = cluster.properties | {
         "offset.store.file": tmp_path / "db",

@@ -19,9 +19,14 @@ bool krc_source_has(const krc *source, const char *topic, int32_t partition, str
 
 bool krc_source_is_outdated(const krc *source)
 {
-    struct krc_partition extra;
-    return source->client != NULL &&
-           krc_source_partition(source, source->client->cluster.metadata.listed, &extra);
+    if (source->client == NULL)
+        return false;
+    KRC_HOLD(source);
+    const struct krc_metadata *metadata = &source->client->cluster.metadata;
+    size_t remembered = 0;
+    for (size_t i = 0; i < metadata->count; i++)
+        remembered += (size_t)metadata->list[i]->partition_count;
+    return remembered > metadata->listed;
 }
 
 static bool is_known(const krc *source, const struct krc_committed *row)
