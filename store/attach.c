@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "store/dumped.h"
 #include "store/private.h"
 #include "store/store.h"
 
@@ -117,8 +118,8 @@ static int require_same_sqlite(krc_error *error)
 int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *error)
 {
     *store = NULL;
+    KRC_TRY(require_same_sqlite(error)); /* first, because the next call initialises SQLite */
     KRC_TRY(krc_store_require_sqlite(error));
-    KRC_TRY(require_same_sqlite(error));
     struct krc_store *s = calloc(1, sizeof *s);
     if (s == NULL || (s->path = name_of(db)) == NULL) {
         free(s);
@@ -192,6 +193,7 @@ int krc_store_open_offsets(struct krc_store **store, const char *path, enum krc_
     KRC_TRY(rc = open_application(store, path, mode, false, interrupt, error));
     if (rc == 1)
         return KRC_OK;
+    KRC_TRY(krc_store_refuse_dumped(path, error));
     return krc_fail(
         error, KRC_E_STORE,
         "%s is not a krc offset store (a SQLite file of another program); left "

@@ -17,6 +17,7 @@
 #endif
 
 #include "base/bytes.h"
+#include "store/dumped.h"
 #include "store/private.h"
 #include "store/store.h"
 
@@ -151,6 +152,8 @@ int krc_store_check_file(const char *path, krc_error *error)
     /* krc was killed while it created the file: SQLite rolls it back to an empty one. */
     if (header[0] == 0 && companion_has_bytes(path, "-journal"))
         return 0;
+    if (is_sqlite(header, size) && krc_be32(header + 60) == 0 && krc_be32(header + 68) == 0)
+        KRC_TRY(krc_store_refuse_dumped(path, error));
     KRC_TRY(krc_store_check_header(path, header, size, error));
     return check_size(path, header, size, error);
 }

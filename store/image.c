@@ -113,7 +113,10 @@ int krc_store_open_image(struct krc_store **store, const char *name, struct krc_
 int krc_store_open_main_file(struct krc_store **store, const struct krc_store *other,
                              krc_error *error)
 {
-    enum { FLAGS = SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX };
+    enum {
+        FLAGS =
+            SQLITE_OPEN_READONLY | SQLITE_OPEN_URI | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_PRIVATECACHE
+    };
     const char *file = sqlite3_db_filename(other->db, "main");
     *store = NULL;
     if (file == NULL || *file == '\0' || !krc_store_has_wal(file))

@@ -3,6 +3,8 @@
  */
 #include <assert.h>
 #include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "store/private.h"
@@ -162,4 +164,34 @@ int krc_store_refuse_found(struct krc_store *store, const char *sql, krc_store_r
         failed = krc_store_fail(store, error, "read");
     sqlite3_finalize(statement);
     return failed;
+}
+
+/* SQLite takes no locks on a file that is opened with this URI, so use it only for a file that
+ * nobody writes to. */
+char *krc_store_immutable_uri(const char *name)
+{
+    static const char parameters[] = "?immutable=1";
+    char *uri = malloc(3 * strlen(name) + sizeof "file:" + sizeof parameters);
+    if (uri == NULL)
+        return NULL;
+    char *p = stpcpy(uri, "file:");
+    for (; *name != '\0'; name++)
+        p += sprintf(p, strchr("?#%", *name) != NULL ? "%%%02X" : "%c", (unsigned char)*name);
+    memcpy(p, parameters, sizeof parameters);
+    return uri;
+}
+
+/* The file may come from somebody else, so its triggers and checks may call only functions without
+ * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
+int krc_store_distrust(sqlite3 *db)
+{
+    /* These virtual tables stay enabled, because a user's triggers may read record headers with
+     * them. */
+    static const char *for_headers[] = {"json_each", "json_tree", NULL};
+    int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_drop_modules(db, for_headers);
+    return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
 }

@@ -1,4 +1,4 @@
-/* Checks the version of SQLite, and handles the differences between versions. */
+/* Checks the version of SQLite, initialises it, and handles the differences between versions. */
 #include "store/private.h"
 
 #define LEAST_VERSION 3034000
@@ -7,11 +7,21 @@
 #error "krc needs SQLite 3.34 or later"
 #endif
 
+/* A build with SQLITE_OMIT_AUTOINIT leaves this to its users.  Further calls do nothing. */
+static int initialise(krc_error *error)
+{
+    int rc = sqlite3_initialize();
+    if (rc == SQLITE_OK)
+        return KRC_OK;
+    return krc_fail(error, rc == SQLITE_NOMEM ? KRC_E_NOMEM : KRC_E_STORE,
+                    "cannot initialise SQLite: %s", sqlite3_errstr(rc));
+}
+
 int krc_store_require_sqlite(krc_error *error)
 {
     int version = sqlite3_libversion_number();
     if (version >= LEAST_VERSION)
-        return KRC_OK;
+        return initialise(error);
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "an offset store needs SQLite 3.34 or later, but this process has loaded "
                     "%d.%d: install a newer libsqlite3",
@@ -36,8 +46,8 @@ static int checkpoint(void *arg, sqlite3 *db, const char *name, int pages)
     sqlite3 *lock = NULL;
     (void)arg;
     if (pages >= CHECKPOINT_PAGES &&
-        sqlite3_open_v2(sqlite3_db_filename(db, name), &lock, SQLITE_OPEN_READWRITE, NULL) ==
-            SQLITE_OK &&
+        sqlite3_open_v2(sqlite3_db_filename(db, name), &lock,
+                        SQLITE_OPEN_READWRITE | SQLITE_OPEN_PRIVATECACHE, NULL) == SQLITE_OK &&
         sqlite3_exec(lock, "BEGIN IMMEDIATE", NULL, NULL, NULL) == SQLITE_OK)
         sqlite3_wal_checkpoint(db, name);
     sqlite3_close(lock);

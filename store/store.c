@@ -122,36 +122,6 @@ static char *plain_name(const char *path)
     return name;
 }
 
-/* SQLite takes no locks on a file that is opened with this URI, so use it only for a file that
- * nobody writes to. */
-char *krc_store_immutable_uri(const char *name)
-{
-    static const char parameters[] = "?immutable=1";
-    char *uri = malloc(3 * strlen(name) + sizeof "file:" + sizeof parameters);
-    if (uri == NULL)
-        return NULL;
-    char *p = stpcpy(uri, "file:");
-    for (; *name != '\0'; name++)
-        p += sprintf(p, strchr("?#%", *name) != NULL ? "%%%02X" : "%c", (unsigned char)*name);
-    memcpy(p, parameters, sizeof parameters);
-    return uri;
-}
-
-/* The file may come from somebody else, so its triggers and checks may call only functions without
- * side effects.  Its views could have endless rows, and its virtual tables nest without end. */
-int krc_store_distrust(sqlite3 *db)
-{
-    /* These virtual tables stay enabled, because a user's triggers may read record headers with
-     * them. */
-    static const char *for_headers[] = {"json_each", "json_tree", NULL};
-    int rc = sqlite3_db_config(db, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
-    if (rc == SQLITE_OK)
-        rc = sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
-    if (rc == SQLITE_OK)
-        rc = sqlite3_drop_modules(db, for_headers);
-    return rc == SQLITE_OK ? sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL) : rc;
-}
-
 /*
  * Disables the application's triggers, so that krc's writes never touch the application's tables.
  * The schema is trusted, because some versions of SQLite otherwise refuse the whole file if it has
@@ -183,6 +153,8 @@ static int on_busy(void *arg, int tries)
 /* Returns SQLite's code, which is positive, or an error of krc. */
 static int connect(struct krc_store *store, const char *name, int flags, krc_error *error)
 {
+    flags |=
+        SQLITE_OPEN_PRIVATECACHE; /* the application may have made the shared one the default */
     int rc = sqlite3_open_v2(name, &store->db, flags | SQLITE_OPEN_NOMUTEX, NULL);
     if (rc == SQLITE_OK)
         rc = sqlite3_extended_result_codes(store->db, true);
