@@ -71,8 +71,8 @@ def full_batch_section(taken: Full) -> str:
 
 Each client reads {RECORDS:,} records of about 107 bytes from one partition of Apache Kafka \
 {NEWEST} on the same machine
-(`make bench-headlines`). The batches have 16 KB, and 6 % of the transactions are aborted. The last \
-two topics have
+(`make bench-headlines`). The batches have 16 KB, and 6 % of the transactions are aborted. The \
+last two topics have
 {" and ".join(f"{it.records:,}" for it in [*FULL_BATCHES.values()][-2:])} records. \
 The figures are medians of {ROUNDS} runs. krc is `libkrc.a` as `make` builds it, with ISA-L.
 The peers are {", ".join(versions)}, and Kafka's own Java consumer.

@@ -22,7 +22,8 @@ def origin() -> str:
     krc = f"{os.environ.get('BUILD', 'build/release')}/krc"
     version = subprocess.check_output([krc, "--version"], text=True).split()[1]
     name = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return f"*krc {version}, on {os.cpu_count()} cores of {name[1] if name else platform.machine()}*"
+    processor = name[1] if name else platform.machine()
+    return f"*krc {version}, on {os.cpu_count()} cores of {processor}*"
 
 
 def sections(path: Path) -> dict[str, str]:

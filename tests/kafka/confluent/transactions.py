@@ -79,7 +79,8 @@ class Loop:
             found = [] if self.pending else judge.committed(self.places, PATIENCE)
             return sum(one.offset for one in found) == RECORDS
 
-        with Consumer(self.cluster | {"group.id": self.input, "enable.auto.commit": False}) as judge:
+        config = self.cluster | {"group.id": self.input, "enable.auto.commit": False}
+        with Consumer(config) as judge:
             self.consumer.subscribe([self.input], on_revoke=self.end_transaction)
             until(is_done, self.step)
             self.consumer.close()
