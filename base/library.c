@@ -41,23 +41,26 @@ static bool is_replaced(const char *function, const char *usual_file)
 /*
  * Returns further flags for dlopen.  If the program exports a static copy of OpenSSL, as -rdynamic
  * does, a new library would take some functions from each copy, and crash.  glibc can make the
- * library prefer its own dependencies, but the library then also bypasses a replaced malloc.
+ * library prefer its own dependencies, but the library then also bypasses a replaced malloc.  Only
+ * OpenSSL itself is safe then, because it frees nothing that others have allocated.  The sanitizers
+ * refuse the flag.
  */
 static int keep_copies_apart(const struct krc_library *library, krc_error *error)
 {
     if (!library->uses_openssl ||
         (!is_replaced("ERR_clear_error", "libcrypto") && !is_replaced("SSL_new", "libssl")))
         return 0;
+    bool is_openssl = library->how_to_link != NULL;
 #ifdef RTLD_DEEPBIND
-    if (!is_replaced("malloc_usable_size", "libc.so"))
+    if (is_openssl ? provider_of("__sanitizer_set_report_path") == NULL
+                   : !is_replaced("malloc_usable_size", "libc.so"))
         return RTLD_DEEPBIND;
 #endif
-    bool can_link = library->how_to_link != NULL;
     return krc_fail(error, KRC_E_UNSUPPORTED,
                     "cannot load %s: the program exports its own copy of OpenSSL; link it with "
                     "-Wl,--exclude-libs,ALL%s%s",
-                    library->purpose, can_link ? ", or " : "",
-                    can_link ? library->how_to_link : "");
+                    library->purpose, is_openssl ? ", or " : "",
+                    is_openssl ? library->how_to_link : "");
 }
 
 #endif

@@ -6,7 +6,7 @@ me=tests/tooling/hosts.sh
 . tests/cli/common
 . tests/tooling/hosts/common
 
-# The sanitizers replace malloc, and a linked OpenSSL is the program's own.
+# These cases need a krc that has no sanitizer, and that loads OpenSSL.
 case "${TEST_CFLAGS:-}" in *-fsanitize*) exit 0 ;; esac
 [ -z "$(make -s print-LINK_OPENSSL)" ] || exit 0
 
@@ -24,7 +24,7 @@ prints read -lssl -lcrypto
 prints read $own
 prints read $own -rdynamic
 
-# With its own malloc, too.
+# A sanitizer forbids what keeps the two copies apart.
 prints "cannot load OpenSSL, which TLS needs: the program exports its own copy of OpenSSL; link it \
 with -Wl,--exclude-libs,ALL, or compile krc with -DKRC_LINK_OPENSSL (make: LINK_OPENSSL=1), and link \
 -lssl -lcrypto" $own -rdynamic -fsanitize=address
