@@ -343,6 +343,10 @@ void krc_queries_look(struct krc_queries *queries, struct krc_stall_scan *scan)
         q = first_failed(b->list);
     if (q == NULL)
         krc_stall_clear(scan, &queries->retry_stall);
+    else if (q->last_error == 0 && krc_query_reads_remote(q))
+        krc_stall_found(scan, &queries->retry_stall, "",
+                        "%s-%d: Fetch returns no records; " KRC_SLOW_REMOTE_ADVICE, q->topic->name,
+                        (int)q->partition);
     else
         krc_stall_retrying(scan, &queries->retry_stall, q->kind->api, q->last_error);
 }

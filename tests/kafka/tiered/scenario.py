@@ -124,7 +124,7 @@ def check_outage(site, name, *manner):
         reset.result().expect(1).expect_word("timed out")
         backup.result().expect(1).expect_word("remote storage")
         row = migration.result().expect(3).out.decode()
-        check(f"{name}: the migration says why", None if "timed out" in row else row)
+        check(f"{name}: the migration says why", None if "did not answer" in row else row)
     same(f"{name}: no offset has moved", [site.at_time], site.offsets("r") + site.offsets(name))
     site.store.behave()
     reader.wait_for("the backlog", live + 5 + sum(map(len, site.truth.values())))
