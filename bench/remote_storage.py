@@ -19,11 +19,12 @@ TOPICS = {
 
 
 def rows_of(label: str, broker: Broker, store: Store, work: str) -> list[list[str]]:
-    """A first run without the delay fills the broker's cache of remote indexes."""
+    """Runs without the delay let the broker compile its code, and cache the remote indexes."""
     commands = readers(broker.bootstrap, TOPICS[label], (*READERS, *BEFORE))
     taken = {name: Runs(broker) for name in commands}
     store.behave()
-    Runs().run(commands[KRC], work)
+    for _ in range(ROUNDS):
+        Runs().run(commands[KRC], work)
     store.behave(READ_MS)
     for name in [*commands] * ROUNDS:
         if sum(taken[name].wall) < ENOUGH_SECONDS:
