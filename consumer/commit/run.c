@@ -388,14 +388,14 @@ int krc_commit_job_add_caller(struct krc_commit_job *job, krc_committed_fn *done
 int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                        struct krc_commit_job **out, krc_error *error)
 {
-    static const struct krc_commit_ops ops = {.advance = advance_jobs,
-                                              .follow_store = follow_store,
-                                              .join_writer = join_writer,
-                                              .flush_store = flush_store,
-                                              .has_result = has_result,
-                                              .is_sending = krc_send_covers,
-                                              .close = close_commits,
-                                              .lingers = linger_for_copy};
+    static const struct krc_commit_hooks ops = {.advance = advance_jobs,
+                                                .follow_store = follow_store,
+                                                .join_writer = join_writer,
+                                                .flush_store = flush_store,
+                                                .has_result = has_result,
+                                                .is_sending = krc_send_covers,
+                                                .close = close_commits,
+                                                .lingers = linger_for_copy};
     struct krc_commit_job *job = calloc(1, sizeof *job);
     if (job == NULL || krc_commit_job_add_caller(job, done, arg, NULL) < 0) {
         free(job);

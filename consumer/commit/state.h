@@ -7,7 +7,7 @@
 struct krc_assigned_partition;
 
 /* What a reader needs of commits.  commits.h describes each operation. */
-struct krc_commit_ops {
+struct krc_commit_hooks {
     void (*advance)(krc *handle);
     int (*follow_store)(krc *handle, krc_error *error);
     void (*join_writer)(krc *handle);
@@ -35,7 +35,7 @@ struct krc_commit_timer {
 
 struct krc_commits {
     /* The first commit sets this table, so a program that never commits links none of it. */
-    const struct krc_commit_ops *ops;
+    const struct krc_commit_hooks *ops;
     struct krc_commit_machine machine;
     struct krc_commit_timer timer;
     struct krc_staging *staging; /* NULL unless krc_begin_staging was called */
