@@ -70,7 +70,7 @@ check-fast: ## what a change breaks most often, within a minute
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
 THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
                      %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives \
-                     %/api/test_points %/test_between_polls \
+                     %/api/test_points %/test_between_polls %/test_commit_model %/test_store_commits \
                      %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member,$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
@@ -171,7 +171,8 @@ $(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%
 	@mkdir -p $(@D) && cp $< $@
 
 # Each machine's page becomes a section.
-$(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md $(GENERATOR)/health.md
+$(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md $(GENERATOR)/commits.md \
+                                   $(GENERATOR)/health.md
 	@mkdir -p $(@D) && awk 'BEGIN { print "# State tables" } FNR == 1 { print "" } { sub(/^#/, "##"); print }' $^ > $@
 
 .PHONY: docs
@@ -349,7 +350,7 @@ check-static: static $(ARCHIVE) ## the static command in an empty root, also wit
 check-cmake: ## build the last commit in another project, with CMake's FetchContent
 	@scripts/tally check-cmake "sh tests/tooling/install/cmake.sh"
 
-SLOW := model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
+SLOW := check-newest model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
         check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
         check-brokers check-sanitized check-versions check-mirror check-translate check-pip soak
 
