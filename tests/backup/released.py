@@ -2,7 +2,8 @@
 
     KRC=build/release/krc PYTHONPATH=tests/kafka python3 tests/backup/released.py COMMIT ITS-KRC
 
-It writes tests/data/releases/COMMIT-backups.tar.xz, which test_releases.py continues.
+It writes tests/data/releases/COMMIT-backups.tar.xz, and COMMIT-standby.tar.xz with a standby's
+store and a saved verification.  test_releases.py continues both.
 """
 
 import sys
@@ -12,7 +13,7 @@ import time
 from pathlib import Path
 
 import logs
-from scene import Scene
+from scene import Scene, krc
 
 RELEASES = Path("tests/data/releases")
 
@@ -45,6 +46,11 @@ def without_owner(member):
     return member
 
 
+def pack(folder, name):
+    with tarfile.open(RELEASES / f"{name}.tar.xz", "w:xz") as tar:
+        tar.add(folder, ".", filter=without_owner)
+
+
 def main(commit, command):
     logs.KRC = command
     with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
@@ -52,8 +58,15 @@ def main(commit, command):
             s.back_up("--full-every", "1s")
             time.sleep(1.1)
         Path(folder, "marks").write_text(marks_of_interrupted_restore(s))
-        with tarfile.open(RELEASES / f"{commit}-backups.tar.xz", "w:xz") as tar:
-            tar.add(folder, ".", filter=without_owner)
+        pack(folder, f"{commit}-backups")
+    with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
+        next(history(s.cluster))
+        s.back_up("--compress", "none")
+        s.restore("--store", s.folder / "standby.db", status=0)
+        damaged = s.files("a-1/*")[0]
+        damaged.write_bytes(damaged.read_bytes()[:-2] + b"XX")
+        krc("verify", "-d", s.archive, "--save-result", status=1)
+        pack(folder, f"{commit}-standby")
 
 
 if __name__ == "__main__":

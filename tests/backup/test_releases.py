@@ -40,3 +40,19 @@ def test_its_marks_choose_the_point(s):
         s.target.tell("restore-mark", mark)
     assert "unfinished restore of point" in krc(*s.restore_words(), status=0).stderr
     assert not fault_of(s.target.dump(), s.states[:1])
+
+
+@pytest.mark.parametrize("path", sorted(RELEASES.glob("*-standby.tar.xz")), ids=lambda p: p.name)
+def test_its_verification_counts_and_its_standby_goes_on(path, tmp_path):
+    with Scene(tmp_path) as s, tarfile.open(path) as tar:
+        tar.extractall(tmp_path)
+        next(history(s.cluster))
+        assert s.files("a-1/*")[0].name in krc("status", s.archive, status=3).stdout
+        s.repair("--execute", status=0)
+        s.status()
+        s.restore(status=0)  # the target as the release has left it
+        s.produce_everywhere()
+        s.cluster.commit(("a", 0), 3)
+        s.back_up()
+        krc(*s.restore_words("--store", tmp_path / "standby.db"), status=0)
+        assert not fault_of(s.target.dump(), [s.cluster.topics])

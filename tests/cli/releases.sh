@@ -130,6 +130,15 @@ version3() {
     same "$release, its report" 1 "$(grep -c 'an earlier run has committed it' "$dir/out")"
 }
 
+# The tables that it has added to an application's database, with CHECK instead of STRICT.
+checked() {
+    run 0 offsets reset --store "$data/app.db" -g billing -t txns:0 --shift-by 1 --execute
+    same "$release, tables with CHECK" \
+        "$(sqlite3 "$data/offsets.db" 'SELECT offset + 1, 1 FROM offsets WHERE partition = 0')" \
+        "$(sqlite3 "$data/app.db" "SELECT offset, sql LIKE '%typeof%' FROM krc_offsets, sqlite_schema
+                                   WHERE partition = 0 AND name = 'krc_offsets'")"
+}
+
 # Its compressed segments, and its records of runs and repairs.
 backups() {
     for name in compressed repaired; do
@@ -177,6 +186,7 @@ for archive in tests/data/releases/*.tar.gz; do
     ! has "$release" version3 || version3
     ! has "$release" finished || finished
     ! has "$release" backup || backups
+    ! has "$release" checked || checked
 
     # looking at a store does not upgrade it; each command that writes does, once
     store="--store $data/copy.db -g billing"

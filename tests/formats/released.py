@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 from logs import krc
-from topics import Registry, Topic, finer_times, payments
+from topics import Registry, Topic, counts_by_name, finer_times, payments
 
 RELEASES = Path("tests/data/releases")
 
@@ -29,14 +29,15 @@ def main(commit):
                 tar.add(topic.work / name, name, filter=anonymous)
 
 
-def with_a_variant(commit):
+def portable(commit, records, name, folder_name):
     with tempfile.TemporaryDirectory() as folder, Registry() as registry:
         topic = Topic(Path(folder), registry)
-        topic.write(finer_times(topic)).replay("--portable")
-        with tarfile.open(RELEASES / f"{commit}-variants.tar.xz", "w:xz") as tar:
-            tar.add(topic.out, "variants", filter=anonymous)
+        topic.write(records(topic)).replay("--portable")
+        with tarfile.open(RELEASES / f"{commit}-{name}.tar.xz", "w:xz") as tar:
+            tar.add(topic.out, folder_name, filter=anonymous)
 
 
 if __name__ == "__main__":
     main(sys.argv[1])
-    with_a_variant(sys.argv[1])
+    portable(sys.argv[1], finer_times, "variants", "variants")
+    portable(sys.argv[1], counts_by_name, "counts", "out")

@@ -77,3 +77,10 @@ def test_an_archive_without_additional_properties_stays_so(topic):
     shutil.unpack_archive(RELEASES / "414b8e9b-counts.tar.xz", topic.work)
     assert "get no columns: *;" in topic.write(counts_by_name(topic) * 2).replay("--portable")
     assert joined(topic, "out", "value") == [{"all": 3, "new": 1}] * 2
+
+
+def test_the_column_of_additional_properties_is_continued(topic):
+    shutil.unpack_archive(RELEASES / "c47c2c46-counts.tar.xz", topic.work)
+    topic.write(counts_by_name(topic) * 2).replay("--portable")
+    old, new = joined(topic, "out", "value.additionalProperties")
+    assert old == new and "red" in old

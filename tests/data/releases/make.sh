@@ -92,6 +92,12 @@ if has "$commit" backup; then
     "$krc" repair -q "$dir/data/repaired" -b "$address" --execute
 fi
 
+if has "$commit" checked; then
+    sqlite3 "$dir/data/app.db" 'CREATE TABLE saved (x)'
+    "$krc" offsets export --store "$dir/data/offsets.db" -g billing |
+        "$krc" offsets import -g billing --store "$dir/data/app.db" --add-tables >/dev/null
+fi
+
 find "$dir/data" -name '*-shm' -delete
 tar -C "$dir/data" --sort=name --owner=0 --group=0 --numeric-owner --mtime=@0 -c . |
     gzip -9n >"tests/data/releases/$commit.tar.gz"
