@@ -32,7 +32,7 @@ void krc_cluster_ids_take(struct krc_cluster_ids *ids, struct krc_node *node, st
     } else if (ids->mismatch[0] == '\0') {
         snprintf(ids->mismatch, sizeof ids->mismatch,
                  "bootstrap.servers is cluster \"%s\", but its broker's address %.100s:%d leads to "
-                 "cluster \"%s\", whose records and groups are different: correct "
+                 "cluster \"%s\", so reads and commits would go there: correct "
                  "advertised.listeners, or the tunnel to that address",
                  ids->expected, node->host, (int)node->port, found);
         krc_note(node->nodes->link, KRC_KIND_OTHER_CLUSTER, "", ids->mismatch);

@@ -48,24 +48,6 @@ bool krc_coordinator_moved(int16_t error_code)
            error_code == KRC_KAFKA_COORDINATOR_NOT_AVAILABLE;
 }
 
-/* Reports that the coordinator does not respond, if that has lasted long enough. */
-static void note_silence(struct krc_coordinator *c, const char *why)
-{
-    static const char *const kinds[] = {[KRC_GROUP] = "group", [KRC_TRANSACTION] = "transaction"};
-    char text[500];
-    if (!krc_stall_is_due(&c->stall, c->all->link->now_ms))
-        return;
-    snprintf(text, sizeof text, "no response from the coordinator of %s %.200s (%.200s); retrying",
-             kinds[c->of], c->key, why);
-    krc_note(c->all->link, KRC_KIND_STALLED, "", text);
-}
-
-void krc_coordinator_lost(struct krc_coordinator *c, const char *why)
-{
-    c->node_id = -1;
-    note_silence(c, why);
-}
-
 /* A new cluster is unavailable for a moment, and a failed rebalance takes seconds to be repeated. */
 enum { UNAVAILABLE_MIN_MS = 5000, UNAVAILABLE_GAP_MS = 15000 };
 
@@ -77,6 +59,28 @@ static const char too_few_replicas[] =
 const char *krc_coordinators_trouble(const struct krc_coordinators *all)
 {
     return all->link->now_ms < all->unavailable_to_ms ? too_few_replicas : NULL;
+}
+
+/* Reports that the coordinator does not respond, if that has lasted long enough. */
+static void note_silence(struct krc_coordinator *c, const char *why)
+{
+    static const char *const kinds[] = {[KRC_GROUP] = "group", [KRC_TRANSACTION] = "transaction"};
+    char text[700];
+    const char *cause = c->of == KRC_GROUP ? krc_coordinators_trouble(c->all) : NULL;
+    if (!krc_stall_is_due(&c->stall, c->all->link->now_ms))
+        return;
+    snprintf(text, sizeof text,
+             "no response from the coordinator of %s %.200s (%.200s); retrying%s%s", kinds[c->of],
+             c->key, why, cause != NULL ? "; " : "", cause != NULL ? cause : "");
+    if (cause != NULL)
+        c->all->unavailable_note_ms = INT64_MAX;
+    krc_note(c->all->link, KRC_KIND_STALLED, "", text);
+}
+
+void krc_coordinator_lost(struct krc_coordinator *c, const char *why)
+{
+    c->node_id = -1;
+    note_silence(c, why);
 }
 
 void krc_coordinator_refused(struct krc_coordinator *c, int16_t error_code)
@@ -120,12 +124,12 @@ static void found(void *arg, const struct krc_response *answer)
         krc_backoff_repeat(c->all->link, &c->backoff);
         return;
     }
-    if (answer->rc >= 0)
-        krc_coordinator_refused(c, r->error_code);
     if (answer->rc >= 0 && !krc_kafka_error_retriable(r->error_code))
         c->error_code = r->error_code;
     else
         note_silence(c, answer->rc < 0 ? answer->why : krc_kafka_error_name(r->error_code));
+    if (answer->rc >= 0)
+        krc_coordinator_refused(c, r->error_code);
     krc_backoff_fail(c->all->link, &c->backoff);
 }
 

@@ -86,7 +86,8 @@ int krc_request_explain(const struct krc_request *request, krc_error *error)
     if (request->rc == KRC_E_NOMEM)
         return krc_fail(error, request->rc, "%s failed: out of memory", api);
     if (request->rc == KRC_E_MISMATCH && request->mismatch != NULL)
-        return krc_fail(error, request->rc, "the group was not changed: %s", request->mismatch);
+        return krc_fail(error, request->rc, "group %.200s was not changed: %s",
+                        request->coordinator->key, request->mismatch);
     if (request->error_code == 0)
         return krc_fail(error, request->rc, "no response to %s%s%s", api,
                         request->why[0] == '\0' ? "" : ": ", request->why);

@@ -103,6 +103,8 @@ static int explain(struct change *c, const struct rows *rows,
             c->error, why->code,
             "%.800s; it is not known whether the offsets of group %.100s were committed%s",
             why->message, rows->group, before);
+    if (why->code == KRC_E_MISMATCH) /* nothing was sent, and the message says so */
+        return krc_fail(c->error, why->code, "%.800s%s", why->message, before);
     if (any_refused(entries, rows->count))
         name_committed(entries, rows->count, which);
     return krc_fail(c->error, why->code, "%.400s; committed of it: %s%s", why->message,

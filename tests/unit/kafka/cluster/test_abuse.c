@@ -336,6 +336,7 @@ START_TEST(the_coordinator_is_never_available)
     ck_assert_int_eq(said("note of "), 0);
     sim_run(60000);
     ck_assert_int_eq(said("note of "), 2);
+    ck_assert_ptr_nonnull(strstr(sim.noted, "__consumer_offsets has too few replicas"));
 }
 END_TEST
 
