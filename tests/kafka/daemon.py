@@ -48,7 +48,10 @@ class Daemon:
         """Waits, after the block, until the daemon has logged these words once more."""
         before = self.log.read_text().count(words)
         yield
-        wait_until(f"{words!r} in the log", lambda: self.log.read_text().count(words) > before)
+        try:
+            wait_until(f"{words!r} in the log", lambda: self.log.read_text().count(words) > before)
+        except SystemExit as late:
+            raise SystemExit(f"{late}; it ends with: {self.log.read_text()[-600:]}") from None
 
     def begin(self):
         """The log passes through a pipe, because the test limits the size of the daemon's files."""
@@ -116,6 +119,18 @@ class Daemon:
                 self.process.send_signal(signal.SIGHUP)
 
 
+def set_aside_while_locked(d):
+    """A record that rolls the transaction back is set aside outside of it, so the lock of a report
+    fails that INSERT, and no COMMIT.  Afterwards, no such record is left for the other faults."""
+    d.other.executescript("BEGIN; SELECT count(*) FROM records")
+    with d.saying("INSERT has failed: database is locked"):
+        for partition in PARTITIONS[1:]:
+            d.java("send", TOPIC, partition, 0, 40, 10)
+    d.other.execute("COMMIT")
+    d.catch_up()
+    same("the fatal records", [(4,)], d.rows("SELECT sum(why = 'unacceptable') FROM bad_records"))
+
+
 def outlive_faults(d, chance):
     faults = [d.exclusive_lock, d.long_report, d.full_disk, d.kill, d.start_while_locked, d.reload]
     for fault in chance.sample(faults * ROUNDS, len(faults) * ROUNDS):
@@ -171,8 +186,10 @@ def check_daemon():
         with d.saying("reading events"):
             d.begin()
         d.catch_up()
+        set_aside_while_locked(d)
+        before = d.offsets()
         java("load", "load", TOPIC, len(PARTITIONS), 1 << 40, 20, 1, seed, f"{folder}/load.log")
-        wait_until("the first records", lambda: any(d.offsets()))
+        wait_until("the first transactions", lambda: d.offsets() != before)
         outlive_faults(d, random.Random(seed))
         java("unload", "load")
         java("await-markers")
