@@ -18,6 +18,7 @@
 #include "kafka/protocol/api_versions.h"
 #include "kafka/protocol/consumer_group_describe.h"
 #include "kafka/protocol/consumer_group_heartbeat.h"
+#include "kafka/protocol/create_partitions.h"
 #include "kafka/protocol/create_topics.h"
 #include "kafka/protocol/delete_groups.h"
 #include "kafka/protocol/describe_acls.h"
@@ -88,6 +89,7 @@
     X(INIT_PRODUCER_ID, init_producer_id, "InitProducerId", 22, 1, 4, 2)                         \
     X(ADD_PARTITIONS_TO_TXN, add_partitions_to_txn, "AddPartitionsToTxn", 24, 1, 3, 3)           \
     X(END_TXN, end_txn, "EndTxn", 26, 1, 3, 3)                                                   \
+    X(CREATE_PARTITIONS, create_partitions, "CreatePartitions", 37, 1, 3, 2)                     \
     X(INCREMENTAL_ALTER_CONFIGS, incremental_alter_configs, "IncrementalAlterConfigs", 44, 0, 1, 1)
 
 enum krc_api_name {

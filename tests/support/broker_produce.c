@@ -87,6 +87,18 @@ static void create_topic(const struct krc_create_topics_request *request,
         world_set(topic, text_of(wanted->configs[i].name), text_of(wanted->configs[i].value));
 }
 
+static void grow_topic(const struct krc_create_partitions_request *request,
+                       struct krc_create_partitions_response *response)
+{
+    struct world_topic *topic = world_find(request->topics->name);
+    response->results = take(response->result_count = 1, sizeof *response->results);
+    response->results->name = request->topics->name;
+    if (request->topics->partition_count <= topic->count)
+        response->results->error_code = KRC_KAFKA_INVALID_PARTITIONS;
+    else if (!request->validate_only)
+        topic->count = request->topics->partition_count;
+}
+
 static void alter_topic(const struct krc_altered_resource *resource,
                         struct krc_incremental_alter_configs_response *response)
 {
@@ -288,6 +300,9 @@ bool broker_answer_producer(struct broker_request *r, void *response)
         return true;
     case KRC_API_CREATE_TOPICS:
         create_topic(r->frame.body, response);
+        return true;
+    case KRC_API_CREATE_PARTITIONS:
+        grow_topic(r->frame.body, response);
         return true;
     case KRC_API_INCREMENTAL_ALTER_CONFIGS:
         alter_topic(

@@ -203,6 +203,45 @@ void create_topics_response(struct visit *v, void *response)
     ARRAY("topics", m->topics, m->topic_count, NOT_NULL, created_topic);
 }
 
+/* ---- CreatePartitions ----------------------------------------------------------------------- */
+
+static void new_partition(struct visit *v, void *element)
+{
+    struct krc_new_partition *m = element;
+    ARRAY("broker_ids", m->brokers, m->broker_count, NOT_NULL, broker_ids);
+}
+
+static void growing_topic(struct visit *v, void *element)
+{
+    struct krc_growing_topic *m = element;
+    visit_text(v, "name", &m->name, NOT_NULL);
+    NUMBER("count", m->partition_count);
+    ARRAY("assignments", m->assignments, m->assignment_count, NULLABLE, new_partition);
+}
+
+void create_partitions_request(struct visit *v, void *request)
+{
+    struct krc_create_partitions_request *m = request;
+    ARRAY("topics", m->topics, m->topic_count, NOT_NULL, growing_topic);
+    NUMBER("timeout_ms", m->timeout_ms);
+    visit_boolean(v, "validate_only", &m->validate_only, 0, EVER);
+}
+
+static void grown_topic(struct visit *v, void *element)
+{
+    struct krc_grown_topic *m = element;
+    visit_text(v, "name", &m->name, NOT_NULL);
+    NUMBER("error_code", m->error_code);
+    visit_text(v, "error_message", &m->error_message, NULLABLE);
+}
+
+void create_partitions_response(struct visit *v, void *response)
+{
+    struct krc_create_partitions_response *m = response;
+    NUMBER("throttle_time_ms", m->throttle_time_ms);
+    ARRAY("results", m->results, m->result_count, NOT_NULL, grown_topic);
+}
+
 /* ---- IncrementalAlterConfigs ---------------------------------------------------------------- */
 
 static void config_change(struct visit *v, void *element)

@@ -10,6 +10,7 @@ visit_fn produce_request, produce_response;
 visit_fn init_producer_id_request, init_producer_id_response;
 visit_fn add_partitions_to_txn_request, add_partitions_to_txn_response;
 visit_fn end_txn_request, end_txn_response;
+visit_fn create_partitions_request, create_partitions_response;
 visit_fn create_topics_request, create_topics_response;
 visit_fn incremental_alter_configs_request, incremental_alter_configs_response;
 

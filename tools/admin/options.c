@@ -131,6 +131,7 @@ static const struct row {
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
     ROW(NO_GROUPS, "no-groups", SWITCH),
     ROW(AS_IT_WAS, "as-it-was", SWITCH),
+    ROW(STANDBY, "standby", SWITCH),
     ROW(SAVED_RETENTION, "saved-retention", SWITCH),
     ROW(REPLICATION_FACTOR, "replication-factor", NUMBER, .least = -1, .most = INT16_MAX,
         .check = check_replication_factor),

@@ -341,6 +341,7 @@ struct krc_traced_api krc_traced_api(enum krc_api_name api)
         ROW(METADATA, METADATA, show_metadata_request, show_metadata_response),
         ROW(DESCRIBE_CONFIGS, METADATA, show_configs_request, NULL),
         ROW(DESCRIBE_TOPIC_PARTITIONS, METADATA, NULL, NULL),
+        ROW(CREATE_PARTITIONS, METADATA, NULL, NULL),
         ROW(CREATE_TOPICS, METADATA, NULL, NULL),
         ROW(INCREMENTAL_ALTER_CONFIGS, METADATA, NULL, NULL),
         ROW(FETCH, FETCH, show_fetch_request, show_fetch_response),
