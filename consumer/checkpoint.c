@@ -12,12 +12,6 @@ struct krc_sought_checkpoint {
     uint64_t newer_generation;
 };
 
-static const char *cluster_id_of(const krc *handle)
-{
-    struct krc_cluster_here here = krc_handle_here(handle);
-    return krc_cluster_id_here(&here);
-}
-
 /* ---- Continuing at a checkpoint --------------------------------------------------------------- */
 
 /* Refuses a checkpoint of another cluster.  If the topics have moved, it keeps only the offset. */
@@ -25,7 +19,7 @@ static int check_its_cluster(const struct krc_assigned_partition *assigned,
                              struct krc_checkpoint_facts *facts, krc_error *error)
 {
     const struct krc_topic_partition *place = &assigned->place;
-    const char *here = cluster_id_of(assigned->krc);
+    const char *here = krc_cluster_name(assigned->krc);
     int64_t offset = facts->start.offset;
     if (here[0] == '\0' || facts->cluster_id[0] == '\0' || strcmp(here, facts->cluster_id) == 0)
         return KRC_OK;
@@ -189,7 +183,7 @@ static int take_checkpoint(krc *handle, const char *topic, int32_t partition,
         krc_assigned_changed(assigned);
     }
     struct krc_checkpoint_facts facts = {.start = describe_position(assigned, unsaved)};
-    snprintf(facts.cluster_id, sizeof facts.cluster_id, "%s", cluster_id_of(handle));
+    snprintf(facts.cluster_id, sizeof facts.cluster_id, "%s", krc_cluster_name(handle));
     krc_checkpoint_format(&facts, checkpoint);
     return KRC_OK;
 }

@@ -73,7 +73,6 @@ static bool may_resume(const struct krc_assigned_partition *assigned, bool has_c
 static void resume(struct krc_assigned_partition *assigned, bool has_commit)
 {
     struct krc_suspended *before = assigned->suspended;
-    struct krc_cluster_source *source = krc_cluster_source_of(assigned->tracker.source);
     krc_work_resume(&assigned->work, &before->offsets, has_commit ? assigned->stored.offset : -1);
     assigned->place.topic_id = before->topic_id;
     assigned->history.base = before->base;
@@ -81,9 +80,9 @@ static void resume(struct krc_assigned_partition *assigned, bool has_commit)
     assigned->state = KRC_ASSIGNED_OPEN;
     assigned->suspended = NULL;
     free(before);
-    assigned->tracker.reported_end = source->caught_up_at = -1;
+    assigned->tracker.reported_end = -1;
     krc_assigned_pause(assigned, assigned->paused);
-    krc_fetch_ready(source->fetch);
+    krc_cluster_source_continue(assigned->tracker.source);
 }
 
 static void note_passed(const struct krc_assigned_partition *assigned, struct krc_interval passed)

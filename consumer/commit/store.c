@@ -139,10 +139,9 @@ int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_man
     w->group = krc_store_group(handle->config);
     w->error = &job->result;
     w->replaces_durable = krc_store_shows_durable(w->store);
+    struct krc_cluster_here here = krc_handle_here(handle);
     if (handle->claims_cluster)
-        snprintf(w->cluster_id, sizeof w->cluster_id, "%s",
-                 handle->client != NULL ? handle->client->cluster.metadata.cluster_id
-                                        : handle->places.cluster_id);
+        snprintf(w->cluster_id, sizeof w->cluster_id, "%s", krc_cluster_id_here(&here));
     KRC_TRY(copy_rows(w, job));
     krc_commit_job_step(krc_machine_of(handle), job, KRC_JOB_ON_WRITE);
     if (manner == KRC_IN_BACKGROUND) {

@@ -25,6 +25,13 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused)
     krc_fetch_pause(s->fetch, paused);
 }
 
+void krc_cluster_source_continue(struct krc_source *source)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    s->caught_up_at = -1;
+    krc_fetch_ready(s->fetch);
+}
+
 /* Starts reading a completed fetch, with the list of aborted transactions that came with it. */
 static void begin_completed(struct krc_cluster_source *s,
                             const struct krc_completed_fetch *completed)

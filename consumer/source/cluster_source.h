@@ -111,6 +111,9 @@ void krc_cluster_source_expect(struct krc_source *source, const struct krc_uuid 
 /* Pauses or resumes fetching.  The last item stays valid only if the caller holds its chunk. */
 void krc_cluster_source_pause(struct krc_source *source, bool paused);
 
+/* Continues a source that no poll has served for a while.  It reports the end of the log again. */
+void krc_cluster_source_continue(struct krc_source *source);
+
 /* ---- Between the five files ----------------------------------------------------------------- */
 
 /*
