@@ -121,6 +121,28 @@ START_TEST(the_group_follows_inside_transactions)
 }
 END_TEST
 
+START_TEST(polls_that_cannot_read_back_warn_once)
+{
+    int notes = 0;
+    open_attached();
+    assign();
+    sql(db, "BEGIN");
+    for (int first = 0; first < 40; first += 10)
+        commit_batch(first);
+    sql(db, "COMMIT; BEGIN");
+    for (; notes == 0; notes = count_notes(KRC_KIND_COMMIT_HELD))
+        nothing_within(100);
+    nothing_within(20);
+    ck_assert_int_eq(notes + count_notes(KRC_KIND_COMMIT_HELD), 1);
+    ck_assert_int_eq(group_offset(0), -1);
+    OK(krc_commit(handle, &error)); /* as the warning advises */
+    for (int i = 0; i < SOON_MS && group_offset(0) < 0; i++)
+        nothing_within(1);
+    ck_assert_int_eq(group_offset(0), 40);
+    sql(db, "COMMIT");
+}
+END_TEST
+
 static int count_statement(unsigned type, void *count, void *statement, void *text)
 {
     (void)type, (void)statement;
@@ -200,6 +222,7 @@ int main(void)
     tcase_add_test(tc, an_event_loop_sends_the_last_copy);
     tcase_add_test(tc, staged_offsets_rule_out_a_database);
     tcase_add_loop_test(tc, the_group_follows_inside_transactions, 0, 4);
+    tcase_add_test(tc, polls_that_cannot_read_back_warn_once);
     tcase_add_test(tc, a_commit_reads_only_the_rows_that_have_changed);
     tcase_add_loop_test(tc, a_second_file_gets_one_warning_unless_it_is_atomic, 0, 3);
     tcase_add_test(tc, a_recorded_loss_keeps_the_last_rowid);
