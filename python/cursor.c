@@ -302,15 +302,14 @@ static bool needs_python(const struct cursor *c)
 }
 
 /* None: there is none in time; or the caller has messages, and must return them before a rebalance. */
-static PyObject *next_message(struct cursor *c, PyObject *consumer, struct patience *patience,
-                              bool has_messages)
+static PyObject *next_message(struct cursor *c, struct patience *patience, bool has_messages)
 {
     if (share_gil(c) < 0)
         return NULL;
     for (bool has_fetched = false, has_polled = false; *c->handle != NULL;) {
         PyObject *result = NULL;
         if (needs_python(c)) {
-            result = PyObject_CallMethod(&c->head, "attend", "Oi", consumer, has_messages);
+            result = PyObject_CallMethod(&c->head, "attend", "i", has_messages);
         } else if (c->info.records > 0 && !has_polled) {
             has_polled = true;
             serve_group(c);
@@ -354,27 +353,24 @@ static PyObject *end_poll(struct cursor *c, PyObject *result)
     return result;
 }
 
-static PyObject *poll_one(struct cursor *c, PyObject *const *arguments, Py_ssize_t count)
+static PyObject *poll_one(struct cursor *c, PyObject *timeout)
 {
-    if (count != 2)
-        return PyErr_Format(PyExc_TypeError, "expected the consumer and a timeout");
-    struct patience patience = {.seconds = PyFloat_AsDouble(arguments[1])};
+    struct patience patience = {.seconds = PyFloat_AsDouble(timeout)};
     if ((patience.seconds == -1 && PyErr_Occurred()) || !check_open(c))
         return NULL;
-    return end_poll(c, next_message(c, arguments[0], &patience, false));
+    return next_message(c, &patience, false);
 }
 
 static PyObject *poll_into(struct cursor *c, PyObject *arguments)
 {
     struct patience patience = {0};
-    PyObject *consumer, *list;
+    PyObject *list;
     Py_ssize_t most;
-    if (!PyArg_ParseTuple(arguments, "OO!nd", &consumer, &PyList_Type, &list, &most,
-                          &patience.seconds) ||
+    if (!PyArg_ParseTuple(arguments, "O!nd", &PyList_Type, &list, &most, &patience.seconds) ||
         !check_open(c))
         return NULL;
     for (Py_ssize_t count = 0; count < most; count++) {
-        PyObject *message = next_message(c, consumer, &patience, count > 0);
+        PyObject *message = next_message(c, &patience, count > 0);
         if (message == NULL || message == Py_None)
             return message;
         int rc = PyList_Append(list, message);
@@ -423,6 +419,7 @@ static void free_cursor(struct cursor *c)
 #define CURSOR_METHODS(X)                                                            \
     X(bind, METH_VARARGS, bind_cursor(c, argument))                                  \
     X(take_last, METH_O, take_last(c, argument))                                     \
+    X(poll, METH_O, end_poll(c, poll_one(c, argument)))                              \
     X(poll_into, METH_VARARGS, end_poll(c, poll_into(c, argument)))                  \
     X(shut_out_others, METH_NOARGS,                                                  \
       (c->exiting_thread = PyThread_get_thread_ident(), Py_NewRef(Py_None)))         \
@@ -450,9 +447,7 @@ CURSOR_METHODS(METHOD)
 
 int add_cursor_type(PyObject *module)
 {
-    static PyMethodDef methods[] = {
-        {"poll", (PyCFunction)(void (*)(void))poll_one, METH_FASTCALL, NULL},
-        CURSOR_METHODS(METHOD_ROW){0}};
+    static PyMethodDef methods[] = {CURSOR_METHODS(METHOD_ROW){0}};
     static PyMemberDef members[] = {
         MEMBER(T_DOUBLE, due_at),     MEMBER(T_INT, users),       MEMBER(T_BOOL, stages),
         MEMBER(T_BOOL, owes_staging), MEMBER(T_INT, waiters),     MEMBER(T_BOOL, has_news),

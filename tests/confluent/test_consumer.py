@@ -516,3 +516,20 @@ def test_a_mock_of_sleep_gets_no_calls(config, monkeypatch):
         consumer.commit(consumer.consume(50, 30)[-1])
         consumer.poll(0.1)
     assert calls == []
+
+
+@pytest.mark.parametrize("read", [lambda c: c.poll(30), lambda c: c.consume(1, 30)[0]])
+def test_a_poll_in_a_destructor_passes_the_consumer_to_callbacks(config, read):
+    class Wrapper:
+        def on_assign(self, consumer, _):
+            seen.append(consumer is self.consumer)
+
+        def __del__(self):
+            seen.append(read(self.consumer).offset())
+            self.consumer.close()
+
+    seen, wrapper = [], Wrapper()
+    wrapper.consumer = subscribed(config, on_assign=wrapper.on_assign)
+    del wrapper
+    until(lambda: (gc.collect(), len(seen) == 2)[1])
+    assert seen == [True, 0]

@@ -50,11 +50,16 @@ class Alarm(enum.Enum):
     EXIT = enum.auto()
 
 
+class Collected(Exception):
+    """The collector has cleared the weak reference to the consumer, but a destructor polls."""
+
+
 def address_of(callback: Any) -> int:
     return ctypes.cast(callback, ctypes.c_void_p).value or 0
 
 
 class Client(Cursor):
+    consumer: Callable[[], object]  # a weak reference, for the callbacks that polls run
     on_rebalance: Callable[[object, Rebalance], None]
     on_new_history: Callable[[Place, int | None], None]
     advance_commits: Callable[[], None]
@@ -339,10 +344,12 @@ class Client(Cursor):
         self.advance_commits()
         self.has_news = bool(self._news)
 
-    def attend(self, consumer: object, has_messages: bool) -> Message | Literal[True] | None:
+    def attend(self, has_messages: bool) -> Message | Literal[True] | None:
         """For the cursor.  True: it may go on; anything else is the result of its poll."""
         if self.is_inherited or self.is_shut_out():
             self.use(self._gather_news)  # raises, before a lock that the fork has copied
+        if (consumer := self.consumer()) is None:
+            raise Collected
         with self.telling:
             self.use_if_open(self._gather_news)
             return None if self.is_closed else self._pass_on(consumer, has_messages)

@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import weakref
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
 
@@ -12,7 +13,7 @@ from .._lists import Message, OnRelease, disguise_messages
 from .._partitions import Place
 from .._types import EventType
 from ._assignment import Assignment
-from ._client import Alarm, Client
+from ._client import Alarm, Client, Collected
 from ._cluster import Cluster
 from ._errors import failure, unsupported
 from ._group import Group
@@ -85,7 +86,7 @@ class Consumer(Base):  # type: ignore[misc]
         self.__assignment = assignment = Assignment(client, offsets, cluster)
         self.__group = group = Group(assignment)
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
-        client.advance_commits = offsets.advance
+        client.consumer, client.advance_commits = weakref.ref(self), offsets.advance
         client.run_timers = Timers(group).start()
         self.__on_release = OnRelease(functools.partial(client.alarm.put, Alarm.DROPPED))
 
@@ -118,16 +119,21 @@ class Consumer(Base):  # type: ignore[misc]
     # ---- Reading
 
     def poll(self, timeout: float = -1) -> "Message | Any | None":
-        return self.__client.poll(self, timeout)
+        try:
+            return self.__client.poll(timeout)
+        except Collected:
+            self.__client.consumer = weakref.ref(self)
+        return self.__client.poll(timeout)
 
     def consume(self, num_messages: int = 1, timeout: float = -1) -> "list[Message | Any]":
         """A rebalance ends the list early, so its callback comes after these messages."""
         if not 0 <= num_messages <= MOST_MESSAGES:
             raise ValueError(f"num_messages must be between 0 and {MOST_MESSAGES} (1M)")
         messages: list[Message] = []
+        self.__client.consumer = weakref.ref(self)  # see Collected
         try:
             self.__offsets.unreturned[id(messages)] = messages
-            self.__client.poll_into(self, messages, num_messages, timeout)
+            self.__client.poll_into(messages, num_messages, timeout)
         except BaseException:
             if messages:
                 self.__client.use_if_open(self.__assignment.unread, messages)

@@ -9,13 +9,13 @@ from krc.confluent._client import Client
 seen: list[Message | None] = []
 
 
-def poll(client: Client, consumer: object, timeout: float) -> Message | None:
-    seen.append(message := Cursor.poll(client, consumer, timeout))
+def poll(client: Client, timeout: float) -> Message | None:
+    seen.append(message := Cursor.poll(client, timeout))
     return message
 
 
-def poll_into(client: Client, consumer: object, messages: list[Message], *limits: float) -> None:
-    Cursor.poll_into(client, consumer, messages, *limits)
+def poll_into(client: Client, messages: list[Message], most: int, timeout: float) -> None:
+    Cursor.poll_into(client, messages, most, timeout)
     seen.extend(messages)
 
 
