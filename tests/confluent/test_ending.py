@@ -76,6 +76,31 @@ def test_the_trace_the_statistics_and_a_store_last_until_the_end(tmp_path, endin
     assert committed(config) == (None if "forgets" in ending else 10)
 
 
+def test_a_closed_consumers_slow_thread_does_not_keep_destructors_from_running():
+    program = """
+import json, sys, threading, time
+from krc.confluent import Consumer
+
+class Wrapper:
+    def __del__(self):
+        print("destroyed")
+
+def dawdle(frame, *_):
+    if frame.f_code.co_name == "close":
+        is_closing.set()
+        time.sleep(0.05)
+
+wrapper, is_closing = Wrapper(), threading.Event()
+threading.settrace(dawdle)
+consumer = Consumer(json.loads(sys.argv[1]))
+consumer.close()
+threading.settrace(None)
+is_closing.wait(90)
+"""
+    with Cluster() as cluster:
+        assert python("-c", program, json.dumps(cluster.properties)) == (0, "destroyed\n", "")
+
+
 def test_an_exit_does_not_wait_for_a_commit_to_a_silent_broker():
     program = """
 import json, os, signal, sys, threading, time

@@ -40,6 +40,7 @@ REFUSALS = (Kind.GROUP_DENIED, Kind.TOPIC_DENIED, Kind.MEMBER_REJECTED)
 RETRY_PAUSE = 0.05  # seconds after an error that each poll of libkrc repeats
 EXIT_PATIENCE = 1  # seconds for which an exit waits for the calls of other threads
 clients: "weakref.WeakSet[Client]" = weakref.WeakSet()
+timer_threads: "weakref.WeakSet[threading.Thread]" = weakref.WeakSet()  # also of closed clients
 
 
 class Alarm(enum.Enum):
@@ -64,7 +65,6 @@ class Client(Cursor):
     on_new_history: Callable[[Place, int | None], None]
     advance_commits: Callable[[], None]
     run_timers: Callable[[], None]
-    timer_thread: threading.Thread | None = None
 
     def __init__(self, settings: Settings) -> None:
         self.settings, self.handle, self.is_closed = settings, ctypes.c_void_p(), False
@@ -222,8 +222,6 @@ class Client(Cursor):
             return
         lock.release()
         self._owner.close_at_end()
-        if self.timer_thread and self.timer_thread.is_alive():  # it may keep __del__ from running
-            self.timer_thread.join(max(0, deadline - time.monotonic()))
 
     def has_other_threads(self) -> bool:
         """For the cursor.  The count has a thread for each consumer, and lacks the main thread."""
@@ -389,3 +387,7 @@ def begin_exit() -> None:
     deadline = time.monotonic() + EXIT_PATIENCE
     for client in ours:
         client.take_over(deadline)
+    # If Python stopped one of these threads, its references would keep destructors from running.
+    for thread in list(timer_threads):
+        if thread.is_alive():
+            thread.join(max(0, deadline - time.monotonic()))

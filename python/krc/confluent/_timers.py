@@ -14,7 +14,7 @@ from confluent_kafka import KafkaException
 from .._native import lib
 from .._trace import pause
 from ._brokers import Brokers
-from ._client import Alarm
+from ._client import Alarm, timer_threads
 from ._group import Group
 
 # Seconds.
@@ -44,7 +44,7 @@ class Timers:
         the thread is then a greenlet, which gets no turn in a loop that only polls."""
         arguments = weakref.ref(self), self.client.alarm
         thread = threading.Thread(target=keep_time, args=arguments, name="krc timers", daemon=True)
-        self.client.timer_thread = thread
+        timer_threads.add(thread)
         thread.start()
         if not isinstance(select.select, BuiltinFunctionType):
             self.client.due_at = time.monotonic()
