@@ -20,7 +20,7 @@
     X(poll) X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
     X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch) X(keep_alive)   \
     X(next) X(retry) X(poll_events) X(position) X(stage_offset) X(next_staged_commit)             \
-    X(close) X(config_set_trace) X(config_set_token)
+    X(close) X(config_set_trace) X(config_set_token) X(checkpoint)
 /* clang-format on */
 
 /* Of the libkrc that ctypes has loaded. */

@@ -1,7 +1,7 @@
 /*
- * A krc.Consumer's reader.  It keeps libkrc's newest batch, and makes the usual poll, ack and done
- * without Python.  Where a call needs more, such as an event, an error or a commit in the background,
- * its quick form declines, and python/krc/_consumer.py makes it.
+ * A krc.Consumer's reader.  It keeps libkrc's newest batch, and makes the usual poll, ack, done
+ * and checkpoint without Python.  Where a call needs more, such as an event, an error or a commit in the
+ * background, its quick form declines, and python/krc/_consumer.py makes it.
  */
 #include "python/extension.h"
 
@@ -277,6 +277,32 @@ static PyObject *quickly(struct reader *r, bool (*call)(struct reader *, PyObjec
     return leave(r, PyBool_FromLong(call(r, argument)));
 }
 
+/* ---- Checkpoints ----------------------------------------------------------------------------- */
+
+/* It declines if the position must be looked up, or if libkrc has a batch that no poll has returned. */
+static PyObject *quick_checkpoint(struct reader *r, PyObject *arguments)
+{
+    struct krc_position at;
+    struct krc_checkpoint found;
+    const char *topic;
+    int partition;
+    if (!PyArg_ParseTuple(arguments, "si", &topic, &partition)) {
+        PyErr_Clear(); /* Python's form says what is wrong */
+        return Py_NewRef(Py_None);
+    }
+    int entered = enter(r);
+    if (entered <= 0)
+        return entered < 0 ? NULL : Py_NewRef(Py_None);
+    if (r->fetched != NULL && !is_set(r->returned_by))
+        return leave(r, Py_NewRef(Py_None));
+    PyThreadState *thread = PyEval_SaveThread();
+    bool has_one = lib.position(*r->handle, topic, partition, &at) == 0 && at.position >= 0 &&
+                   lib.checkpoint(*r->handle, topic, partition, &found, NULL) >= 0;
+    PyEval_RestoreThread(thread);
+    return leave(r, has_one ? Py_BuildValue("Ls", (long long)found.next_offset, found.text)
+                            : Py_NewRef(Py_None));
+}
+
 /* ---- The class ------------------------------------------------------------------------------- */
 
 static PyObject *bind_reader(struct reader *r, PyObject *arguments)
@@ -317,6 +343,7 @@ static void free_reader(struct reader *r)
     X(pointer_of, METH_O, PyLong_FromVoidPtr(pointer_of(r, argument)))            \
     X(take_pointer, METH_O, PyLong_FromVoidPtr(take_pointer(r, argument)))        \
     X(finish, METH_O, (finish(r, argument), Py_NewRef(Py_None)))                  \
+    X(quick_checkpoint, METH_VARARGS, quick_checkpoint(r, argument))              \
     X(quick_ack, METH_O, quickly(r, acknowledge, argument))                       \
     X(quick_done, METH_O, quickly(r, finish, argument))
 

@@ -1,6 +1,5 @@
 """Checkpoints, to and from libkrc."""
 
-import ctypes
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -26,15 +25,12 @@ def native_checkpoint(checkpoint: tuple[int, str | None]) -> _native.Checkpoint:
 
 
 def take_checkpoint(
-    handle: ctypes.c_void_p, topic: str, partition: int, unseen: int, long_call: Callable[..., None]
+    topic: str, partition: int, unseen: int, long_call: Callable[..., None]
 ) -> Checkpoint:
     """`unseen` is a batch of this partition that the program has not received yet, or 0."""
-    found, at = _native.Checkpoint(), _native.Position()
-    place = text(topic), integer(partition, 32)
+    found = _native.Checkpoint()
     if unseen:
         call(lib.krc_checkpoint_before, unseen, found)
-    elif lib.krc_position(handle, *place, at) == 0 and at.position >= 0:
-        call(lib.krc_checkpoint, handle, *place, found)  # it does not wait, so it needs no thread
     else:
-        long_call(lib.krc_checkpoint, *place, found)
+        long_call(lib.krc_checkpoint, text(topic), integer(partition, 32), found)
     return Checkpoint(found.next_offset, found.text.decode())

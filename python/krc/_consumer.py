@@ -537,13 +537,17 @@ class Consumer(Handle):
         self._long_call(lib.krc_locate, text(topic), integer(partition, 32), at := ctypes.c_int64())
         return at.value
 
-    @exclusive
     def checkpoint(self, topic: str, partition: int) -> Checkpoint:
         """The position after all batches that polls have returned, to be stored with their results."""
+        found = self.__reader._quick_checkpoint(topic, partition)
+        return Checkpoint(*found) if found else self.__checkpoint(topic, partition)
+
+    @exclusive
+    def __checkpoint(self, topic: str, partition: int) -> Checkpoint:
         self.__reader._backlog.run()
-        handle = self._open_handle()
+        self._open_handle()
         unseen = 0 if self.__reader._returned_by else self.__reader.fetched_of(topic, partition)
-        return take_checkpoint(handle, topic, partition, unseen, self._long_call)
+        return take_checkpoint(topic, partition, unseen, self._long_call)
 
     def __commit_of(self, done: Finished | None) -> Callable[[], None]:
         if isinstance(done, Mapping):
