@@ -180,11 +180,14 @@ def test_a_member_that_wakes_after_its_successor_and_meets_a_unique_key(site):
 
 @on_servers
 @pytest.mark.parametrize("level", ["READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"])
-def test_the_fence_holds_at_each_isolation_level(site, level):
+@pytest.mark.parametrize("records", [7, 25], ids=["one row", "three rows"])
+def test_the_fence_holds_at_each_isolation_level(site, level, records):
     words = "CHARACTERISTICS AS" * (site.dialect == "postgresql")
     site.setup = lambda db: execute(db, f"SET SESSION {words} TRANSACTION ISOLATION LEVEL {level}")
     site.query("CREATE TABLE other (n INTEGER)")
-    site.saves_each_once(first_time(lambda db: (execute(db, "SELECT * FROM other"), site.run())))
+    late = first_time(lambda db: (execute(db, "SELECT * FROM other"), site.run()))
+    site.run(late, records=records)
+    assert site.saved() == [*range(30)]
 
 
 @only("postgresql")

@@ -66,6 +66,11 @@ MOVE = "SET next_offset = to_offset, checkpoint = detail, token = {token}"
 FENCE = """WHERE group_id = {group} AND c.topic = given.topic
 AND c.partition_id = given.partition_id AND next_offset = from_offset AND token = tag"""
 
+# In a backlog, most transactions move one row.  That is cheaper without JSON and a join.
+MOVE_ONE = """UPDATE krc_checkpoints SET next_offset = {arg}, checkpoint = {arg}, token = {arg}
+WHERE group_id = {arg} AND topic = {arg} AND partition_id = {arg}
+AND next_offset = {arg} AND token = {arg}{limit_idle_time}"""
+
 
 def columns(define: Callable[[int, str, str], str]) -> str:
     return ", ".join(define(i, name, kind) for i, (name, kind) in enumerate(GIVEN.items()))
@@ -88,6 +93,8 @@ SQLITE = Dialect(
         "options": "",
         "group": ":group",
         "token": ":token",
+        "arg": "?",
+        "limit_idle_time": "",
         # The LIMIT keeps SQLite from parsing the JSON again for each row of the other table.
         "given": "(SELECT {} FROM json_each(:rows) LIMIT -1) given".format(
             columns(lambda i, name, _: f"json_extract(value, '$[{i}]') AS {name}")
@@ -105,12 +112,17 @@ POSTGRESQL = Dialect(
         "options": "",
         "group": "%(group)s",
         "token": "%(token)s",
+        "arg": "%s",
+        "limit_idle_time": " AND (SELECT set_config('idle_in_transaction_session_timeout', "
+        f"'{FROZEN_SECONDS}s', true)) <> ''",
         "given": "(SELECT {} FROM jsonb_array_elements(%(rows)s::jsonb)) given".format(
             columns(lambda i, name, kind: f"(value ->> {i})::{kind} AS {name}")
         ),
     },
-    f"UPDATE krc_checkpoints AS c {MOVE} FROM {{given}} {FENCE} AND "
-    f"(SELECT set_config('idle_in_transaction_session_timeout', '{FROZEN_SECONDS}s', true)) <> ''",
+    # The arrays let the planner look the rows up, instead of reading all rows of the group.
+    f"UPDATE krc_checkpoints AS c {MOVE} FROM {{given}} {FENCE} "
+    "AND c.topic = ANY(ARRAY(SELECT topic FROM {given})) "
+    "AND c.partition_id = ANY(ARRAY(SELECT partition_id FROM {given})){limit_idle_time}",
     "SELECT relname, true, true FROM pg_class "
     "WHERE oid IN (to_regclass('krc_checkpoints'), to_regclass('krc_losses'))",
 )
@@ -124,6 +136,8 @@ MARIADB = Dialect(
         "options": f" ENGINE=InnoDB{EXACT}",
         "group": "%(group)s",
         "token": "%(token)s",
+        "arg": "%s",
+        "limit_idle_time": "",
         "given": "JSON_TABLE(%(rows)s, '$[*]' COLUMNS ({})) given".format(
             columns(
                 lambda i, name, kind: f"{name} {kind}{EXACT * ('INT' not in kind)} PATH '$[{i}]'"

@@ -94,7 +94,8 @@ class Progress:
                     moves[place] = row, at
         if not moves:
             return
-        vanished, losses = self._vanished(tables), list(self.losses)
+        losses = list(self.losses)
+        vanished = self._vanished(tables) if losses else {}
         for place, row in vanished.items():
             end = moves[place][1] if place in moves else row.checkpoint
             moves[place] = self.rows.get(place, row), UNREAD
@@ -106,7 +107,8 @@ class Progress:
         except Doubt:
             self._forget(moves)
             raise
-        self.rows.update((place, Row(at, token)) for place, (_, at) in moves.items())
+        for place, (_, at) in moves.items():
+            self.rows[place] = Row(at, token)
         self.batches, self.losses, self._has_saved = [], [], True
         if vanished:
             self._forget(vanished)

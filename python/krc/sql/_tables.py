@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, NoReturn
 
 from .. import Checkpoint, errors
-from ._dialects import FORMAT_VERSION, INSERT, RECORD, SELECT, SQLITE, TABLES
+from ._dialects import FORMAT_VERSION, INSERT, MOVE_ONE, RECORD, SELECT, SQLITE, TABLES
 from ._drivers import Cause, driver_of
 
 Place = tuple[str, int]
@@ -66,6 +66,7 @@ class Tables:
         self._driver, self._group = driver_of(connection), group
         self._dialect = self._driver.dialect
         self._update = self._dialect.sql(self._dialect.update)
+        self._update_one = self._dialect.sql(MOVE_ONE)
         self._expects_conflict = False
         self._without_transactions: list[str] = []
 
@@ -86,9 +87,9 @@ class Tables:
             "krc_losses"
         ) from error
 
-    def _execute(self, action: str, statement: str, **values: str) -> Any:
+    def _execute(self, action: str, statement: str, *values: object) -> Any:
         try:
-            self._cursor.execute(*((statement, values) if values else (statement,)))
+            self._cursor.execute(statement, *values)
         except Exception as error:
             if self._driver.cause_of(error) is Cause.DUPLICATE:  # another member was first
                 raise Doubt(error, Cause.DUPLICATE) from error
@@ -96,9 +97,8 @@ class Tables:
         return self._cursor
 
     def _write(self, action: str, statement: str, rows: Sequence[object], token: str = "") -> int:
-        given = json.dumps(rows)
-        cursor = self._execute(action, statement, group=self._group, token=token, rows=given)
-        return int(cursor.rowcount)
+        values = {"group": self._group, "token": token, "rows": json.dumps(rows)}
+        return int(self._execute(action, statement, values).rowcount)
 
     @contextlib.contextmanager
     def _transaction(self, writes: bool = True) -> Iterator[None]:
@@ -166,7 +166,7 @@ class Tables:
     def read(self) -> dict[Place, Row]:
         with self._transaction(writes=False):
             select = self._dialect.sql(SELECT)
-            found = self._execute("read the checkpoints", select, group=self._group).fetchall()
+            found = self._execute("read the checkpoints", select, {"group": self._group}).fetchall()
         rows = {}
         for topic, partition, offset, text, token, version in found:
             where = f"the row of {string(topic)}-{partition} in krc_checkpoints"
@@ -180,23 +180,19 @@ class Tables:
     def insert(self, starts: Mapping[Place, Checkpoint]) -> None:
         rows = [(*place, 0, at.next_offset, "", at.text) for place, at in sorted(starts.items())]
         with self._transaction():
-            self._move([], "")  # only for its limit of idle time
+            self._move({}, "")  # only for its limit of idle time
             self._write("insert checkpoints", self._dialect.sql(INSERT), rows, os.urandom(16).hex())
 
     def save(self, work: Callable[[Any], object] | None, moves: Moves, losses: list[Loss]) -> str:
         """Does all three in one transaction, if the rows are unchanged.  Returns their token."""
         token = os.urandom(16).hex()
-        rows = [
-            (*place, seen.checkpoint.next_offset, to.next_offset, seen.token, to.text)
-            for place, (seen, to) in sorted(moves.items())
-        ]
         try:
             with self._transaction():
                 if work is not None:
                     self._call(work)
                 if losses:
                     self._write("record losses", self._dialect.sql(RECORD), losses)
-                self._move(rows, token)
+                self._move(moves, token)
         except Exception as error:
             cause = error.cause if isinstance(error, Doubt) else self._driver.cause_of(error)
             self._expects_conflict |= cause is Cause.CONFLICT
@@ -206,12 +202,22 @@ class Tables:
             raise
         return token
 
-    def _move(self, rows: Sequence[object], token: str) -> None:
+    def _move(self, moves: Moves, token: str) -> None:
         try:
             self._driver.limit_idle_time()
         except Exception as error:
             self._fail("limit the transaction's idle time", error)
-        if self._write("update the checkpoints", self._update, rows, token) != len(rows):
+        if len(moves) == 1:
+            [(place, (seen, to))] = moves.items()
+            values = *to, token, self._group, *place, seen.checkpoint.next_offset, seen.token
+            count = self._execute("update the checkpoints", self._update_one, values).rowcount
+        else:
+            rows = [
+                (*place, seen.checkpoint.next_offset, to.next_offset, seen.token, to.text)
+                for place, (seen, to) in sorted(moves.items())
+            ]
+            count = self._write("update the checkpoints", self._update, rows, token)
+        if count != len(moves):
             raise Doubt("the UPDATE of krc_checkpoints has left rows unchanged", Cause.DUPLICATE)
 
     def _have_changed(self, moves: Moves) -> bool:
