@@ -4,12 +4,22 @@ import threading
 from collections.abc import Callable, Iterable
 from typing import Generic, TypeVar
 
-from .. import LATEST, NO_END, Batch, Event, EventType, Findings, Stats, errors
+from .. import (
+    LATEST,
+    NO_END,
+    Batch,
+    Event,
+    EventType,
+    Findings,
+    Properties,
+    Stats,
+    TokenSource,
+    errors,
+)
 from .. import Consumer as KafkaConsumer
-from .._calls import Path, Properties, TokenSource, whole
 from ._progress import Progress
 from ._run import Run
-from ._source import Source
+from ._source import Path, Source
 
 Connection = TypeVar("Connection")
 
@@ -87,7 +97,9 @@ class Consumer(Generic[Connection]):
         """
         if not callable(handler):
             raise TypeError("the handler must be a function of a connection and a list of batches")
-        if whole(records, "records") < 1 or not retry_seconds >= 0:
+        if isinstance(records, bool) or not hasattr(records, "__index__"):
+            raise TypeError(f"records must be an int, not {records!r}")
+        if records < 1 or not retry_seconds >= 0:
             raise errors.InvalidError(
                 "records must be 1 or greater, and retry_seconds 0 or greater"
             )
@@ -97,7 +109,7 @@ class Consumer(Generic[Connection]):
             raise errors.StateError("run() is in progress: give each thread a consumer of its own")
         try:
             consumer, source = self.__consumer, self.__source
-            consumer.set_max_poll_records(min(records, int(source.setting("max.poll.records"))))
+            consumer.set_max_poll_records(min(records, source.max_poll_records))
             self.__progress = Progress(consumer, source, self.__is_member)
             Run(
                 consumer,

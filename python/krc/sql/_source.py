@@ -2,29 +2,51 @@
 
 import contextlib
 import os
+import threading
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor, wait
 from typing import TypeVar
 
-from .. import EARLIEST, NO_END, STORED, Checkpoint, CommittedOffset, Consumer, errors
-from .._calls import Config, Path, Properties, TokenSource, Worker
-from .._native import lib
+from .. import (
+    EARLIEST,
+    NO_END,
+    STORED,
+    Checkpoint,
+    CommittedOffset,
+    Consumer,
+    Properties,
+    TokenSource,
+    errors,
+    resolve_properties,
+)
 from ._tables import Doubt, Place, Row
 
+Path = str | os.PathLike[str]
 Result = TypeVar("Result")
 
 MARK = "krc.sql"  # in the metadata of the offsets that the group gets
 GROUP_LENGTH_MAX = 255
 GROUP_TIMEOUT_MS = 5000  # saving pauses while a copy to the group waits
+SETTINGS = (
+    "auto.offset.reset",
+    "bootstrap.servers",
+    "default.api.timeout.ms",
+    "enable.auto.commit",
+    "group.id",
+    "max.poll.records",
+    "offset.store.file",
+)
 
 
 class Source:
     def __init__(
         self, properties: Properties, file: Path | None, token: TokenSource | None
     ) -> None:
-        self._config = Config(properties, file, None)  # it resolves the file and the aliases
+        self._settings = settings = resolve_properties(properties, SETTINGS, config_file=file)
         self._file, self._token = file, token
-        self.is_cluster = bool(self.setting("bootstrap.servers"))
-        self.group = self.setting("group.id") or ("" if self.is_cluster else "default")
+        self.is_cluster = "bootstrap.servers" in settings
+        self.group = settings.get("group.id", "" if self.is_cluster else "default")
+        self.max_poll_records = int(settings["max.poll.records"])
         self._properties = dict(properties)
         self._properties["group.id"] = self.group
         if not 0 < len(self.group) <= GROUP_LENGTH_MAX:
@@ -32,23 +54,17 @@ class Source:
                 f"set group.id, with at most {GROUP_LENGTH_MAX} characters: it names the "
                 "application's rows in krc_checkpoints"
             )
-        if (
-            self.setting("offset.store.file")
-            or self.setting("enable.auto.commit").lower() == "true"
-        ):
+        if "offset.store.file" in settings or settings["enable.auto.commit"].lower() == "true":
             raise errors.InvalidError(
                 "krc.sql keeps the offsets in the application's database: set neither "
                 "offset.store.file nor enable.auto.commit"
             )
 
-    def setting(self, name: str) -> str:
-        return os.fsdecode(lib.krc_config_get(self._config.pointer, name.encode()) or b"")
-
     def properties_for_reading(self) -> Properties:
         """auto.offset.reset chooses only the first start.  Afterwards, "earliest" would repeat a
         truncated log, and "latest" would skip records that are still there."""
-        stops = self.setting("auto.offset.reset").lower() in ("none", "error")
-        timeout_ms = self.setting("default.api.timeout.ms")
+        stops = self._settings.get("auto.offset.reset", "").lower() in ("none", "error")
+        timeout_ms = self._settings["default.api.timeout.ms"]
         return {
             **self._properties,
             "auto.offset.reset": "none" if stops else "nearest",
@@ -128,18 +144,19 @@ def in_one_thread(
 ) -> Result:
     """In the main thread, a consumer starts a thread for each call that Ctrl-C may have to
     interrupt.  One thread for the calls of all partitions is much faster."""
-    results: list[Result] = []
-    worker = Worker(lambda: results.append(work()))
-    try:
-        worker.finish()
-    except BaseException:
-        if interrupt is not None:
-            interrupt()
-        worker.cancel()
-        raise
-    if worker.errors:
-        raise worker.errors.pop()
-    return results[0]
+    main = threading.main_thread()
+    if threading.current_thread() is not main or not main.is_alive():  # it is not, during the exit
+        return work()
+    with ThreadPoolExecutor(1, "krc") as pool:
+        future = pool.submit(work)
+        try:
+            while not future.done():
+                wait([future], 0.1)  # some libraries' signal handlers resume an endless wait
+        except BaseException:
+            if interrupt is not None:
+                interrupt()
+            raise
+    return future.result()
 
 
 def partitions_of(consumer: Consumer, topic: str) -> list[Place]:

@@ -1,9 +1,11 @@
 """krc.sql on sqlite3: starts, operations and mistakes.  tests/sql/ has the other databases."""
 
 import contextlib
+import re
 import sqlite3
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import logs
 import pytest
@@ -236,3 +238,18 @@ def test_wrong_arguments(site):
             consumer.run(save)
     with pytest.raises(errors.InvalidError, match="postgresql"):
         krc.sql.schema("oracle")
+
+
+def test_properties_are_resolved_as_a_consumer_does(tmp_path):
+    (file := tmp_path / "p").write_text("group.id=a\nmetadata.broker.list=h:1\nsasl.password=x\n")
+    names = "group.id", "bootstrap.servers", "sasl.password", "enable.auto.commit", "log.dirs"
+    found = krc.resolve_properties({"group.id": "b"}, names, config_file=file)
+    assert found == dict(zip(names, ["b", "h:1", "[hidden]", "false"], strict=False))
+
+
+def test_the_module_uses_only_the_public_interface():
+    source = "".join(file.read_text() for file in Path(krc.sql.__file__).parent.glob("*.py"))
+    imports = re.findall(r"from (?:\.\.|krc)(\S*) import (\([^)]*|.*)", source)
+    names = re.findall(r"\w+", re.sub(r" as \w+", "", " ".join(map(" ".join, imports))))
+    assert "Consumer" in names and set(names) <= set(krc.__all__)
+    assert not re.findall(r"(?:consumer|scout|batch|event)\._\w+", source)
