@@ -18,6 +18,7 @@
 
 struct comparing {
     struct migrate sides; /* they are named as in a migration */
+    bool allows_cleanup;
     struct cmd_progress progress;
     int64_t next_look_ms; /* at the output */
 };
@@ -37,6 +38,19 @@ static const char *verdict_of(const struct krc_comparison *c)
     if (c->not_copied > 0)
         return "behind";
     return c->earlier > 0 ? "begins earlier" : "equal";
+}
+
+static const char *verdict_after_cleanup(const struct krc_comparison *c)
+{
+    if (c->is_equal || c->error.code < 0)
+        return verdict_of(c);
+    if (c->is_sound)
+        return "cleaned up";
+    if (c->doubt != NULL)
+        return "uncertain";
+    if (c->is_behind && c->not_excused == NULL)
+        return "behind";
+    return c->different_keys > 0 || c->not_copied > 0 ? "different" : verdict_of(c);
 }
 
 #define FIELD(name, field) {name, offsetof(struct krc_comparison, field)}
@@ -68,13 +82,23 @@ static const struct {
     FIELD("undecided", undecided),
 };
 
-static void print_json(const struct krc_comparison *c)
+static void print_excuses(struct krc_json_line *line, const struct krc_comparison *c)
+{
+    krc_line_count(line, "expired", c->expired);
+    krc_line_count(line, "overdue", c->overdue);
+    krc_line_count(line, "compacted", c->compacted);
+    krc_line_count(line, "differentKeys", c->different_keys);
+    krc_line_truth(line, "behind", c->is_behind);
+    krc_line_text(line, "notExcused", c->not_excused);
+}
+
+static void print_json(const struct krc_comparison *c, bool allows_cleanup)
 {
     struct krc_json_line line = krc_line_begin(stdout);
     krc_line_text(&line, "topic", c->topic);
     krc_line_text(&line, "toTopic", c->to_topic);
     krc_line_count(&line, "partition", c->partition);
-    krc_line_text(&line, "verdict", verdict_of(c));
+    krc_line_text(&line, "verdict", allows_cleanup ? verdict_after_cleanup(c) : verdict_of(c));
     for (size_t i = 0; i < sizeof json_numbers / sizeof *json_numbers; i++) {
         int64_t number;
         memcpy(&number, (const char *)c + json_numbers[i].at, sizeof number);
@@ -84,10 +108,12 @@ static void print_json(const struct krc_comparison *c)
     krc_line_truth(&line, "inTarget", c->is_in_target);
     krc_line_text(&line, "doubt", c->doubt);
     krc_line_text(&line, "error", c->error.code < 0 ? c->error.message : NULL);
+    if (allows_cleanup)
+        print_excuses(&line, c);
     krc_line_end(&line);
 }
 
-enum { DETAILS_SIZE = 1024 };
+enum { DETAILS_SIZE = 2048 };
 
 KRC_PRINTF(3, 4)
 static void add_if(char text[DETAILS_SIZE], int64_t count, const char *format, ...)
@@ -106,9 +132,8 @@ static void add_count(char text[DETAILS_SIZE], int64_t count, const char *what)
     add_if(text, count, ", %" PRId64 " %s", count, what);
 }
 
-static void add_details(struct cmd_table *table, const struct krc_comparison *c)
+static void add_differences(char text[DETAILS_SIZE], const struct krc_comparison *c)
 {
-    char text[DETAILS_SIZE] = "";
     add_if(text, !c->is_in_source, "; the source has no such partition");
     add_if(text, !c->is_in_target, "; the target has no partition %s-%d", c->to_topic,
            (int)c->partition);
@@ -127,13 +152,35 @@ static void add_details(struct cmd_table *table, const struct krc_comparison *c)
     add_count(text, c->changed_values, "in the value");
     add_count(text, c->changed_headers, "in headers (see --ignore-header)");
     add_count(text, c->changed_timestamps, "in the timestamp (see --ignore-timestamps)");
-    add_if(text, c->not_copied, "; %" PRId64 " not copied yet, from offset %" PRId64, c->not_copied,
+}
+
+static void add_excuses(char text[DETAILS_SIZE], const struct krc_comparison *c)
+{
+    char excused[DETAILS_SIZE] = "";
+    add_count(excused, c->expired, "expired in the source");
+    add_count(excused, c->overdue, "overdue in the source");
+    add_count(excused, c->compacted, "compacted");
+    add_if(text, excused[0], "; excused:%s", excused + strlen(","));
+    if (c->not_excused != NULL)
+        add_if(text, true, "; not excused: %s", c->not_excused);
+    add_if(text, c->different_keys > 1, "; %" PRId64 " keys differ", c->different_keys);
+}
+
+static void add_details(struct cmd_table *table, const struct krc_comparison *c)
+{
+    char text[DETAILS_SIZE] = "";
+    add_excuses(text, c);
+    if (!c->is_sound && (!c->is_behind || c->not_excused != NULL))
+        add_differences(text, c);
+    add_if(text, c->is_behind && c->not_copied == 0, "; the last records are not copied yet");
+    add_if(text, !c->is_sound && c->not_copied > 0,
+           "; %" PRId64 " not copied yet, from offset %" PRId64, c->not_copied,
            c->first_not_copied);
     add_if(text, c->undecided, "; %" PRId64 " undecided, and not compared", c->undecided);
     cmd_table_add(table, "%s", text[0] == '\0' ? "-" : text + strlen("; "));
 }
 
-static int print_table(const krc_comparison_list *list, krc_error *error)
+static int print_table(const krc_comparison_list *list, bool allows_cleanup, krc_error *error)
 {
     static const struct cmd_column columns[] = {{"TOPIC", true},
                                                 {"PARTITION", false},
@@ -153,7 +200,7 @@ static int print_table(const krc_comparison_list *list, krc_error *error)
         cmd_table_add(&table, "%s", c->topic);
         for (size_t k = 0; k < sizeof numbers / sizeof *numbers; k++)
             cmd_table_add_number(&table, numbers[k]);
-        cmd_table_add(&table, "%s", verdict_of(c));
+        cmd_table_add(&table, "%s", allows_cleanup ? verdict_after_cleanup(c) : verdict_of(c));
         add_details(&table, c);
     }
     int rc = cmd_table_print(&table, stdout, error);
@@ -168,7 +215,7 @@ static void show_progress(void *arg, const struct krc_progress *progress)
     struct comparing *c = arg;
     if (progress->comparison != NULL && c->sides.json) {
         cmd_wipe_progress();
-        print_json(progress->comparison);
+        print_json(progress->comparison, c->allows_cleanup);
     }
     cmd_progress_show(&c->progress, progress->read);
 }
@@ -210,6 +257,7 @@ static int compare(struct comparing *c, krc_comparison_list **list, krc_error *e
     int rc = cmd_set_options(&m->options,
                              CMD_OPTIONS({"ignore-timestamps", CMD_IF(m->ignores_timestamps), NULL},
                                          {"ignore-headers", CMD_IF(m->ignores_headers), NULL},
+                                         {"allow-cleanup", CMD_IF(c->allows_cleanup), NULL},
                                          {"map-topic", NULL, "--map-topic"}),
                              error);
     if (rc < 0)
@@ -219,7 +267,21 @@ static int compare(struct comparing *c, krc_comparison_list **list, krc_error *e
     cmd_hold_findings();
     rc = krc_admin_compare(m->from.admin, m->to.admin, m->options, list, error);
     cmd_wipe_progress();
-    return rc < 0 || m->json || m->from.source.messages.quiet ? rc : print_table(*list, error);
+    return rc < 0 || m->json || m->from.source.messages.quiet
+               ? rc
+               : print_table(*list, c->allows_cleanup, error);
+}
+
+static void suggest_cleanup(const krc_comparison_list *list)
+{
+    const struct krc_comparison *c;
+    for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++)
+        if (c->is_in_source && c->is_in_target && c->aborted == 0 &&
+            c->before_start + c->missing + c->extra > c->duplicates) {
+            cmd_log(&(struct cmd_log_line){.level = "info"},
+                    "if these topics expire or are compacted, add --allow-cleanup");
+            return;
+        }
 }
 
 static int run(void *arg)
@@ -237,6 +299,8 @@ static int run(void *arg)
         rc = select_partitions(m, &error);
     if (rc == KRC_OK && !cmd_has_failed())
         rc = compare(c, &list, &error);
+    if (!c->allows_cleanup && !m->json && !m->from.source.messages.quiet)
+        suggest_cleanup(list);
     krc_comparison_list_free(list);
     krc_admin_close(m->from.admin);
     krc_admin_close(m->to.admin);
@@ -283,6 +347,8 @@ static const struct cmd_flag flags[] = {
      .at = AT(sides.from.source.messages.quiet)},
     {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
      .at = AT(sides.from.source.timeout_ms), .most = INT32_MAX},
+    {0, "allow-cleanup", NULL, "excuse what retention or compaction explains", .set = cmd_set_true,
+     .at = AT(allows_cleanup), .yields_abbreviations = true},
     {0, "ignore-timestamps", NULL, "ignore timestamps when comparing records", .set = cmd_set_true,
      .at = AT(sides.ignores_timestamps)},
     {0},
@@ -300,13 +366,15 @@ static const struct cmd_section sections[] = {
 
 static const struct cmd_note notes[] = {
     {"Verdicts", "  equal           the same records, in the same order\n"
+                 "  cleaned up      equal apart from retention and compaction (--allow-cleanup)\n"
                  "  behind          the copy lacks only the last records\n"
                  "  begins later    the copy lacks the first records, and none in between\n"
                  "  begins earlier  the copy has records from before the source's start\n"
                  "  different       records are missing, extra or changed\n"
                  "  uncertain       a side has lost offsets, or an archive lacks a file\n"
                  "  failed          a side cannot be read\n"},
-    {"Exit status", "0 all partitions are equal, 1 failed, 2 wrong usage, 3 some are not equal.\n"},
+    {"Exit status",
+     "0 all are equal or cleaned up, 1 failed, 2 wrong usage, 3 some partitions differ.\n"},
     {0},
 };
 

@@ -778,6 +778,16 @@ struct krc_comparison {
     int64_t undecided;
     const char *doubt; /* why a side may lack records, such as a missing file; or NULL */
     krc_error error;   /* why the comparison has ended early, unless the code is KRC_OK */
+
+    /* `is_equal`, or the option "allow-cleanup" has excused every difference. */
+    bool is_sound;
+    /* Only that option sets the following fields.  The counts above include the excused records. */
+    bool is_behind;          /* the copier has not reached the end of the source */
+    int64_t expired;         /* excused: the copy's first records, which the source has deleted */
+    int64_t overdue;         /* excused: the source's first records, which it is due to delete */
+    int64_t compacted;       /* excused: records on either side that compaction may remove */
+    int64_t different_keys;  /* keys of a compacted topic that end differently in the copy */
+    const char *not_excused; /* why cleanup does not explain a difference; or NULL */
     /* may grow: later versions can add fields here */
 };
 
@@ -797,7 +807,11 @@ KRC_API void krc_comparison_list_free(krc_comparison_list *list);
  * to report how much was read.
  *
  * These options work as in a migration: map-topic, topic-prefix, ignore-timestamps, ignore-header,
- * ignore-headers.
+ * ignore-headers.  One more is for topics that expire or are compacted:
+ *
+ *     allow-cleanup  excuse the differences that the source's retention or compaction explains
+ *                    (docs/reference/migration.md).  Check `is_sound` instead of `is_equal`.  Each
+ *                    partition is compared up to the end offsets seen when its turn comes
  *
  * KRC_E_STATE: a handle has no logs.  KRC_E_NOT_FOUND: the source lacks a selected topic, or has no
  * topics.  KRC_E_INVALID: two topics would have the same name in the target.

@@ -14,6 +14,7 @@ LONG := $(BUILD)/tests/fault/test_alloc \
             consumer/test_fixtures consumer/test_notes consumer/test_slow consumer/test_teardown \
             consumer/test_work_model kafka/cluster/test_backoff kafka/cluster/test_scale \
             kafka/cluster/test_remote kafka/cluster/test_spread kafka/logdir/test_seek \
+            migrate/compare/test_cleanup migrate/compare/test_cleanup_model \
             replay/group/test_member replay/test_new_outputs) \
         $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth guesses hostile https \
             releases sequences stop terminal) \

@@ -316,16 +316,18 @@ class Admin(Handle):
     def compare(self, target: "Admin", partitions: Selection | None = None, *,
                 map_topic: Mapping[str, str] | None = None, topic_prefix: str | None = None,
                 ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
-                ignore_headers: bool = False,
+                ignore_headers: bool = False, allow_cleanup: bool = False,
                 on_progress: OnProgress | None = None) -> list[Comparison]:
         """Compares the committed records of these topics or pairs of topic and partition, or of
         all topics but "__*", with their copies in `target`, whatever their offsets are.  The
         keywords are those of plan_migration.  A partition that cannot be read does not fail the
-        call: check `is_equal` of each row."""
+        call: check `is_equal` of each row.  `allow_cleanup` excuses the differences that the
+        source's retention or compaction explains; check `is_sound` then."""
         check_target(target)
         options = Options(map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix,
                           ignore_timestamps=ignore_timestamps, ignore_headers=ignore_headers,
-                          ignore_header=names_of(ignore_header)).select(partitions)
+                          ignore_header=names_of(ignore_header),
+                          allow_cleanup=allow_cleanup).select(partitions)
         found = Object(lib.krc_comparison_list_free)
         self._reporting(options, on_progress,
                         lambda: self._call_with(target, lib.krc_admin_compare, options, found))

@@ -73,7 +73,9 @@ class Comparison(Structure):
                 *fields(c_int64, "extra duplicates aborted reordered earlier"),
                 *fields(c_int64, "first_difference first_missing first_extra first_changed"),
                 *fields(c_int64, "first_not_copied first_extra_in_target undecided"),
-                ("doubt", c_char_p), ("error", Error)]
+                ("doubt", c_char_p), ("error", Error), *fields(c_bool, "is_sound is_behind"),
+                *fields(c_int64, "expired overdue compacted different_keys"),
+                ("not_excused", c_char_p)]
 
 
 class TransactionalId(Structure):

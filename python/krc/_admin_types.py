@@ -162,6 +162,14 @@ class Comparison:
     undecided: int  # the source's offsets beyond its last stable one; they are not compared
     doubt: str | None  # why a side may lack records, such as a missing file
     error: Error | None  # why the comparison has ended early
+    is_sound: bool = False  # is_equal, or allow_cleanup has excused every difference
+    # Only allow_cleanup sets the rest.  The counts above include the excused records.
+    is_behind: bool = False  # the copier has not reached the end of the source
+    expired: int = 0  # excused: the copy's first records, which the source has deleted
+    overdue: int = 0  # excused: the source's first records, which it is due to delete
+    compacted: int = 0  # excused: records on either side that compaction may remove
+    different_keys: int = 0  # keys of a compacted topic that end differently in the copy
+    not_excused: str | None = None  # why cleanup does not explain a difference
 
 
 class ChangeStatus(enum.Enum):

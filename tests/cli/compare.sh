@@ -64,3 +64,12 @@ finds 3 '.doubt!=null' 'true false' -d "$dir/corrupt" -t txns --to-log-dir "$LOG
 # ---- a warning names its partition
 run 0 compare -d "$dir/short" -t txns --to-log-dir "$dir/short"
 same 'a log that ends early' 1 "$(grep -c -m 1 '^krc: txns-0: the log ends at offset 122' "$dir/err")"
+
+# ---- --allow-cleanup; the cleaner's checkpoint shows that the topic is compacted
+finds 3 .verdict,.behind 'behind true' --allow-cleanup -d "$LOGS" -t txns:0 --to-log-dir "$dir/early"
+run 3 compare --allow-cleanup -d "$LOGS" -t txns:0 --to-log-dir "$dir/late"
+same 'no settings' 1 "$(grep -c 'begins later not excused: .*cleanup.policy is unknown' "$dir/out")"
+run 0 replay -q -d "$LOGS" -t compacted -o 560 --format segment --to "$dir/newest"
+finds 3 '.verdict,.differentKeys>0' 'different true' --allow-cleanup -d "$LOGS" -t compacted --to-log-dir "$dir/newest"
+run 3 compare -d "$LOGS" -t compacted --to-log-dir "$dir/newest"
+same 'the hint' 1 "$(grep -c 'add --allow-cleanup' "$dir/err")"

@@ -113,6 +113,7 @@ static const struct row {
     ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),
     ROW(IGNORE_HEADER, "ignore-header", REPEATABLE),
     ROW(IGNORE_HEADERS, "ignore-headers", SWITCH),
+    ROW(ALLOW_CLEANUP, "allow-cleanup", SWITCH),
     ROW(WINDOW_MS, "window-ms", NUMBER, .most = INT64_MAX, .default_value = 120000),
     ROW(UNREAD_MAX, "unread-max", NUMBER, .least = 1, .most = INT32_MAX),
     ROW(COORDINATORS, "coordinators", TEXT),

@@ -1,6 +1,7 @@
 """Admin.compare, a migration of several groups, and its undo."""
 import krc
 import pytest
+from logs import Record, write_log
 
 
 def test_compare(source, damaged):
@@ -16,6 +17,21 @@ def test_compare(source, damaged):
         assert (gone.to_topic, gone.is_in_target, gone.missing) == ("none.txns", False, good.equal)
         with pytest.raises(krc.errors.NotFoundError):
             old.compare(new, "none")
+
+
+@pytest.mark.parametrize("values", [[b"old", b"new"], [b"new", b"old"]])
+def test_compare_with_cleanup(tmp_path, values):
+    here = write_log(tmp_path / "here", [Record(b"new", b"k")])
+    there = write_log(tmp_path / "there", [Record(value, b"k") for value in values])
+    for name in "cleaner", "replication":
+        (here / f"{name}-offset-checkpoint").write_text("0\n1\nt 0 1\n")
+    with krc.Admin({"log.dirs": str(here)}) as old, krc.Admin({"log.dirs": str(there)}) as new:
+        strict, row = *old.compare(new), *old.compare(new, allow_cleanup=True)
+    assert not strict.is_sound and not row.is_equal and not row.is_behind
+    if values[-1] == b"new":
+        assert (row.is_sound, row.compacted, row.not_excused) == (True, 1, None)
+    else:
+        assert (row.is_sound, row.different_keys) == (False, 1) and "offset 1" in row.not_excused
 
 
 def test_several_groups_and_undo(source, stored, tmp_path):

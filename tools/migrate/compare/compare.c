@@ -1,14 +1,19 @@
 /*
  * krc_admin_compare: lists the partitions of both sides, finds their ends, and compares them.
  */
+#include "migrate/compare/compare.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/committed.h"
-#include "migrate/compare/reading.h"
+#include "migrate/compare/cleanup.h"
+#include "migrate/compare/ends.h"
 #include "admin/options.h"
 #include "base/bytes.h"
 #include "base/random.h"
+
+enum { COMPARED_KEYS_MAX = 1 << 21 }; /* their table takes 80 MiB */
 
 size_t krc_comparison_count(const krc_comparison_list *list)
 {
@@ -150,8 +155,7 @@ static int add_row(struct krc_comparing *c, const struct krc_committed *of)
     row->partition = of->partition;
     row->is_in_source = krc_source_has(c->logs[KRC_ORIGINAL], of->topic, of->partition, NULL);
     row->is_in_target = krc_source_has(c->logs[KRC_COPY], name, of->partition, NULL);
-    row->first_difference = row->first_missing = row->first_changed = row->first_not_copied = -1;
-    row->first_extra = row->first_extra_in_target = -1;
+    *row = krc_blank_comparison(row);
     return KRC_OK;
 }
 
@@ -171,77 +175,6 @@ static int list_rows(struct krc_comparing *c)
     return KRC_OK;
 }
 
-/* ---- Their ends ------------------------------------------------------------------------------ */
-
-enum { KINDS = KRC_LOG_END_OFFSET + 1, SLICE = 1024 };
-
-/* A directory's last stable offset costs a pass over its batches, and its reader stops there anyway.
- * But a cluster's is fixed now, so its copy must not get ahead by a later commit. */
-static bool needs_stable(const struct krc_comparing *c, enum krc_side side)
-{
-    return krc_admin_has_cluster(c->admins[side]) || krc_admin_has_cluster(c->admins[KRC_ORIGINAL]);
-}
-
-static bool is_on(const struct krc_comparison *row, enum krc_side side)
-{
-    return side == KRC_ORIGINAL ? row->is_in_source : row->is_in_target;
-}
-
-static void take_offsets(struct krc_comparing *c, struct krc_compared *to, enum krc_side side,
-                         const struct krc_offset_query *queries, size_t count)
-{
-    struct krc_log_offsets *log = &to->logs[side];
-    int64_t found[KINDS] = {[KRC_LAST_STABLE_OFFSET] = -1};
-    for (size_t i = 0; i < count; i++) {
-        if (queries[i].error.code < 0) {
-            to->row.error = queries[i].error;
-            return;
-        }
-        found[queries[i].kind] = queries[i].offset;
-    }
-    *log = (struct krc_log_offsets){found[KRC_LOG_START_OFFSET], found[KRC_LAST_STABLE_OFFSET],
-                                    found[KRC_HIGH_WATERMARK], found[KRC_LOG_END_OFFSET]};
-    if (side == KRC_ORIGINAL && krc_uncommitted_end(log) > krc_compared_until(log))
-        to->row.undecided = krc_uncommitted_end(log) - krc_compared_until(log);
-    c->read.total_offsets +=
-        krc_least(krc_compared_offsets(to, side), INT64_MAX - c->read.total_offsets);
-}
-
-static int measure_slice(struct krc_comparing *c, enum krc_side side, struct krc_compared *list,
-                         size_t count)
-{
-    struct krc_offset_query *queries = calloc(count, KINDS * sizeof *queries);
-    size_t asked = 0, kinds = needs_stable(c, side) ? KINDS : KINDS - 1;
-    if (queries == NULL)
-        return krc_fail_nomem(c->error, count * KINDS * sizeof *queries);
-    for (size_t i = 0; i < count; i++)
-        for (int kind = 0; is_on(&list[i].row, side) && kind < KINDS; kind++) {
-            if (kind == KRC_LAST_STABLE_OFFSET && kinds < KINDS)
-                continue;
-            queries[asked].topic = krc_compared_topic(&list[i].row, side);
-            queries[asked].partition = list[i].row.partition;
-            queries[asked++].kind = (enum krc_offset_kind)kind;
-        }
-    int rc = krc_list_offsets(c->logs[side], queries, asked, c->error);
-    for (size_t i = 0, taken = 0; rc >= 0 && i < count; i++)
-        if (is_on(&list[i].row, side))
-            take_offsets(c, &list[i], side, &queries[kinds * taken++], kinds);
-    free(queries);
-    return rc;
-}
-
-/* Also drops the events of earlier jobs, which would become doubts. */
-static int measure(struct krc_comparing *c, enum krc_side side)
-{
-    struct krc_event event;
-    while (krc_event_next(c->logs[side], &event) == 1)
-        ;
-    for (size_t at = 0, count = c->result->count; at < count; at += SLICE)
-        KRC_TRY(
-            measure_slice(c, side, c->result->list + at, count - at < SLICE ? count - at : SLICE));
-    return KRC_OK;
-}
-
 /* ---- The call -------------------------------------------------------------------------------- */
 
 static int init_digester(struct krc_digester *d, const krc_options *options, krc_error *error)
@@ -253,8 +186,26 @@ static int init_digester(struct krc_digester *d, const krc_options *options, krc
     return krc_random_seed(&d->seed, error);
 }
 
-/* The copy's ends are requested first: then the source has the originals of all records before
- * them, also while producers and the copier are running. */
+/* Earlier partitions may have taken hours.  Since then, retention may have moved a log's start, and
+ * compaction may have removed records in favour of others beyond the measured end. */
+static int compare_next_set(struct krc_comparing *c, struct krc_cleanup_policy *policy)
+{
+    struct krc_compared *list = c->result->list + c->done;
+    size_t count = krc_compare_set_size(list, c->result->count - c->done);
+    if (c->allows_cleanup && c->done > 0) {
+        KRC_TRY(krc_compare_measure(c, list, count));
+        count = krc_compare_set_size(list, count);
+    }
+    KRC_TRY(krc_compare_read(c, list, count));
+    for (size_t i = 0; i < count; i++) {
+        if (c->allows_cleanup)
+            KRC_TRY(krc_excuse_cleanup(c, &list[i], policy));
+        c->done++;
+        krc_compare_report(c, &list[i].row);
+    }
+    return KRC_OK;
+}
+
 static int compare(struct krc_comparing *c)
 {
     KRC_TRY(krc_admin_need_logs(c->admins[KRC_ORIGINAL], "the source of a comparison", c->error));
@@ -263,19 +214,21 @@ static int compare(struct krc_comparing *c)
     int rc = list_rows(c);
     if (rc < 0)
         return krc_advise_read(rc, c->error);
-    KRC_TRY(measure(c, KRC_COPY));
-    KRC_TRY(measure(c, KRC_ORIGINAL));
+    KRC_TRY(krc_compare_measure(c, c->result->list, c->result->count));
+    krc_compare_expect(c, c->result->list, c->result->count);
+    struct krc_cleanup_policy policy = {0};
     while (c->done < c->result->count)
-        KRC_TRY(krc_compare_next(c));
+        KRC_TRY(compare_next_set(c, &policy));
     return KRC_OK;
 }
 
 static void report_comparisons(const krc_comparison_list *list, krc_findings *findings)
 {
     const struct krc_comparison *c;
-    size_t equal = 0, undecided = 0, count = krc_comparison_count(list);
+    size_t equal = 0, sound = 0, undecided = 0, count = krc_comparison_count(list);
     for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++) {
         equal += c->is_equal;
+        sound += c->is_sound;
         undecided += c->undecided > 0;
         if (c->doubt != NULL)
             krc_tell(findings, KRC_FOUND_OFFSETS_LOST, KRC_IN_PARTITION(c->topic, c->partition),
@@ -287,19 +240,26 @@ static void report_comparisons(const krc_comparison_list *list, krc_findings *fi
         krc_tell(findings, KRC_FOUND_LEFT_OUT, KRC_NOWHERE,
                  "%zu of %zu partitions were compared only up to an open transaction in the source",
                  undecided, count);
-    krc_tell(findings, equal < count ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_NOTE, KRC_NOWHERE,
-             "%zu of %zu partitions are equal", equal, count);
+    krc_tell(findings, sound < count ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_NOTE, KRC_NOWHERE,
+             "%zu of %zu partitions are equal%s", sound, count,
+             sound > equal ? ", apart from retention and compaction" : "");
 }
 
-int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_options *options,
-                      krc_comparison_list **list, krc_error *error)
+int krc_compare_within(krc_admin *source, krc_admin *target, const krc_options *options,
+                       size_t keys_max, krc_comparison_list **list, krc_error *error)
 {
     const uint64_t used = KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
                           KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) |
-                          KRC_USES(IGNORE_HEADERS) | KRC_USES(SELECTION) | KRC_USES(PROGRESS);
+                          KRC_USES(IGNORE_HEADERS) | KRC_USES(ALLOW_CLEANUP) | KRC_USES(SELECTION) |
+                          KRC_USES(PROGRESS);
     krc_error why = {0};
-    struct krc_comparing c = {.admins = {source, target}, .options = options, .error = &why};
-    int rc = krc_options_check(options, used, __func__, &why);
+    struct krc_comparing c = {.admins = {source, target},
+                              .options = options,
+                              .allows_cleanup =
+                                  krc_option_number(options, KRC_OPTION_ALLOW_CLEANUP),
+                              .keys_max = keys_max,
+                              .error = &why};
+    int rc = krc_options_check(options, used, "krc_admin_compare", &why);
     if (rc >= 0 && source == target && krc_admin_has_logs(source)) /* each side needs a consumer */
         rc = krc_admin_open(&c.admins[KRC_COPY], source->config, &why);
     if (rc >= 0)
@@ -314,4 +274,10 @@ int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_options *o
         krc_comparison_list_free(c.result);
     *list = rc < 0 ? NULL : c.result;
     return krc_return(rc, &why, error);
+}
+
+int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_options *options,
+                      krc_comparison_list **list, krc_error *error)
+{
+    return krc_compare_within(source, target, options, COMPARED_KEYS_MAX, list, error);
 }

@@ -9,9 +9,6 @@
 /* The numbers of an entry: how often it is lone on each side, and how often the source has it. */
 enum { IN_COMMITTED = KRC_SIDES, IN_UNCOMMITTED };
 
-/* Beyond these, extra records are of unknown origin. */
-enum { LONE_COPIES_MAX = 250000, LONE_RANGES_MAX = 250000 };
-
 static void keep_first(int64_t *first, int64_t offset)
 {
     if (offset >= 0 && (*first < 0 || offset < *first))
@@ -66,7 +63,7 @@ static int keep_lone_copy(struct krc_counts *c, const struct krc_record_digest *
 {
     uint64_t identity = krc_digest_identity(digest, KRC_BY_ALL);
     int64_t *numbers = krc_tally_find(&c->lone, identity);
-    if (numbers == NULL && c->lone.count < LONE_COPIES_MAX)
+    if (numbers == NULL && c->lone.count < KRC_LONE_COPIES_MAX)
         KRC_TRY(krc_tally_add(&c->lone, identity, &numbers, error));
     if (numbers != NULL)
         numbers[KRC_COPY]++;
@@ -75,11 +72,11 @@ static int keep_lone_copy(struct krc_counts *c, const struct krc_record_digest *
 
 static int keep_lone_original(struct krc_counts *c, int64_t offset, krc_error *error)
 {
-    if (c->current.count[KRC_ORIGINAL] == 0 && c->range_count < LONE_RANGES_MAX) {
+    if (c->current.count[KRC_ORIGINAL] == 0 && c->range_count < KRC_LONE_RANGES_MAX) {
         KRC_TRY(KRC_GROW(c->ranges, c->range_count, error));
         c->ranges[c->range_count++].first = offset;
     }
-    c->ranges[c->range_count - 1].last = offset;
+    c->ranges[c->range_count - 1].last = c->current.last = offset;
     return KRC_OK;
 }
 
@@ -116,7 +113,7 @@ void krc_count_origin(struct krc_counts *c, const struct krc_record_digest *dige
                                              ? NULL
                                              : bsearch(&digest->offset, c->ranges, c->range_count,
                                                        sizeof *range, compare_with_range);
-    if (range != NULL && range - c->ranges == LONE_RANGES_MAX - 1)
+    if (range != NULL && range - c->ranges == KRC_LONE_RANGES_MAX - 1)
         return;
     numbers[reads_uncommitted ? IN_UNCOMMITTED : IN_COMMITTED]++;
     numbers[KRC_ORIGINAL] += range != NULL && !reads_uncommitted;

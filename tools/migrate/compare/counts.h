@@ -12,10 +12,13 @@
 #include "migrate/compare/digest.h"
 #include "migrate/compare/tally.h"
 
+/* Beyond these, extra records are of unknown origin. */
+enum { KRC_LONE_COPIES_MAX = 250000, KRC_LONE_RANGES_MAX = 250000 };
+
 /* The unpaired records between two consecutive pairs of matching records. */
 struct krc_lone_run {
     int64_t count[KRC_SIDES];
-    int64_t first; /* the offset of the run's first record in the source */
+    int64_t first, last; /* the offsets of the run's first and last record in the source */
 };
 
 struct krc_counts {

@@ -46,3 +46,8 @@ uint64_t krc_digest_identity(const struct krc_record_digest *digest, unsigned fi
     uint64_t identity = hash_numbers(parts, sizeof parts / sizeof *parts);
     return identity + (identity == 0);
 }
+
+uint64_t krc_digest_chain(uint64_t hash, const struct krc_record_digest *digest)
+{
+    return hash_numbers((uint64_t[]){hash, krc_digest_identity(digest, KRC_BY_ALL)}, 2);
+}

@@ -33,6 +33,9 @@ void krc_digest_fields(const struct krc_digester *digester, const struct krc_rec
 /* Hashes some fields, given as a sum of KRC_BY_..., to one number, which is never 0. */
 uint64_t krc_digest_identity(const struct krc_record_digest *digest, unsigned fields);
 
+/* Extends the hash of a sequence of records by one record. */
+uint64_t krc_digest_chain(uint64_t hash, const struct krc_record_digest *digest);
+
 /* Returns the KRC_BY_ bits of the fields in which two records differ. */
 static inline unsigned krc_digest_differences(const struct krc_record_digest *a,
                                               const struct krc_record_digest *b)

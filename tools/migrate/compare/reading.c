@@ -26,7 +26,6 @@ enum {
 struct partition_pair {
     struct krc_compared *compared;
     struct krc_aligner aligner;
-    bool has_aborted;           /* in the source */
     int64_t reached[KRC_SIDES]; /* for the progress */
 };
 
@@ -67,7 +66,7 @@ static void unassign(struct pair_set *set, struct partition_pair *pair)
     struct krc_position at;
     if (krc_position(set->readers[KRC_ORIGINAL].scan.handle, row->topic, row->partition, &at) >=
         0) {
-        pair->has_aborted |= at.read.aborted > 0;
+        pair->compared->has_aborted |= at.read.aborted > 0;
         row->undecided = at.undecided > row->undecided ? at.undecided : row->undecided;
     }
     for (enum krc_side side = 0; side < KRC_SIDES; side++)
@@ -106,7 +105,7 @@ static int take_event(void *arg, void *owner, const struct krc_event *event, krc
         krc_admin_report(c->admins[reader->side]->config, krc_found_of_event(event),
                          krc_spot_of_event(event), "%s-%d: %s", event->topic, (int)event->partition,
                          event->message);
-    else if (event->type != KRC_EVENT_CAUGHT_UP && pair != NULL)
+    else if (krc_event_casts_doubt(event) && pair != NULL)
         return krc_compare_doubt(c, &pair->compared->row, reader->side, event->message);
     return KRC_OK;
 }
@@ -120,18 +119,18 @@ static void take_failure(void *arg, void *owner, const krc_error *failure)
     unassign(reader->set, pair);
 }
 
-static void report(const struct krc_comparing *c, const struct krc_comparison *row)
+void krc_compare_report(const struct krc_comparing *c, const struct krc_comparison *row)
 {
     krc_options_report(c->options, &(struct krc_progress){c->done, c->result->count,
                                                           .comparison = row, .read = &c->read});
 }
 
-static int count_records(struct krc_comparing *c, int64_t records)
+int krc_compare_count_records(struct krc_comparing *c, int64_t records)
 {
     c->read.records += records;
     if (c->read.records % PROGRESS_RECORDS >= records)
         return KRC_OK;
-    report(c, NULL);
+    krc_compare_report(c, NULL);
     return krc_check_interrupt(&c->admins[KRC_ORIGINAL]->config->interrupt, "comparing", c->error);
 }
 
@@ -180,9 +179,10 @@ static int take_batch(void *arg, void *owner, krc_batch *batch, const struct krc
     if (info->next_offset > pair->reached[side]) {
         c->read.offsets +=
             krc_least(info->next_offset - pair->reached[side], INT64_MAX - c->read.offsets);
+        c->read.total_offsets = krc_greatest(c->read.total_offsets, c->read.offsets);
         pair->reached[side] = info->next_offset;
     }
-    KRC_TRY(count_records(c, info->records));
+    KRC_TRY(krc_compare_count_records(c, info->records));
     return advance(set, pair);
 }
 
@@ -223,7 +223,7 @@ static int take_origins(void *arg, void *owner, krc_batch *batch, const struct k
         krc_digest_fields(&reader->set->c->digester, &record, &digest);
         krc_count_origin(&pair->aligner.counts, &digest, reader->isolation == KRC_READ_UNCOMMITTED);
     }
-    return count_records(reader->set->c, info->records);
+    return krc_compare_count_records(reader->set->c, info->records);
 }
 
 static int assign_origins(struct pair_set *set, struct partition_pair *pair,
@@ -231,15 +231,18 @@ static int assign_origins(struct pair_set *set, struct partition_pair *pair,
 {
     const struct krc_comparison *row = &pair->compared->row;
     const struct krc_log_offsets *log = &pair->compared->logs[KRC_ORIGINAL];
+    bool follows_start =
+        set->c->allows_cleanup && krc_compared_offsets(pair->compared, KRC_ORIGINAL) > 0;
+    int64_t from = follows_start ? KRC_EARLIEST : log->log_start_offset;
     if (isolation == KRC_READ_COMMITTED)
-        return assign(set, pair, KRC_ORIGINAL, log->log_start_offset, krc_compared_until(log));
-    if (!pair->has_aborted && row->undecided == 0)
+        return assign(set, pair, KRC_ORIGINAL, from, krc_compared_until(log));
+    if (!pair->compared->has_aborted && row->undecided == 0)
         return KRC_OK;
     struct krc_scan *scan = &set->readers[KRC_ORIGINAL].scan;
     if (scan->assigned == 0)
         KRC_TRY(krc_admin_logs(set->c->admins[KRC_ORIGINAL], isolation, krc_refresh_named_topics,
                                set->c->names[KRC_ORIGINAL], &scan->handle, set->c->error));
-    return assign(set, pair, KRC_ORIGINAL, log->log_start_offset, krc_uncommitted_end(log));
+    return assign(set, pair, KRC_ORIGINAL, from, krc_uncommitted_end(log));
 }
 
 static int read_origins(struct pair_set *set, enum krc_isolation isolation)
@@ -257,24 +260,31 @@ static int read_origins(struct pair_set *set, enum krc_isolation isolation)
 
 /* ---- The set --------------------------------------------------------------------------------- */
 
-static size_t count_pairs(const struct krc_comparing *c)
+struct krc_comparison krc_blank_comparison(const struct krc_comparison *row)
+{
+    struct krc_comparison blank = {row->topic, row->to_topic, row->partition,
+                                   .is_in_source = row->is_in_source,
+                                   .is_in_target = row->is_in_target};
+    blank.first_difference = blank.first_missing = blank.first_changed = -1;
+    blank.first_not_copied = blank.first_extra = blank.first_extra_in_target = -1;
+    return blank;
+}
+
+size_t krc_compare_set_size(const struct krc_compared *list, size_t available)
 {
     size_t count = 0;
-    for (int64_t room = SET_OFFSETS_MAX;
-         count < SET_PARTITIONS_MAX && c->done + count < c->result->count; count++) {
+    for (int64_t room = SET_OFFSETS_MAX; count < SET_PARTITIONS_MAX && count < available; count++) {
         for (enum krc_side side = 0; side < KRC_SIDES; side++)
-            room -= krc_least(krc_compared_offsets(&c->result->list[c->done + count], side),
-                              SET_OFFSETS_MAX + 1);
+            room -= krc_least(krc_compared_offsets(&list[count], side), SET_OFFSETS_MAX + 1);
         if (room < 0)
             break;
     }
     return count > 0 ? count : 1;
 }
 
-static void open_pair(struct pair_set *set, size_t i)
+static void open_pair(struct partition_pair *pair, struct krc_compared *compared)
 {
-    struct partition_pair *pair = &set->pairs[i];
-    struct krc_compared *compared = pair->compared = &set->c->result->list[set->c->done + i];
+    pair->compared = compared;
     pair->aligner.window = WINDOW;
     pair->aligner.counts.row = &compared->row;
     pair->aligner.counts.next_offset = compared->logs[KRC_ORIGINAL].log_start_offset;
@@ -282,31 +292,29 @@ static void open_pair(struct pair_set *set, size_t i)
         pair->reached[side] = compared->logs[side].log_start_offset;
 }
 
-static int compare_set(struct pair_set *set, size_t count)
+static int compare_set(struct pair_set *set)
 {
-    while (set->count < count)
-        open_pair(set, set->count++);
     KRC_TRY(read_both(set));
     KRC_TRY(read_origins(set, KRC_READ_COMMITTED));
     KRC_TRY(read_origins(set, KRC_READ_UNCOMMITTED));
     for (struct partition_pair *pair = set->pairs; pair < set->pairs + set->count; pair++) {
         struct krc_comparison *row = &pair->compared->row;
         krc_counts_finish(&pair->aligner.counts, pair->compared->logs);
-        row->is_equal =
+        row->is_sound = row->is_equal =
             row->first_difference < 0 && row->doubt == NULL && row->error.code == KRC_OK;
-        set->c->done++;
-        report(set->c, row);
+        pair->compared->last_before_start = pair->aligner.counts.leading.last;
     }
     return KRC_OK;
 }
 
-int krc_compare_next(struct krc_comparing *c)
+int krc_compare_read(struct krc_comparing *c, struct krc_compared *list, size_t count)
 {
-    size_t count = count_pairs(c);
     struct pair_set set = {.c = c, .pairs = calloc(count, sizeof *set.pairs)};
     if (set.pairs == NULL)
         return krc_fail_nomem(c->error, count * sizeof *set.pairs);
-    int rc = compare_set(&set, count);
+    for (; set.count < count; set.count++)
+        open_pair(&set.pairs[set.count], &list[set.count]);
+    int rc = compare_set(&set);
     for (size_t i = 0; i < set.count; i++)
         krc_aligner_free(&set.pairs[i].aligner);
     for (enum krc_side side = 0; side < KRC_SIDES; side++)

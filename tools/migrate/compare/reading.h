@@ -17,6 +17,8 @@ struct krc_compared {
     /* Each side's log offsets, which are zero if the side lacks the partition.  A last stable
      * offset of -1 is determined while reading. */
     struct krc_log_offsets logs[KRC_SIDES];
+    bool has_aborted;          /* in the source */
+    int64_t last_before_start; /* the last source offset that `row.before_start` counts */
 };
 
 struct krc_comparison_list {
@@ -30,6 +32,8 @@ struct krc_comparing {
     krc *logs[KRC_SIDES];                 /* two distinct read_committed handles */
     krc_committed_list *names[KRC_SIDES]; /* the source's partitions; the target's topics */
     const krc_options *options;
+    bool allows_cleanup;
+    size_t keys_max; /* the capacity of a table of keys */
     struct krc_digester digester;
     krc_comparison_list *result;
     size_t done;
@@ -58,11 +62,29 @@ static inline int64_t krc_compared_offsets(const struct krc_compared *c, enum kr
     return count > 0 ? count : 0;
 }
 
+/* Returns a row for the same partition, without any results. */
+struct krc_comparison krc_blank_comparison(const struct krc_comparison *row);
+
+static inline bool krc_event_casts_doubt(const struct krc_event *event)
+{
+    return event->type != KRC_EVENT_NOTE && event->type != KRC_EVENT_INCOMPLETE &&
+           event->type != KRC_EVENT_CAUGHT_UP;
+}
+
 /* Records why the row's result is uncertain.  The first reason is kept. */
 int krc_compare_doubt(struct krc_comparing *c, struct krc_comparison *row, enum krc_side side,
                       const char *why) KRC_MUST_USE;
 
-/* Compares the next partitions, and advances `done`.  A partition that fails has the error in its row. */
-int krc_compare_next(struct krc_comparing *c) KRC_MUST_USE;
+/* Calls the progress function.  `row` is a finished partition, or NULL. */
+void krc_compare_report(const struct krc_comparing *c, const struct krc_comparison *row);
+
+/* Counts records for the progress, and checks for an interrupt now and then. */
+int krc_compare_count_records(struct krc_comparing *c, int64_t records) KRC_MUST_USE;
+
+/* Returns how many of the first partitions form a set: at least one. */
+size_t krc_compare_set_size(const struct krc_compared *list, size_t available);
+
+/* Compares a set of partitions.  A partition that fails has the error in its row. */
+int krc_compare_read(struct krc_comparing *c, struct krc_compared *list, size_t count) KRC_MUST_USE;
 
 #endif

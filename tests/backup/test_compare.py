@@ -1,0 +1,40 @@
+"""compare --allow-cleanup, with an archive as either side."""
+
+import json
+
+import pytest
+from scene import Scene, krc
+
+A0, B0 = ("a", 0), ("b", 0)
+
+
+def compare(*words: object, status: int = 0) -> dict:
+    return json.loads(krc("compare", "--allow-cleanup", "-J", *words, status=status).stdout)
+
+
+@pytest.mark.parametrize("is_replay", [False, True])
+def test_an_archive_keeps_what_the_cluster_has_cleaned_up(s: Scene, is_replay: bool) -> None:
+    s.cluster.configure("a", "retention.bytes", 1)
+    s.cluster.produce(A0, "kl")
+    s.cluster.produce(B0, "kl")
+    s.cluster.produce(B0, "kl")
+    krc(*(s.replay_words() if is_replay else s.backup_words()), status=0)
+    s.cluster.trim(A0, 2)
+    s.cluster.compact(B0)
+    to_archive = "-b", s.source.address, "--to-log-dir", s.archive
+    from_archive = "-d", s.archive, "--to-bootstrap-server", s.source.address
+
+    assert compare(*to_archive, "-ta:0")["expired"] == 2
+    for sides in to_archive, from_archive:
+        row = compare(*sides, "-tb")
+        assert (row["verdict"], row["compacted"], row["notExcused"]) == ("cleaned up", 4, None)
+    assert compare(*from_archive, "-ta:0")["overdue"] == 2
+
+
+def test_the_retention_of_the_copy_excuses_nothing(s: Scene) -> None:
+    s.cluster.produce(A0, "kl")
+    s.cluster.configure("a", "retention.bytes", 1)
+    krc("replay", "-b", s.source.address, "-ta", "--to", s.archive, status=0)
+    s.cluster.trim(A0, 2)
+    row = compare("-d", s.archive, "-ta:0", "--to-bootstrap-server", s.source.address, status=3)
+    assert "retention is unknown" in row["notExcused"]
