@@ -181,7 +181,7 @@ static int set_options(struct restore *r, krc_error *error)
                     {"force", NULL, "--force"}, {"point", has_range ? "none" : NULL, "--point"},
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
                     {"exclude", NULL, "--exclude"}, {"no-groups", NULL, "--no-groups"},
-                    {"as-it-was", NULL, "--as-it-was"},
+                    {"as-it-was", NULL, "--as-it-was"}, {"drop-metadata", NULL, "--drop-metadata"},
                     {"saved-retention", NULL, "--saved-retention"},
                     {"no-transactions", NULL, "--no-transactions"},
                     {"replication-factor", NULL, "--replication-factor"},
@@ -349,6 +349,8 @@ static const struct cmd_flag to_flags[] = {
      "write without transactions, and stop at the first unexpected offset", .set = set_option,
      .abbreviation = "no-"},
     {0, "no-groups", NULL, "neither read nor change any group, as in a drill", .set = set_option},
+    {0, "drop-metadata", NULL, "commit the groups' offsets without their metadata",
+     .set = set_option, .yields_abbreviations = true},
     {0, "saved-retention", NULL,
      "give topics their saved retention, even if Kafka then deletes records that were already past "
      "it, and consumed, at the restore point",

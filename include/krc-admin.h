@@ -606,6 +606,7 @@ struct krc_migration {
  *     force              rewind the target group even if it is ahead
  *     skip-active        skip a group that has members in either cluster (KRC_CHANGE_SKIPPED); this
  *                        always applies when several groups are migrated
+ *     drop-metadata      commit the offsets without their metadata
  *     report             a file that gets a JSON line for each partition that is found or
  *                        committed.  If the file exists, the run resumes from it: it skips the
  *                        partitions that were committed and still have an offset in the target, and
@@ -1027,6 +1028,7 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *                         (default: the newest)
  *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
  *     no-groups           neither read nor change any group
+ *     drop-metadata       commit the groups' offsets without their metadata
  *     replication-factor  the replication factor of new topics, or -1 for the target's default
  *                         (default: the saved factor)
  *     map-topic           OLD=NEW: a topic's name in the target; repeatable

@@ -135,6 +135,8 @@ static const struct cmd_flag flags[] = {
     {0, "dry-run", NULL, "change nothing (the default)", .set = cmd_set_true, AT(dry_run)},
     {0, "force", NULL, "rewind the target group even if it is ahead", .set = cmd_set_true,
      AT(force)},
+    {0, "drop-metadata", NULL, "commit the offsets without their metadata", .set = cmd_set_true,
+     AT(drops_metadata), .yields_abbreviations = true},
     {0, "report", "FILE",
      "append a JSON line for each partition as soon as it is found; if the file exists, skip the "
      "partitions that it lists as committed",
@@ -247,6 +249,8 @@ static int check_undo(const struct migrate *m)
         m->unread_max >= 0)
         cmd_say("--undo takes all names and offsets from the report: the flags that describe the "
                 "source or control the search are ignored");
+    if (m->drops_metadata)
+        cmd_say("--undo puts back the previous metadata: --drop-metadata is ignored");
     return cmd_limit_timeout(m->to.source.config, m->from.source.timeout_ms);
 }
 

@@ -29,7 +29,7 @@ struct migrate {
     const char *report;
     int64_t window_ms, unread_max; /* -1: not given */
     bool same_offsets, safe_offsets, ignores_timestamps, ignores_headers;
-    bool json, execute, force, dry_run;
+    bool json, execute, force, dry_run, drops_metadata;
 };
 
 /* The flags for the names in the target, and for the fields that are not compared.  They fill a

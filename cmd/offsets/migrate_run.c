@@ -169,13 +169,14 @@ static int set_options(struct migrate *m, krc_error *error)
 {
     int rc = migrate_set_search_options(m, error);
     if (rc == KRC_OK)
-        rc = cmd_set_options(&m->options,
-                             CMD_OPTIONS({"to-group", m->to_group, "--to-group"},
-                                         {"report", m->report, NULL},
-                                         {"no-json", CMD_IF(!prints_at_once(m)), NULL},
-                                         {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
-                                         {"force", CMD_IF(m->force), "--force"}),
-                             error);
+        rc = cmd_set_options(
+            &m->options,
+            CMD_OPTIONS({"to-group", m->to_group, "--to-group"}, {"report", m->report, NULL},
+                        {"no-json", CMD_IF(!prints_at_once(m)), NULL},
+                        {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
+                        {"drop-metadata", CMD_IF(m->drops_metadata), "--drop-metadata"},
+                        {"force", CMD_IF(m->force), "--force"}),
+            error);
     if (rc == KRC_OK && prints_at_once(m))
         krc_options_set_progress(m->options, print_line, NULL);
     return rc;

@@ -218,7 +218,7 @@ class Admin(Handle):
                        ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                        ignore_headers: bool = False, window_ms: int | None = None,
                        unread_max: int | None = None, skip_active: bool = False,
-                       safe_offsets: bool = False,
+                       safe_offsets: bool = False, drop_metadata: bool = False,
                        on_progress: OnProgress | None = None) -> "Plan":
         """Plans to move groups to the copies of their topics in `target`, where records may have
         other offsets.  `offsets` is a group's name, or offsets here: fetch_offsets() has those of
@@ -231,6 +231,7 @@ class Admin(Handle):
             force               rewind the target group where it is ahead
             skip_active         leave a group alone if it has members in either cluster; with
                                 several groups, krc always does
+            drop_metadata       commit the offsets without their metadata
             report              a file that gets a JSON line for each partition; a run with an
                                 existing report leaves alone what that one has committed
             same_offsets        keep the offsets, and compare nothing
@@ -248,7 +249,7 @@ class Admin(Handle):
             topic_prefix=topic_prefix, force=force, report=path_of(report),
             same_offsets=same_offsets, ignore_timestamps=ignore_timestamps,
             ignore_header=names_of(ignore_header), skip_active=skip_active,
-            safe_offsets=safe_offsets,
+            safe_offsets=safe_offsets, drop_metadata=drop_metadata,
             ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max)
         own = offsets._own_list() if isinstance(offsets, Offsets) else None
         rows, plan = own or self._list_of(offsets), Object(lib.krc_plan_free)
@@ -359,7 +360,7 @@ class Admin(Handle):
                      no_transactions: bool = False, history: int | None = None,
                      point: int | str | None = None, exclude: str | Iterable[str] = (),
                      no_groups: bool = False, as_it_was: bool = False,
-                     replication_factor: int | None = None,
+                     replication_factor: int | None = None, drop_metadata: bool = False,
                      saved_retention: bool = False) -> "Restore":
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
@@ -382,6 +383,7 @@ class Admin(Handle):
             point               a restore point: "latest", its id, or "@" and a time in ms
             exclude             topics to leave out: names, or regular expressions with a leading ^
             no_groups           neither read nor change any group
+            drop_metadata       commit the groups' offsets without their metadata
             as_it_was           only the records from each partition's log start at the point
             replication_factor  of new topics; -1: the target's default; None: the saved one
             saved_retention     give topics their saved retention, even if it deletes records that
@@ -394,7 +396,7 @@ class Admin(Handle):
             force=force, transactional_id_prefix=transactional_id_prefix,
             no_transactions=no_transactions, history=history, point=point,
             exclude=names_of(exclude), no_groups=no_groups, as_it_was=as_it_was,
-            saved_retention=saved_retention,
+            saved_retention=saved_retention, drop_metadata=drop_metadata,
             replication_factor=replication_factor).select(partitions)
         self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
         return Restore(self, plan)

@@ -319,6 +319,7 @@ static void commit(void)
 {
     struct world_partition *p = partition();
     p->committed = number();
+    snprintf(p->committed_text, sizeof p->committed_text, "%s", rest != NULL ? rest : "");
 }
 
 static void set_trap(void)

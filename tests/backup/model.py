@@ -8,7 +8,8 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)
     load PLACE SEGMENT-FILE END    unload PLACE TIMES (of __consumer_offsets)    deny-probes
     ongoing PRODUCER... (those that the coordinators list)    no-coordinators    unmark PLACE
-    trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)    commit PLACE OFFSET
+    trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)
+    commit PLACE OFFSET [METADATA]
     roll-back PLACE END LEADER-EPOCH    restore-mark PLACE [TEXT]
     shrink (to one broker)    dictate-replicas    replicas TOPIC (that its creator asked for)
     deny-cluster    redpanda    fence PLACE (the offset that Redpanda hides)

@@ -78,7 +78,7 @@ sql "$dir/none.db" 'SELECT count(*) FROM clusters' 0
 
 # JSON says of which topic an offset is
 "$KRC" offsets export --store "$s" --json >"$dir/a.json"
-expect 1 '' 'krc: txns-0: offset 189 is of topic id Q1AAAAAAAAAAAAAAAAAAAA, and the topic here has id g1AAAAAAAAAAAAAAAAAAAA: it was recreated, or this is another cluster; leave out the topic id if the offset is valid here' \
+expect 1 '' 'krc: txns-0: offset 189 is of topic id Q1AAAAAAAAAAAAAAAAAAAA, and the topic here has id g1AAAAAAAAAAAAAAAAAAAA: it was recreated, or this is another cluster; to find the same record here, use krc offsets migrate, or krc offsets translate for a file; leave out the topic id only if both logs have the same offsets' \
     offsets import --store "$dir/json.db" -d "$b" "$dir/a.json"
 same 'nothing was committed' '' "$(sqlite3 "$dir/json.db" 'SELECT * FROM offsets' 2>/dev/null)"
 for command in 'import --dry-run' 'reset -g one --execute --from-file'; do

@@ -105,6 +105,7 @@ static const struct row {
     ROW(TOPIC_PREFIX, "topic-prefix", TEXT, .check = check_prefix),
     ROW(FORCE, "force", SWITCH),
     ROW(SKIP_ACTIVE, "skip-active", SWITCH),
+    ROW(DROP_METADATA, "drop-metadata", SWITCH),
     ROW(ONLY_GROUP, "only-group", REPEATABLE),
     ROW(REPORT, "report", TEXT),
     ROW(SAME_OFFSETS, "same-offsets", SWITCH),

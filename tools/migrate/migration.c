@@ -1,6 +1,6 @@
 /*
- * Plans and applies a migration: names the partitions in the target, takes over what an earlier run
- * has committed, searches the others (migrate/), and leaves alone what is further on there.
+ * Plans a migration: names the partitions in the target, takes over what an earlier run has
+ * committed, and searches for the other offsets (match/).
  */
 #include "migrate/migration.h"
 
@@ -11,122 +11,11 @@
 
 #include "admin/groups/groups.h"
 #include "migrate/match/migrate.h"
-#include "migrate/match/report.h"
-#include "admin/groups/plan.h"
 #include "base/names.h"
 #include "base/partition_map.h"
 #include "base/topic_partition.h"
-#include "migrate/summary.h"
-
-/* The state of its plan. */
-struct migration {
-    struct krc_report report;
-    struct krc_advice advice;
-    bool forces, skips_active;
-    bool stays_in_store; /* source and target are the same rows: only their cluster changes */
-    struct krc_report_entry entries[]; /* one for each change */
-};
-
-/* ---- Applying -------------------------------------------------------------------------------- */
-
-static const char active_in_source[] = "it has active members in the source";
-
-static void decide(const krc_plan *plan, struct krc_change *c)
-{
-    const struct migration *m = plan->state;
-    if (m->skips_active && c->warning != active_in_source)
-        c->warning = krc_plan_obstacle(plan, c->group);
-    if (c->warning != NULL)
-        c->status = KRC_CHANGE_SKIPPED;
-    else if (c->old_offset > c->new_offset && c->old_offset > c->migration->next_offset &&
-             !m->forces)
-        c->status = KRC_CHANGE_AHEAD;
-    else
-        c->status = KRC_CHANGE_PLANNED;
-}
-
-/* The offsets of a group that stays in its store are of another cluster: no undo may use them. */
-static int note_context(krc_plan *plan, size_t i, struct krc_uuid source_id,
-                        const struct krc_line_context **kept, krc_error *error)
-{
-    struct migration *m = plan->state;
-    const struct krc_change *c = &plan->list[i].change;
-    const struct krc_committed *old =
-        krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
-    bool is_known = !m->stays_in_store && krc_plan_has_read(plan, c->group);
-    struct krc_line_context context = {
-        c->group, {-1, NULL, -1, is_known}, source_id, plan->list[i].topic_id};
-    if (old != NULL)
-        context.previous =
-            (struct krc_previous){old->offset, old->metadata, old->leader_epoch, is_known};
-    return krc_report_set_context(&m->report, kept, &context, error);
-}
-
-static int read_target(krc_admin *target, krc_plan *plan, krc_error *error)
-{
-    const struct migration *m = plan->state;
-    if (m->stays_in_store)
-        return KRC_OK;
-    KRC_TRY(krc_plan_read_groups(target, plan, error));
-    for (size_t i = 0; i < plan->count; i++) {
-        struct krc_change *c = &plan->list[i].change;
-        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
-            c->status == KRC_CHANGE_SKIPPED)
-            decide(plan, c);
-    }
-    return KRC_OK;
-}
-
-static int prepare(krc_admin *target, krc_plan *plan, struct krc_committed_place *how,
-                   krc_error *error)
-{
-    struct migration *m = plan->state;
-    KRC_TRY(read_target(target, plan, error));
-    for (size_t i = 0; i < plan->count; i++)
-        if (plan->list[i].change.status == KRC_CHANGE_PLANNED)
-            KRC_TRY(note_context(plan, i, m->entries[i].context->topic_id, &m->entries[i].at_commit,
-                                 error));
-    how->before = plan->old_offsets;
-    how->replaces = m->stays_in_store;
-    return krc_groups_first_error(plan->groups, error);
-}
-
-static int report_applied(krc_plan *plan, krc_error *error)
-{
-    struct migration *m = plan->state;
-    for (size_t i = 0; i < plan->count; i++)
-        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
-            m->entries[i].context = m->entries[i].at_commit;
-    for (size_t i = 0; i < plan->count; i++)
-        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
-            KRC_TRY(krc_report_add(&m->report, &m->entries[i], true, error));
-    return krc_report_sync(&m->report, error);
-}
-
-static void free_migration(void *state)
-{
-    krc_report_close(&((struct migration *)state)->report);
-    free(state);
-}
-
-static void sum_up_plan(const krc_plan *plan, krc_findings *findings)
-{
-    const struct migration *m = plan->state;
-    krc_sum_up_migration(findings, plan, m->skips_active, &m->advice);
-}
-
-static const struct krc_plan_kind migration_kind = {"migrated by the user", prepare, report_applied,
-                                                    free_migration, sum_up_plan};
-
-void krc_plan_print_json(const krc_plan *plan, FILE *out)
-{
-    for (size_t i = 0; i < krc_plan_count(plan) && plan->kind == &migration_kind; i++) {
-        const struct migration *m = plan->state;
-        enum krc_change_status status = plan->list[i].change.status;
-        krc_report_print(&m->report, &m->entries[i],
-                         status == KRC_CHANGE_APPLIED || status == KRC_CHANGE_APPLIED_EARLIER, out);
-    }
-}
+#include "migrate/applying.h"
+#include "migrate/skipped_work.h"
 
 /* ---- Names in the target --------------------------------------------------------------------- */
 
@@ -137,7 +26,7 @@ struct planning {
     bool is_history;
     krc_committed_list *spent; /* `offsets`, if they are to be freed before the search; or NULL */
     krc_plan *plan;
-    struct migration *m;
+    struct krc_migration_state *m;
     const char *only_group;          /* NULL: there are several */
     struct krc_report_entry **order; /* of the search: by topic, partition and offset */
     size_t done;                     /* those that have their results, and are reported */
@@ -185,6 +74,8 @@ static int add_change(struct planning *p, const struct krc_committed *row,
     KRC_TRY(krc_partition_map_add(names, name, 0, p->plan->count, p->error));
     there.group = to_group != NULL ? to_group : row->group;
     there.topic = name;
+    if (krc_option_number(p->options, KRC_OPTION_DROP_METADATA))
+        there.metadata = "";
     KRC_TRY(krc_plan_add(p->plan, &there, &added, p->error));
     *found = (struct krc_migration){.topic = row->topic,
                                     .to_topic = added->change.topic,
@@ -355,8 +246,9 @@ static int recall_or_search(struct planning *p, struct krc_migration **searches)
         const struct krc_migration *found = &p->m->entries[i].found;
         p->order[i] = &p->m->entries[i];
         p->plan->list[i].topic_id = topic_id_of(p->target, found->to_topic, found->partition);
-        KRC_TRY(note_context(p->plan, i, topic_id_of(p->source, found->topic, found->partition),
-                             &p->m->entries[i].context, p->error));
+        KRC_TRY(krc_migration_note_context(p->plan, i,
+                                           topic_id_of(p->source, found->topic, found->partition),
+                                           &p->m->entries[i].context, p->error));
         int is_recalled = recall(p, i);
         KRC_TRY(is_recalled);
         if (is_recalled)
@@ -448,7 +340,7 @@ static void check_members(const struct planning *p, const krc_group_list *groups
     if (members == 0)
         return;
     if (p->m->skips_active && has_live_groups(p->source))
-        p->plan->list[i].change.warning = active_in_source;
+        p->plan->list[i].change.warning = krc_active_in_source;
     else if (i == 0 || strcmp(p->m->entries[i - 1].found.group, found->group) != 0)
         krc_admin_warn(p->source,
                        "group %s has %zu active members in the source: offsets that they commit "
@@ -488,6 +380,7 @@ static int open_report(const struct planning *p)
     report->to = p->target->store != NULL ? p->target->store : name_of_logs(p->target);
     report->keeps_lines = !krc_option_number(p->options, KRC_OPTION_NO_JSON);
     report->takes_safe = krc_option_number(p->options, KRC_OPTION_SAFE_OFFSETS);
+    report->drops_metadata = krc_option_number(p->options, KRC_OPTION_DROP_METADATA);
     report->path = krc_option_text(p->options, KRC_OPTION_REPORT);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         KRC_TRY(krc_plan_keep_text(p->plan, texts[i], p->error));
@@ -521,7 +414,7 @@ static int check_store(const struct planning *p)
 static int begin_plan(struct planning *p)
 {
     size_t count = krc_committed_count(p->offsets);
-    KRC_TRY(krc_plan_new(&p->plan, &migration_kind, p->target, count, p->error));
+    KRC_TRY(krc_plan_new(&p->plan, &krc_migration_kind, p->target, count, p->error));
     p->plan->state = p->m = calloc(1, sizeof *p->m + count * sizeof *p->m->entries);
     if (p->m == NULL)
         return krc_fail_nomem(p->error, count * sizeof *p->m->entries);
@@ -537,13 +430,15 @@ int krc_find_in_copy(krc_admin *source, krc_admin *target, const krc_committed_l
     KRC_TRY(rc);
     KRC_TRY(require_both_logs(&p));
     KRC_TRY(add_changes(&p));
-    return search(&p);
+    p.m->is_of_file = true;
+    KRC_TRY(search(&p));
+    return krc_check_offset_maps(source, target, p.plan, error);
 }
 
 static int plan_migration(struct planning *p)
 {
     const uint64_t used = KRC_SEARCH_OPTIONS | KRC_USES(TO_GROUP) | KRC_USES(FORCE) |
-                          KRC_USES(REPORT) | KRC_USES(SKIP_ACTIVE);
+                          KRC_USES(REPORT) | KRC_USES(SKIP_ACTIVE) | KRC_USES(DROP_METADATA);
     KRC_TRY(krc_options_check(p->options, used, "krc_admin_plan_migration", p->error));
     p->only_group = krc_committed_only_group(p->offsets);
     KRC_TRY(check(p));
@@ -566,7 +461,9 @@ static int plan_migration(struct planning *p)
         p->only_group = NULL;
     }
     KRC_TRY(search(p));
-    KRC_TRY(read_target(p->target, p->plan, p->error));
+    KRC_TRY(krc_migration_read_target(p->target, p->plan, p->error));
+    KRC_TRY(krc_check_rehearsal(p->source, p->target, p->plan, p->error));
+    KRC_TRY(krc_check_offset_maps(p->source, p->target, p->plan, p->error));
     return krc_report_sync(&p->m->report, p->error);
 }
 

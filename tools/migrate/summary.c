@@ -18,6 +18,8 @@ struct krc_advice krc_advice_of(const krc_options *options)
              krc_option_label(options, KRC_OPTION_SAFE_OFFSETS));
     snprintf(a.unread_max, sizeof a.unread_max, "%s",
              krc_option_label(options, KRC_OPTION_UNREAD_MAX));
+    snprintf(a.drop_metadata, sizeof a.drop_metadata, "%s",
+             krc_option_label(options, KRC_OPTION_DROP_METADATA));
     return a;
 }
 

@@ -235,6 +235,14 @@ def test_migration(logs, copy, tmp_path):
     assert {change.status for change in plan()} == {ChangeStatus.APPLIED_EARLIER}
 
 
+def test_a_migration_drops_metadata(logs, store):
+    def metadata(**more):
+        rows = krc.Offsets.from_text('{"topic":"txns","partition":0,"offset":57,"metadata":"m"}')
+        logs.plan_migration(store, rows, same_offsets=True, **more).apply()
+        return store.fetch_offsets()[0].metadata
+    assert metadata() == "m" and not metadata(drop_metadata=True)
+
+
 def test_a_migration_that_is_not_complete(logs, store, caplog):
     store.set_offsets({"billing": {("txns", 0): 150}})
     ahead = logs.plan_migration(store, BILLING, same_offsets=True, map_topic={"other": "x"})

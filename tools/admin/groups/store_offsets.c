@@ -189,7 +189,9 @@ int krc_committed_check_topic(const struct krc_committed *row, const krc *source
     return krc_fail(
         error, KRC_E_MISMATCH,
         "%s-%d: offset %lld is of topic id %s, and the topic here has id %s: it was recreated, "
-        "or this is another cluster; leave out the topic id if the offset is valid here",
+        "or this is another cluster; to find the same record here, use krc offsets migrate, "
+        "or krc offsets translate for a file; leave out the topic id only if both logs have "
+        "the same offsets",
         row->topic, (int)row->partition, (long long)row->offset, given, found);
 }
 

@@ -177,14 +177,14 @@ static int open_and_plan(krc_restore *r)
 
 static int plan(krc_restore *r)
 {
-    const uint64_t used = KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
-                          KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) |
-                          KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
-                          KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
-                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
-                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
-                          KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
-                          KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION);
+    const uint64_t used =
+        KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
+        KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) | KRC_USES(UNTIL_HWM) |
+        KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) | KRC_USES(STORE) | KRC_USES(FORCE) |
+        KRC_USES(TRANSACTIONAL_ID_PREFIX) | KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) |
+        KRC_USES(POINT) | KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
+        KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
+        KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION) | KRC_USES(DROP_METADATA);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(r->error, KRC_E_STATE,
@@ -303,6 +303,7 @@ static int execute(krc_restore *r)
         KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
     KRC_TRY(prepare_and_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
+    KRC_TRY(krc_restore_check_offset_maps(r));
     KRC_TRY(krc_restore_configure_topics(r));
     KRC_TRY(krc_restore_unmark_point(r, NULL));
     return krc_restore_record_completion(r);

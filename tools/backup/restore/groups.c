@@ -7,6 +7,7 @@
 #include "admin/calls.h"
 #include "admin/committed.h"
 #include "admin/groups/group_cluster.h"
+#include "admin/groups/offset_map.h"
 #include "backup/restore/restore.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"
@@ -156,6 +157,7 @@ static int read_group(struct group_set *w, struct target_group *g)
         const struct krc_committed *old =
             krc_committed_find(w->offsets, c->group, c->topic, c->partition);
         c->old_offset = old == NULL ? -1 : old->offset;
+        g->rows[i].had_metadata = old != NULL && old->metadata != NULL && old->metadata[0] != '\0';
         g->rows[i].reads_original =
             krc_committed_find(w->offsets, c->group, g->rows[i].topic->name, c->partition) != NULL;
     }
@@ -212,6 +214,8 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
     c->status = c->old_offset == c->new_offset                ? KRC_CHANGE_APPLIED_EARLIER
                 : c->old_offset > c->new_offset && !r->forces ? KRC_CHANGE_AHEAD
                                                               : KRC_CHANGE_PLANNED;
+    if (c->status == KRC_CHANGE_APPLIED_EARLIER && r->drops_metadata && g->had_metadata)
+        c->status = KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_AHEAD)
         return KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
                           "group %s is further on in topic %s in the target than in the backup, so "
@@ -225,7 +229,7 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
             ? NULL
             : krc_committed_find(w->offsets, c->group, c->topic, c->partition);
     struct krc_commit_entry *entry = &commit->entries[commit->count++];
-    const char *metadata = (same != NULL ? same : g->saved)->metadata;
+    const char *metadata = r->drops_metadata ? "" : (same != NULL ? same : g->saved)->metadata;
     *entry = (struct krc_commit_entry){
         krc_topic_with_partition(&r->client->cluster.metadata, c->topic, c->partition),
         c->partition, c->new_offset, .epoch = same != NULL ? same->leader_epoch : -1};
@@ -398,13 +402,18 @@ static bool is_original(const struct krc_restore_topic *t)
            krc_same_or_unknown(id, &t->facts.id);
 }
 
+static bool is_translated(const struct krc_restore_group *g)
+{
+    const struct krc_restore_partition *p = g->partition;
+    return g->topic->facts.partitions > 0 &&
+           (p->row.restored == p->row.records ||
+            (p->done.stops > 0 && g->source <= p->stops[p->done.stops - 1].source));
+}
+
 /* A group cannot be ahead of records that the target still lacks. */
 static bool will_stay_ahead(const struct krc_restore_group *g)
 {
-    const struct krc_restore_partition *p = g->partition;
-    bool is_translated = p->row.restored == p->row.records ||
-                         (p->done.stops > 0 && g->source <= p->stops[p->done.stops - 1].source);
-    return g->topic->facts.partitions > 0 && is_translated && g->change.old_offset > translate(g);
+    return is_translated(g) && g->change.old_offset > translate(g);
 }
 
 /* If the group's topic is the original, the group has got ahead beside the other original topics, and
@@ -429,6 +438,63 @@ int krc_restore_check_groups_ahead(krc_restore *r)
             "has made of the records in between (its output); krc offsets reset moves only this "
             "group, whereas %s rewinds it and every other group that is ahead",
             g->change.group, g->topic->to_name, lost->to_name, r->force_label));
+    }
+    return KRC_OK;
+}
+
+/* ---- Offset maps ----------------------------------------------------------------------------- */
+
+static bool keeps_saved_metadata(const krc_restore *r, const struct krc_restore_group *g)
+{
+    if (r->drops_metadata || g->change.warning != NULL)
+        return false;
+    if (will_stay_ahead(g))
+        return r->forces || g->change.status == KRC_CHANGE_APPLIED;
+    return g->had_metadata || !is_translated(g) || g->change.old_offset != translate(g);
+}
+
+static int add_saved_to_spacing(void *spacing, const struct krc_batch_header *header,
+                                const struct krc_record *record, krc_error *error)
+{
+    (void)header, (void)error;
+    krc_spacing_add(spacing, record);
+    return 0;
+}
+
+/* If the restore ends within the map, the rest of the map would apply to new records. */
+static int is_saved_map_misplaced(krc_restore *r, const struct krc_restore_group *g)
+{
+    const struct krc_input_part *part = g->partition->part;
+    struct krc_spacing copy = {0};
+    KRC_TRY(krc_offset_map_span(g->saved->metadata, &copy.span, r->error));
+    int64_t saved_span = krc_least(copy.span, part->until - g->source);
+    if (saved_span <= 0 || g->source != g->saved->offset ||
+        (saved_span < copy.span && krc_input_range_has_end(&r->backup.range)))
+        return copy.span > 0;
+    if (is_translated(g)) {
+        copy.from = translate(g);
+        KRC_TRY(krc_spacing_read_copy(&copy, r->logs, g->change.topic, part->partition, r->error));
+    }
+    struct krc_spacing saved = {g->source, saved_span, .copied = copy.copied};
+    KRC_TRY(krc_input_read_range(&r->backup, part,
+                                 (struct krc_offset_range){g->source, g->source + saved_span},
+                                 add_saved_to_spacing, &saved, r->error));
+    return krc_spacing_differs(&saved, &copy);
+}
+
+int krc_restore_check_offset_maps(krc_restore *r)
+{
+    for (size_t i = 0; i < r->group_count; i++) {
+        const struct krc_restore_group *g = &r->groups[i];
+        const struct krc_change *c = &g->change;
+        int rc =
+            keeps_saved_metadata(r, g) ? krc_doubt_if_unreadable(is_saved_map_misplaced(r, g)) : 0;
+        if (rc == 1)
+            rc = KRC_REPORT(r, OFFSET_UNPROVEN,
+                            KRC_IN_PARTITION(g->topic->name, c->partition, .group = c->group),
+                            KRC_OFFSET_MAP_WARNING, c->group, c->topic, (int)c->partition,
+                            r->metadata_label);
+        KRC_TRY(rc);
     }
     return KRC_OK;
 }

@@ -368,6 +368,9 @@ int krc_restore_make_plan(krc_restore *r)
     r->wants_saved_retention = krc_option_number(r->options, KRC_OPTION_SAVED_RETENTION);
     KRC_TRY(
         join(r, "", krc_option_label(r->options, KRC_OPTION_SAVED_RETENTION), &r->retention_label));
+    r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
+    KRC_TRY(
+        join(r, "", krc_option_label(r->options, KRC_OPTION_DROP_METADATA), &r->metadata_label));
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));
@@ -388,5 +391,6 @@ int krc_restore_make_plan(krc_restore *r)
                               (size_t)krc_least((int64_t)(r->topic_count - i), KRC_TOGETHER_MAX)));
     KRC_TRY(krc_restore_compare_topics(r));
     KRC_TRY(krc_restore_report_side_effects(r));
+    KRC_TRY(krc_restore_check_offset_maps(r));
     return krc_restore_check_groups_ahead(r);
 }

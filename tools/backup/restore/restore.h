@@ -128,8 +128,8 @@ struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
     /* `store_path` is NULL if there is no store. */
-    const char *store_path, *force_label, *exclude_label, *retention_label;
-    bool forces, wants_saved_retention, has_alter_api;
+    const char *store_path, *force_label, *exclude_label, *retention_label, *metadata_label;
+    bool forces, wants_saved_retention, drops_metadata, has_alter_api;
     /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
     bool needs_point;
     bool has_chosen_point; /* the point was chosen by its id or time */
@@ -363,6 +363,7 @@ struct krc_restore_group {
     int64_t source;
     /* In the target, the group has a committed offset under the topic's old name. */
     bool reads_original;
+    bool had_metadata; /* the offset that the group had in the target came with metadata */
 };
 
 /* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */
@@ -372,6 +373,10 @@ int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
  * skip input records whose results are lost.  Call it once the restore's progress is known. */
 int krc_restore_check_groups_ahead(krc_restore *r) KRC_MUST_USE;
 int krc_restore_commit_groups(krc_restore *r) KRC_MUST_USE;
+
+/* Reports offset maps (admin/groups/offset_map.h) that mean other records in the target.  Call it
+ * again after the copy, whose own transaction markers a plan cannot foresee. */
+int krc_restore_check_offset_maps(krc_restore *r) KRC_MUST_USE;
 
 /* ---- plan.c ---------------------------------------------------------------------------------- */
 

@@ -390,6 +390,16 @@ static bool recall(const struct krc_json *line, struct krc_migration *m)
     return false;
 }
 
+/* Whether this run's options ask for more than the line's run has done.  `now` is the target's offset. */
+static bool needs_new_commit(const struct krc_report *report, const struct krc_json *line,
+                             const struct krc_previous *now)
+{
+    if (report->takes_safe && number_of(line, "passed", INT32_MAX) > 0)
+        return true;
+    return report->drops_metadata && now->metadata != NULL && now->metadata[0] != '\0' &&
+           now->offset == number_of(line, "toOffset", INT64_MAX);
+}
+
 int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry, krc_error *error)
 {
     struct krc_json *line;
@@ -404,8 +414,8 @@ int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry,
     if (node == NULL)
         return 0;
     KRC_TRY(krc_json_parse(&line, (*node)->whole, error));
-    bool is_unsafe = report->takes_safe && number_of(line, "passed", INT32_MAX) > 0;
-    bool is_recalled = !is_unsafe && recall(line, &entry->found);
+    bool is_recalled =
+        !needs_new_commit(report, line, &entry->context->previous) && recall(line, &entry->found);
     struct krc_line_context context = *entry->context;
     int rc = is_recalled ? read_previous(report, line, &context.previous, error) : 0;
     krc_json_free(line);

@@ -22,6 +22,8 @@ struct krc_report {
     /* Safe offsets are requested, so an earlier run's offset is not reused if it skips records that
      * only the copy has (foreign.h). */
     bool takes_safe;
+    /* Metadata is dropped, so an earlier run's offset is committed again if it still has some. */
+    bool drops_metadata;
     FILE *out;
     void *earlier;                /* a search tree of the lines that the file had before this run */
     struct krc_report_line *last; /* the last line that the file had before this run */

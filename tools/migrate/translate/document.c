@@ -36,18 +36,22 @@ int krc_documents_mention(void *documents, const struct krc_mention *mention, kr
              d->name != NULL ? ", " : "", mention->line, mention->column);
     const struct krc_site_value value = {krc_arena_text(&all->texts, krc_bytes_of(row->topic)),
                                          row->offset, row->leader_epoch, row->topic_id};
-    const struct krc_site site = {.place = krc_arena_text(&all->texts, krc_bytes_of(place)),
-                                  .source = "",
-                                  .partition = row->partition,
-                                  .is_json = mention->is_json,
-                                  .from = value,
-                                  .to = value,
-                                  .topic = mention->topic,
-                                  .offset = mention->offset,
-                                  .epoch = mention->epoch,
-                                  .topic_id = mention->topic_id,
-                                  .last_record = mention->last_record};
-    if (value.topic == NULL || site.place == NULL)
+    const struct krc_site site = {
+        .place = krc_arena_text(&all->texts, krc_bytes_of(place)),
+        .source = "",
+        .metadata =
+            row->metadata == NULL ? NULL : krc_arena_text(&all->texts, krc_bytes_of(row->metadata)),
+        .partition = row->partition,
+        .is_json = mention->is_json,
+        .from = value,
+        .to = value,
+        .topic = mention->topic,
+        .offset = mention->offset,
+        .epoch = mention->epoch,
+        .topic_id = mention->topic_id,
+        .last_record = mention->last_record};
+    if (value.topic == NULL || site.place == NULL ||
+        (site.metadata == NULL && row->metadata != NULL))
         return krc_fail_nomem(error, strlen(place));
     all->sites[all->site_count++] = site;
     d->site_count++;

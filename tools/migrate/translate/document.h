@@ -30,6 +30,7 @@ struct krc_site {
     const char *place;
     /* The name of the Spark source, or "" outside a checkpoint. */
     const char *source;
+    const char *metadata; /* of an exported commit, or NULL */
     enum krc_site_role role;
     int32_t partition;
     bool is_json;

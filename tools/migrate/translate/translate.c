@@ -3,8 +3,7 @@
  * its own.
  */
 #include "migrate/migration.h"
-#include "admin/groups/plan.h"
-#include "migrate/summary.h"
+#include "migrate/applying.h"
 #include "migrate/translate/files.h"
 #include "migrate/translate/publish.h"
 #include "base/bytes.h"
@@ -55,6 +54,8 @@ void krc_findings_add_translation(krc_findings *findings, const krc_translation 
     if (translation != NULL)
         krc_sum_up_translation(findings, translation->rows, translation->count,
                                &translation->advice);
+    if (krc_translation_count(translation) > 0)
+        krc_migration_add_doubts(translation->current, findings);
 }
 
 bool krc_translation_is_complete(const krc_translation *translation)
@@ -244,7 +245,7 @@ static int search_sites(const struct translating *g, bool of_history, krc_plan *
         if (rc >= 0 && s->from.offset >= 0 && (s->role == KRC_SITE_HISTORY) == of_history &&
             translates_topic(g, s->from.topic))
             rc = krc_committed_put_full(rows, s->place, s->from.topic, s->partition, s->from.offset,
-                                        s->from.epoch, NULL, &s->from.topic_id, g->error);
+                                        s->from.epoch, s->metadata, &s->from.topic_id, g->error);
     }
     if (rc >= 0 && krc_committed_count(rows) > 0)
         rc = krc_find_in_copy(g->source, g->target, rows, g->options, of_history, plan, g->error);

@@ -1,0 +1,122 @@
+/*
+ * Applies the plan of a migration: leaves alone the groups that are active or further on in the
+ * target, and records each commit in the report.
+ */
+#include "migrate/applying.h"
+
+#include <stdlib.h>
+
+#include "admin/groups/groups.h"
+
+const char krc_active_in_source[] = "it has active members in the source";
+
+static void decide(const krc_plan *plan, struct krc_change *c)
+{
+    const struct krc_migration_state *m = plan->state;
+    if (m->skips_active && c->warning != krc_active_in_source)
+        c->warning = krc_plan_obstacle(plan, c->group);
+    if (c->warning != NULL)
+        c->status = KRC_CHANGE_SKIPPED;
+    else if (c->old_offset > c->new_offset && c->old_offset > c->migration->next_offset &&
+             !m->forces)
+        c->status = KRC_CHANGE_AHEAD;
+    else
+        c->status = KRC_CHANGE_PLANNED;
+}
+
+/* The offsets of a group that stays in its store are of another cluster: no undo may use them. */
+int krc_migration_note_context(krc_plan *plan, size_t i, struct krc_uuid source_id,
+                               const struct krc_line_context **kept, krc_error *error)
+{
+    struct krc_migration_state *m = plan->state;
+    const struct krc_change *c = &plan->list[i].change;
+    const struct krc_committed *old =
+        krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
+    bool is_known = !m->stays_in_store && krc_plan_has_read(plan, c->group);
+    struct krc_line_context context = {
+        c->group, {-1, NULL, -1, is_known}, source_id, plan->list[i].topic_id};
+    if (old != NULL)
+        context.previous =
+            (struct krc_previous){old->offset, old->metadata, old->leader_epoch, is_known};
+    return krc_report_set_context(&m->report, kept, &context, error);
+}
+
+int krc_migration_read_target(krc_admin *target, krc_plan *plan, krc_error *error)
+{
+    const struct krc_migration_state *m = plan->state;
+    if (m->stays_in_store)
+        return KRC_OK;
+    KRC_TRY(krc_plan_read_groups(target, plan, error));
+    for (size_t i = 0; i < plan->count; i++) {
+        struct krc_change *c = &plan->list[i].change;
+        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
+            c->status == KRC_CHANGE_SKIPPED)
+            decide(plan, c);
+    }
+    return KRC_OK;
+}
+
+static int prepare(krc_admin *target, krc_plan *plan, struct krc_committed_place *how,
+                   krc_error *error)
+{
+    struct krc_migration_state *m = plan->state;
+    KRC_TRY(krc_migration_read_target(target, plan, error));
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_PLANNED)
+            KRC_TRY(krc_migration_note_context(plan, i, m->entries[i].context->topic_id,
+                                               &m->entries[i].at_commit, error));
+    how->before = plan->old_offsets;
+    how->replaces = m->stays_in_store;
+    return krc_groups_first_error(plan->groups, error);
+}
+
+static int report_applied(krc_plan *plan, krc_error *error)
+{
+    struct krc_migration_state *m = plan->state;
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
+            m->entries[i].context = m->entries[i].at_commit;
+    for (size_t i = 0; i < plan->count; i++)
+        if (plan->list[i].change.status == KRC_CHANGE_APPLIED)
+            KRC_TRY(krc_report_add(&m->report, &m->entries[i], true, error));
+    return krc_report_sync(&m->report, error);
+}
+
+static void free_migration(void *state)
+{
+    struct krc_migration_state *m = state;
+    krc_report_close(&m->report);
+    krc_findings_clear(&m->doubts);
+    free(state);
+}
+
+/* Like other findings about a partition, a doubt also gets a warning for the readers of a table. */
+void krc_migration_add_doubts(const krc_plan *plan, krc_findings *findings)
+{
+    const struct krc_migration_state *m = plan->state;
+    const struct krc_finding *doubt;
+    for (size_t i = 0; (doubt = krc_finding_at(&m->doubts, i)) != NULL; i++) {
+        krc_findings_add(findings, (enum krc_found)doubt->kind, *doubt);
+        krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", doubt->message);
+    }
+}
+
+static void sum_up_plan(const krc_plan *plan, krc_findings *findings)
+{
+    const struct krc_migration_state *m = plan->state;
+    krc_sum_up_migration(findings, plan, m->skips_active, &m->advice);
+    krc_migration_add_doubts(plan, findings);
+}
+
+const struct krc_plan_kind krc_migration_kind = {"migrated by the user", prepare, report_applied,
+                                                 free_migration, sum_up_plan};
+
+void krc_plan_print_json(const krc_plan *plan, FILE *out)
+{
+    for (size_t i = 0; i < krc_plan_count(plan) && plan->kind == &krc_migration_kind; i++) {
+        const struct krc_migration_state *m = plan->state;
+        enum krc_change_status status = plan->list[i].change.status;
+        krc_report_print(&m->report, &m->entries[i],
+                         status == KRC_CHANGE_APPLIED || status == KRC_CHANGE_APPLIED_EARLIER, out);
+    }
+}
