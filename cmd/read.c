@@ -416,8 +416,16 @@ static int begin(struct reading *r, krc_error *error)
     return rc;
 }
 
+/* The consumer mentions a later history at the end of a partition, which -c may not reach. */
+static void mention_later_history(const struct reading *r)
+{
+    if (r->left == 0 && r->at < r->count && !r->options->latest_per_key)
+        krc_mention_later_history(r->krc, r->parts[r->at].topic, r->parts[r->at].partition);
+}
+
 static int end(struct reading *r, krc_error *error)
 {
+    mention_later_history(r);
     int rc = acknowledge_rest(r, error);
     if (rc == KRC_OK && r->options->latest_per_key)
         rc = read_print_latest(r, error);

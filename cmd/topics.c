@@ -197,6 +197,8 @@ static int ask_offsets(const struct listing *l, struct krc_offset_query *queries
                        krc_error *error)
 {
     int rc = krc_list_offsets(l->krc, queries, asked, error);
+    if (rc >= 0)
+        return krc_ask_other_histories(l->krc, queries, asked, NULL, error);
     if (rc != KRC_E_TIMEOUT || l->count <= AT_A_TIME)
         return rc;
     for (size_t i = 0; i < asked; i++)

@@ -180,6 +180,8 @@ static int list_some(struct listing *l, const struct krc_replay_partition *parts
     int rc = l->wanted->kind == KRC_OFFSET_FOR_TIME
                  ? list_times(l, queries, count, error)
                  : krc_list_offsets(l->krc, queries, count * l->width, error);
+    if (rc == KRC_OK)
+        rc = krc_ask_other_histories(l->krc, queries, count * l->width, NULL, error);
     for (size_t i = 0; rc == KRC_OK && i < count; i++) {
         report(l, &queries[i * l->width]);
         if (l->options->json)

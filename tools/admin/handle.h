@@ -80,6 +80,12 @@ void krc_admin_report(const krc_config *config, enum krc_found kind, struct krc_
                       const char *format, ...) KRC_PRINTF(4, 5);
 void krc_admin_warn(const krc_admin *admin, const char *format, ...) KRC_PRINTF(2, 3);
 
+/* Turns the failure of a check into a doubt (1), unless the failure has to end the whole job. */
+static inline int krc_doubt_if_unreadable(int rc)
+{
+    return rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : 1;
+}
+
 /* Which groups the brokers list to this user. */
 enum krc_group_listing { KRC_LISTS_ALL_GROUPS, KRC_LISTS_SOME_GROUPS, KRC_LISTS_UNKNOWN_GROUPS };
 int krc_admin_ask_group_listing(krc_admin *admin, krc_error *error) KRC_MUST_USE;

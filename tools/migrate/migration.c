@@ -15,6 +15,7 @@
 #include "base/partition_map.h"
 #include "base/topic_partition.h"
 #include "migrate/applying.h"
+#include "migrate/other_histories.h"
 #include "migrate/skipped_work.h"
 
 /* ---- Names in the target --------------------------------------------------------------------- */
@@ -259,8 +260,11 @@ static int recall_or_search(struct planning *p, struct krc_migration **searches)
         if (p->plan->list[p->order[k] - p->m->entries].change.status != KRC_CHANGE_APPLIED_EARLIER)
             searches[count++] = &p->order[k]->found;
     finish_recalled(p);
-    return krc_migrate(p->source->logs[KRC_READ_COMMITTED], p->target->logs[KRC_READ_COMMITTED],
-                       &options, searches, count, p->error);
+    krc *from = p->source->logs[KRC_READ_COMMITTED], *to = p->target->logs[KRC_READ_COMMITTED];
+    KRC_TRY(krc_migrate(from, to, &options, searches, count, p->error));
+    return p->is_history
+               ? KRC_OK
+               : krc_search_other_histories(from, to, &options, p->plan, p->order, p->error);
 }
 
 static int search(struct planning *p)

@@ -36,12 +36,12 @@ def test_drop_metadata(brokers, tmp_path):
     servers = {"bootstrap.servers": brokers.address}
     brokers.tell("create t 1")
     brokers.tell("produce t 0 0", TIME, "k v")
-    brokers.tell("commit t 0 1 mine")
+    brokers.tell("commit t 0 0 mine")
     krc.run_backup(servers, to=tmp_path)
     with krc.Admin(servers) as admin:
         admin.plan_restore(log_dir=tmp_path, topic_prefix="s.", drop_metadata=True).apply()
         rows = {row.topic: (row.offset, row.metadata or "") for row in admin.fetch_offsets("g")}
-    assert rows == {"t": (1, "mine"), "s.t": (1, "")}
+    assert rows == {"t": (0, "mine"), "s.t": (0, "")}
 
 
 def test_an_interrupted_standby_gets_the_newest_point(brokers: Scripted, tmp_path: Path) -> None:

@@ -50,10 +50,4 @@ static inline bool krc_spacing_differs(const struct krc_spacing *original,
     return original->digest != copy->digest || original->has_remaining_gap;
 }
 
-/* Turns the failure of a check into a doubt (1), unless the failure has to end the whole job. */
-static inline int krc_doubt_if_unreadable(int rc)
-{
-    return rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : 1;
-}
-
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "admin/groups/groups.h"
+#include "admin/histories.h"
 #include "admin/lag/lag_api.h"
 #include "admin/options.h"
 #include "admin/groups/plan.h"
@@ -168,6 +169,20 @@ static int plan_partition(const struct resetting *r, krc_plan *plan, struct krc_
     return KRC_OK;
 }
 
+/* Warns if the new offset is an answer of the log, and another history of an archive has another one. */
+static int check_other_histories(const struct resetting *r, const krc *logs,
+                                 const struct krc_change *c, const struct krc_offset_query *log)
+{
+    enum krc_offset_kind kind = KRC_LOG_END_OFFSET;
+    if (r->target == KRC_TO_TIME)
+        kind = KRC_OFFSET_FOR_TIME;
+    else if (r->target == KRC_TO_EARLIEST || c->new_offset > c->wanted_offset)
+        kind = KRC_LOG_START_OFFSET;
+    else if (r->target != KRC_TO_LATEST && c->new_offset == c->wanted_offset)
+        return KRC_OK;
+    return krc_ask_other_histories(logs, &log[kind], 1, NULL, r->error);
+}
+
 /* The plan has its partitions and their old offsets. */
 static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
 {
@@ -177,6 +192,8 @@ static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
     for (size_t i = 0; rc >= 0 && i < plan->count; i++)
         rc = plan_partition(r, plan, &plan->list[i],
                             answers == NULL ? NULL : &answers[i * queries_each(r)]);
+    for (size_t i = 0; rc >= 0 && answers != NULL && i < plan->count; i++)
+        rc = check_other_histories(r, logs, &plan->list[i].change, &answers[i * queries_each(r)]);
     free(answers);
     return rc;
 }

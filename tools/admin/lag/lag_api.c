@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "admin/committed.h"
+#include "admin/histories.h"
 #include "admin/options.h"
 #include "base/bytes.h"
 
@@ -81,6 +82,23 @@ static int check_complete(const krc_lag_list *lags, krc_error *error)
     return KRC_OK;
 }
 
+static int check_ends_of_other_histories(const krc *logs, const krc_lag_list *lags,
+                                         krc_error *error)
+{
+    for (const struct krc_lag *lag = lags->rows; lag < lags->rows + lags->count; lag++) {
+        if (krc_next_other_history(logs, lag->topic, lag->partition, &lag->topic_id, 0) == 0)
+            continue;
+        struct krc_offset_query ends[2] = {{lag->topic, lag->partition, .kind = KRC_LOG_END_OFFSET,
+                                            .offset = lag->log.log_end_offset,
+                                            .error = lag->error}};
+        ends[1] = ends[0];
+        ends[1].kind = KRC_LOG_START_OFFSET;
+        ends[1].offset = lag->log.log_start_offset;
+        KRC_TRY(krc_ask_other_histories(logs, ends, 2, &lag->topic_id, error));
+    }
+    return KRC_OK;
+}
+
 static int measure(krc_admin *admin, const krc_committed_list *offsets, const krc_options *options,
                    krc_lag_list **out, krc_error *error)
 {
@@ -101,7 +119,8 @@ static int measure(krc_admin *admin, const krc_committed_list *offsets, const kr
     KRC_TRY(read_max > 0 ? krc_measure_lag_again(logs, admin->tails, read_max, lags->rows,
                                                  lags->count, error)
                          : krc_measure_lag(logs, lags->rows, lags->count, is_exact, error));
-    return check_complete(lags, error);
+    KRC_TRY(check_complete(lags, error));
+    return check_ends_of_other_histories(logs, lags, error);
 }
 
 int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *offsets,

@@ -7,6 +7,7 @@
 
 #include "admin/committed.h"
 #include "admin/handle.h"
+#include "admin/histories.h"
 #include "admin/options.h"
 #include "admin/transactions/transaction_list.h"
 #include "admin/transactions/transactions.h"
@@ -181,6 +182,9 @@ static int list_selected(struct listing *l, const krc_committed_list *selection)
     list->summaries = calloc(list->partitions->count + 1, sizeof *list->summaries);
     if (list->summaries == NULL)
         return krc_fail_nomem(l->error, list->partitions->count * sizeof *list->summaries);
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(list->partitions, i)) != NULL; i++)
+        krc_mention_later_history(l->logs, row->topic, row->partition);
     return is_cluster ? list_in_cluster(l) : list_in_log_dir(l);
 }
 
