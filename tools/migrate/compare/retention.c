@@ -21,10 +21,9 @@ struct overdue_search {
     int64_t young_end; /* the position of the record after `young`; -1: none was read */
 };
 
-static bool is_overdue_by_size(const struct overdue_search *s, int64_t size)
+static int64_t bytes_after_young(const struct overdue_search *s, int64_t size)
 {
-    int64_t following = s->young_end < 0 ? 0 : size - s->young_end;
-    return s->retention_bytes >= 0 && following >= s->retention_bytes;
+    return s->young_end < 0 ? 0 : size - s->young_end;
 }
 
 static int look_for_young(void *arg, const struct krc_reviewed_record *record, krc_error *error)
@@ -34,12 +33,29 @@ static int look_for_young(void *arg, const struct krc_reviewed_record *record, k
     if (s->young_end < 0)
         s->young_end = record->position;
     if (record->digest.offset > s->last_offset)
-        return s->young < 0 || s->retention_bytes < 0 || is_overdue_by_size(s, record->position);
+        return s->young < 0 || bytes_after_young(s, record->position) >= s->retention_bytes;
     if (record->timestamp_ms < 0 || record->timestamp_ms >= s->due_before_ms) {
         s->young = record->digest.offset;
         s->young_end = -1;
     }
     return 0;
+}
+
+/*
+ * Returns 1 if the records that take `bytes` in the source reach its retention.bytes.  A copier forms
+ * other batches, so under the same limit, the copy may hold slightly fewer records.  Within a tenth
+ * of the limit, their size in the copy therefore counts too.
+ */
+static int fills_retention(struct krc_review *review, int64_t bytes)
+{
+    int64_t limit = review->policy->retention_bytes;
+    struct krc_review_reading copy = {.side = KRC_COPY};
+    if (limit < 0 || bytes < limit - limit / 10)
+        return 0;
+    if (bytes >= limit)
+        return 1;
+    KRC_TRY(krc_review_read(review, &copy));
+    return copy.bytes >= limit;
 }
 
 #define LACKS_PREFIX "the copy lacks the records up to offset %" PRId64 ", and the source"
@@ -60,8 +76,10 @@ int krc_review_overdue(struct krc_review *review, int64_t last_offset)
         return krc_review_refuse(review, LACKS_PREFIX "'s cleanup.policy has no \"delete\"",
                                  last_offset);
     KRC_TRY(krc_review_read(review, &reading));
-    if (s.young < 0 || is_overdue_by_size(&s, reading.bytes))
-        return 1;
+    int is_overdue =
+        s.young < 0 ? 1 : fills_retention(review, bytes_after_young(&s, reading.bytes));
+    if (is_overdue != 0)
+        return is_overdue;
     return krc_review_refuse(review,
                              LACKS_PREFIX " must still keep offset %" PRId64
                                           " (retention.ms=%" PRId64 ", retention.bytes=%" PRId64
