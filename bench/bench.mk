@@ -155,6 +155,10 @@ $(RELEASED):
 bench-all-groups: $(RELEASED) $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of 1,000 groups on 100 partitions
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) RELEASED=$(RELEASED) python3 -B bench/cutover.py all-groups $(BENCH_OUT)
 
+.PHONY: bench-compacted
+bench-compacted: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## the memory of krc compare for ten million keys
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/compacted.py $(BENCH_OUT)
+
 .PHONY: bench-compare
 bench-compare: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## krc compare, beside reading both sides
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py compare $(BENCH_OUT)
