@@ -301,9 +301,9 @@ check-versions: $(BUILD)/krc $(OLDER:%=$(BROKERS)/%/libs) ## test with Kafka 0.1
 check-brokers: $(if $(filter restore-settings,$(SCENARIOS)),$(BROKERS)/$(CLIENT)/classes)
 
 .PHONY: check-mirror
-check-mirror: $(BUILD)/krc $(ARCHIVE) $(BROKERS)/mirror/libs ## migrate groups to copies by MirrorMaker 2
-	@$(BROKER_RUN) mirror rolling cutover
-check-brokers: $(if $(filter cutover rolling,$(SCENARIOS)),$(BROKERS)/mirror/libs)
+check-mirror: judges $(BUILD)/krc $(ARCHIVE) $(BROKERS)/mirror/libs ## migrate groups to copies by MirrorMaker 2
+	@$(BROKER_RUN) mirror rolling cutover mature
+check-brokers: $(if $(filter cutover mature rolling,$(SCENARIOS)),$(BROKERS)/mirror/libs)
 
 include tests/old_sqlite/old_sqlite.mk
 include tests/formats/formats.mk

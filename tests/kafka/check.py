@@ -24,6 +24,7 @@ from kerberos import check_kerberos
 from ledger.scenario import check_ledger
 from lookups import check_lookups
 from metrics import check_metrics
+from mature.scenario import check_mature
 from migrate import check_migrate
 from mirror import check_mirror
 from nights import check_nights
@@ -109,10 +110,12 @@ SCENARIOS = {
     "mirror": check_mirror,
     "rolling": check_rolling,
     "cutover": check_cutover,
+    "mature": check_mature,
     "translate": check_translate,
     "static": check_static,
 }
-ON_REQUEST = "versions", "mirror", "rolling", "cutover", "translate", "static", "restore-settings"
+ON_REQUEST = ("versions", "mirror", "rolling", "cutover", "mature",
+              "translate", "static", "restore-settings")
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 

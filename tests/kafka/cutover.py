@@ -3,19 +3,14 @@ consumer says what each side has, and what each group would read."""
 import json
 import os
 import random
-import re
-import subprocess
 import tempfile
-from pathlib import Path
 
-from common import KRC, Done, Running, check, differ, krc
+from common import Running, check, differ, krc
+from guide import COMPARE, MOVE, MOVE_BACK, PLAN, UNDO, type_in
 from kafka import Broker, Helper
 from mirror import PARTITIONS, TOPIC, Scenario
-from processes import start, wait_until
+from processes import wait_until
 
-COMPARE, PLAN, MOVE, MOVE_BACK, UNDO = re.findall(
-    r"^\$ (krc (?:compare|offsets migrate) .*)",
-    Path("docs/migrate/cutover.md").read_text().replace("\\\n>", ""), re.M)
 NAMES = TOPIC, f"old.{TOPIC}"
 GROUPS = [f"group-{i}" for i in range(8)]
 OLD, NEW = 0, 1
@@ -23,12 +18,7 @@ OLD, NEW = 0, 1
 
 class Cutover(Scenario):
     def shell(self, command, status):
-        variables = {"OLD": self.brokers[OLD].bootstrap, "NEW": self.brokers[NEW].bootstrap,
-                     "PATH": f"{os.path.dirname(os.path.abspath(KRC))}:{os.environ['PATH']}"}
-        shell = start("sh", "-ec", command, cwd=self.folder, env=os.environ | variables,
-                      stdout=subprocess.PIPE, stderr=subprocess.PIPE)
-        out, err = shell.communicate(timeout=120)
-        return Done(command.split()[1:], shell.returncode, out, err).expect(status)
+        return type_in(command, self.folder, self.brokers).expect(status)
 
     def compare(self, verdict, *kinds):
         """The copy must have differences of these kinds."""

@@ -39,11 +39,11 @@ heartbeat.interval.ms=1000
 
 
 class MirrorMaker(Server):
-    def __init__(self, folder, brokers, level, flush_ms):
+    def __init__(self, folder, brokers, level, flush_ms, topics=TOPIC, more=""):
         path = f"{folder}/mm2.properties"
         with open(path, "w") as out:
             out.write(PROPERTIES.format(old=brokers[0].bootstrap, new=brokers[1].bootstrap,
-                                        topic=TOPIC, level=level, flush_ms=flush_ms))
+                                        topic=topics, level=level, flush_ms=flush_ms) + more)
         super().__init__(folder, None, java("400m", "org.apache.kafka.connect.mirror.MirrorMaker",
                                             path, version="mirror"))
 

@@ -20,16 +20,17 @@ PAGES = (
 
 
 def mirror_orders(folder, old, new, helper):
-    """The old cluster has deleted its first records, so the copy has other offsets."""
+    """The old cluster has deleted records before and after it was copied."""
     place, now = {"topic": "orders", "partition": 0}, int(time.time() * 1000)
     orders = [place | {"timestamp": now + i, "value": f"order {i}"} for i in range(1000)]
     Path(folder, "orders.jsonl").write_text("".join(json.dumps(one) + "\n" for one in orders))
     how = "--no-transactions", "--execute"
     krc("restore", "--jsonl", f"{folder}/orders.jsonl", "-b", old, *how)
-    helper("trim", "orders", 0, 400)
+    helper("trim", "orders", 0, 300)
     helper("commit", "billing", "orders", 0, 700)
     krc("replay", "-b", old, "-t", "orders", "--to", f"{folder}/orders")
     krc("restore", "-d", f"{folder}/orders", "-b", new, "--topic-prefix", "old.", *how)
+    helper("trim", "orders", 0, 400)
 
 
 def check_several_groups(folder, cluster):
