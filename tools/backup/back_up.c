@@ -325,7 +325,8 @@ static int64_t saving_period_ms(const struct backing_up *b)
 {
     if (b->round == NULL || !krc_location_has(b->options->to, KRC_HAS_SERVER))
         return EVERY_MS;
-    return krc_greatest(EVERY_MS, krc_file_commit_delay_ms(b->config, b->options->to, 0) * 4 / 5);
+    return krc_greatest(
+        EVERY_MS, krc_commit_period_ms(krc_file_commit_delay_ms(b->config, b->options->to, 0)));
 }
 
 /* A point is of little use without the settings of its topics, so it waits until they are saved.  Older

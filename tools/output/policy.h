@@ -64,4 +64,10 @@ static inline const struct krc_replay_policy *krc_policy_of(const krc_config *co
  */
 int64_t krc_file_commit_delay_ms(const krc_config *config, const char *to, int64_t period_ms);
 
+/* Returns how long records wait for their commit to begin.  A fifth of the delay is left for the commit. */
+static inline int64_t krc_commit_period_ms(int64_t delay_ms)
+{
+    return delay_ms * 4 / 5;
+}
+
 #endif

@@ -211,11 +211,11 @@ static bool is_commit_denied(const struct krc_partition_writer *writer)
            writer->health->setback.reported_code == KRC_E_REFUSED;
 }
 
-/* A fifth of the delay is left for the commit itself. */
 static bool has_waited_enough(const struct krc_partition_writer *writer, int64_t now_ms)
 {
     return writer->taken.first_ms != 0 &&
-           now_ms - writer->taken.first_ms >= writer->run->output.commit_delay_ms * 4 / 5;
+           now_ms - writer->taken.first_ms >=
+               krc_commit_period_ms(writer->run->output.commit_delay_ms);
 }
 
 /* A restore point needs all partitions, so it is only as new as the one that has committed longest ago. */

@@ -118,6 +118,29 @@ static int refuse_early_time(struct krc_restore_input *b, const char *choice, kr
                     text);
 }
 
+/* `choice` is "latest", an id, or @TIME.  1: found. */
+static int load_named_point(struct krc_saved_point *point, struct krc_storage *s,
+                            const char *choice, krc_error *error)
+{
+    if (*choice == '@')
+        return krc_points_load_last(point, s, strtoll(choice + 1, NULL, 10), error);
+    return strcmp(choice, "latest") == 0
+               ? krc_points_load_last(point, s, KRC_LAST_POINT, error)
+               : krc_point_load(point, s, strtoll(choice, NULL, 10), error);
+}
+
+const struct krc_saved_point *krc_input_load_point_early(struct krc_restore_input *b,
+                                                         struct krc_storage *storage)
+{
+    const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
+    krc_error ignored;
+    if (!b->has_sought_point && b->point.id == 0 &&
+        load_named_point(&b->point, storage, choice != NULL ? choice : "latest", &ignored) != 1)
+        krc_saved_point_free(&b->point);
+    b->has_sought_point = true;
+    return b->point.id != 0 ? &b->point : NULL;
+}
+
 static int load_chosen_point(struct krc_restore_input *b, const char *choice, krc_error *error)
 {
     const char *label = krc_option_label(b->options, KRC_OPTION_POINT);
@@ -126,10 +149,11 @@ static int load_chosen_point(struct krc_restore_input *b, const char *choice, kr
                         "%s already determines which records are restored, so it cannot be "
                         "combined with a start or an end",
                         label);
-    int64_t number =
-        strcmp(choice, "latest") == 0 ? -1 : strtoll(choice + (*choice == '@'), NULL, 10);
-    int rc = *choice == '@' ? load_last_point(b, -1, number, error)
-                            : load_last_point(b, number, -1, error);
+    bool is_latest = strcmp(choice, "latest") == 0;
+    int rc = b->point.id != 0;
+    struct krc_storage *s;
+    for (size_t i = 0; rc == 0 && (s = next_with_points(b, &i)) != NULL;)
+        rc = load_named_point(&b->point, s, choice, error);
     for (size_t i = 0; rc == 0 && i < b->archives->other_count; i++)
         if (access(b->archives->others[i], F_OK) != 0)
             return krc_fail(error, KRC_E_NOT_FOUND, "cannot find %s", b->archives->others[i]);
@@ -140,8 +164,8 @@ static int load_chosen_point(struct krc_restore_input *b, const char *choice, kr
                         "%s %s: the backup has no such restore point; krc points lists those that "
                         "it has%s",
                         label, choice,
-                        number < 0 ? ", and \"none\" restores all saved records" : "");
-    return rc > 0 && number < 0 ? warn_of_old_point(b, error) : rc;
+                        is_latest ? ", and \"none\" restores all saved records" : "");
+    return rc > 0 && is_latest ? warn_of_old_point(b, error) : rc;
 }
 
 /* The last one before the end of the range, or else the newest.  A restore of all records does not
@@ -312,6 +336,8 @@ int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
     if (b->keeps_to_point && b->archives->count == 0 &&
         krc_has_file(b->archives->others[0], KRC_POINTS, NULL) == 1)
         KRC_TRY(krc_storage_open_directory(&b->unlisted, b->archives->others[0], error));
+    if (b->given_point > 0 || b->archives->count != 1) /* the early point may be the wrong one */
+        krc_saved_point_free(&b->point);
     if (b->given_point > 0)
         return load_last_point(b, b->given_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')

@@ -11,6 +11,11 @@
 /* Reports if an archive has lost its newest point. */
 int krc_input_check_newest_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;
 
+/* Loads the point that krc_input_choose_point will take, while its archive is still being opened.
+ * Returns NULL if that fails; krc_input_choose_point then says why. */
+const struct krc_saved_point *krc_input_load_point_early(struct krc_restore_input *backup,
+                                                         struct krc_storage *storage);
+
 /* Loads the restore point, which determines the history to read for each partition.  Call it before
  * the partitions are listed. */
 int krc_input_choose_point(struct krc_restore_input *backup, krc_error *error) KRC_MUST_USE;

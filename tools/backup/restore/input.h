@@ -138,7 +138,7 @@ struct krc_restore_input {
 
     /* The restore point (at_point.h).  Its id is 0 if no point is loaded. */
     struct krc_saved_point point;
-    bool keeps_to_point;
+    bool keeps_to_point, has_sought_point;
     /* The topics that the newest restore point no longer has.  The list is filled only if this
      * point was chosen by default. */
     struct krc_gone_topics gone;

@@ -4,7 +4,6 @@
  */
 #include "backup/restore/survey.h"
 
-#include "backup/points/catalog.h"
 #include "backup/points/judge.h"
 #include "backup/points/needs.h"
 #include "backup/restore/archived.h"
@@ -255,48 +254,25 @@ static struct krc_manifest_scope scope_of(const struct krc_restore_input *b)
         .omits_topics = krc_options_selection(b->options) != NULL};
 }
 
-/*
- * A restore chooses its point after it has loaded the manifest.  This preview of the point lets the
- * loading skip the commits of records that Kafka had deleted by then.  If the restore ends up with
- * another point, it looks up the skipped files when it reads them.
- */
-struct point_preview {
-    const char *choice; /* "latest", an id, or @TIME; NULL: the loading has been tried */
-    struct krc_saved_point point;
-    bool is_loaded;
-};
-
-static int64_t first_needed_offset(void *arg, const struct krc_manifest_history *h)
+/* Lets the loading of a manifest skip the commits of records that Kafka had deleted at the point.  If the
+ * restore ends up with another point, it looks up the skipped files when it reads them. */
+static int64_t first_needed_offset(void *input, const struct krc_manifest_history *h)
 {
-    struct point_preview *p = arg;
-    struct krc_storage *storage = h->manifest->storage;
-    krc_error ignored; /* choosing the point will report it */
-    if (p->choice != NULL) {
-        int64_t id = strtoll(p->choice, NULL, 10);
-        int64_t latest_ms = *p->choice == '@' ? strtoll(p->choice + 1, NULL, 10) : KRC_LAST_POINT;
-        p->is_loaded =
-            (id > 0 ? krc_point_load(&p->point, storage, id, &ignored)
-                    : krc_points_load_last(&p->point, storage, latest_ms, &ignored)) == 1;
-        p->choice = NULL;
-    }
-    return p->is_loaded ? krc_point_floor(&p->point, h) : 0;
+    const struct krc_saved_point *point = krc_input_load_point_early(input, h->manifest->storage);
+    return point != NULL ? krc_point_floor(point, h) : 0;
 }
 
 static int load_manifests(struct krc_restore_input *b, enum krc_option named_by, krc_error *error)
 {
     size_t count;
     const char *const *paths = krc_option_values(b->options, named_by, &count);
-    const char *choice = krc_option_text(b->options, KRC_OPTION_POINT);
-    struct point_preview preview = {.choice = choice != NULL ? choice : "latest"};
     struct krc_manifest_scope scope = scope_of(b);
     scope.from_in =
         krc_option_number(b->options, KRC_OPTION_AS_IT_WAS) ? first_needed_offset : NULL;
-    scope.starts = &preview;
+    scope.starts = b;
     krc_archives_close(b->archives);
     b->archives = NULL;
-    int rc = krc_archives_open(&b->archives, paths, count, b->config, &scope, error);
-    krc_saved_point_free(&preview.point);
-    KRC_TRY(rc);
+    KRC_TRY(krc_archives_open(&b->archives, paths, count, b->config, &scope, error));
     for (size_t i = 0; i < b->archives->count; i++)
         KRC_TRY(check_archive(b, b->archives->manifests[i], named_by, error));
     return krc_archives_adopt_partitions(b->archives, error);

@@ -282,12 +282,15 @@ static int measure_whole_archive(const struct krc_maintenance *s, struct krc_arc
     return rc;
 }
 
-static int take_stock(struct krc_maintenance *s, krc_error *error)
+/* Sets `*fresh` if it has listed the files. */
+static int take_stock(struct krc_maintenance *s, struct krc_archive_size *fresh, krc_error *error)
 {
     struct krc_archive_size *size = &s->record.size;
     int64_t newest;
-    if (size->files < FEW_FILES || is_of_other_day(size))
+    if (size->files < FEW_FILES || is_of_other_day(size)) {
         KRC_TRY(measure_whole_archive(s, size, error));
+        *fresh = *size;
+    }
     KRC_TRY(open_maintenance_storage(s, error));
     return size->files < FEW_FILES
                ? KRC_OK
@@ -295,17 +298,16 @@ static int take_stock(struct krc_maintenance *s, krc_error *error)
 }
 
 /* A follower gives this at most 1 % of its time, and warns once a day.  Other chores report a failure to
- * list the files. */
-static void watch_disk(struct krc_maintenance *s)
+ * list the files.  `size` is all zero unless they have just been listed. */
+static void watch_disk(struct krc_maintenance *s, struct krc_archive_size size)
 {
     int64_t now_ms = krc_monotonic_ms();
-    struct krc_archive_size size;
     struct statvfs disk;
     krc_error ignored;
     if (s->newest_point == 0 || now_ms < s->disk_look_ms ||
         !krc_location_has(s->archive, KRC_HAS_PATHS))
         return;
-    int rc = measure_whole_archive(s, &size, &ignored);
+    int rc = size.measured_ms > 0 ? KRC_OK : measure_whole_archive(s, &size, &ignored);
     s->disk_look_ms = now_ms + krc_greatest(DISK_LOOK_MS, 100 * (krc_monotonic_ms() - now_ms));
     if (rc < 0 || statvfs(s->archive, &disk) != 0)
         return;
@@ -374,18 +376,19 @@ static bool has_own_verdict(const struct krc_maintenance *s, int64_t memory_ms)
 static void do_chores_of_follower(struct krc_maintenance *s, int64_t *due_ms)
 {
     int64_t now_ms = krc_monotonic_ms();
+    struct krc_archive_size size = {0};
     krc_error error;
     if (!has_own_verdict(s, DAY_IN_MS))
         return;
     if (are_chores_due(s, now_ms)) {
         int rc = look_after_points(s, DAY_IN_MS, &error);
         if (rc >= 0)
-            rc = take_stock(s, &error);
+            rc = take_stock(s, &size, &error);
         if (rc < 0 && rc != KRC_E_INTERRUPTED)
             krc_tell(s->outcome->findings, KRC_FOUND_WARNING, KRC_NOWHERE, "%s", error.message);
         *due_ms = s->pruned_ms = krc_monotonic_ms();
     }
-    watch_disk(s);
+    watch_disk(s, size);
     if (note_verdict(s, DAY_IN_MS))
         *due_ms = now_ms;
 }
@@ -466,11 +469,12 @@ static int judge_point_at_stop(struct krc_maintenance *s, krc_error *error)
 
 static void do_last_chores(struct krc_maintenance *s)
 {
+    struct krc_archive_size size = {0};
     krc_error error;
     if (s->has_thread && !krc_is_interrupted(&s->given->interrupt)) {
         report_chore(s, look_after_points(s, INT64_MAX, &error), &error);
-        report_chore(s, take_stock(s, &error), &error);
-        watch_disk(s);
+        report_chore(s, take_stock(s, &size, &error), &error);
+        watch_disk(s, size);
     } else if (s->newest_point > 0) {
         report_chore(s, judge_point_at_stop(s, &error), &error);
     }
