@@ -7,6 +7,7 @@
 #include "backup/points/gone_topics.h"
 #include "backup/points/judge.h"
 #include "backup/points/run_record.h"
+#include "backup/points/verified.h"
 #include "archive/load.h"
 #include "base/findings/findings.h"
 #include "base/vec.h"
@@ -129,12 +130,14 @@ static int mark_listed_points(struct point_listing *l, krc_error *error)
     return rc;
 }
 
-static int list_point_files(struct point_listing *l, krc_error *error)
+static int list_point_files(struct point_listing *l, const krc_options *options,
+                            krc_findings *findings, krc_error *error)
 {
     krc_restore_point_list *points = l->points;
     size_t kept = 0;
     int rc = krc_run_record_read(&l->last_run, l->storage, error);
     KRC_TRY(rc == KRC_E_CORRUPT ? KRC_OK : rc); /* krc status reports that */
+    KRC_TRY(krc_verified_add_damage(l->storage, options, &l->last_run.damage, findings, error));
     KRC_TRY(krc_points_each(l->storage, KRC_LAST_POINT, add_listed_point, points, error));
     KRC_TRY(krc_storage_run_each(l->storage, points->count, describe_point, l, error));
     for (size_t i = 0; i < points->count; i++)
@@ -169,7 +172,7 @@ int krc_list_points(const krc_config *config, const char *archive, const krc_opt
         return krc_fail_nomem(error, sizeof *l.points);
     int rc = krc_storage_open(&l.storage, archive, config, &why);
     if (rc >= 0)
-        rc = list_point_files(&l, &why);
+        rc = list_point_files(&l, options, config->findings, &why);
     krc_run_record_free(&l.last_run);
     krc_storage_close(l.storage);
     if (rc >= 0 && l.points->count == 0)

@@ -63,3 +63,36 @@ void krc_damage_free(struct krc_damage_list *list)
     krc_arena_free(&list->texts);
     *list = (struct krc_damage_list){0};
 }
+
+void krc_damage_print(const struct krc_damaged_range *d, struct krc_strbuf *head)
+{
+    krc_build_comma(head);
+    krc_build(head, "{\"topic\":");
+    krc_build_json(head, d->topic);
+    krc_build(head, ",\"partition\":%d,\"history\":%d,\"from\":%lld,\"to\":%lld", (int)d->partition,
+              (int)d->history, (long long)d->offsets.from, (long long)d->offsets.to);
+    if (d->cause == KRC_DAMAGED_FILE) {
+        krc_build(head, ",\"file\":");
+        krc_build_json(head, d->detail);
+    }
+    krc_build(head, "}");
+}
+
+int krc_damage_parse(struct krc_damage_list *damage, const struct krc_json *list, krc_error *error)
+{
+    for (const struct krc_json *one = krc_json_items(list); one != NULL; one = one->next) {
+        const char *file = krc_json_text_of(one, "file");
+        const struct krc_damaged_range range = {
+            krc_json_text_of(one, "topic"),
+            (int32_t)krc_json_natural_of(one, "partition", INT32_MAX),
+            (int32_t)krc_json_natural_of(one, "history", INT32_MAX),
+            {krc_json_natural_of(one, "from", INT64_MAX),
+             krc_json_natural_of(one, "to", INT64_MAX)},
+            file != NULL ? KRC_DAMAGED_FILE : KRC_LOST_OFFSETS,
+            file != NULL ? file : ""};
+        if (range.topic == NULL)
+            return 0;
+        KRC_TRY(krc_damage_add(damage, range, error));
+    }
+    return 1;
+}

@@ -3,6 +3,7 @@
 #define KRC_BACKUP_POINTS_DAMAGE_H
 
 #include "archive/manifest.h"
+#include "archive/sealed.h"
 
 enum krc_damage_cause {
     KRC_DAMAGED_FILE, /* a file is damaged or missing; a repair may fix it */
@@ -34,6 +35,11 @@ int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range,
 /* Adds the damage that is evident from a manifest, without reading any file. */
 int krc_damage_add_listed(struct krc_damage_list *list, const struct krc_manifest *manifest,
                           krc_error *error) KRC_MUST_USE;
+
+/* These write an item of a JSON array, and add all items of such an array.  0: it is not valid. */
+void krc_damage_print(const struct krc_damaged_range *range, struct krc_strbuf *head);
+int krc_damage_parse(struct krc_damage_list *damage, const struct krc_json *list,
+                     krc_error *error) KRC_MUST_USE;
 
 void krc_damage_free(struct krc_damage_list *list); /* leaves the list empty */
 

@@ -95,24 +95,6 @@ static int64_t *number_field(struct krc_run_record *r, size_t i)
 static const char *const failure_causes[] = {
     [KRC_FAILED_RUN] = "run", [KRC_FAILED_ARCHIVE] = "archive", [KRC_FAILED_POINT] = "point"};
 
-static void print_damage(const struct krc_damage_list *damage, struct krc_strbuf *head)
-{
-    for (size_t i = 0; i < damage->count; i++) {
-        const struct krc_damaged_range *d = &damage->ranges[i];
-        krc_build_comma(head);
-        krc_build(head, "{\"topic\":");
-        krc_build_json(head, d->topic);
-        krc_build(head, ",\"partition\":%d,\"history\":%d,\"from\":%lld,\"to\":%lld",
-                  (int)d->partition, (int)d->history, (long long)d->offsets.from,
-                  (long long)d->offsets.to);
-        if (d->cause == KRC_DAMAGED_FILE) {
-            krc_build(head, ",\"file\":");
-            krc_build_json(head, d->detail);
-        }
-        krc_build(head, "}");
-    }
-}
-
 static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
 {
     for (size_t i = 0; i < NUMBER_FIELDS; i++)
@@ -125,7 +107,8 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
     krc_build(head, ",\"cause\":\"%s\",\"loss\":", failure_causes[r->cause]);
     krc_build_json(head, r->loss);
     krc_build(head, ",\"damage\":[");
-    print_damage(&r->damage, head);
+    for (size_t i = 0; i < r->damage.count; i++)
+        krc_damage_print(&r->damage.ranges[i], head);
     krc_build(head, "],\"losses\":[");
     for (size_t i = 0; i < r->reported.count; i++) {
         const struct krc_tallied_loss *loss = &r->reported.rows[i];
@@ -136,27 +119,6 @@ static void print_run_record(struct krc_run_record *r, struct krc_strbuf *head)
                   (int)loss->history, (long long)loss->offsets);
     }
     krc_build(head, "]");
-}
-
-/* 0: it is not valid. */
-static int parse_damage(struct krc_damage_list *damage, const struct krc_json *list,
-                        krc_error *error)
-{
-    for (const struct krc_json *one = krc_json_items(list); one != NULL; one = one->next) {
-        const char *file = krc_json_text_of(one, "file");
-        const struct krc_damaged_range range = {
-            krc_json_text_of(one, "topic"),
-            (int32_t)krc_json_natural_of(one, "partition", INT32_MAX),
-            (int32_t)krc_json_natural_of(one, "history", INT32_MAX),
-            {krc_json_natural_of(one, "from", INT64_MAX),
-             krc_json_natural_of(one, "to", INT64_MAX)},
-            file != NULL ? KRC_DAMAGED_FILE : KRC_LOST_OFFSETS,
-            file != NULL ? file : ""};
-        if (range.topic == NULL)
-            return 0;
-        KRC_TRY(krc_damage_add(damage, range, error));
-    }
-    return 1;
 }
 
 /* Records of 0.3.0 lack these.  Their failures name the repair if that is the cure. */
@@ -200,7 +162,7 @@ static int parse_run_record(struct krc_run_record *r, const struct krc_json *hea
         KRC_TRY(krc_loss_tally_put(&r->reported, loss, error));
     }
     parse_optional_fields(r, head);
-    return parse_damage(&r->damage, krc_json_member(head, "damage"), error);
+    return krc_damage_parse(&r->damage, krc_json_member(head, "damage"), error);
 }
 
 void krc_run_record_free(struct krc_run_record *r)

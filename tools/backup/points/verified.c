@@ -9,6 +9,8 @@
 #include "base/clock.h"
 #include "base/partition_map.h"
 
+#define FOUND_DAMAGE "krc verify has found damage, so run krc repair: %s"
+
 static int read_verified(struct krc_storage *storage, struct krc_json **head, krc_error *error)
 {
     struct krc_buffer text = {0};
@@ -61,6 +63,28 @@ static int print_found_damage(struct krc_strbuf *head, const krc_findings *found
     return rc;
 }
 
+/* A point needs all files below its end, so the first damaged range of each history decides. */
+static int print_damaged_ranges(struct krc_strbuf *head, const struct krc_verified_change *c,
+                                const struct krc_json *old, krc_error *error)
+{
+    struct krc_damage_list kept = {0};
+    const struct krc_damaged_range *last = NULL;
+    int rc = krc_damage_parse(&kept, krc_json_member(old, "ranges"), error);
+    for (size_t i = 0; i < kept.count; i++)
+        if (c->selects == NULL ||
+            !c->selects(c->selection, kept.ranges[i].topic, kept.ranges[i].partition))
+            krc_damage_print(&kept.ranges[i], head);
+    krc_damage_free(&kept);
+    for (size_t i = 0; c->ranges != NULL && i < c->ranges->count; i++) {
+        const struct krc_damaged_range *d = &c->ranges->ranges[i];
+        if (d->cause == KRC_DAMAGED_FILE &&
+            (last == NULL || d->offsets.from < last->offsets.from || d->history != last->history ||
+             d->partition != last->partition || strcmp(d->topic, last->topic) != 0))
+            krc_damage_print(last = d, head);
+    }
+    return rc;
+}
+
 static void print_pruned(struct krc_strbuf *head, const char *topic, int32_t partition,
                          int64_t history, int64_t until)
 {
@@ -104,6 +128,9 @@ int krc_verified_save(struct krc_storage *storage, const struct krc_verified_cha
     }
     if (rc >= 0 || (rc == KRC_E_CORRUPT && c->selects != NULL))
         rc = print_found_damage(&head, c->found, error);
+    krc_build(&head, "],\"ranges\":[");
+    if (rc >= 0)
+        rc = print_damaged_ranges(&head, c, old, error);
     krc_build(&head, "],\"pruned\":[");
     print_all_pruned(&head, c->pruned, old);
     krc_build(&head, "]");
@@ -144,11 +171,30 @@ int krc_verified_report(struct krc_storage *storage, const struct krc_saved_poin
         const struct krc_finding f = parse_verified(item);
         if (concerns_selection(&f, krc_options_cover, options))
             rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_IN_PARTITION(f.topic, f.partition),
-                            error, "krc verify has found damage, so run krc repair: %s", f.message);
+                            error, FOUND_DAMAGE, f.message);
     }
     for (item = krc_json_items(krc_json_member(head, "pruned")); rc >= 0 && item != NULL;
          item = item->next)
         rc = note_pruned(item, newest, options, findings, error);
     krc_json_free(head);
     return rc;
+}
+
+int krc_verified_add_damage(struct krc_storage *storage, const krc_options *options,
+                            struct krc_damage_list *damage, krc_findings *findings,
+                            krc_error *error)
+{
+    struct krc_json *head;
+    int rc = read_verified(storage, &head, error);
+    for (const struct krc_json *item = krc_json_items(krc_json_member(head, "damage"));
+         rc > 0 && item != NULL; item = item->next) {
+        const struct krc_finding f = parse_verified(item);
+        if (concerns_selection(&f, krc_options_cover, options))
+            krc_tell(findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(f.topic, f.partition),
+                     FOUND_DAMAGE, f.message);
+    }
+    if (rc > 0)
+        rc = krc_damage_parse(damage, krc_json_member(head, "ranges"), error);
+    krc_json_free(head);
+    return rc == KRC_E_CORRUPT ? KRC_OK : rc; /* krc status reports that */
 }

@@ -7,7 +7,7 @@
 #define KRC_BACKUP_POINTS_VERIFIED_H
 
 #include "admin/options.h"
-#include "archive/manifest.h"
+#include "backup/points/damage.h"
 #include "backup/points/point.h"
 #include "base/findings/findings.h"
 
@@ -18,6 +18,7 @@ struct krc_verified_change {
     const void *selection;
     /* The damage that was found in the selected partitions, or NULL for no damage. */
     const krc_findings *found;
+    const struct krc_damage_list *ranges; /* its offsets, or NULL */
     /* A manifest with all expired offsets, or NULL to keep the expired offsets that are already
      * saved. */
     const struct krc_manifest *pruned;
@@ -29,5 +30,11 @@ int krc_verified_save(struct krc_storage *storage, const struct krc_verified_cha
 int krc_verified_report(struct krc_storage *storage, const struct krc_saved_point *newest,
                         const krc_options *options, krc_findings *findings,
                         krc_error *error) KRC_MUST_USE;
+
+/* Adds the offsets of the saved damage to a list, and warns of it in the selected partitions.  A result
+ * of 0.5.0 has no offsets. */
+int krc_verified_add_damage(struct krc_storage *storage, const krc_options *options,
+                            struct krc_damage_list *damage, krc_findings *findings,
+                            krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -49,7 +49,12 @@ int krc_restore_stored_history(krc_restore *r, const struct krc_restore_topic *t
     if (rc <= 0)
         return rc;
     KRC_TRY(rc = krc_restore_load_numbers(r, history_key_of(t, p).text, n, 2));
-    return rc == 1 ? (int)krc_least(*n, INT32_MAX) : 1;
+    if (rc == 1)
+        return (int)krc_least(*n, INT32_MAX);
+    /* Earlier releases name the history only in the keys of their mappings. */
+    struct krc_restore_partition scratch = *p;
+    KRC_TRY(rc = krc_restore_load_mappings(r, t, &scratch));
+    return rc == 1 ? p->part->history : 1;
 }
 
 /* Returns 1 if the progress of another history is usable.  A wrong count would end the restore early.  A

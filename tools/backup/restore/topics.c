@@ -179,6 +179,12 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
                            "topic %s has %d partitions instead of %d, so producers will send keys "
                            "to other partitions than before",
                            t->to_name, has, (int)t->partition_count));
+    else if (has > t->partition_count && krc_option_text(r->options, KRC_OPTION_JSONL) != NULL)
+        KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
+                           "topic %s has %d partitions instead of %d, so producers will send keys "
+                           "to other partitions than before, unless the JSON lines lack the "
+                           "original's last partitions",
+                           t->to_name, has, (int)t->partition_count));
     queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
     return KRC_OK;
 }

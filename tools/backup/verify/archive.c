@@ -133,19 +133,20 @@ static int count_items(struct proving *v, struct krc_tracker *tracker, int64_t f
     }
 }
 
-/* Files do not show why an offset has no record, but the replay has counted that. */
+/* Files do not show why an offset has no record, but the replay has counted that for the whole history.
+ * If some files were not read, its counts are only upper bounds, and markers may count as aborted. */
 static void explain_absent(struct krc_account *read, const struct krc_manifest_history *h)
 {
     const struct krc_account *saved = &h->account;
-    const struct krc_archive_settings *settings = &h->manifest->settings;
-    if ((settings->has_segments && !krc_was_begun_by_backup(h->manifest)) ||
-        read->from != saved->from || read->to != saved->to || read->aborted > 0 ||
-        saved->aborted < 0 || saved->control < read->control ||
-        saved->aborted > read->absent - (saved->control - read->control))
+    if ((h->manifest->settings.has_segments && !krc_was_begun_by_backup(h->manifest)) ||
+        read->from < saved->from || read->to > saved->to || read->aborted > 0 ||
+        saved->aborted < 0 || saved->absent < 0 || saved->control < read->control)
         return;
-    read->absent -= saved->aborted + (saved->control - read->control);
-    read->aborted = saved->aborted;
-    read->control = saved->control;
+    int64_t not_compacted = krc_greatest(read->absent - saved->absent, 0);
+    read->aborted = krc_least(not_compacted, saved->aborted);
+    int64_t markers = krc_least(not_compacted - read->aborted, saved->control - read->control);
+    read->control += markers;
+    read->absent -= read->aborted + markers;
 }
 
 /* `*from` moves to where it has ended. */
@@ -480,13 +481,12 @@ static int prove(struct proving *v)
     KRC_TRY(krc_config_set(v->config, "log.gaps", "compacted", v->error));
     KRC_TRY(check_all_histories(v));
     KRC_TRY(check_as_backup(v));
-    return v->checks.saves_result
-               ? krc_verified_save(v->archives->manifests[0]->storage,
-                                   &(struct krc_verified_change){v->checks.selects,
-                                                                 v->checks.selection,
-                                                                 .found = v->checks.findings},
-                                   v->error)
-               : KRC_OK;
+    return v->checks.saves_result ? krc_verified_save(v->archives->manifests[0]->storage,
+                                                      &(struct krc_verified_change){
+                                                          v->checks.selects, v->checks.selection,
+                                                          v->checks.findings, .ranges = v->damage},
+                                                      v->error)
+                                  : KRC_OK;
 }
 
 void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks)
