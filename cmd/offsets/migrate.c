@@ -317,7 +317,7 @@ static const struct cmd_note notes[] = {
                  "                says why it is not exact, and what is skipped or missing\n"
                  "  not found     nothing is changed; this also happens if samples show that\n"
                  "                the target sends the same keys to other partitions than\n"
-                 "                the source does\n"
+                 "                the source does, or if a log cannot be read\n"
                  "  same          the target has the same offsets as the source\n"},
     {"Reprocessed",
      "An upper bound of the records that the group will read a second time, with either isolation "

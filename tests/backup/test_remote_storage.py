@@ -26,3 +26,17 @@ def test_lag_has_all_its_rows(s: Scene, read_ms: int) -> None:
     lines = krc("offsets", "lag", "-b", s.source.address, "-gg", "-J", status=0).stdout.splitlines()
     rows = [(row["lag"], "lagIsUpperBound" in row) for row in map(json.loads, lines)]
     assert rows == [(1, read_ms != WELL), (1, False)]
+
+
+@pytest.mark.parametrize("side", ["source", "target"])
+def test_a_migration_says_which_log_it_cannot_read(s: Scene, side: str) -> None:
+    s.cluster.commit(A0, 1)
+    s.back_up()
+    s.target.tell("identify other")
+    s.restore("--no-groups", status=0)
+    line = "offsets", "migrate", "-gg", "-b", s.source.address, "--to-bootstrap-server"
+    getattr(s, side).tell("tier", *A0, DOWN)
+    done = krc(*line, s.target.address, "--timeout-ms", 4000, status=3)
+    assert f"cannot read a-0 in the {side}" in done.stdout and "remote storage" in done.stderr
+    getattr(s, side).tell("tier", *A0, WELL)
+    krc(*line, s.target.address, status=0)

@@ -24,8 +24,9 @@ struct krc_advice krc_advice_of(const krc_options *options)
 }
 
 struct search_totals {
-    size_t all, unfound, incomplete, passing, maybe_passing, partial, recalled; /* offsets */
-    long long missing, not_copied;                                              /* records */
+    size_t all, unfound, timed_out, incomplete, passing, maybe_passing, partial,
+        recalled;                  /* offsets */
+    long long missing, not_copied; /* records */
 };
 
 /* Of what an earlier run has found, only missing records cannot have changed. */
@@ -35,6 +36,7 @@ static void count_search(struct search_totals *t, const struct krc_migration *m,
     bool lacks_records = m->is_incomplete && (m->passed <= 0 || m->missing != 0);
     t->all++;
     t->unfound += m->verdict == KRC_VERDICT_NOT_FOUND;
+    t->timed_out += m->error_code == KRC_E_TIMEOUT;
     t->incomplete += is_earlier ? m->missing > 0 : lacks_records;
     t->passing += m->passed > 0;
     t->maybe_passing += m->passed < 0;
@@ -42,6 +44,17 @@ static void count_search(struct search_totals *t, const struct krc_migration *m,
     t->recalled += is_earlier && (lacks_records || m->not_copied > 0);
     t->missing += m->missing > 0 ? m->missing : 0;
     t->not_copied += !is_earlier && m->not_copied > 0 ? m->not_copied : 0;
+}
+
+static void sum_up_timeouts(krc_findings *findings, const struct search_totals *t)
+{
+    if (t->timed_out > 0)
+        SUM_UP(
+            findings,
+            "krc could not read the logs for %zu of %zu offsets, so their records may well be in "
+            "the copy: check the brokers, and their remote storage if a topic is tiered, and run "
+            "again",
+            t->timed_out, t->all);
 }
 
 static void sum_up_passing(krc_findings *findings, const struct search_totals *t,
@@ -130,6 +143,7 @@ void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has
     sum_up_incomplete(findings, &t, has_many_groups);
     sum_up_not_copied(findings, &t, has_many_groups);
     sum_up_passing(findings, &t, advice);
+    sum_up_timeouts(findings, &t);
     if (t.partial > 0)
         SUM_UP(findings,
                "the check for missing records was cut short in %zu of %zu partitions: raise %s to "
@@ -178,6 +192,7 @@ void krc_sum_up_translation(krc_findings *findings, const struct krc_translated 
                "evidence before you use the output",
                t.incomplete, count);
     sum_up_passing(findings, &t, advice);
+    sum_up_timeouts(findings, &t);
     sum_up_not_copied(findings, &t, true);
     if (t.partial > 0)
         SUM_UP(findings,

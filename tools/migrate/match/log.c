@@ -142,6 +142,15 @@ static int64_t find_time_in_tail(const struct krc_migrate_log *side, int64_t tim
     return i == first ? side->floor.offset : tail->marks[i - 1].offset + 1;
 }
 
+/* A timeout's own message does not say which cluster is silent. */
+static int name_silent_side(const struct krc_migrate_log *side, int rc, krc_error *error)
+{
+    if (rc == KRC_E_TIMEOUT)
+        krc_error_in(error, "cannot read %s-%d in the %s", side->topic, (int)side->partition,
+                     side->is_copy ? "target" : "source");
+    return rc;
+}
+
 static int offset_for_time(struct krc_migrate_log *side, int64_t time_ms, int64_t *offset,
                            krc_error *error)
 {
@@ -157,8 +166,10 @@ static int offset_for_time(struct krc_migrate_log *side, int64_t time_ms, int64_
         }
     *side->is_direct |= side->time_count == KRC_KEPT_TIMES;
     if (*side->is_direct)
-        return krc_offset_for_time(side->handle, side->topic, side->partition, time_ms, offset,
-                                   error);
+        return name_silent_side(
+            side,
+            krc_offset_for_time(side->handle, side->topic, side->partition, time_ms, offset, error),
+            error);
     side->want = KRC_WANTS_TIME;
     side->wanted = time_ms;
     return KRC_MIGRATE_WAITS;
@@ -264,7 +275,7 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
     if (unseen != NULL)
         *unseen = streaming.unseen;
     krc_scan_clear(&scan);
-    return rc;
+    return name_silent_side(side, rc, error);
 }
 
 /* ---- Marks ----------------------------------------------------------------------------------- */

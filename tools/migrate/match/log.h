@@ -90,7 +90,8 @@ struct krc_migrate_log {
     int32_t partition;
     const struct krc_migrate_options *options;
     bool *is_direct; /* a cache miss is read at once; both logs of a search share this flag */
-    bool is_shared;  /* the log serves searches for several committed offsets */
+    bool is_copy;
+    bool is_shared;         /* the log serves searches for several committed offsets */
     int64_t last_committed; /* the highest committed offset that is searched for */
 
     struct krc_partition found;

@@ -190,6 +190,7 @@ static size_t add_job(struct job_set *set, krc *from, krc *to, struct krc_migrat
                         .routes = routes,
                         .without_ids = &set->without_ids};
     job->to.handle = to;
+    job->to.is_copy = true;
     job->to.topic = m->to_topic != NULL ? m->to_topic : m->topic;
     while (job->count < left && all[job->count]->partition == m->partition &&
            strcmp(all[job->count]->topic, m->topic) == 0)
