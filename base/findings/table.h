@@ -84,8 +84,10 @@
       "replicas, name their number with --replication-factor.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
       "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
-      "has, or it has not compared all unread records.", \
-      "Read the evidence of that partition. If the search was cut short, raise --unread-max.") \
+      "has, or it has not compared all unread records. Or the offset may be wrong for its " \
+      "consumer: because of a rehearsal, its commit metadata, or another history of an archive.", \
+      "Follow the message, or read the evidence of that partition. If the search was cut short, " \
+      "raise --unread-max.") \
     X(POLICY_UNKNOWN, "policy-unknown", UNPROVEN, \
       "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
       "topic is compacted, an old file may have the only value of a key.", \
