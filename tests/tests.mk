@@ -311,9 +311,11 @@ include tests/confluent/confluent.mk
 include tests/sql/sql.mk
 
 TRANSLATE_NEEDS := $(SPARK)/installed $(patsubst %,$(BROKERS)/%/libs,mirror connect spark)
+RESUMED_NEEDS   := $(patsubst %,$(BROKERS)/%/libs,flink parallel)
 .PHONY: check-translate
-check-translate: $(BUILD)/krc $(ARCHIVE) $(TRANSLATE_NEEDS) ## resume Spark and Kafka Connect in copies of their topic
-	@$(BROKER_RUN) translate
+check-translate: $(BUILD)/krc $(ARCHIVE) $(TRANSLATE_NEEDS) $(RESUMED_NEEDS) ## resume Spark, Connect, Flink and Parallel Consumer in copies
+	@$(BROKER_RUN) translate resumed
+check-brokers: $(if $(filter resumed,$(SCENARIOS)),$(RESUMED_NEEDS))
 check-brokers: $(if $(filter translate,$(SCENARIOS)),$(TRANSLATE_NEEDS))
 
 # ---- Other machines ------------------------------------------------------------------------------

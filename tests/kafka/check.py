@@ -37,6 +37,7 @@ from restore import check_restore
 from restore_kills import check_restore_kills
 from restore_policy import check_restore_policy
 from restore_settings import check_restore_settings
+from resumed import check_resumed
 from rights import check_rights
 from rolling import check_rolling
 from secure import check_secure
@@ -112,10 +113,12 @@ SCENARIOS = {
     "cutover": check_cutover,
     "mature": check_mature,
     "translate": check_translate,
+    "resumed": check_resumed,
     "static": check_static,
 }
 ON_REQUEST = ("versions", "mirror", "rolling", "cutover", "mature",
               "translate", "static", "restore-settings")
+ON_REQUEST += ("resumed",)
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 
