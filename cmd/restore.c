@@ -22,7 +22,7 @@
 struct restore {
     struct cmd_source source; /* the selection, and the target's configuration */
     krc_options *options;
-    bool has_segments, has_lines, has_point, as_it_was, execute, dry_run, json;
+    bool has_segments, has_lines, has_point, as_it_was, is_standby, execute, dry_run, json;
     enum { AS_TEXT, AS_BASE64 } encoding;
     krc_restore *plan;
     struct cmd_matches matches;
@@ -182,6 +182,7 @@ static int set_options(struct restore *r, krc_error *error)
                     {"history", NULL, "--history"}, {"log-dir", NULL, "-d"},
                     {"exclude", NULL, "--exclude"}, {"no-groups", NULL, "--no-groups"},
                     {"as-it-was", NULL, "--as-it-was"}, {"drop-metadata", NULL, "--drop-metadata"},
+                    {"standby", CMD_IF(r->is_standby), "--standby"},
                     {"saved-retention", NULL, "--saved-retention"},
                     {"no-transactions", NULL, "--no-transactions"},
                     {"replication-factor", NULL, "--replication-factor"},
@@ -372,6 +373,10 @@ static const struct cmd_flag flags[] = {
      "keep the progress in a SQLite file, so that the next run need not read the whole target",
      .set = cmd_set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED,
      .abbreviation = "st"},
+    {0, "standby", NULL,
+     "let what --store has restored follow added partitions, changed settings, new full copies and "
+     "rewound groups; name and skip a topic that cannot follow",
+     .set = cmd_set_true, AT(is_standby)},
     {0, "strict", NULL, "exit with 3, not 0, if krc cannot prove that the result is complete",
      .set = cmd_set_common},
     {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_common},
@@ -393,6 +398,9 @@ static int check(void *arguments)
         return cmd_usage("restore: no target: name a cluster with --to-bootstrap-server");
     if (r->execute && r->dry_run)
         return cmd_usage("restore: --execute and --dry-run exclude each other");
+    const char *store = krc_config_get(r->source.config, "offset.store.file");
+    if (r->is_standby && (store == NULL || *store == '\0'))
+        return cmd_usage("restore: --standby needs --store FILE, which records what was restored");
     if ((r->has_point || r->as_it_was) &&
         (r->has_lines || from->kind != CMD_NOT_GIVEN || until->kind != CMD_NOT_GIVEN))
         return cmd_usage("restore: %s needs -d, and excludes -o and --until",
@@ -433,7 +441,7 @@ static const struct cmd_note notes[] = {
     {"Exit status",
      "0 done, 1 failed, or the plan cannot be carried out, 2 wrong usage, 3 done, but the backup "
      "lacks records, the target has different records, transactions and groups disagree with a "
-     "point, or a group or a setting was not restored.\n"},
+     "point, a group or a setting was not restored, or a standby's topic cannot follow.\n"},
     {0},
 };
 

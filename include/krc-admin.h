@@ -1035,6 +1035,10 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     topic-prefix        a prefix for the names of all other topics in the target
  *     store               a SQLite file that records the progress, so that the next plan has fewer
  *                         records to compare
+ *     standby             needs "store".  What the store has restored follows added partitions,
+ *                         changed settings that delete no more, new full copies, and rewound groups
+ *                         that nobody has moved in the target.  A topic that cannot follow gets the
+ *                         finding "not-consistent", and the plan omits it and its groups' offsets
  *     force               accept settings that delete records or replace timestamps, and rewind
  *                         groups that are ahead
  *     transactional-id-prefix  each topic's transactional id is this prefix and the topic's name

@@ -361,7 +361,8 @@ class Admin(Handle):
                      point: int | str | None = None, exclude: str | Iterable[str] = (),
                      no_groups: bool = False, as_it_was: bool = False,
                      replication_factor: int | None = None, drop_metadata: bool = False,
-                     saved_retention: bool = False) -> "Restore":
+                     saved_retention: bool = False,
+                     standby: bool = False) -> "Restore":
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
 
@@ -375,6 +376,9 @@ class Admin(Handle):
             map_topic           {name in the backup: name in the cluster}
             topic_prefix        what the other topics' names begin with there
             store               a SQLite file for the progress, so that the next plan compares less
+            standby             let what the store has restored follow the backup's partitions,
+                                settings, full copies and rewound groups; a topic that cannot follow
+                                is left out of the plan, with a finding
             force               accept settings that delete records or replace timestamps, and
                                 rewind groups that are ahead
             transactional_id_prefix   what precedes a topic's name in its id
@@ -396,7 +400,7 @@ class Admin(Handle):
             force=force, transactional_id_prefix=transactional_id_prefix,
             no_transactions=no_transactions, history=history, point=point,
             exclude=names_of(exclude), no_groups=no_groups, as_it_was=as_it_was,
-            saved_retention=saved_retention, drop_metadata=drop_metadata,
+            saved_retention=saved_retention, standby=standby, drop_metadata=drop_metadata,
             replication_factor=replication_factor).select(partitions)
         self._call(lib.krc_admin_plan_restore, options, plan := Object(lib.krc_restore_free))
         return Restore(self, plan)

@@ -43,7 +43,8 @@ def test_its_marks_choose_the_point(s):
 
 
 @pytest.mark.parametrize("path", sorted(RELEASES.glob("*-standby.tar.xz")), ids=lambda p: p.name)
-def test_its_verification_counts_and_its_standby_goes_on(path, tmp_path):
+@pytest.mark.parametrize("flags", [(), ("--standby",)])
+def test_its_verification_counts_and_its_standby_goes_on(path, flags, tmp_path):
     with Scene(tmp_path) as s, tarfile.open(path) as tar:
         tar.extractall(tmp_path)
         next(history(s.cluster))
@@ -53,6 +54,10 @@ def test_its_verification_counts_and_its_standby_goes_on(path, tmp_path):
         s.restore(status=0)  # the target as the release has left it
         s.produce_everywhere()
         s.cluster.commit(("a", 0), 3)
+        if flags:
+            s.cluster.grow("a")
+            s.cluster.configure("a", "flush.messages", 77)
+            s.cluster.commit(("a", 0), 0)
         s.back_up()
-        krc(*s.restore_words("--store", tmp_path / "standby.db"), status=0)
+        krc(*s.restore_words("--store", tmp_path / "standby.db", *flags), status=0)
         assert not fault_of(s.target.dump(), [s.cluster.topics])

@@ -60,6 +60,12 @@ def check_years():
     check("years", years.wait() or None)
 
 
+def check_standby():
+    """librdkafka is its judge."""
+    standby = start("build/judges/bin/python", "-B", "tests/kafka/standby.py")
+    check("standby", standby.wait() or None)
+
+
 def check_frameworks():
     """librdkafka is its judge."""
     environment = {**os.environ, "PYTHONPATH": f"tests/kafka:{os.path.dirname(KRC)}/python"}
@@ -98,6 +104,7 @@ SCENARIOS = {
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,
     "restore-settings": check_restore_settings,
+    "standby": check_standby,
     "changing": check_changing,
     "disasters": check_disasters,
     "drill": check_drill,

@@ -134,11 +134,8 @@ static void end_transaction(void)
 
 static void consume(void)
 {
-    at.log->group_peak = (int)krc_greatest(at.log->group_peak, at.log->group_offset);
     at.log->group_offset = at.log->start + any((int)world_stable(at.replica) - at.log->start + 1);
     at.replica->committed = at.log->group_offset;
-    for (const struct entry *e = at.log->entries; e < at.log->entries + at.log->count; e++)
-        records[e->record].was_read |= e->offset < at.log->group_offset;
 }
 
 /* ---- Brokers ---- */
@@ -250,6 +247,21 @@ static void reconfigure(void)
     set_number(at.topic, SETTING, ++model.topics[at.topic].setting);
 }
 
+static void drop_setting(void)
+{
+    model.topics[at.topic].setting = 0;
+    world_set(brokers_topic(at.topic), SETTING, NULL);
+}
+
+static void toggle_retention(void)
+{
+    struct topic *t = &model.topics[at.topic];
+    if (!life.plan->is_old || t->is_compacted)
+        return;
+    t->has_retention = !t->has_retention;
+    set_number(at.topic, "retention.ms", t->has_retention ? RETENTION_MS : -1);
+}
+
 static void add_partition(void)
 {
     struct topic *t = &model.topics[at.topic];
@@ -342,6 +354,17 @@ void cluster_change(void)
     else
         for (int left = 1 + any(3); left > 0; left--)
             change_some_partition(any_of(changes, COUNT(changes)));
+}
+
+void cluster_change_routinely(void)
+{
+    static const struct choice changes[] = {
+        CHOICE(produce, 8),          CHOICE(end_transaction, 3), CHOICE(consume, 8),
+        CHOICE(compact, 5),          CHOICE(reconfigure, 2),     CHOICE(drop_setting, 1),
+        CHOICE(toggle_retention, 1), CHOICE(add_partition, 1),
+    };
+    for (int left = 4 + any(8); left > 0; left--)
+        change_some_partition(any_of(changes, COUNT(changes)));
 }
 
 void cluster_change_setting(void)

@@ -9,7 +9,8 @@
 #define TOMBSTONES_KEPT_MS (24 * HOUR_MS)
 
 void cluster_open(void);
-void cluster_change(void); /* in any way */
+void cluster_change(void);           /* in any way */
+void cluster_change_routinely(void); /* several times, in ways that a standby must follow */
 void cluster_change_topics(void);
 void cluster_change_setting(void);
 void cluster_compact(void);

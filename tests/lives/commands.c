@@ -218,7 +218,7 @@ static void complain(struct command *command, const char *message)
 static void hear_finding(void *arg, const struct krc_finding *finding)
 {
     struct command *command = arg;
-    if (strcmp(finding->name, "target-differs") != 0)
+    if (strcmp(finding->name, "target-differs") != 0 || command->flags & STANDBY)
         trace("      p%d %s: %s", command->process.id, finding->name, finding->message);
     if (finding->severity == KRC_FINDING_WARNING &&
         strstr(finding->message, "restores it as it was") != NULL)
@@ -227,6 +227,9 @@ static void hear_finding(void *arg, const struct krc_finding *finding)
         command->blames_group = true;
     else if (finding->severity >= KRC_FINDING_INCOMPLETE && finding->topic != NULL)
         command->blames[*finding->topic - 'a'] = true;
+    if (strcmp(finding->name, "not-consistent") == 0 && finding->topic != NULL &&
+        strstr(finding->message, "cannot follow") != NULL)
+        command->is_stuck[*finding->topic - 'a'] = true;
     if (finding->severity >= KRC_FINDING_UNPROVEN)
         complain(command, finding->message);
 }
@@ -256,6 +259,8 @@ static void apply_flags(struct call *c, unsigned flags)
         set_property(c, "offset.store.moved.cluster", "true");
     if (flags & WITH_STORE)
         set_option(c, "store", "standby.db");
+    if (flags & STANDBY)
+        set_option(c, "standby", "true");
     if (flags & DRY_RUN)
         set_option(c, "dry-run", "true");
 }
@@ -292,9 +297,9 @@ const char *command_name(const struct command *command)
 
 void command_start(struct command *command)
 {
-    static const char *const flags[] = {"--follow",        "--keep",   "--jobs 2",
-                                        "--moved-cluster", "(a plan)", COPY,
-                                        "--full-every",    "--store",  "(all records)"};
+    static const char *const flags[] = {
+        "--follow", "--keep",       "--jobs 2", "--moved-cluster", "(a plan)",
+        COPY,       "--full-every", "--store",  "(all records)",   "--standby"};
     struct krc_strbuf words = {0};
     for (int i = 0; i < COUNT(flags); i++)
         if (command->flags & 1U << i)

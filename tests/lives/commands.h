@@ -23,6 +23,7 @@ enum flag {
     FULL_EVERY = 1 << 6,
     WITH_STORE = 1 << 7,
     ALL_RECORDS = 1 << 8, /* also in a life whose restores have --as-it-was */
+    STANDBY = 1 << 9,
 };
 
 enum { KILLED = -1, DONE = 0, FAILED = 1, INCOMPLETE = 3 }; /* statuses */
@@ -42,7 +43,8 @@ struct command {
     int status;
     char complaint[600];                   /* the first */
     bool blames[TOPICS];                   /* a finding about this topic has spoiled the status */
-    bool blames_group;                     /* and one about the group */
+    bool is_stuck[TOPICS];                 /* a standby has named it as unable to follow */
+    bool blames_group;                     /* a finding about the group has spoiled the status */
     int later_history[TOPICS][PARTITIONS]; /* that a warning of READ names; 0: none */
     bool is_equal[TOPICS][PARTITIONS];     /* from COMPARE */
     int64_t checked_ms, files;             /* from STATUS */

@@ -109,9 +109,14 @@ static bool show(const struct plan *plan)
 /* Steps that have no effect prove nothing. */
 static bool report_tallies(const int64_t sums[TALLIES], uint64_t seeds)
 {
-    static const char *const names[TALLIES] = {
-        "commands", "kills",          "right restores", "losses",          "repairs",
-        "moves",    "expired points", "overdue topics", "standby updates", "comparisons"};
+    static const char *const names[TALLIES] = {"commands",          "kills",
+                                               "right restores",    "losses",
+                                               "repairs",           "moves",
+                                               "expired points",    "overdue topics",
+                                               "standby updates",   "followed partitions",
+                                               "followed settings", "followed copies",
+                                               "followed rewinds",  "stuck topics",
+                                               "comparisons"};
     bool has_all = true;
     for (int i = 0; i < TALLIES; i++) {
         printf("%" PRId64 " %s%s", sums[i], names[i], i + 1 < TALLIES ? ", " : "\n");

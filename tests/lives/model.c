@@ -96,6 +96,7 @@ void read_brokers_again(struct state *restored)
         const char *retention = world_get(from, "retention.ms");
         to->setting = setting != NULL ? (int)strtol(setting, NULL, 10) : 0;
         to->is_compacted = policy != NULL && strcmp(policy, "compact") == 0;
+        to->has_compaction_lag = world_get(from, "min.compaction.lag.ms") != NULL;
         to->has_retention = retention != NULL && strtoll(retention, NULL, 10) == RETENTION_MS;
         for (to->partitions = 0; to->partitions < from->count; to->partitions++)
             read_log(&to->logs[to->partitions], &from->partitions[to->partitions]);
@@ -338,29 +339,73 @@ bool is_superseded(const struct log *log, const struct entry *e)
     return false;
 }
 
-/* The standby compacts by itself, so neither it nor its group needs a record that a later one has replaced. */
-const char *compare_standby(const struct log *got, const struct log *log, bool is_compacted)
+bool would_spoil_key(const struct log *got, const struct log *fresh)
 {
-    int found = 0;
-    for (const struct entry *e = log->entries; e < log->entries + log->count; e++) {
+    struct log next = *got;
+    for (const struct entry *e = fresh->entries; e < fresh->entries + fresh->count; e++)
+        if (find_record(got, e->record) == NULL && next.count < LOG_RECORDS_MAX)
+            next.entries[next.count++] = *e;
+    for (int key = 0; key < KEYS; key++)
+        if (value_of(key, &next) != value_of(key, fresh))
+            return true;
+    return false;
+}
+
+/* Counts the records that follow later ones, and that are in a transaction or are not. */
+static int count_late(const struct log *got, const struct log *log, bool in_transaction)
+{
+    int count = 0, highest = -1;
+    for (const struct entry *e = got->entries; e < got->entries + got->count; e++) {
+        const struct entry *original = find_record(log, e->record);
+        if (original == NULL || original->fate == TRUNCATED)
+            continue;
+        count += original->offset < highest && (original->producer > 0) == in_transaction;
+        highest = (int)krc_greatest(highest, original->offset);
+    }
+    return count;
+}
+
+/* The standby compacts by itself, so neither it nor its group needs a record that a later one has replaced. */
+static const char *compare_needed_records(const struct log *got, const struct log *fresh,
+                                          const struct log *log, bool is_compacted)
+{
+    for (const struct entry *e = fresh->entries; e < fresh->entries + fresh->count; e++) {
         const struct entry *copy = find_record(got, e->record);
-        found += copy != NULL && may_be_restored(e, log);
-        if (e->fate != COMMITTED || e->offset < log->start ||
-            (is_compacted && is_superseded(log, e)))
+        if (find_record(log, e->record)->offset < log->start ||
+            (is_compacted && is_superseded(fresh, e)))
             continue;
         if (copy == NULL)
             return "a missing record";
-        if (e->offset >= log->group_offset && !records[e->record].was_read &&
-            copy->offset < got->group_offset)
+        if (fresh->group_offset < 0 || copy->offset < got->start)
+            continue;
+        bool is_read = e->offset < fresh->group_offset;
+        if (!is_read && copy->offset < got->group_offset)
             return "a group that skips a record";
+        if (is_read && copy->offset >= got->group_offset && count_late(got, log, true) == 0)
+            return "a group that repeats a record";
     }
-    for (int key = 0; is_compacted && key < KEYS; key++)
-        if (value_of(key, got) != value_of(key, log))
-            return "a wrong value of a key";
+    return NULL;
+}
+
+const char *compare_standby(const struct log *got, const struct log *fresh, const struct log *log,
+                            bool is_compacted)
+{
+    int found = 0;
+    for (const struct entry *e = log->entries; e < log->entries + log->count; e++)
+        found += find_record(got, e->record) != NULL && may_be_restored(e, log);
     for (const struct entry *e = got->entries; e < got->entries + got->count; e++)
         found +=
             e->fate == COMPACTED && find_record(log, e->record) == NULL; /* neither side has it */
-    if (got->group_offset < 0 && log->group_offset >= 0)
-        return "a missing group";
-    return found < got->count ? "an extra record" : NULL;
+    if (found < got->count)
+        return "an extra record";
+    if (count_late(got, log, false) > 0)
+        return "a wrong order";
+    for (int key = 0; is_compacted && key < KEYS; key++)
+        if (value_of(key, got) != value_of(key, fresh))
+            return "a wrong value of a key";
+    if ((got->group_offset < 0) != (fresh->group_offset < 0))
+        return "a missing or extra group";
+    if (got->group_offset >= 0 && got->group_offset < got->start)
+        return "a group before the log start";
+    return compare_needed_records(got, fresh, log, is_compacted);
 }

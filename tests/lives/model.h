@@ -18,7 +18,6 @@ extern const char *const topic_names[TOPICS];
 extern struct record {
     int key;
     bool is_tombstone;
-    bool was_read; /* by the group, at any time and in any cluster */
     int64_t timestamp_ms;
     int64_t stable_ms;  /* since when the cleaner can see it; 0: not yet */
     int64_t cleaned_ms; /* when it has removed it; the same */
@@ -35,14 +34,13 @@ struct log {
     struct entry entries[LOG_RECORDS_MAX];
     int count;
     int start, group_offset; /* -1: the group has none */
-    int group_peak;          /* its highest offset before that; a standby rewinds no group */
 };
 
 struct state {
     struct topic {
         int partitions; /* 0: it does not exist */
         int setting;
-        bool is_compacted, has_retention;
+        bool is_compacted, has_retention, has_compaction_lag;
         struct log logs[PARTITIONS];
     } topics[TOPICS];
 };
@@ -73,8 +71,12 @@ const char *compare_with_past(const struct state *restored, struct period period
  */
 bool has_right_retention(const struct state *restored, struct period period, int64_t begun_ms);
 
-/* What is wrong with a standby's log, compared with the model's; else NULL.  The order may differ. */
-const char *compare_standby(const struct log *got, const struct log *log, bool is_compacted);
+/* What is wrong with a standby's log, compared with a fresh restore of the model's `log`; else NULL. */
+const char *compare_standby(const struct log *got, const struct log *fresh, const struct log *log,
+                            bool is_compacted);
+
+/* Whether a key would have a wrong value after appending the records that the standby lacks. */
+bool would_spoil_key(const struct log *got, const struct log *fresh);
 
 /* How many records at the start of a restored log are older than the retention at this time. */
 int count_overdue(const struct log *log, int64_t time_ms);

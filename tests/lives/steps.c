@@ -321,6 +321,19 @@ static void interrupt_standby(void)
     back_up();
 }
 
+/* The manual's recipe.  Each day brings a new full copy, and the standby may miss a backup. */
+static void feed_standby(void)
+{
+    for (int left = 3; life.plan->has_standby && left > 0; left--) {
+        cluster_produce_everywhere();
+        run_for(KEEP_MS + HOUR_MS);
+        cluster_change_routinely();
+        run_for(PAUSE_MS);
+        if (back_up_with(KEEP | FULL_EVERY) && !one_in(5))
+            (one_in(4) ? standby_interrupt : standby_update)();
+    }
+}
+
 static void prepare_topics(void)
 {
     produce_for_a_while();
@@ -671,6 +684,7 @@ static const struct choice *any_step(bool is_first)
         CHOICE(lose_file_under_follower, 2),
         CHOICE(lose_file_for_days, 3),
         CHOICE(interrupt_standby, 12),
+        CHOICE(feed_standby, 14),
         CHOICE(prepare_topics, 8),
         CHOICE(back_up_obstructed, 8),
         CHOICE(follow_obstructed, 3),

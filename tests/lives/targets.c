@@ -43,7 +43,7 @@ static void clean_target(struct state *written)
             struct log *log = &t->logs[i];
             if (log->count == 0 || one_in(2))
                 continue;
-            if (t->is_compacted && world_get(topic, "min.compaction.lag.ms") == NULL)
+            if (t->is_compacted && !t->has_compaction_lag)
                 compact_target(&topic->partitions[i], log);
             if (t->has_retention)
                 log->start = (int)krc_least(count_overdue(log, life.now_ms), log->count - 1);
@@ -64,7 +64,7 @@ static bool has_restore_mark(void)
 /* Mostly after it has marked its point, because until then it has written no record. */
 static void kill_restore(unsigned flags)
 {
-    enum { WRITING_EFFECTS = 20 };
+    enum { WRITING_EFFECTS = 40 };
     struct command restore = {RESTORE, .flags = flags};
     command_start(&restore);
     if (one_in(4)) {
@@ -82,130 +82,180 @@ static void kill_restore(unsigned flags)
 static struct {
     struct world brokers;
     struct state written;
-    const struct point *point; /* of its last update; NULL: none yet */
-    bool had_open_transaction; /* in the compacted topic, at that update or an interrupted one */
-    int incidents[TOPICS];     /* until the last update of each topic */
+    bool has_begun;
+    const struct point *interrupted; /* the first point since the last update; NULL: none */
+    struct followed_topic {
+        const struct point *point; /* of its last update; NULL: none yet */
+        int incidents;             /* until that update */
+        /* Whether it has had an unlimited retention for good, which no run may shorten. */
+        enum likelihood was_unlimited;
+        bool has_lost_its_point; /* a prune has removed the point of an interrupted run */
+    } topics[TOPICS];
 } standby;
-
-static bool has_open_transaction(const struct topic *t)
-{
-    for (const struct log *log = t->logs; log < t->logs + t->partitions; log++)
-        for (const struct entry *e = log->entries; e < log->entries + log->count; e++)
-            if (e->fate == OPEN)
-                return true;
-    return false;
-}
 
 static void visit_standby(void)
 {
     cluster_visit(&standby.brokers);
     clean_target(&standby.written);
+    for (int topic = 0; topic < TOPICS; topic++) {
+        struct followed_topic *f = &standby.topics[topic];
+        f->has_lost_its_point |= standby.interrupted != NULL && !standby.interrupted->is_present;
+        if (standby.written.topics[topic].partitions == 0 && standby.interrupted == NULL)
+            *f = (struct followed_topic){.incidents = losses_count_incidents(topic)};
+        if (!model.topics[topic].has_retention && f->was_unlimited == IMPOSSIBLE)
+            f->was_unlimited = POSSIBLE;
+    }
 }
 
-/* The cases in which the manual tells the operator to delete a standby's topic, or to change it. */
-static bool may_need_operator(int topic)
+/* The causes that the manual names.  An incident is a deletion, a truncation, a loss or a repair. */
+static bool has_cause_to_be_stuck(int topic)
 {
     const struct topic *has = &standby.written.topics[topic];
-    if (has->partitions == 0 || standby.point == NULL)
-        return false;
-    if (model.topics[topic].partitions == 0) /* only an interrupted point still has it */
-        return has->is_compacted && standby.had_open_transaction;
-    if (losses_count_incidents(topic) > standby.incidents[topic] ||
-        has->partitions < model.topics[topic].partitions)
-        return true;
-    for (int i = 0; i < has->partitions; i++)
-        if (standby.point->logs[topic][i].history != newest_point()->logs[topic][i].history)
+    for (int i = 0; has->is_compacted && i < has->partitions; i++)
+        if (would_spoil_key(&has->logs[i], &restored.topics[topic].logs[i]))
             return true;
-    return has->is_compacted ? standby.had_open_transaction
-                             : has->has_retention && !restored.topics[topic].has_retention;
+    return standby.topics[topic].has_lost_its_point ||
+           losses_count_incidents(topic) > standby.topics[topic].incidents;
 }
 
-/* Returns whether it has deleted any. */
-static bool delete_blamed_topics(const struct command *restore)
+/* The run may have finished an interrupted point before it has named the topic. */
+static void judge_stuck_topic(int topic, const struct topic *before, const char *complaint)
 {
-    bool has_deleted = false;
+    const struct topic *has = &standby.written.topics[topic];
+    bool is_same = has->partitions == before->partitions && has->setting == before->setting &&
+                   has->has_retention == before->has_retention;
+    for (int i = 0; i < has->partitions; i++)
+        is_same &= have_same_records(&has->logs[i], &before->logs[i]) &&
+                   has->logs[i].group_offset == before->logs[i].group_offset;
+    if (!has_cause_to_be_stuck(topic))
+        violated("a standby names a topic without cause: %s: %s", topic_names[topic], complaint);
+    if (!is_same && standby.interrupted == NULL)
+        violated("a standby changes a topic that it has named: %s", topic_names[topic]);
+    life.outcome->tallies[STUCK_TOPICS]++;
+}
+
+/* In a fresh restore, a young record before the log start may keep retention from the later ones. */
+static bool has_followed_retention(int topic)
+{
+    bool is_due = restored.topics[topic].has_retention;
+    for (int i = 0; !life.plan->restores_as_it_was && i < PARTITIONS; i++)
+        is_due &= model.topics[topic].logs[i].start == 0;
+    enum likelihood was_unlimited = standby.topics[topic].was_unlimited;
+    return standby.written.topics[topic].has_retention
+               ? model.topics[topic].has_retention && was_unlimited != CERTAIN
+               : !is_due || was_unlimited != IMPOSSIBLE;
+}
+
+static void judge_followed_topic(int topic)
+{
+    const struct topic *has = &standby.written.topics[topic], *fresh = &restored.topics[topic];
+    const char *wrong = NULL;
+    if (has->partitions != fresh->partitions || has->setting != fresh->setting ||
+        has->is_compacted != fresh->is_compacted || !has_followed_retention(topic) ||
+        has->has_compaction_lag != fresh->has_compaction_lag)
+        wrong = "other partitions or settings";
+    for (int i = 0; wrong == NULL && i < has->partitions; i++)
+        wrong = compare_standby(&has->logs[i], &fresh->logs[i], &model.topics[topic].logs[i],
+                                has->is_compacted);
+    if (wrong != NULL)
+        violated("a standby has %s: topic %s", wrong, topic_names[topic]);
+}
+
+static void note_followed_topic(int topic, const struct topic *before)
+{
+    const struct topic *has = &standby.written.topics[topic];
+    struct followed_topic *f = &standby.topics[topic];
+    int64_t *tallies = life.outcome->tallies;
+    if (f->point != NULL) {
+        tallies[FOLLOWED_PARTITIONS] += has->partitions - before->partitions;
+        tallies[FOLLOWED_SETTINGS] += has->setting != before->setting;
+        for (int i = 0; i < before->partitions; i++) {
+            tallies[FOLLOWED_REWINDS] += has->logs[i].group_offset < before->logs[i].group_offset;
+            tallies[FOLLOWED_COPIES] +=
+                has->is_compacted &&
+                f->point->logs[topic][i].history < newest_point()->logs[topic][i].history;
+        }
+    }
+    *f = (struct followed_topic){
+        newest_point(), losses_count_incidents(topic),
+        .was_unlimited = model.topics[topic].has_retention ? f->was_unlimited : CERTAIN};
+}
+
+static void run_standby(struct command *restore)
+{
+    const struct state before = standby.written;
+    bool names_any = false, blames_others = false;
+    command_run(restore);
+    read_brokers_again(&standby.written);
+    trace_state("fresh", &restored);
+    trace_state("standby", &standby.written);
+    for (int topic = 0; topic < TOPICS; topic++) {
+        names_any |= restore->is_stuck[topic];
+        blames_others |= restore->blames[topic] && !restore->is_stuck[topic];
+    }
+    if (restore->status != (names_any ? INCOMPLETE : DONE) || blames_others ||
+        restore->blames_group)
+        violated("a false alarm of a standby: status %d: %s", restore->status, restore->complaint);
     for (int topic = 0; topic < TOPICS; topic++)
-        if (restore->blames[topic] && may_need_operator(topic)) {
+        if (restore->is_stuck[topic]) {
+            judge_stuck_topic(topic, &before.topics[topic], restore->complaint);
+        } else if (model.topics[topic].partitions > 0) {
+            judge_followed_topic(topic);
+            note_followed_topic(topic, &before.topics[topic]);
+        }
+    standby.interrupted = NULL;
+    life.outcome->tallies[STANDBY_UPDATES]++;
+}
+
+/* The message's cure.  A deleted topic has no cause to be named again. */
+static void delete_stuck_topics(const struct command *restore)
+{
+    for (int topic = 0; topic < TOPICS; topic++)
+        if (restore->is_stuck[topic]) {
             brokers_delete_topic(topic);
             standby.written.topics[topic] = (struct topic){0};
-            has_deleted = true;
+            standby.topics[topic] =
+                (struct followed_topic){.incidents = losses_count_incidents(topic)};
         }
-    return has_deleted;
+    run_standby(&(struct command){RESTORE, .flags = WITH_STORE | STANDBY});
 }
 
-/* A restore rewinds no group, and says so if a topic would lack its results.  Returns whether the
- * cluster's group had gone back anywhere. */
-static bool reset_rewound_group(void)
+static void create_some_topics(void)
 {
-    bool has_reset = false;
-    for (struct world_topic *t = world.topics; t < world.topics + world.topic_count; t++)
-        for (int i = 0, topic = *t->name - 'a'; i < t->count; i++) {
-            const struct log *log = &model.topics[topic].logs[i];
-            if (log->group_peak > log->group_offset ||
-                losses_count_incidents(topic) > standby.incidents[topic]) {
-                has_reset |= t->partitions[i].committed > 0;
-                t->partitions[i].committed = -1;
-            }
-        }
-    return has_reset;
+    for (int topic = 0; standby.interrupted == NULL && topic < TOPICS; topic++) {
+        const struct topic *fresh = &restored.topics[topic];
+        if (fresh->partitions == 0 || standby.written.topics[topic].partitions > 0 ||
+            fresh->setting > 0 || fresh->has_compaction_lag || !one_in(3))
+            continue;
+        brokers_create_topic(topic, fresh);
+        standby.topics[topic].was_unlimited = fresh->has_retention ? IMPOSSIBLE : POSSIBLE;
+    }
 }
 
-static void require_current_standby(void)
-{
-    for (int topic = 0; topic < TOPICS; topic++)
-        for (int i = 0; i < model.topics[topic].partitions; i++) {
-            const struct topic *t = &model.topics[topic];
-            const char *wrong = compare_standby(&standby.written.topics[topic].logs[i], &t->logs[i],
-                                                t->is_compacted);
-            if (wrong == NULL)
-                continue;
-            trace_state("model", &model);
-            trace_state("standby", &standby.written);
-            violated("a standby succeeds with %s: %s-%d", wrong, topic_names[topic], i);
-        }
-}
-
+/* Some standbys were begun without the flag, and some operators take their time. */
 void standby_update(void)
 {
     struct command restore = {RESTORE, .flags = WITH_STORE};
     if (count_records(&restored) == 0) /* a restore may then ask for an earlier point */
         return;
+    restore.flags |= standby.has_begun || !one_in(4) ? STANDBY : 0;
+    standby.has_begun = true;
     visit_standby();
-    for (int topic = 0; topic < TOPICS; topic++)
-        if (model.topics[topic].partitions > 0 && standby.written.topics[topic].partitions == 0 &&
-            one_in(3))
-            brokers_create_topic(topic, &restored.topics[topic]);
-    for (int runs = 0; command_run(&restore) != DONE; runs++) {
-        read_brokers_again(&standby.written);
-        bool has_acted =
-            delete_blamed_topics(&restore) || (restore.blames_group && reset_rewound_group());
-        if (runs == TOPICS || !has_acted)
-            violated("a false alarm of a standby: status %d: %s", restore.status,
-                     restore.complaint);
-        restore = (struct command){RESTORE, WITH_STORE, .point = newest_point()->id};
-    }
-    read_brokers_again(&standby.written);
-    require_current_standby();
+    create_some_topics();
+    run_standby(&restore);
+    if (restore.status != DONE && !one_in(3))
+        delete_stuck_topics(&restore);
     cluster_return(&standby.brokers);
-    life.outcome->tallies[STANDBY_UPDATES] += standby.point != NULL;
-    standby.point = newest_point();
-    for (int topic = 0; topic < TOPICS; topic++)
-        if (model.topics[topic].partitions > 0)
-            standby.incidents[topic] = losses_count_incidents(topic);
-    standby.had_open_transaction = has_open_transaction(&model.topics[COMPACTED_TOPIC]);
 }
 
-/* A target becomes a standby only by a restore that is completed. */
 void standby_interrupt(void)
 {
-    if (standby.point == NULL) {
-        standby_update();
-        return;
-    }
+    standby.has_begun = true;
     visit_standby();
-    kill_restore(WITH_STORE);
+    kill_restore(WITH_STORE | STANDBY);
     cluster_return(&standby.brokers);
-    standby.had_open_transaction |= has_open_transaction(&model.topics[COMPACTED_TOPIC]);
+    if (standby.interrupted == NULL)
+        standby.interrupted = newest_point();
 }
 
 /* ---- Topics that were created beforehand ---- */

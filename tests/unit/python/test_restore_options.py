@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+import pytest
 from logs import TIME
 from scripted import Scripted
 
@@ -84,3 +85,24 @@ def test_saved_retention_and_a_saved_result(brokers: Scripted, tmp_path: Path) -
     assert (status := krc.check_backup(tmp_path)) and status.checked_ms >= status.run_begun_ms
     krc.verify_archive(tmp_path, save_result=True)
     assert not krc.check_backup(tmp_path)
+
+
+def test_a_standby_follows_one_topic_and_names_another(brokers: Scripted, tmp_path: Path) -> None:
+    servers, backup = {"bootstrap.servers": brokers.address}, tmp_path / "backup"
+
+    def follow(*changes: str, store: Path | None = tmp_path / "standby.db") -> krc.Restore:
+        for change in changes:
+            brokers.tell(change)
+        krc.run_backup(servers, to=backup, exclude="^s")
+        with krc.Admin(servers) as admin:
+            plan = admin.plan_restore(log_dir=backup, topic_prefix="s", store=store, standby=True)
+            plan.apply()
+        return plan
+
+    assert follow("create t 1", "create u 1").is_complete
+    restore = follow("grow t 2", f"produce t 1 0 {TIME} k v", "delete u", "create u 1")
+    assert [(row.to_topic, row.restored) for row in restore] == [("st", 0), ("st", 1)]
+    assert not restore.is_complete
+    assert [f.topic for f in restore.findings if "cannot follow" in f.message] == ["u"]
+    with pytest.raises(krc.Error, match="standby= needs store="):
+        follow(store=None)

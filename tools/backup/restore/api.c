@@ -48,22 +48,29 @@ int64_t krc_restore_point_time_ms(const krc_restore *r)
     return r != NULL && r->backup.keeps_to_point ? last_stage_of(r)->backup.point.time_ms : -1;
 }
 
+static void free_restore_topic(struct krc_restore_topic *t)
+{
+    for (size_t i = 0; i < t->count; i++) {
+        free(t->partitions[i].stops);
+        free(t->partitions[i].mappings);
+    }
+    krc_saved_topic_free(&t->saved);
+    free(t->settings.list);
+    free(t->wanted.list);
+    free(t->initial.list);
+    free(t->changes.list);
+    free(t->dropped.list);
+    free(t->earlier.wanted.list);
+    free(t->preview.settings.list);
+}
+
 void krc_restore_free(krc_restore *r)
 {
     if (r == NULL)
         return;
-    for (size_t i = 0; i < r->count; i++) {
-        free(r->partitions[i].stops);
-        free(r->partitions[i].mappings);
-    }
-    for (size_t i = 0; i < r->topic_count; i++) {
-        krc_saved_topic_free(&r->topics[i].saved);
-        free(r->topics[i].settings.list);
-        free(r->topics[i].wanted.list);
-        free(r->topics[i].initial.list);
-        free(r->topics[i].changes.list);
-        free(r->topics[i].preview.settings.list);
-    }
+    for (size_t i = 0; i < r->topic_count + r->stuck_count; i++)
+        free_restore_topic(&r->topics[i]);
+    krc_saved_point_free(&r->completed);
     krc_restore_free(r->sequel);
     krc_options_free(r->newest_options);
     krc_close(r->logs);
@@ -177,19 +184,24 @@ static int open_and_plan(krc_restore *r)
 
 static int plan(krc_restore *r)
 {
-    const uint64_t used =
-        KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
-        KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) | KRC_USES(UNTIL_HWM) |
-        KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) | KRC_USES(STORE) | KRC_USES(FORCE) |
-        KRC_USES(TRANSACTIONAL_ID_PREFIX) | KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) |
-        KRC_USES(POINT) | KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
-        KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
-        KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION) | KRC_USES(DROP_METADATA);
+    const uint64_t used = KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
+                          KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) |
+                          KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
+                          KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
+                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
+                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
+                          KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
+                          KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION) |
+                          KRC_USES(DROP_METADATA) | KRC_USES(STANDBY);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(r->error, KRC_E_STATE,
                         "a restore writes to a cluster: set bootstrap.servers, and do not set "
                         "offset.store.file");
+    if (r->follows && krc_option_text(r->options, KRC_OPTION_STORE) == NULL)
+        return krc_fail(r->error, KRC_E_INVALID, "%s needs %s, which records what was restored",
+                        krc_option_label(r->options, KRC_OPTION_STANDBY),
+                        krc_option_label(r->options, KRC_OPTION_STORE));
     r->admin_id = r->admin->id;
     KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
     KRC_TRY(open_and_plan(r));
@@ -198,6 +210,8 @@ static int plan(krc_restore *r)
         KRC_TRY(krc_options_set(r->newest_options, "point", "latest", r->error));
         KRC_TRY(krc_restore_recognise_standby(r));
     }
+    if (r->follows) /* nobody has to choose a point for it */
+        return KRC_OK;
     return r->resumed != NULL ? krc_restore_check_resumed_point(r)
                               : krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
@@ -211,9 +225,9 @@ static bool is_restored(const void *restore, const char *topic, int32_t partitio
     return is_chosen && !krc_topic_filter_matches(&r->excluded, topic, false);
 }
 
-/* Without `listeners`, the findings are held back.  Free the plan after an error, too. */
+/* Without `listeners`, or for a standby, the findings are held back.  Free the plan after an error, too. */
 static int plan_restore(krc_restore **restore, krc_admin *target, const krc_options *options,
-                        krc_findings *listeners, krc_error *error)
+                        bool is_sequel, krc_findings *listeners, krc_error *error)
 {
     krc_restore *r = *restore = calloc(1, sizeof *r);
     if (r == NULL)
@@ -221,7 +235,9 @@ static int plan_restore(krc_restore **restore, krc_admin *target, const krc_opti
     r->backup.selects = is_restored;
     r->backup.selection = r;
     r->findings = krc_findings_for(target->config);
-    r->findings.parent = listeners != NULL ? listeners : &r->held;
+    r->is_sequel = is_sequel;
+    r->follows = krc_option_number(options, KRC_OPTION_STANDBY);
+    r->findings.parent = listeners != NULL && !r->follows ? listeners : &r->held;
     return run_call(r, plan, target, options, error);
 }
 
@@ -233,20 +249,15 @@ static void release_held_findings(krc_restore *r, krc_findings *listeners)
     r->findings.parent = listeners;
 }
 
-static bool conflicts_with_target(const krc_restore *r)
-{
-    return r->findings.counts[KRC_FOUND_RECORDS_DIFFER] > 0 ||
-           r->findings.counts[KRC_FOUND_TARGET_REFUSES] > 0;
-}
-
 /* A mark is stale if a run that knows no marks, such as one of 0.3.0, has restored a later point.
  * Returns the plan that counts, and frees the other one. */
 static krc_restore *replan_if_mark_is_stale(krc_restore *marked)
 {
     krc_restore *newest;
-    bool is_stale = plan_restore(&newest, marked->admin, marked->newest_options, NULL, NULL) >= 0 &&
-                    !conflicts_with_target(newest) &&
-                    krc_restore_has_passed(newest, &marked->backup.point);
+    bool is_stale =
+        plan_restore(&newest, marked->admin, marked->newest_options, true, NULL, NULL) >= 0 &&
+        !krc_restore_conflicts_with_target(newest) &&
+        krc_restore_has_passed(newest, &marked->backup.point);
     krc_restore_free(is_stale ? marked : newest);
     return is_stale ? newest : marked;
 }
@@ -255,8 +266,8 @@ int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_re
                            krc_error *error)
 {
     krc_restore *r;
-    int rc = plan_restore(&r, target, options, target->config->findings, error);
-    if (rc >= 0 && r->newest_options != NULL && conflicts_with_target(r))
+    int rc = plan_restore(&r, target, options, false, target->config->findings, error);
+    if (rc >= 0 && r->newest_options != NULL && krc_restore_conflicts_with_target(r))
         r = replan_if_mark_is_stale(r);
     if (r != NULL)
         release_held_findings(r, target->config->findings);
@@ -297,10 +308,14 @@ static int execute(krc_restore *r)
     KRC_TRY(krc_restore_open_store(r, true));
     if (r->logs == NULL)
         KRC_TRY(connect_to_target(r));
+    if (r->topic_count == 0) /* all are stuck */
+        return krc_restore_unmark_point(r, NULL);
     krc_restore_connect_ahead(r);
     if (r->backup.keeps_to_point &&
         !r->marks.is_read) /* finds their coordinator before any change */
         KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
+    if (r->completed.id > 0) /* what that point has shown is lost once the checkpoints advance */
+        KRC_TRY(krc_restore_record_groups(r));
     KRC_TRY(prepare_and_copy(r));
     KRC_TRY(krc_restore_commit_groups(r));
     KRC_TRY(krc_restore_check_offset_maps(r));
@@ -318,7 +333,9 @@ static int plan_sequel(krc_restore *r)
                           "the standby has point %lld, but not the newest point: plan and restore "
                           "again, or give krc_admin_restore the plan's filter",
                           (long long)r->backup.point.id);
-    int rc = plan_restore(&sequel, r->admin, r->newest_options, &r->findings, r->error);
+    int rc = plan_restore(&sequel, r->admin, r->newest_options, true, &r->findings, r->error);
+    if (sequel != NULL)
+        release_held_findings(sequel, &r->findings);
     if (rc < 0) {
         krc_restore_free(sequel);
         return rc;

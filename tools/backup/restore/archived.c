@@ -7,7 +7,7 @@
 
 #include "backup/points/needs.h"
 
-static bool is_new_full_copy(const struct krc_manifest_history *h)
+bool krc_is_new_full_copy(const struct krc_manifest_history *h)
 {
     enum krc_beginning beginning = krc_beginning_of(h);
     return beginning == KRC_BEGAN_AS_FULL_COPY || beginning == KRC_BEGAN_AS_REPAIR;
@@ -25,7 +25,7 @@ static int report_choice(const struct krc_restore_input *b, const struct krc_man
                           h->topic, h[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated",
                           path, label);
     bool is_chosen = krc_option_number(b->options, KRC_OPTION_HISTORY) > 0;
-    if (is_new_full_copy(h) || (is_chosen && h->cause == KRC_HISTORY_RECREATED))
+    if (krc_is_new_full_copy(h) || (is_chosen && h->cause == KRC_HISTORY_RECREATED))
         return KRC_OK;
     if (h->cause == KRC_HISTORY_RECREATED)
         return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
@@ -88,7 +88,7 @@ static int add_archived_part(struct krc_restore_input *b, const struct krc_archi
     part->history = h->number;
     part->topic_id = h->topic_id;
     part->was_truncated = h->cause == KRC_HISTORY_TRUNCATED;
-    part->is_saved_anew = is_new_full_copy(h);
+    part->is_saved_anew = krc_is_new_full_copy(h);
     part->saved_from = part->was_truncated || h->manifest->settings.is_shared ? 0 : h->account.from;
     part->expired_until = end_of_expired(b, p);
     part->current_until = krc_history_kept_until(h, krc_last_of_log(h));

@@ -36,4 +36,7 @@ static inline bool krc_part_was_begun_by_backup(const struct krc_input_part *par
            krc_was_begun_by_backup(krc_archived(part->place)->history->manifest);
 }
 
+/* Whether the history saves the same topic again as the history before it. */
+bool krc_is_new_full_copy(const struct krc_manifest_history *history);
+
 #endif

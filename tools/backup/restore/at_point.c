@@ -215,19 +215,20 @@ static int leave_out_topic(struct krc_restore_input *b, struct krc_input_part *p
                                (long long)b->point.id);
 }
 
-/* Whoever names a topic wants its records. */
+/* Whoever names a topic wants its records, but a standby has them already. */
 static int leave_out_deleted(struct krc_restore_input *b, struct krc_input_part *part,
                              krc_error *error)
 {
     const struct krc_gone_topic *gone = krc_gone_topic_named(&b->gone, part->topic);
-    if (is_part_named(b, part) && gone != NULL)
+    bool is_needed = is_part_named(b, part) && !krc_option_number(b->options, KRC_OPTION_STANDBY);
+    if (is_needed && gone != NULL)
         return krc_fail(
             error, KRC_E_NOT_FOUND,
             "topic %s was deleted before point %lld: use %s %lld, or choose an earlier one from "
             "krc points -t %s",
             part->topic, (long long)b->point.id, krc_option_label(b->options, KRC_OPTION_POINT),
             (long long)gone->last_point, part->topic);
-    if (is_part_named(b, part))
+    if (is_needed)
         return krc_fail(
             error, KRC_E_NOT_FOUND,
             "topic %s was deleted before point %lld: choose an earlier one from krc points -t %s",

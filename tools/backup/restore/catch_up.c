@@ -38,12 +38,21 @@ static int fail_different(const struct comparison *c, const struct krc_restored 
 {
     const krc_restore *r = c->r;
     const struct record_mismatch *m = &c->mismatch;
-    krc_fail(r->error, KRC_E_MISMATCH,
-             "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
-             "backup, after %lld equal records: %s; restore under another name, or leave the topic "
-             "out with %s",
-             row->to_topic, (int)row->partition, (long long)m->there, m->field, r->backup.unit,
-             (long long)m->wanted, (long long)m->records, explain_difference(c), r->exclude_label);
+    if (krc_restore_follows(r, c->t))
+        krc_fail(
+            r->error, KRC_E_MISMATCH,
+            "offset %lld of %s-%d differs in the %s from %s %lld of the backup: the original's "
+            "log has changed, or another producer has written to the standby",
+            (long long)m->there, row->to_topic, (int)row->partition, m->field, r->backup.unit,
+            (long long)m->wanted);
+    else
+        krc_fail(
+            r->error, KRC_E_MISMATCH,
+            "%s-%d is not empty, and its offset %lld differs in the %s from %s %lld of the "
+            "backup, after %lld equal records: %s; restore under another name, or leave the topic "
+            "out with %s",
+            row->to_topic, (int)row->partition, (long long)m->there, m->field, r->backup.unit,
+            (long long)m->wanted, (long long)m->records, explain_difference(c), r->exclude_label);
     krc_error_at(r->error, row->to_topic, row->partition, m->there, -1);
     return KRC_E_MISMATCH;
 }

@@ -14,8 +14,11 @@
  *     KEY epoch N      "EPOCH FROM" of a log that was truncated, for the offsets of groups
  *     KEY tail 0       "FROM RECORDS CHECKSUM" of the restored records that only the point had, and the
  *                      checkpoint's `until` and `records`, which tell whether the row is current
+ *     KEY copy 0       `first_history` and `earlier_until` of a full copy that continues an earlier one;
+ *                      all other rows stay under that first history
  */
-#include "backup/restore/restore.h"
+#include "backup/restore/archived.h"
+#include "backup/restore/new_copy.h"
 
 #include "base/crc.h"
 #include "base/strbuf.h"
@@ -30,16 +33,23 @@ struct checkpoint_key {
     char text[384];
 };
 
-static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_input_part *part,
-                                            const char *kind, int64_t number)
+static struct checkpoint_key key_in_history(const char *topic, const struct krc_input_part *part,
+                                            int64_t history, const char *kind, int64_t number)
 {
     struct checkpoint_key key;
     char target[KRC_UUID_LETTERS + 1], source[KRC_UUID_LETTERS + 1];
     krc_uuid_format(&part->checkpoint.target_id, target);
     krc_uuid_format(&part->topic_id, source);
     snprintf(key.text, sizeof key.text, "%.255s-%d %s %s.%d %s %lld", topic, (int)part->partition,
-             target, source, (int)part->history, kind, (long long)number);
+             target, source, (int)history, kind, (long long)number);
     return key;
+}
+
+static struct checkpoint_key checkpoint_key(const char *topic, const struct krc_input_part *part,
+                                            const char *kind, int64_t number)
+{
+    int64_t first = part->checkpoint.first_history;
+    return key_in_history(topic, part, first > 0 ? first : part->history, kind, number);
 }
 
 static void checkpoint_fields(struct krc_input_part *part, int64_t *fields[CHECKPOINT_FIELDS])
@@ -180,6 +190,28 @@ static void forget_checkpoint(struct krc_input_part *part)
     part->largest_batch = part->largest_record = part->transactions_end = 0;
 }
 
+/* A standby also looks for it in the earlier full copies of a compacted partition. */
+static int find_checkpoint_row(krc_restore *r, const char *topic, struct krc_input_part *part,
+                               const char **text)
+{
+    struct krc_restore_checkpoint *c = &part->checkpoint;
+    for (const struct krc_manifest_history *h = krc_archived(part->place)->history;; h--) {
+        int64_t copy[2] = {0};
+        if (r->follows)
+            KRC_TRY(krc_restore_load_numbers(
+                r, key_in_history(topic, part, h->number, "copy", 0).text, copy, 2));
+        c->meets_new_copy = h->number < part->history;
+        c->first_history = copy[0] == 0 && c->meets_new_copy ? h->number : copy[0];
+        c->earlier_until = copy[1];
+        KRC_TRY(krc_store_get_setting(r->store, checkpoint_key(topic, part, "trail", 0).text, text,
+                                      r->error));
+        if (**text != '\0' || !r->follows || !r->backup.keeps_to_point ||
+            !krc_is_new_full_copy(h) || !krc_is_log_compacted(&r->backup.point, part->in_point))
+            return KRC_OK;
+        *text = "";
+    }
+}
+
 /* 1: the part has one, so two queries ask for the start and the end of the target's log. */
 static int load_checkpoint(krc_restore *r, struct krc_input_part *part,
                            struct krc_offset_query *query)
@@ -190,8 +222,7 @@ static int load_checkpoint(krc_restore *r, struct krc_input_part *part,
     if (!can_have_checkpoint(&r->backup, part) ||
         !krc_source_has(r->logs, name, part->partition, &part->checkpoint.target_id))
         return 0;
-    KRC_TRY(krc_store_get_setting(r->store, checkpoint_key(name, part, "trail", 0).text, &text,
-                                  r->error));
+    KRC_TRY(find_checkpoint_row(r, name, part, &text));
     int rc = parse_checkpoint(part, text, r->error);
     if (rc == 1)
         rc = continues_checkpoint(&r->backup, part) ? agrees_with_tail(r, name, part) : 0;
@@ -235,7 +266,7 @@ static void confirm_checkpoint(const krc_restore *r, struct krc_input_part *part
                                const struct krc_offset_query *start,
                                const struct krc_offset_query *end)
 {
-    const struct krc_restore_checkpoint *t = &part->checkpoint;
+    struct krc_restore_checkpoint *t = &part->checkpoint;
     bool is_emptied = t->records > 0 && start->offset >= t->records_target;
     if (start->error.code < 0 || end->error.code < 0 || end->offset < t->target ||
         (is_emptied && !r->backup.keeps_to_point)) {
@@ -243,7 +274,9 @@ static void confirm_checkpoint(const krc_restore *r, struct krc_input_part *part
         return;
     }
     begin_after_checkpoint(&r->backup, part);
-    part->checkpoint.is_deleted = is_emptied && part->in_point->start < t->records_end;
+    t->target_start = start->offset;
+    t->earlier_until = t->meets_new_copy ? t->log.until : t->earlier_until;
+    t->is_deleted = is_emptied && part->in_point->start < t->records_end;
 }
 
 static int load_and_confirm(krc_restore *r, struct krc_offset_query *queries)
@@ -294,7 +327,8 @@ static int count_record(void *count, const struct krc_batch_header *header,
 
 struct key_order {
     const struct krc_point_log *then;
-    struct krc_index stale; /* keys of late records; 1: a restored one follows in the backup */
+    struct krc_index late;  /* the keys of late records; 1: the last one is a tombstone */
+    struct krc_index stale; /* those for which a restored record has a newer value */
 };
 
 static int follow_key(void *arg, const struct krc_batch_header *header,
@@ -302,13 +336,12 @@ static int follow_key(void *arg, const struct krc_batch_header *header,
 {
     struct key_order *order = arg;
     uint64_t key = krc_crc64(0, record->key.data, record->key.len);
-    int64_t *is_stale = krc_index_number(&order->stale, key);
-    if (krc_point_has_batch(order->then, header)) {
-        if (is_stale != NULL)
-            *is_stale = 1;
-        return KRC_OK;
-    }
-    return krc_index_put_number(&order->stale, key, 0, error);
+    const int64_t *is_deleted = krc_index_number(&order->late, key);
+    krc_index_remove(&order->stale, key);
+    if (!krc_point_has_batch(order->then, header))
+        return krc_index_put_number(&order->late, key, record->value.data == NULL, error);
+    bool is_stale = is_deleted != NULL && !(*is_deleted && record->value.data == NULL);
+    return is_stale ? krc_index_put_number(&order->stale, key, 0, error) : KRC_OK;
 }
 
 /* 1: a late record follows a newer one of its key. */
@@ -320,9 +353,8 @@ static int overtakes_a_key(krc_restore *r, const struct krc_input_part *part)
         (struct krc_offset_range){part->from,
                                   krc_greatest(part->until, part->checkpoint.records_end)},
         follow_key, &order, r->error);
-    int64_t key, is_stale = 0;
-    for (size_t at = 0; !is_stale && krc_index_next(&order.stale, &at, &key, &is_stale);)
-        continue;
+    bool is_stale = order.stale.count > 0;
+    krc_index_free(&order.late);
     krc_index_free(&order.stale);
     return rc < 0 ? rc : (int)is_stale;
 }
@@ -340,9 +372,10 @@ static int report_late_records(krc_restore *r, const struct krc_restore_topic *t
     return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_TARGET_DIFFERS,
                       KRC_IN_PARTITION(t->name, part->partition), r->error,
                       "%s-%d gets records out of order: a transaction that was open at the last "
-                      "restore is written after other producers' later records%s",
+                      "restore is written after other producers' later records%s%s",
                       t->to_name, (int)part->partition,
-                      rc ? ", so a key ends with an outdated value; restore into a new topic" : "");
+                      rc ? ", so a key ends with an outdated value" : "",
+                      rc ? krc_restore_advice(r, "; restore into a new topic") : "");
 }
 
 /* ---- The offsets of groups ------------------------------------------------------------------- */
@@ -382,11 +415,14 @@ static int find_mapping(krc_restore *r, const struct krc_restore_partition *p, i
 }
 
 /* If the backup no longer has the rest of the mapping, the group reads all of it. */
-static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_partition *p,
-                                   struct krc_group_stop *stop)
+int krc_restore_translate_in_checkpoint(krc_restore *r, const struct krc_restore_partition *p,
+                                        struct krc_group_stop *stop)
 {
     struct krc_restore_mapping mapping = {0};
     int64_t known[2] = {0};
+    stop->target = p->part->checkpoint.target;
+    if (stop->source >= p->part->checkpoint.records_end)
+        return KRC_OK;
     int rc = krc_restore_load_numbers(
         r, checkpoint_key(p->row.to_topic, p->part, "stop", stop->source).text, known, 2);
     stop->target = known[0];
@@ -395,6 +431,8 @@ static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_part
     KRC_TRY(find_mapping(r, p, stop->source, &mapping));
     int64_t unread = mapping.to - krc_least(krc_greatest(stop->source, mapping.from), mapping.to);
     if (unread > 0 && stop->source > mapping.from && mapping.records < mapping.to - mapping.from) {
+        if (stop->source < p->part->checkpoint.earlier_until)
+            return krc_restore_find_unread(r, p, &mapping, stop);
         unread = 0;
         KRC_TRY(rc = krc_input_read_range(&r->backup, p->part,
                                           (struct krc_offset_range){stop->source, mapping.to},
@@ -402,6 +440,17 @@ static int translate_in_checkpoint(krc_restore *r, const struct krc_restore_part
         unread = rc == 1 ? unread : mapping.records;
     }
     stop->target = mapping.target + mapping.records - krc_least(unread, mapping.records);
+    return KRC_OK;
+}
+
+/* The log start is no later than its distance from the mapping's start, nor than the next copied record. */
+static int translate_log_start(krc_restore *r, struct krc_restore_partition *p)
+{
+    struct krc_restore_mapping m = {0};
+    struct krc_group_stop start = {.source = p->part->in_point->start};
+    KRC_TRY(find_mapping(r, p, start.source, &m));
+    KRC_TRY(krc_restore_translate_in_checkpoint(r, p, &start));
+    p->expired_until = krc_least(m.target + krc_greatest(start.source - m.from, 0), start.target);
     return KRC_OK;
 }
 
@@ -416,8 +465,11 @@ static int begin_at_checkpoint(krc_restore *r, const struct krc_restore_topic *t
     for (;
          p->done.stops < p->stop_count && p->stops[p->done.stops].source < checkpoint->records_end;
          p->done.stops++)
-        KRC_TRY(translate_in_checkpoint(r, p, &p->stops[p->done.stops]));
+        KRC_TRY(krc_restore_translate_in_checkpoint(r, p, &p->stops[p->done.stops]));
     p->stored_stops = p->done.stops;
+    if (checkpoint->meets_new_copy && checkpoint->mappings > 0 &&
+        krc_settings_contain(&t->saved.settings, "cleanup.policy", "delete"))
+        KRC_TRY(translate_log_start(r, p));
     return p->part->from < checkpoint->records_end ? report_late_records(r, t, p) : KRC_OK;
 }
 
@@ -534,5 +586,9 @@ int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *
             r, checkpoint_key(t->to_name, &part, "epoch", (int64_t)i).text,
             (const int64_t[]){krc_greatest(part.epochs[i].epoch, 0), part.epochs[i].from}, 2));
     KRC_TRY(save_tail(r, t->to_name, &part));
+    if (part.is_saved_anew)
+        KRC_TRY(krc_restore_put_numbers(
+            r, key_in_history(t->to_name, &part, part.history, "copy", 0).text,
+            (const int64_t[]){part.checkpoint.first_history, part.checkpoint.earlier_until}, 2));
     return put_checkpoint(r, t->to_name, &part);
 }

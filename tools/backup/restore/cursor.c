@@ -87,16 +87,21 @@ static void park(struct krc_input_cursor *c)
 /* ---- Reading --------------------------------------------------------------------------------- */
 
 /* The cluster no longer had those offsets at the point, so the point does not need them.  A file that is
- * gone is still a fault, unless a prune has just taken it. */
+ * gone is still a fault, unless a prune has just taken it.  A standby that has paused for long
+ * meets pruned offsets as a reset. */
 static bool is_loss_before_point(struct krc_input_cursor *c, const struct krc_event *event)
 {
     const struct krc_input_part *part = c->part;
-    if (!c->backup->keeps_to_point || part->in_point == NULL || event->type != KRC_EVENT_LOST ||
-        event->to > part->in_point->start || part->place->provider == NULL)
+    bool was_pruned = event->type == KRC_EVENT_RESET && event->from < event->to &&
+                      !c->backup->is_surveyed && krc_has_checkpoint(part) &&
+                      krc_option_number(c->backup->options, KRC_OPTION_STANDBY);
+    if (!c->backup->keeps_to_point || part->in_point == NULL ||
+        (event->type != KRC_EVENT_LOST && !was_pruned) || event->to > part->in_point->start ||
+        part->place->provider == NULL)
         return false;
     if (krc_has_repartition_name(part->topic) && !krc_part_was_begun_by_backup(part))
         return false; /* its groups decide */
-    return krc_found_of_event(event) == KRC_FOUND_OFFSETS_LOST ||
+    return was_pruned || krc_found_of_event(event) == KRC_FOUND_OFFSETS_LOST ||
            (!c->backup->is_surveyed &&
             krc_has_expired_meanwhile(krc_archived(part->place)->history, &(int64_t){event->from},
                                       NULL) == 1);

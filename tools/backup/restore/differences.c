@@ -184,8 +184,9 @@ static int compare_policy(krc_restore *r, const struct krc_restore_topic *t)
         {"delete", "retention may remove the only value of a key"},
         {"compact", "compaction will keep only the last record of each key"}};
     const struct krc_topic_setting *saved = krc_settings_find(&t->saved.settings, "cleanup.policy");
-    for (size_t i = 0; saved != NULL && !t->converges && i < sizeof ways / sizeof *ways; i++)
-        if (krc_settings_contain(&t->settings, saved->name, ways[i][0]) &&
+    for (size_t i = 0; saved != NULL && i < sizeof ways / sizeof *ways; i++)
+        if (krc_settings_contain(t->converges ? &t->wanted : &t->settings, saved->name,
+                                 ways[i][0]) &&
             strstr(saved->value, ways[i][0]) == NULL)
             KRC_TRY(KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
                                "topic %s exists with another cleanup policy, so %s; set its "

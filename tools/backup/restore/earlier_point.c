@@ -31,15 +31,17 @@ int krc_input_report_gone_topics(struct krc_restore_input *b, krc_error *error)
         if (t->had_records && t->last_point > better_point &&
             (t->fate != KRC_TOPIC_WAS_TRUNCATED || has_gone_recently(t)))
             better_point = t->last_point;
-        KRC_TRY(krc_report(b->findings, has_gone_recently(t) ? KRC_FOUND_LEFT_OUT : KRC_FOUND_NOTE,
-                           KRC_IN_TOPIC(t->name), error,
-                           "topic %s %s before point %lld; %s %lld restores it as it was before",
-                           t->name,
-                           t->fate == KRC_TOPIC_WAS_TRUNCATED   ? "was truncated"
-                           : t->fate == KRC_TOPIC_WAS_RECREATED ? "was recreated"
-                           : b->keeps_to_point                  ? "is left out: it was deleted"
-                                                                : "was deleted",
-                           (long long)b->point.id, label, (long long)t->last_point));
+        bool warns = has_gone_recently(t) && /* a standby names other topics while they are stuck */
+                     (t->fate == KRC_TOPIC_WAS_DELETED ||
+                      !krc_option_number(b->options, KRC_OPTION_STANDBY));
+        KRC_TRY(krc_report(
+            b->findings, warns ? KRC_FOUND_LEFT_OUT : KRC_FOUND_NOTE, KRC_IN_TOPIC(t->name), error,
+            "topic %s %s before point %lld; %s %lld restores it as it was before", t->name,
+            t->fate == KRC_TOPIC_WAS_TRUNCATED   ? "was truncated"
+            : t->fate == KRC_TOPIC_WAS_RECREATED ? "was recreated"
+            : b->keeps_to_point                  ? "is left out: it was deleted"
+                                                 : "was deleted",
+            (long long)b->point.id, label, (long long)t->last_point));
     }
     if (records > 0 || better_point == 0)
         return KRC_OK;

@@ -8,7 +8,7 @@
 #include "admin/committed.h"
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/offset_map.h"
-#include "backup/restore/restore.h"
+#include "backup/restore/standby.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"
 
@@ -165,6 +165,7 @@ static int read_group(struct group_set *w, struct target_group *g)
         return 0;
     KRC_TRY(krc_return(group->error.code, &group->error, w->r->error));
     KRC_TRY(krc_group_check_offsets(group, w->r->error));
+    g->rows->is_in_use = group->member_count > 0;
     return (int)group->member_count;
 }
 
@@ -203,6 +204,47 @@ static int64_t translate(const struct krc_restore_group *g)
     return stop != NULL ? stop->target : p->end_offset;
 }
 
+/* Below the log start, auto.offset.reset might skip the records that a standby still has. */
+static int64_t offset_to_commit(const krc_restore *r, const struct krc_restore_group *g)
+{
+    return krc_greatest(translate(g), r->follows ? g->partition->log_start : 0);
+}
+
+static int report_deleted_unread(krc_restore *r, const struct krc_restore_group *g)
+{
+    const struct krc_point_log *log = g->partition->part->in_point;
+    if (g->next_offset == translate(g) || (log != NULL && g->source < log->start))
+        return KRC_OK;
+    return KRC_REPORT(
+        r, GROUP_OFFSET, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),
+        "group %s has not read records of topic %s that the standby's retention has "
+        "deleted, and continues after them; to get them back, delete the topic in the "
+        "standby cluster",
+        g->change.group, g->topic->to_name);
+}
+
+/* Sets `is_in_use` in all rows of the group that begins at `first`, and returns their number. */
+static size_t note_use(const krc_restore *r, struct krc_restore_group *first)
+{
+    struct krc_restore_group *g = first;
+    for (; g < r->groups + r->group_count && strcmp(g->change.group, first->change.group) == 0; g++)
+        first->is_in_use |= g->own_offset >= 0 && g->change.old_offset >= 0 &&
+                            g->change.old_offset != g->own_offset;
+    for (struct krc_restore_group *row = first; row < g; row++)
+        row->is_in_use = first->is_in_use;
+    return (size_t)(g - first);
+}
+
+static bool is_unmoved(const struct krc_restore_group *g)
+{
+    return !g->is_in_use && g->change.old_offset == g->own_offset;
+}
+
+static bool may_rewind(const krc_restore *r, const struct krc_restore_group *g)
+{
+    return r->forces || (r->follows && is_unmoved(g));
+}
+
 /* Its consumers may have continued since an earlier run.  Without members an offset expires, so an
  * unchanged one is committed again, as it is. */
 static int add_change(struct group_set *w, struct krc_restore_group *g, int members,
@@ -210,10 +252,10 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
 {
     krc_restore *r = w->r;
     struct krc_change *c = &g->change;
-    c->new_offset = c->wanted_offset = translate(g);
-    c->status = c->old_offset == c->new_offset                ? KRC_CHANGE_APPLIED_EARLIER
-                : c->old_offset > c->new_offset && !r->forces ? KRC_CHANGE_AHEAD
-                                                              : KRC_CHANGE_PLANNED;
+    c->new_offset = c->wanted_offset = g->next_offset;
+    c->status = c->old_offset == c->new_offset                       ? KRC_CHANGE_APPLIED_EARLIER
+                : c->old_offset > c->new_offset && !may_rewind(r, g) ? KRC_CHANGE_AHEAD
+                                                                     : KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_APPLIED_EARLIER && r->drops_metadata && g->had_metadata)
         c->status = KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_AHEAD)
@@ -249,6 +291,7 @@ static int begin_group_commit(struct group_set *w, struct target_group *g)
     const char *id = g->rows->change.group;
     int members = read_group(w, g);
     KRC_TRY(members);
+    note_use(w->r, g->rows);
     g->commit.coordinator = krc_coordinator_of(&client->cluster.coordinators, KRC_GROUP, id);
     g->commit.entries = krc_arena_take(&w->arena, g->count * sizeof *g->commit.entries);
     if (g->commit.coordinator == NULL || g->commit.entries == NULL)
@@ -388,9 +431,22 @@ int krc_restore_plan_groups(krc_restore *r)
     return each_group_set(r, check_group_set);
 }
 
+/* A kill may come before or after a commit, so the store has both offsets meanwhile. */
 int krc_restore_commit_groups(krc_restore *r)
 {
-    return each_group_set(r, commit_group_set);
+    for (size_t i = 0; i < r->group_count; i++) {
+        r->groups[i].next_offset = offset_to_commit(r, &r->groups[i]);
+        KRC_TRY(report_deleted_unread(r, &r->groups[i]));
+    }
+    KRC_TRY(krc_restore_record_groups(r));
+    KRC_TRY(each_group_set(r, commit_group_set));
+    for (size_t i = 0; i < r->group_count; i++) {
+        struct krc_restore_group *g = &r->groups[i];
+        if (g->change.status == KRC_CHANGE_APPLIED ||
+            g->change.status == KRC_CHANGE_APPLIED_EARLIER)
+            g->own_offset = g->next_offset;
+    }
+    return krc_restore_record_groups(r);
 }
 
 /* ---- Groups that are ahead ------------------------------------------------------------------- */
@@ -411,9 +467,35 @@ static bool is_translated(const struct krc_restore_group *g)
 }
 
 /* A group cannot be ahead of records that the target still lacks. */
-static bool will_stay_ahead(const struct krc_restore_group *g)
+static bool will_stay_ahead(const krc_restore *r, const struct krc_restore_group *g)
 {
-    return is_translated(g) && g->change.old_offset > translate(g);
+    return is_translated(g) && g->change.old_offset > offset_to_commit(r, g);
+}
+
+static int report_rewind(krc_restore *r, const struct krc_restore_group *g)
+{
+    const struct krc_spot spot = KRC_IN_TOPIC(g->topic->name, .group = g->change.group);
+    if (r->forces || !is_unmoved(g) || !will_stay_ahead(r, g))
+        return KRC_OK;
+    if (r->follows)
+        return KRC_REPORT(r, NOTE, spot, "group %s is rewound in topic %s, as in the backup",
+                          g->change.group, g->topic->to_name);
+    return KRC_REPORT(
+        r, GROUP_OFFSET, spot,
+        "group %s has gone back in the backup, and nobody has moved it in the target: "
+        "%s rewinds such groups",
+        g->change.group, r->standby_label);
+}
+
+static int plan_rewinds(krc_restore *r)
+{
+    for (size_t i = 0; i < r->group_count; i++)
+        KRC_TRY(krc_restore_recall_group(r, &r->groups[i]));
+    for (size_t i = 0; i < r->group_count;)
+        i += note_use(r, &r->groups[i]);
+    for (size_t i = 0; i < r->group_count; i++)
+        KRC_TRY(report_rewind(r, &r->groups[i]));
+    return KRC_OK;
 }
 
 /* If the group's topic is the original, the group has got ahead beside the other original topics, and
@@ -425,10 +507,11 @@ int krc_restore_check_groups_ahead(krc_restore *r)
         replaced = replaced == NULL && !is_original(t) ? t : replaced;
         untouched = untouched == NULL && krc_restore_is_untouched(t) ? t : untouched;
     }
-    for (size_t i = 0; !r->forces && i < r->group_count; i++) {
+    KRC_TRY(plan_rewinds(r));
+    for (size_t i = 0; i < r->group_count; i++) {
         const struct krc_restore_group *g = &r->groups[i];
         const struct krc_restore_topic *lost = is_original(g->topic) ? replaced : untouched;
-        if (lost == NULL || lost == g->topic || !will_stay_ahead(g))
+        if (lost == NULL || lost == g->topic || !will_stay_ahead(r, g) || may_rewind(r, g))
             continue;
         bool is_sure = is_original(g->topic) || r->backup.keeps_to_point;
         KRC_TRY(krc_report(
@@ -448,8 +531,8 @@ static bool keeps_saved_metadata(const krc_restore *r, const struct krc_restore_
 {
     if (r->drops_metadata || g->change.warning != NULL)
         return false;
-    if (will_stay_ahead(g))
-        return r->forces || g->change.status == KRC_CHANGE_APPLIED;
+    if (will_stay_ahead(r, g))
+        return may_rewind(r, g) || g->change.status == KRC_CHANGE_APPLIED;
     return g->had_metadata || !is_translated(g) || g->change.old_offset != translate(g);
 }
 

@@ -25,6 +25,11 @@ struct krc_restore_checkpoint {
     int64_t begun_ms;
     int64_t mappings, records, bytes, changes_offsets;
     bool is_deleted; /* the target has deleted all of these records, but the original had not */
+    int64_t target_start; /* the target's log start offset when the checkpoint was loaded */
+    /* If the checkpoint was begun in an earlier full copy (new_copy.h): that copy's history, and the
+     * offset up to which the records came from earlier copies.  Otherwise both are 0. */
+    int64_t first_history, earlier_until;
+    bool meets_new_copy; /* no run has completed the partition from this copy yet */
 };
 
 struct krc_input_part {

@@ -51,6 +51,11 @@ static int resume_marked_point(krc_restore *r, const struct krc_point_mark_row *
     }
     r->has_chosen_point = mark->was_chosen;
     r->findings.parent = &r->held;
+    if (r->follows && !mark->was_chosen)
+        return KRC_REPORT(r, NOTE, KRC_NOWHERE,
+                          "the standby first finishes the interrupted restore of point %lld, and "
+                          "then goes on to the newest point",
+                          (long long)mark->point);
     return KRC_REPORT(
         r, WARNING, KRC_NOWHERE,
         "the target has an unfinished restore of point %lld, so this run finishes that; "
@@ -65,15 +70,17 @@ int krc_restore_resume_point(krc_restore *r)
     r->has_chosen_point = choice != NULL && strcmp(choice, "latest") != 0;
     r->marks.is_unusable =
         r->backup.point.id == 0 || r->backup.given_point > 0 || !krc_input_wants_groups(&r->backup);
-    if (choice != NULL || krc_input_has_range_or_history(&r->backup))
+    bool resumes = choice == NULL || (r->follows && !r->has_chosen_point && !r->is_sequel);
+    if (!resumes || krc_input_has_range_or_history(&r->backup))
         return KRC_OK;
     KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
     for (size_t i = 0; i < r->marks.count; i++) {
         const struct krc_point_mark_row *mark = &r->marks.list[i];
         if (!is_mark_selected(r, mark))
             continue;
-        first = first != NULL ? first : mark;
-        if (mark->point != first->point) {
+        if (first == NULL || (r->follows && mark->point > first->point))
+            first = mark;
+        if (mark->point != first->point && !r->follows) {
             KRC_TRY(ask_for_point(r, first, "unlike other partitions"));
             return ask_for_point(r, mark, "unlike other partitions");
         }
@@ -173,7 +180,8 @@ int krc_restore_unmark_point(krc_restore *r, const struct krc_restore_topic *onl
     if (only == NULL)
         KRC_TRY(krc_restore_remove_tags(r));
     KRC_TRY(krc_point_marks_read(&r->marks, r->client, r->error));
-    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
+    for (const struct krc_restore_topic *t = r->topics;
+         t < r->topics + r->topic_count + r->stuck_count; t++)
         for (size_t i = 0; i < r->marks.count; i++)
             if ((only == NULL || only == t) && restores_marked(t, &r->marks.list[i]))
                 r->marks.list[i].point = 0;

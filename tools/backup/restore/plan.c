@@ -5,9 +5,11 @@
 #include "backup/restore/at_point.h"
 #include "backup/restore/differences.h"
 #include "backup/restore/earlier_point.h"
+#include "backup/restore/new_copy.h"
 #include "backup/restore/overdue.h"
 #include "backup/restore/saved_topics.h"
 #include "backup/restore/side_effects.h"
+#include "backup/restore/stuck_topics.h"
 #include "backup/restore/survey.h"
 #include "backup/restore/transaction.h"
 #include "base/names.h"
@@ -307,11 +309,15 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
 {
     for (size_t i = 0; i < t->count && t->partitions[i].row.partition < t->facts.partitions; i++) {
         struct krc_restore_partition *p = &t->partitions[i];
-        int rc = krc_restore_find_progress(r, t, p);
+        int rc = p->part->checkpoint.meets_new_copy ? krc_restore_compare_keys(r, t, p) : KRC_OK;
+        if (rc >= 0)
+            rc = krc_restore_find_progress(r, t, p);
         p->row.found = p->row.restored;
         if (rc == KRC_E_REFUSED)
             krc_error_in(r->error, "cannot compare topic %s, which is not empty, with the backup",
                          t->to_name);
+        if (rc == KRC_E_MISMATCH && krc_restore_follows(r, t))
+            return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name), "%s", r->error->message);
         if (rc == KRC_E_MISMATCH)
             return report_other_records(r, p);
         if (rc == KRC_E_REFUSED)
@@ -327,8 +333,9 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
             KRC_TRY(KRC_REPORT(
                 r, RECORDS_DIFFER, KRC_IN_PARTITION(t->name, p->row.partition),
                 "%s-%d: restored records were deleted, up to offset %lld; check the topic's "
-                "retention, and delete the topic to begin again",
-                t->to_name, (int)p->row.partition, (long long)p->log_start));
+                "retention%s",
+                t->to_name, (int)p->row.partition, (long long)p->log_start,
+                krc_restore_advice(r, ", and delete the topic to begin again")));
         if (p->has_earlier_copy)
             KRC_TRY(KRC_REPORT(
                 r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
@@ -371,6 +378,7 @@ int krc_restore_make_plan(krc_restore *r)
     r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
     KRC_TRY(
         join(r, "", krc_option_label(r->options, KRC_OPTION_DROP_METADATA), &r->metadata_label));
+    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_STANDBY), &r->standby_label));
     if (store != NULL)
         KRC_TRY(join(r, "", store, &r->store_path));
     KRC_TRY(krc_restore_open_store(r, false));
@@ -389,8 +397,9 @@ int krc_restore_make_plan(krc_restore *r)
     for (size_t i = 0; i < r->topic_count; i += KRC_TOGETHER_MAX)
         KRC_TRY(check_targets(r, &r->topics[i],
                               (size_t)krc_least((int64_t)(r->topic_count - i), KRC_TOGETHER_MAX)));
+    KRC_TRY(r->follows ? krc_restore_leave_stuck_topics(r) : krc_restore_suggest_standby(r));
     KRC_TRY(krc_restore_compare_topics(r));
     KRC_TRY(krc_restore_report_side_effects(r));
-    KRC_TRY(krc_restore_check_offset_maps(r));
-    return krc_restore_check_groups_ahead(r);
+    KRC_TRY(krc_restore_check_groups_ahead(r));
+    return krc_restore_check_offset_maps(r);
 }

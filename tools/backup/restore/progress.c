@@ -86,7 +86,8 @@ int krc_restore_load_progress(krc_restore *r, const struct krc_restore_topic *t,
         .source = n[0], .target = n[1], .records = n[2], .stops = p->done.stops};
     if (place.source < p->part->from || place.source >= p->part->until ||
         place.records >= p->part->records || place.records < p->done.records ||
-        basis[1] != p->part->checkpoint.records)
+        basis[1] != p->part->checkpoint.records ||
+        (p->part->checkpoint.meets_new_copy && basis[0] < p->part->history))
         return 0;
     if (basis[0] < p->part->history && !krc_has_checkpoint(p->part) &&
         (rc = recount_in_new_history(r, p, &place)) <= 0)

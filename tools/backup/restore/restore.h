@@ -4,16 +4,20 @@
  *
  *     walk.c       a position in both the backup and the target
  *     store.c      numbers in the store
+ *     new_copy.c   how a new full copy relates to a standby
  *     checkpoint.c what complete restores have left
  *     progress.c   how far this one has come
  *     settings.c   which settings a topic gets, and what others would spoil
- *     catch_up.c   how much of the backup the target's log has already
+ *     changed_settings.c  which changes of settings a standby follows
  *     own_point.c  the point of an interrupted run
+ *     standby.c    what earlier runs have done to topics and groups
+ *     catch_up.c   how much of the backup the target's log has already
  *     copy.c       the rounds that write the rest
  *     creation.c   how the target lets a missing topic be created
  *     differences.c  how the result will differ from the original
  *     topics.c     checking, creating and configuring the topics
  *     groups.c     the groups' offsets
+ *     stuck_topics.c  the topics that a standby leaves as they are
  *     plan.c       names in the target, and all checks
  *     api.c        the calls of krc-admin.h
  */
@@ -81,6 +85,9 @@ struct krc_restore_partition {
     struct krc_log_offsets listed; /* the target's log offsets, fetched in advance for catch_up.c */
     bool is_listed;
     int64_t overdue_until; /* the saved retention may delete the records before this offset */
+    /* For a new full copy: retention has deleted the originals of the target's records before this
+     * offset. */
+    int64_t expired_until;
 };
 
 struct krc_restore_topic {
@@ -122,16 +129,29 @@ struct krc_restore_topic {
         /* Why the restore keeps these records although "saved-retention" was requested, or NULL. */
         const char *objection;
     } overdue;
+    /* What the store says about this topic of the target (standby.h). */
+    struct krc_earlier_runs {
+        bool was_restored, may_have_holds;
+        struct krc_uuid original_id;
+        struct krc_topic_settings wanted;
+    } earlier;
+    /* The settings that an earlier run has set, and that the original no longer has. */
+    struct krc_topic_settings dropped;
+    bool is_configured; /* this run has left the topic with all its wanted settings */
+    bool is_stuck;      /* it cannot follow the backup (stuck_topics.h) */
 };
 
 struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
     /* `store_path` is NULL if there is no store. */
-    const char *store_path, *force_label, *exclude_label, *retention_label, *metadata_label;
+    const char *store_path, *force_label, *exclude_label, *retention_label, *metadata_label,
+        *standby_label;
     bool forces, wants_saved_retention, drops_metadata, has_alter_api;
+    bool follows; /* the option "standby" */
     /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
     bool needs_point;
+    bool is_sequel;        /* the plan comes after one that resumes an interrupted restore */
     bool has_chosen_point; /* the point was chosen by its id or time */
     /* These three are set only if the plan resumes the point of an interrupted restore: */
     krc_options *newest_options; /* the plan's options, but for the newest point */
@@ -154,12 +174,15 @@ struct krc_restore {
     struct krc_restore_input backup;
     struct krc_findings findings;
     /* Findings that are withheld from the application, because this plan is discarded if the record
-     * of an interrupted restore proves to be stale. */
+     * of an interrupted restore proves to be stale, or because a standby's topics may prove to be
+     * stuck. */
     struct krc_findings held;
     struct krc_restore_topic *topics;
     struct krc_restore_partition *partitions;
     struct krc_topic_call *calls; /* one for each topic */
     size_t topic_count, count;
+    size_t stuck_count; /* how many stuck topics `topics` has after the first `topic_count` */
+    struct krc_saved_point completed; /* the point of an earlier run, which standby.c caches */
     struct krc_restore_group *groups;
     size_t group_count;
     struct krc_arena arena;
@@ -191,6 +214,29 @@ static inline int krc_restore_refuse_obstacle(const krc_restore *r)
 static inline bool krc_restore_creates(const struct krc_restore_topic *t)
 {
     return t->facts.partitions == 0;
+}
+
+static inline bool krc_restore_conflicts_with_target(const krc_restore *r)
+{
+    return r->findings.counts[KRC_FOUND_RECORDS_DIFFER] > 0 ||
+           r->findings.counts[KRC_FOUND_TARGET_REFUSES] > 0;
+}
+
+static inline bool krc_restore_follows(const krc_restore *r, const struct krc_restore_topic *t)
+{
+    return r->follows && t->earlier.was_restored;
+}
+
+static inline bool krc_restore_follows_settings(const krc_restore *r,
+                                                const struct krc_restore_topic *t)
+{
+    return krc_restore_follows(r, t) && t->saved.settings.count > 0 && t->settings.count > 0;
+}
+
+/* Returns the advice for a topic whose records differ, unless stuck_topics.c adds a standby's. */
+static inline const char *krc_restore_advice(const krc_restore *r, const char *advice)
+{
+    return r->follows ? "" : advice;
 }
 
 static inline bool krc_restore_lacks_records(const struct krc_restore_topic *t)
@@ -269,6 +315,9 @@ int krc_restore_load_checkpoints(krc_restore *r) KRC_MUST_USE;
 /* Advances each partition's `done` past its checkpoint.  Call it once the partitions' `stops`
  * are filled. */
 int krc_restore_begin_at_checkpoints(krc_restore *r) KRC_MUST_USE;
+/* Translates a group's offset as the run did that has left the partition's checkpoint. */
+int krc_restore_translate_in_checkpoint(krc_restore *r, const struct krc_restore_partition *p,
+                                        struct krc_group_stop *stop) KRC_MUST_USE;
 
 /*
  * Loads `earlier_mappings`, the number of mappings up to the stored progress.  Returns 1 if found.
@@ -364,6 +413,10 @@ struct krc_restore_group {
     /* In the target, the group has a committed offset under the topic's old name. */
     bool reads_original;
     bool had_metadata; /* the offset that the group had in the target came with metadata */
+    /* The offsets that a restore with this store has committed last, and is about to commit; -1: none. */
+    int64_t own_offset, next_offset;
+    /* The group has members in the target, or somebody has moved it there in any partition. */
+    bool is_in_use;
 };
 
 /* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */

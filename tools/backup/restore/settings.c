@@ -1,7 +1,7 @@
 /*
  * Decides which settings a topic gets during and after a restore.
  *
- * Nothing records that a restore has created a topic.  Each run works out the wanted settings and the
+ * Only a standby's store records who has created a topic.  Each run works out the wanted settings and the
  * holds from the backup, and compares them with what the topic has.
  */
 #include "backup/restore/settings.h"
@@ -213,15 +213,10 @@ static bool is_essential(const struct krc_topic_settings *settings, const char *
     return stage_of(name) == STAGE_COMPACTION && is_compacting(settings);
 }
 
-bool krc_setting_is_obsolete(const char *name)
+bool krc_setting_is_restored(const struct krc_topic_settings *saved,
+                             const struct krc_topic_setting *s)
 {
-    return strcmp(name, "message.format.version") == 0 ||
-           strcmp(name, "message.downconversion.enable") == 0;
-}
-
-bool krc_setting_names_brokers(const char *name)
-{
-    return strstr(name, ".throttled.replicas") != NULL;
+    return is_essential(saved, s->name) || (s->is_override && !krc_setting_names_brokers(s->name));
 }
 
 int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t)
@@ -232,7 +227,7 @@ int krc_restore_want_settings(krc_restore *r, struct krc_restore_topic *t)
         if (krc_setting_is_obsolete(s->name) && t->settings.count > 0 &&
             krc_settings_find(&t->settings, s->name) == NULL)
             continue;
-        if (is_essential(saved, s->name) || (s->is_override && !krc_setting_names_brokers(s->name)))
+        if (krc_setting_is_restored(saved, s))
             KRC_TRY(propose(r, &t->wanted, s->name, s->value));
     }
     return propose_keeping(r, &t->wanted);
@@ -421,7 +416,7 @@ int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topi
     struct krc_topic_settings ample = {0};
     if (t->saved.settings.count == 0)
         return 0;
-    if (has_old_marker(&t->settings) || is_as_created(t))
+    if (has_old_marker(&t->settings) || is_as_created(t) || krc_restore_follows_settings(r, t))
         return 1;
     int rc = add_holds(r, t, &t->wanted, KRC_HOLDS_AMPLE, &ample);
     if (rc >= 0 && is_kept_from_compaction(t))
@@ -450,7 +445,8 @@ static int change_to_wanted(krc_restore *r, struct krc_restore_topic *t,
                           "topic %s does not get its saved %s=%s, which may delete records in its "
                           "other partitions; set it later, or restore all partitions",
                           t->to_name, s->name, s->value);
-    if (r->forces || !would_delete_needed(t, &t->wanted, s->name))
+    bool is_longer = exceeds(krc_settings_number(&t->wanted, s->name), &t->settings, s->name);
+    if (r->forces || is_longer || !would_delete_needed(t, &t->wanted, s->name))
         return propose(r, &t->changes, s->name, s->value);
     if (t->overdue.objection != NULL)
         return KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
@@ -482,6 +478,8 @@ int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
                 KRC_TRY(propose(r, &t->changes, s->name, NULL));
         }
     }
+    for (size_t i = 0; i < t->dropped.count; i++)
+        KRC_TRY(propose(r, &t->changes, t->dropped.list[i].name, NULL));
     return KRC_OK;
 }
 

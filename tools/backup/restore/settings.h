@@ -39,10 +39,21 @@ bool krc_restore_setting_is_urgent(const struct krc_restore_topic *t, const char
 /*
  * Whether a setting is about old message formats, which Kafka 4.0 has removed with their settings.
  */
-bool krc_setting_is_obsolete(const char *name);
+static inline bool krc_setting_is_obsolete(const char *name)
+{
+    return strcmp(name, "message.format.version") == 0 ||
+           strcmp(name, "message.downconversion.enable") == 0;
+}
 
 /* Whether a setting names brokers.  They belong to the old cluster, so a restore skips it. */
-bool krc_setting_names_brokers(const char *name);
+static inline bool krc_setting_names_brokers(const char *name)
+{
+    return strstr(name, ".throttled.replicas") != NULL;
+}
+
+/* Whether a restore sets one of the saved settings on its topic. */
+bool krc_setting_is_restored(const struct krc_topic_settings *saved,
+                             const struct krc_topic_setting *setting);
 
 /* Whether the topic's own settings are just those that a restore of this backup gives it: 1 or 0. */
 int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;

@@ -1,5 +1,5 @@
 /*
- * Tells whether a restore belongs to a standby, which is restored again after each backup.
+ * Remembers what earlier runs have done to a standby, which is restored again after each backup.
  */
 #ifndef KRC_BACKUP_RESTORE_STANDBY_H
 #define KRC_BACKUP_RESTORE_STANDBY_H
@@ -14,5 +14,13 @@ int krc_restore_record_completion(krc_restore *r) KRC_MUST_USE;
 
 /* Returns 1 if the store shows that a restore into this topic of the target has ended. */
 int krc_restore_was_completed(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
+
+/* These functions load and store each topic's `earlier`.  The target's topics must be looked up. */
+int krc_restore_recall_topic(krc_restore *r, struct krc_restore_topic *t) KRC_MUST_USE;
+int krc_restore_record_topics(krc_restore *r) KRC_MUST_USE;
+
+/* These functions load and store the offsets that restores have committed for each group. */
+int krc_restore_recall_group(krc_restore *r, struct krc_restore_group *g) KRC_MUST_USE;
+int krc_restore_record_groups(krc_restore *r) KRC_MUST_USE;
 
 #endif

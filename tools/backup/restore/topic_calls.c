@@ -36,12 +36,14 @@ struct topic_call {
         struct krc_describe_configs_resource described;
         struct krc_altered_resource altered;
         struct krc_new_topic created;
+        struct krc_growing_topic growing;
     };
     union {
         struct krc_metadata_request look_up;
         struct krc_describe_configs_request describe;
         struct krc_incremental_alter_configs_request alter;
         struct krc_create_topics_request create;
+        struct krc_create_partitions_request grow;
     } body;
 };
 
@@ -172,6 +174,20 @@ static enum krc_response_action take_created(struct krc_request *request,
                : conclude(call, *code, r->topics->error_message);
 }
 
+static enum krc_response_action take_grown(struct krc_request *request,
+                                           const struct krc_response *answer, int16_t *code)
+{
+    struct topic_call *call = request->arg;
+    const struct krc_create_partitions_response *r = answer->response;
+    if (r->result_count != 1)
+        return lack_result(request);
+    if ((*code = r->results->error_code) == KRC_KAFKA_NOT_CONTROLLER)
+        request->node_id = call->asked->facts->controller;
+    note_quota(call->quota, r->throttle_time_ms, *code == 0);
+    return *code == KRC_KAFKA_INVALID_PARTITIONS ? KRC_RESPONSE_FINAL
+                                                 : conclude(call, *code, r->results->error_message);
+}
+
 /* ---- Requests -------------------------------------------------------------------------------- */
 
 static void ask_facts(struct topic_call *call, struct krc_request *request)
@@ -243,10 +259,23 @@ static int ask_to_create(struct topic_call *call, struct krc_request *request, i
     return KRC_OK;
 }
 
+static void ask_to_grow(struct topic_call *call, struct krc_request *request, int32_t timeout_ms)
+{
+    const struct krc_topic_call *asked = call->asked;
+    call->growing =
+        (struct krc_growing_topic){krc_bytes_of(asked->topic), asked->partitions, NULL, -1};
+    call->body.grow = (struct krc_create_partitions_request){
+        &call->growing, 1, timeout_ms, asked->verb == KRC_TOPIC_VALIDATE_GROWTH};
+    call->right = "Alter";
+    request->api = &krc_create_partitions_api;
+    request->take = take_grown;
+}
+
 static int fill_topic_request(const struct krc_client *client, struct topic_call *call,
                               struct krc_request *request, krc_error *error)
 {
     enum krc_topic_verb verb = call->asked->verb;
+    int32_t timeout_ms = (int32_t)client->cluster.link.settings.request_timeout_ms;
     *request = (struct krc_request){.node_id = -1, .body = &call->body, .arg = call};
     if (verb == KRC_TOPIC_LOOK_UP)
         ask_facts(call, request);
@@ -254,9 +283,10 @@ static int fill_topic_request(const struct krc_client *client, struct topic_call
         ask_settings(call, request);
     else if (verb == KRC_TOPIC_ALTER)
         KRC_TRY(ask_to_alter(call, request, error));
+    else if (verb == KRC_TOPIC_VALIDATE_GROWTH || verb == KRC_TOPIC_GROW)
+        ask_to_grow(call, request, timeout_ms);
     else
-        KRC_TRY(ask_to_create(call, request,
-                              (int32_t)client->cluster.link.settings.request_timeout_ms, error));
+        KRC_TRY(ask_to_create(call, request, timeout_ms, error));
     call->asked->verb = KRC_TOPIC_SKIP;
     return KRC_OK;
 }

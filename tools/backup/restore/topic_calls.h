@@ -44,6 +44,10 @@ enum krc_topic_verb {
     /* Create the topic.  An existing topic is not an error, because an earlier attempt may have
      * created it. */
     KRC_TOPIC_CREATE,
+    /* Check whether the topic could get `partitions` partitions, or add those that it lacks.  It is
+     * not an error if the topic has them already. */
+    KRC_TOPIC_VALIDATE_GROWTH,
+    KRC_TOPIC_GROW,
 };
 
 struct krc_topic_call {

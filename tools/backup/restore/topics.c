@@ -2,12 +2,14 @@
  * Checks, creates and configures the target's topics.  Each step asks for all of them together.
  */
 #include "admin/calls.h"
+#include "backup/restore/changed_settings.h"
 #include "backup/restore/creation.h"
 #include "backup/restore/differences.h"
 #include "backup/restore/overdue.h"
 #include "backup/restore/own_point.h"
 #include "backup/restore/packing.h"
 #include "backup/restore/settings.h"
+#include "backup/restore/standby.h"
 #include "consumer/driver/client.h"
 
 enum {
@@ -28,6 +30,11 @@ static int for_topics(krc_restore *r, topic_step *step)
 static bool may_alter(const krc_restore *r, const struct krc_restore_topic *t)
 {
     return t->converges && r->has_alter_api && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) != 0;
+}
+
+static bool gains_partitions(const krc_restore *r, const struct krc_restore_topic *t)
+{
+    return krc_restore_follows(r, t) && t->facts.partitions < t->partition_count;
 }
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
@@ -164,12 +171,44 @@ static int check_rights(krc_restore *r, struct krc_restore_topic *t)
     return KRC_OK;
 }
 
+/* Records cannot show either fault for certain, because the target may have deleted or compacted them. */
+static int check_standby_topic(krc_restore *r, struct krc_restore_topic *t)
+{
+    if (!krc_restore_follows(r, t))
+        return KRC_OK;
+    if (krc_is_other_topic(&t->earlier.original_id, &t->partitions->part->topic_id))
+        return KRC_REPORT(r, RECORDS_DIFFER, KRC_IN_TOPIC(t->name),
+                          "the original topic %s was deleted and recreated", t->name);
+    for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++)
+        if (p->part->in_point != NULL && p->part->in_point->may_lack_tombstones)
+            return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                              "the backup of topic %s may have missed tombstones; back up with "
+                              "--full-every, and restore again",
+                              t->name);
+    if (gains_partitions(r, t))
+        queue_call(t, KRC_TOPIC_VALIDATE_GROWTH, NULL);
+    return KRC_OK;
+}
+
+static int report_growth(krc_restore *r, const struct krc_restore_topic *t)
+{
+    if (t->call->refusal.code < 0)
+        return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                          "cannot add partitions to topic %s: %s; you can also raise its partition "
+                          "count to %d yourself",
+                          t->to_name, t->call->refusal.message, (int)t->partition_count);
+    return KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name), "topic %s grows from %d to %d partitions",
+                      t->to_name, (int)t->facts.partitions, (int)t->partition_count);
+}
+
 static int check_existing(krc_restore *r, struct krc_restore_topic *t)
 {
     int has = (int)t->facts.partitions, needs = (int)t->partitions[t->count - 1].row.partition + 1;
     if (krc_restore_creates(t))
         return KRC_OK;
-    if (has < needs)
+    if (gains_partitions(r, t))
+        KRC_TRY(report_growth(r, t));
+    else if (has < needs)
         KRC_TRY(KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
                            "topic %s has too few partitions: %d instead of %d; add some, or "
                            "restore under another name",
@@ -195,6 +234,7 @@ static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
 {
     if (!krc_settings_contain(&t->wanted, "cleanup.policy", "compact") ||
         (krc_settings_contain(&t->settings, "cleanup.policy", "compact") &&
+         krc_settings_contain(&t->saved.settings, "cleanup.policy", "compact") &&
          t->count >= (size_t)t->facts.partitions))
         return KRC_OK;
     for (size_t i = 0; i < t->count && !t->lacks_keys; i++) {
@@ -225,9 +265,13 @@ int krc_restore_look_up_topics(krc_restore *r)
     }
     KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_rights));
+    KRC_TRY(for_topics(r, krc_restore_recall_topic));
+    KRC_TRY(for_topics(r, check_standby_topic));
+    KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_existing));
     KRC_TRY(send_and_await_topics(r, false));
     KRC_TRY(for_topics(r, krc_restore_want_settings));
+    KRC_TRY(for_topics(r, krc_restore_follow_settings));
     KRC_TRY(for_topics(r, krc_restore_judge_overdue));
     KRC_TRY(for_topics(r, look_at_others));
     KRC_TRY(for_topics(r, look_for_keyless));
@@ -286,7 +330,8 @@ static int check_created(krc_restore *r, struct krc_restore_topic *t)
 {
     krc_error *why = &t->call->refusal;
     if (why->code < 0)
-        krc_error_in(why, "cannot create topic %s", t->to_name);
+        krc_error_in(why, "cannot %s topic %s",
+                     krc_restore_creates(t) ? "create" : "add partitions to", t->to_name);
     return krc_return(why->code, why, r->error);
 }
 
@@ -301,6 +346,20 @@ static int adopt_created(krc_restore *r, struct krc_restore_topic *t)
                         t->to_name);
     t->facts.partitions = t->partition_count;
     return krc_restore_compare_inherited(r, t); /* the target may not have told the plan */
+}
+
+/* Brokers learn of new partitions a moment after the controller has added them. */
+static int await_partitions(krc_restore *r, struct krc_restore_topic *t)
+{
+    int64_t deadline_ms = krc_loop_now_ms() + r->config->api_timeout_ms;
+    if (!gains_partitions(r, t))
+        return KRC_OK;
+    while (!krc_source_has(r->logs, t->to_name, t->partition_count - 1, NULL)) {
+        krc_metadata_refresh(&r->client->cluster.metadata);
+        KRC_TRY(krc_client_wait(r->client, deadline_ms, "added partitions are missing", r->error));
+    }
+    t->facts.partitions = t->partition_count;
+    return KRC_OK;
 }
 
 static int read_all_settings(krc_restore *r)
@@ -358,12 +417,17 @@ static int check_prepared(krc_restore *r, struct krc_restore_topic *t)
 
 int krc_restore_prepare_topics(krc_restore *r)
 {
+    KRC_TRY(krc_restore_record_topics(r)); /* before any topic has a hold */
     for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
-        queue_call(t, krc_restore_creates(t) ? KRC_TOPIC_CREATE : KRC_TOPIC_SKIP, &t->initial);
+        if (krc_restore_creates(t))
+            queue_call(t, KRC_TOPIC_CREATE, &t->initial);
+        else
+            queue_call(t, gains_partitions(r, t) ? KRC_TOPIC_GROW : KRC_TOPIC_SKIP, NULL);
     KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_created));
     KRC_TRY(read_all_settings(r));
     KRC_TRY(for_topics(r, adopt_created));
+    KRC_TRY(for_topics(r, await_partitions));
     for (enum krc_holds holds = KRC_HOLDS_AMPLE; holds <= KRC_HOLDS_FORCED; holds++)
         KRC_TRY(put_holds(r, holds));
     KRC_TRY(for_topics(r, check_prepared));
@@ -481,9 +545,24 @@ static int apply_singly(krc_restore *r, struct krc_restore_topic *t)
     return KRC_OK;
 }
 
+static int note_if_configured(krc_restore *r, struct krc_restore_topic *t)
+{
+    t->is_configured = t->changes.count == 0 || (may_alter(r, t) && t->others != KRC_OTHERS_BUSY &&
+                                                 t->call->refusal.code == KRC_OK);
+    for (size_t i = 0; i < t->wanted.count; i++) {
+        const struct krc_topic_settings one = {&t->wanted.list[i], 1};
+        t->is_configured &= krc_settings_include(&t->settings, &one) ||
+                            krc_settings_find(&t->changes, one.list->name) != NULL;
+    }
+    return KRC_OK;
+}
+
 int krc_restore_configure_topics(krc_restore *r)
 {
     KRC_TRY(for_topics(r, queue_changes));
     KRC_TRY(send_queued(r));
-    return for_topics(r, apply_singly);
+    if (!r->is_standby) /* else the newest point follows at once, and may still see the holds */
+        KRC_TRY(for_topics(r, note_if_configured));
+    KRC_TRY(for_topics(r, apply_singly));
+    return krc_restore_record_topics(r);
 }
