@@ -112,6 +112,11 @@ def test_an_offset_that_only_the_target_has(m):
         cluster.produce(("t", 1), "ab")
     m.copy.commit(("t", 1), 2)
     assert "krc offsets delete -t t:1" in m.migrate(*line)
+    store = m.folder / "db"
+    krc("offsets", "import", "--store", store, "-", input="g,t,1,2", status=0)
+    assert "krc offsets delete -t t:1" in m.migrate("--to-store", store, "--execute")
+    krc("offsets", "delete", "-t", "t:1", "-gg", "--store", store, "--execute", status=0)
+    assert m.migrate("--to-store", store, "--execute") == ""
     m.cluster.commit(("t", 1), 2)
     assert "rehearsal" not in m.migrate(*line, "-t", "t:0")
 
