@@ -121,6 +121,11 @@ static bool has_copy_expired(const struct krc_review *review)
     return review->logs[KRC_COPY].records == 0 && krc_review_start(review, KRC_COPY) > 0;
 }
 
+static bool may_end_be_compacted(const struct key_review *k)
+{
+    return k->ends.is_last_removable && k->review->logs[KRC_COPY].ends_with_gap;
+}
+
 /* The source's last record may be identical to an earlier one.  So the counts decide where they
  * can: for a copy from which nothing was removed. */
 static bool lacks_source_end(const struct key_review *k)
@@ -130,7 +135,7 @@ static bool lacks_source_end(const struct key_review *k)
         krc_review_start(k->review, KRC_COPY) == 0)
         return true;
     return k->ends.last != 0 && !k->ends.is_last_copied && !has_copy_expired(k->review) &&
-           !(k->ends.is_last_removable && copy->ends_with_gap);
+           !may_end_be_compacted(k);
 }
 
 /* ---- Judging keys ---------------------------------------------------------------------------- */
@@ -251,6 +256,9 @@ static int judge_all_keys(struct key_review *k)
     while (krc_key_table_next_range(&k->table));
     if (has_changed_records(k))
         return krc_review_refuse(k->review, "compaction does not change records");
+    /* An empty copy may be behind, even if every key of the source ends with a tombstone. */
+    if (has_copy_expired(k->review) && !may_end_be_compacted(k))
+        k->overdue_to = k->ends.last_offset;
     if (k->overdue_to >= 0)
         KRC_TRY(krc_review_overdue(k->review, k->overdue_to));
     if (k->row->not_excused == NULL)

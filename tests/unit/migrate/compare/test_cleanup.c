@@ -94,6 +94,7 @@ static const struct {
     {MIXED, "A1 B1", "A1 B1 |", .result = "sound 0 2 0"},
     {MIXED, "A1 B1 |", "A1 B1", .result = "sound 2 0 0"},
     {MIXED, "a1 b1", "a1 | b1", .result = "must still keep offset 0"},
+    {MIXED, "A1 b1 b0", "A1 |", .result = "must still keep offset 2"},
     {MIXED, "A1 B1 C1", "A1 . C1", .result = "lacks the record at offset 1"},
     {MIXED, "x1 | a1 . . a2", "x1 a1 b1 a2", .result = "none in the source"},
     {MIXED, "a1 | a2 b1", "a1 b1", .result = "ends with another"},

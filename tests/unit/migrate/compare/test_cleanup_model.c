@@ -169,7 +169,8 @@ static bool copy_has_aborted(void)
 static bool copy_is_behind(void)
 {
     int last = last_of(source, 0, source->end);
-    return last != NONE && !has(copy, last) && (copy->start < copy->end || copy->end == 0);
+    bool has_expired = copy->end > 0 && copy->start == copy->end;
+    return last != NONE && !has(copy, last) && !(has_expired && source->slots[last].record.is_old);
 }
 
 static enum answer judge_sequence(void)
