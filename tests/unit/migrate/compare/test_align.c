@@ -191,7 +191,8 @@ static void add_new_value(struct krc_tally *seen, const uint8_t *data, size_t le
     struct krc_record_digest digest;
     int64_t *numbers;
     krc_digest_fields(&digester, &(struct krc_record){.value = {data, len}}, &digest);
-    ck_assert_int_eq(krc_tally_add(seen, digest.value, &numbers, NULL), KRC_OK);
+    /* A null value has the hash 0, which a tally takes for a free entry. */
+    ck_assert_int_eq(krc_tally_add(seen, ~digest.value, &numbers, NULL), KRC_OK);
     ck_assert_int_eq(numbers[0], 0);
     numbers[0] = 1;
 }
