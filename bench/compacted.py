@@ -61,7 +61,8 @@ def compare(work: str, servers: str, copy: str, different_keys: int) -> list[str
 
 
 def main() -> None:
-    with tempfile.TemporaryDirectory() as work, Broker(f"{work}/1") as broker:
+    more = "connections.max.idle.ms=600000\n"
+    with tempfile.TemporaryDirectory() as work, Broker(f"{work}/1", more=more) as broker:
         for topic in VALUES:
             fill(broker.bootstrap, topic)
         rows = [
