@@ -14,20 +14,20 @@ struct aborted_search {
 static int keep_aborted(void *arg, const struct krc_reviewed_record *record, krc_error *error)
 {
     struct aborted_search *s = arg;
-    struct krc_key_entry entry = {.key = krc_digest_identity(&record->digest, KRC_BY_ALL),
-                                  .offsets = {-1, -1}};
+    struct krc_compared_key entry = {.key = krc_digest_identity(&record->digest, KRC_BY_ALL),
+                                     .offsets = {-1, -1}};
     return krc_key_table_put(&s->table, &entry, error);
 }
 
-static struct krc_key_entry *find_aborted(const struct aborted_search *s,
-                                          const struct krc_reviewed_record *record)
+static struct krc_compared_key *find_aborted(const struct aborted_search *s,
+                                             const struct krc_reviewed_record *record)
 {
     return krc_key_table_find(&s->table, krc_digest_identity(&record->digest, KRC_BY_ALL));
 }
 
 static int note_committed(void *arg, const struct krc_reviewed_record *record, krc_error *error)
 {
-    struct krc_key_entry *entry = find_aborted(arg, record);
+    struct krc_compared_key *entry = find_aborted(arg, record);
     (void)error;
     if (entry != NULL)
         entry->offsets[KRC_ORIGINAL] = record->digest.offset;
@@ -37,7 +37,7 @@ static int note_committed(void *arg, const struct krc_reviewed_record *record, k
 static int count_aborted_copy(void *arg, const struct krc_reviewed_record *record, krc_error *error)
 {
     struct aborted_search *s = arg;
-    const struct krc_key_entry *entry = find_aborted(s, record);
+    const struct krc_compared_key *entry = find_aborted(s, record);
     (void)error;
     s->copies += entry != NULL && entry->offsets[KRC_ORIGINAL] < 0;
     return 0;

@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-_Static_assert(sizeof(struct krc_key_entry) == 32, "the manual states a bound on the memory");
+_Static_assert(sizeof(struct krc_compared_key) == 32, "the manual states a bound on the memory");
 
 struct krc_key_table krc_key_table_of(size_t capacity_max)
 {
@@ -34,7 +34,7 @@ static uint32_t *bucket_of_key(const struct krc_key_table *t, uint64_t key)
     return &t->buckets[at];
 }
 
-struct krc_key_entry *krc_key_table_find(const struct krc_key_table *t, uint64_t key)
+struct krc_compared_key *krc_key_table_find(const struct krc_key_table *t, uint64_t key)
 {
     uint32_t bucket = t->count > 0 && covers_key(t, key) ? *bucket_of_key(t, key) : 0;
     return bucket == 0 ? NULL : &t->entries[bucket - 1];
@@ -70,7 +70,7 @@ static int enlarge_key_table(struct krc_key_table *t, krc_error *error)
 {
     size_t capacity = t->capacity == 0 ? 512 : 16 * t->capacity;
     capacity = capacity < t->capacity_max ? capacity : t->capacity_max;
-    struct krc_key_entry *entries = realloc(t->entries, capacity * sizeof *entries);
+    struct krc_compared_key *entries = realloc(t->entries, capacity * sizeof *entries);
     if (entries == NULL)
         return krc_fail_nomem(error, capacity * sizeof *entries);
     t->entries = entries;
@@ -96,7 +96,8 @@ static int make_room_for_key(struct krc_key_table *t, krc_error *error)
     return KRC_OK;
 }
 
-int krc_key_table_put(struct krc_key_table *t, const struct krc_key_entry *entry, krc_error *error)
+int krc_key_table_put(struct krc_key_table *t, const struct krc_compared_key *entry,
+                      krc_error *error)
 {
     if (t->count == t->capacity)
         KRC_TRY(make_room_for_key(t, error));

@@ -11,7 +11,7 @@
 
 enum { KRC_KEY_FLAG_BITS = 8 };
 
-struct krc_key_entry {
+struct krc_compared_key {
     uint64_t key;
     int64_t offsets[KRC_SIDES]; /* of each side's last record with the key; -1: none */
     uint64_t record : 64 - KRC_KEY_FLAG_BITS; /* the identity of the source's last record */
@@ -23,8 +23,8 @@ struct krc_key_entry {
 };
 
 struct krc_key_table {
-    struct krc_key_entry *entries; /* in the order in which they were put */
-    uint32_t *buckets;             /* twice `capacity`; an entry's index + 1, or 0 */
+    struct krc_compared_key *entries; /* in the order in which they were put */
+    uint32_t *buckets;                /* twice `capacity`; an entry's index + 1, or 0 */
     size_t count, capacity, capacity_max;
     uint64_t first, last; /* the range */
 };
@@ -34,10 +34,10 @@ struct krc_key_table krc_key_table_of(size_t capacity_max);
 void krc_key_table_free(struct krc_key_table *table);
 
 /* Returns the key's entry, or NULL.  It is valid until the next entry is put. */
-struct krc_key_entry *krc_key_table_find(const struct krc_key_table *table, uint64_t key);
+struct krc_compared_key *krc_key_table_find(const struct krc_key_table *table, uint64_t key);
 
 /* Appends an entry, which replaces that of its key.  Does nothing for a key outside the range. */
-int krc_key_table_put(struct krc_key_table *table, const struct krc_key_entry *entry,
+int krc_key_table_put(struct krc_key_table *table, const struct krc_compared_key *entry,
                       krc_error *error) KRC_MUST_USE;
 
 /* Removes the replaced entries, so that `entries` has each key once. */

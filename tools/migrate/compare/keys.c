@@ -37,18 +37,19 @@ struct key_review {
 
 /* ---- Reading --------------------------------------------------------------------------------- */
 
-static struct krc_key_entry new_key_entry(const struct krc_record_digest *digest, uint64_t identity)
+static struct krc_compared_key new_key_entry(const struct krc_record_digest *digest,
+                                             uint64_t identity)
 {
-    return (struct krc_key_entry){.key = digest->key != 0 ? digest->key : identity,
-                                  .offsets = {-1, -1},
-                                  .is_keyless = digest->key == 0};
+    return (struct krc_compared_key){.key = digest->key != 0 ? digest->key : identity,
+                                     .offsets = {-1, -1},
+                                     .is_keyless = digest->key == 0};
 }
 
 static int take_original_key(void *arg, const struct krc_reviewed_record *record, krc_error *error)
 {
     struct key_review *k = arg;
     uint64_t identity = krc_digest_identity(&record->digest, KRC_BY_ALL);
-    struct krc_key_entry entry = new_key_entry(&record->digest, identity);
+    struct krc_compared_key entry = new_key_entry(&record->digest, identity);
     entry.offsets[KRC_ORIGINAL] = record->digest.offset;
     entry.record = identity & UINT64_MAX >> KRC_KEY_FLAG_BITS;
     entry.has_value = entry.is_keyless || record->digest.value != 0;
@@ -64,9 +65,9 @@ static int take_copied_key(void *arg, const struct krc_reviewed_record *record, 
 {
     struct key_review *k = arg;
     uint64_t identity = krc_digest_identity(&record->digest, KRC_BY_ALL);
-    struct krc_key_entry lone = new_key_entry(&record->digest, identity);
-    struct krc_key_entry *known = krc_key_table_find(&k->table, lone.key);
-    struct krc_key_entry *entry = known != NULL ? known : &lone;
+    struct krc_compared_key lone = new_key_entry(&record->digest, identity);
+    struct krc_compared_key *known = krc_key_table_find(&k->table, lone.key);
+    struct krc_compared_key *entry = known != NULL ? known : &lone;
     entry->offsets[KRC_COPY] = record->digest.offset;
     entry->copy_has_value = entry->is_keyless || record->digest.value != 0;
     entry->ends_alike = entry->record == (identity & UINT64_MAX >> KRC_KEY_FLAG_BITS);
@@ -95,7 +96,7 @@ static int read_key_range(struct key_review *k)
 
 /* ---- What both sides have -------------------------------------------------------------------- */
 
-static void note_common(struct key_review *k, const struct krc_key_entry *e, enum krc_side side)
+static void note_common(struct key_review *k, const struct krc_compared_key *e, enum krc_side side)
 {
     struct common_start *common = &k->common[side];
     common->first = krc_least(common->first, e->offsets[side]);
@@ -107,7 +108,7 @@ static void find_common_records(struct key_review *k)
 {
     k->common[KRC_COPY].first = krc_least(k->common[KRC_COPY].first, k->ends.first_in_copy);
     for (size_t i = 0; i < k->table.count; i++) {
-        const struct krc_key_entry *e = &k->table.entries[i];
+        const struct krc_compared_key *e = &k->table.entries[i];
         if (!e->is_copied)
             continue;
         note_common(k, e, KRC_ORIGINAL);
@@ -154,7 +155,8 @@ static int refuse_lone_key(struct key_review *k, enum krc_side side, int64_t off
 }
 
 /* Judges a key that has a value on this side, and no record on the other. */
-static int judge_lone_key(struct key_review *k, const struct krc_key_entry *e, enum krc_side side)
+static int judge_lone_key(struct key_review *k, const struct krc_compared_key *e,
+                          enum krc_side side)
 {
     struct common_start *common = &k->common[side];
     int64_t offset = e->offsets[side];
@@ -171,7 +173,7 @@ static int judge_lone_key(struct key_review *k, const struct krc_key_entry *e, e
     return KRC_OK;
 }
 
-static int judge_key(struct key_review *k, const struct krc_key_entry *e)
+static int judge_key(struct key_review *k, const struct krc_compared_key *e)
 {
     if (e->ends_alike || (!e->has_value && !e->copy_has_value))
         return KRC_OK;
@@ -191,7 +193,7 @@ static int check_key_order(struct key_review *k)
 {
     int64_t previous = -1;
     for (size_t i = 0; i < k->table.count; i++) {
-        const struct krc_key_entry *e = &k->table.entries[i];
+        const struct krc_compared_key *e = &k->table.entries[i];
         if (!e->ends_alike || !e->has_value)
             continue;
         if (e->offsets[KRC_COPY] < previous)
