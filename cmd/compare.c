@@ -373,8 +373,7 @@ static const struct cmd_note notes[] = {
                  "  different       records are missing, extra or changed\n"
                  "  uncertain       a side has lost offsets, or an archive lacks a file\n"
                  "  failed          a side cannot be read\n"},
-    {"Exit status",
-     "0 all are equal or cleaned up, 1 failed, 2 wrong usage, 3 some partitions differ.\n"},
+    {"Exit status", "0 all are equal or cleaned up, 1 failed, 2 wrong usage, 3 some differ.\n"},
     {0},
 };
 

@@ -168,6 +168,7 @@ class Operator:
         self.rehearse()
         self.compare()
         self.catch_up()
+        self.type_in(guide.PLAN + " --strict")  # no warning
         self.move(0)
         self.check_lag()
         self.roll_back()
