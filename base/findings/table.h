@@ -138,8 +138,10 @@
       "backup.") \
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
       "The restore would write only a part of a transaction, or group offsets that do not match " \
-      "the records, or its restore point is not proven to be consistent.", \
-      "Choose a point that krc points lists as consistent.") \
+      "the records, or its restore point is not proven to be consistent. Or a standby's topic " \
+      "cannot follow the backup.", \
+      "Choose a point that krc points lists as consistent. For a standby's topic, do what the " \
+      "message says.") \
     X(POINT_DAMAGED, "point-damaged", INCOMPLETE, \
       "A restore point is missing, or cannot be read.", \
       "Put its file back, or choose another point.") \
