@@ -177,7 +177,8 @@ static int add_viewed(struct krc_restore_input *b, const struct krc_archived_par
     if (!b->selects(b->selection, place->topic, place->partition) ||
         (b->keeps_to_point && p->extents.count == 0))
         return KRC_OK;
-    return krc_report(b->findings, KRC_FOUND_LEFT_OUT,
+    bool is_expected = krc_option_number(b->options, KRC_OPTION_STANDBY);
+    return krc_report(b->findings, is_expected ? KRC_FOUND_NOTE : KRC_FOUND_LEFT_OUT,
                       KRC_IN_PARTITION(place->topic, place->partition), error,
                       "%s-%d is left out: it %s", place->topic, (int)place->partition,
                       p->is_of_other_topic ? "belongs to another topic of that name"
