@@ -38,3 +38,17 @@ def test_the_retention_of_the_copy_excuses_nothing(s: Scene) -> None:
     s.cluster.trim(A0, 2)
     row = compare("-d", s.archive, "-ta:0", "--to-bootstrap-server", s.source.address, status=3)
     assert "retention is unknown" in row["notExcused"]
+
+
+def test_a_key_that_is_too_young_to_have_expired_is_named(s: Scene) -> None:
+    s.cluster.configure("b", "cleanup.policy", "compact,delete")
+    s.cluster.configure("b", "retention.ms", -1)
+    for keys in "x", "kl", "kl":
+        s.cluster.produce(B0, keys)
+    s.back_up()
+    s.cluster.compact(B0)
+    s.cluster.trim(B0, s.cluster.log(B0).end - 4)
+    words = "compare", "--allow-cleanup", "-b", s.source.address, "--to-log-dir", s.archive, "-tb"
+    assert "too young to have expired" in krc(*words, status=0).stderr
+    s.cluster.configure("b", "retention.ms", 1)
+    assert "too young" not in krc(*words, status=0).stderr

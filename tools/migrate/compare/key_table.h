@@ -20,6 +20,7 @@ struct krc_compared_key {
     bool has_value : 1, copy_has_value : 1;   /* the last record is not a tombstone */
     bool is_copied : 1;                       /* the copy has `record` */
     bool ends_alike : 1;                      /* the copy has no later record with the key */
+    bool is_copy_young : 1; /* the source's settings would keep the copy's last record */
 };
 
 struct krc_key_table {

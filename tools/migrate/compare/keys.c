@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "migrate/compare/key_table.h"
 #include "migrate/compare/retention.h"
 
@@ -33,6 +34,10 @@ struct key_review {
     int64_t copied_to;              /* the last source offset that the copy is known to have */
     int64_t prefix_keys[KRC_SIDES]; /* keys that end in a prefix that only this side has */
     int64_t overdue_to;             /* the source must be overdue up to this offset; -1: none */
+
+    int64_t young_from_ms; /* the source's settings keep later records; INT64_MAX: unknown */
+    int64_t last_young;    /* the last young record of the copy's prefix; -1: none */
+    bool has_same_offsets; /* the first common record has one offset on both sides */
 };
 
 /* ---- Reading --------------------------------------------------------------------------------- */
@@ -72,6 +77,7 @@ static int take_copied_key(void *arg, const struct krc_reviewed_record *record, 
     entry->copy_has_value = entry->is_keyless || record->digest.value != 0;
     entry->ends_alike = entry->record == (identity & UINT64_MAX >> KRC_KEY_FLAG_BITS);
     entry->is_copied |= entry->ends_alike;
+    entry->is_copy_young = record->timestamp_ms >= k->young_from_ms;
     if (identity == k->ends.first)
         k->ends.first_in_copy = record->digest.offset;
     k->ends.is_last_copied |= identity == k->ends.last;
@@ -113,6 +119,8 @@ static void find_common_records(struct key_review *k)
             continue;
         note_common(k, e, KRC_ORIGINAL);
         note_common(k, e, KRC_COPY);
+        if (e->offsets[KRC_ORIGINAL] == k->common[KRC_ORIGINAL].first)
+            k->has_same_offsets = e->offsets[KRC_ORIGINAL] == e->offsets[KRC_COPY];
         k->copied_to = krc_greatest(k->copied_to, e->offsets[KRC_ORIGINAL]);
     }
 }
@@ -170,6 +178,8 @@ static int judge_lone_key(struct key_review *k, const struct krc_compared_key *e
     common->last_lone = krc_greatest(common->last_lone, offset);
     if (side == KRC_ORIGINAL)
         k->overdue_to = krc_greatest(k->overdue_to, offset);
+    else if (e->is_copy_young)
+        k->last_young = krc_greatest(k->last_young, offset);
     return KRC_OK;
 }
 
@@ -239,6 +249,27 @@ static bool has_changed_records(const struct key_review *k)
                                k->row->missing + k->row->extra == 0));
 }
 
+/* The copy's first keys also lack a record in the source if the copier has lost their tombstones, and
+ * the source's cleaner has removed those.  Expired keys must fit below the source's log start. */
+static int check_expired_keys(struct key_review *k)
+{
+    int64_t start = krc_review_start(k->review, KRC_ORIGINAL);
+    if (k->prefix_keys[KRC_COPY] > start)
+        return refuse_lone_key(k, KRC_COPY, k->common[KRC_COPY].last_lone);
+    if (k->last_young < 0 || !k->review->logs[KRC_ORIGINAL].has_gaps)
+        return KRC_OK;
+    if (k->has_same_offsets && k->last_young >= start)
+        return refuse_lone_key(k, KRC_COPY, k->last_young);
+    krc_admin_report(k->review->c->admins[KRC_ORIGINAL]->config, KRC_FOUND_WARNING,
+                     KRC_IN_PARTITION(k->row->topic, k->row->partition),
+                     "%s-%d: only the copy has the key at its offset %" PRId64
+                     ", which is too young to have expired; unless somebody has deleted the "
+                     "source's first records or raised its retention, the copier has lost a "
+                     "tombstone: write that to the source again",
+                     k->row->topic, (int)k->row->partition, k->last_young);
+    return KRC_OK;
+}
+
 static void count_excused(const struct key_review *k)
 {
     struct krc_comparison *row = k->row;
@@ -264,8 +295,17 @@ static int judge_all_keys(struct key_review *k)
     if (k->overdue_to >= 0)
         KRC_TRY(krc_review_overdue(k->review, k->overdue_to));
     if (k->row->not_excused == NULL)
+        KRC_TRY(check_expired_keys(k));
+    if (k->row->not_excused == NULL)
         count_excused(k);
     return KRC_OK;
+}
+
+static int64_t young_from_ms(const struct krc_cleanup_policy *p)
+{
+    if (p->origin != KRC_SETTINGS_OF_SOURCE || p->retention_bytes >= 0)
+        return INT64_MAX;
+    return p->retention_ms < 0 ? 0 : krc_now_ms() - p->retention_ms;
 }
 
 int krc_review_keys(struct krc_review *review)
@@ -274,7 +314,9 @@ int krc_review_keys(struct krc_review *review)
                            .row = &review->compared->row,
                            .table = krc_key_table_of(review->c->keys_max),
                            .copied_to = -1,
-                           .overdue_to = -1};
+                           .overdue_to = -1,
+                           .young_from_ms = young_from_ms(review->policy),
+                           .last_young = -1};
     int rc = judge_all_keys(&k);
     krc_key_table_free(&k.table);
     return rc;

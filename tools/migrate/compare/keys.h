@@ -6,7 +6,8 @@
  *
  * - A key ends with the same record on both sides, or has a value on neither.
  * - With the policy "compact,delete", a side may also lack the keys that end before the first
- *   record that both sides have.  If the copy lacks them, they must be overdue.
+ *   record that both sides have.  If the copy lacks them, they must be overdue.  If the source lacks
+ *   them, they must fit below its log start.
  * - A record without a key is from before the topic became compacted, and the cleaner discards it.
  *   So a side with gaps may lack the first such records.
  * - The copy has the source's last record, unless cleanup has removed it.  Otherwise the copy is

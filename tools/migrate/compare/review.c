@@ -40,6 +40,7 @@ static int reread_batch(void *arg, void *owner, krc_batch *batch, const struct k
         if (r->reading->committed != NULL)
             KRC_TRY(visit_record(r, r->reading->committed, &record, error));
     }
+    r->log.start = krc_least(r->log.start, batch->item.from);
     r->log.records += info->records;
     r->log.has_gaps |= batch->item.delivered < batch->item.to - batch->item.from;
     r->reading->bytes += batch->item.batch.header.size;
@@ -64,6 +65,7 @@ static int reread_passed(void *arg, void *owner, const struct krc_item *item, kr
 {
     struct rereading *r = arg;
     (void)owner;
+    r->log.start = krc_least(r->log.start, item->from);
     if (item->fate == KRC_ABSENT)
         r->log.has_gaps = r->log.ends_with_gap = true;
     if (item->batch.bytes == NULL)
@@ -93,6 +95,7 @@ int krc_review_read(struct krc_review *review, struct krc_review_reading *readin
     struct krc_scan scan = {review->c->logs[side], &ops, .arg = &r};
     if (krc_compared_offsets(review->compared, side) == 0)
         return KRC_OK;
+    r.log.start = krc_greatest(review->compared->logs[side].last_stable_offset, 0);
     int rc = krc_scan_add(&scan, krc_compared_topic(row, side), row->partition, KRC_EARLIEST,
                           krc_compared_until(&review->compared->logs[side]), row, review->c->error);
     if (rc >= 0)

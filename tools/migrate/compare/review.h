@@ -5,11 +5,12 @@
 #ifndef KRC_MIGRATE_COMPARE_REVIEW_H
 #define KRC_MIGRATE_COMPARE_REVIEW_H
 
+#include "base/bytes.h"
 #include "migrate/compare/policy.h"
 
 /* What a complete reading has found of a side. */
 struct krc_reviewed_log {
-    int64_t records;
+    int64_t start, records;       /* retention may have moved the start since it was measured */
     bool has_gaps, ends_with_gap; /* as compaction leaves them */
 };
 
@@ -47,7 +48,7 @@ int krc_review_refuse(struct krc_review *review, const char *format, ...)
 
 static inline int64_t krc_review_start(const struct krc_review *review, enum krc_side side)
 {
-    return review->compared->logs[side].log_start_offset;
+    return krc_greatest(review->compared->logs[side].log_start_offset, review->logs[side].start);
 }
 
 #endif

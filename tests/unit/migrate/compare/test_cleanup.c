@@ -97,6 +97,9 @@ static const struct {
     {MIXED, "A1 b1 b0", "A1 |", .result = "must still keep offset 2"},
     {MIXED, "A1 B1 C1", "A1 . C1", .result = "lacks the record at offset 1"},
     {MIXED, "x1 | a1 . . a2", "x1 a1 b1 a2", .result = "none in the source"},
+    {MIXED, "X1 | . . # c1 . .", "A1 B1 c1", .result = "none in the source"},
+    {MIXED, "X1 Y1 | . b1 . c1", "X1 Y1 | a1 b1 c1", .result = "none in the source"},
+    {MIXED, "x1 y1 | . b1 a2", "x1 | y1 a1 b1 a2", .result = "sound"},
     {MIXED, "a1 | a2 b1", "a1 b1", .result = "ends with another"},
 };
 
