@@ -124,8 +124,7 @@ SCENARIOS = {
     "static": check_static,
 }
 ON_REQUEST = ("versions", "mirror", "rolling", "cutover", "mature",
-              "translate", "static", "restore-settings")
-ON_REQUEST += ("resumed",)
+              "translate", "static", "restore-settings", "resumed")
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 
