@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import re
 import signal
 import sqlite3
 
@@ -143,6 +144,23 @@ def test_a_harmful_setting_is_named_and_not_applied(s, topic, name, old, new):
         assert settings(s, topic)[name] == str(old)
     s.target.tell("set", topic, name, new)
     assert follow(s, "-q") == ""
+
+
+def test_a_topic_that_only_the_standby_compacts_gets_no_records(s):
+    begin(s)
+    before = s.target.dump()["b"]
+    s.cluster.configure("b", "cleanup.policy", "delete")
+    s.cluster.configure("b", "retention.ms", LONG)
+    for _ in range(2):
+        s.produce_everywhere()
+        (said,) = update(s, "-q", status=3).splitlines()
+        assert "topic b cannot follow" in said and s.target.dump()["b"] == before
+        assert_equal(s, "a")
+    for name, value in re.findall(r"([\w.]+)=([\w-]+)", said):
+        s.target.tell("set b", name, value)
+    assert settings(s, "b")["retention.ms"] == str(LONG)
+    assert follow(s, "-q", "--strict") == ""
+    assert s.target.dump()["b"][1][0][0] == s.cluster.log(B0).records()
 
 
 def test_the_operators_settings_stay(s):

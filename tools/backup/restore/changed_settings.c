@@ -114,6 +114,32 @@ static int follow_setting(krc_restore *r, struct krc_restore_topic *t,
                       t->to_name, name, now->value, is_dropped ? "the default" : next->value);
 }
 
+/* The advice includes the retention, because the standby's own may be shorter than the saved one. */
+static int refuse_compacting_topic(krc_restore *r, const struct krc_restore_topic *t,
+                                   const struct krc_topic_setting *saved)
+{
+    return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name),
+                      "it would compact records that the original now keeps; set "
+                      "cleanup.policy=%s,retention.ms=%lld,retention.bytes=%lld on topic %s in the "
+                      "standby cluster",
+                      saved->value, (long long)krc_settings_number(&t->wanted, "retention.ms"),
+                      (long long)krc_settings_number(&t->wanted, "retention.bytes"), t->to_name);
+}
+
+/* A policy that equals the saved one stays, even if it looks like a hold. */
+static int follow_policy(krc_restore *r, struct krc_restore_topic *t,
+                         const struct krc_topic_setting *actual)
+{
+    const struct krc_topic_setting *saved = krc_settings_find(&t->wanted, actual->name);
+    bool may_change = r->has_alter_api && (t->facts.rights & KRC_MAY_ALTER_CONFIGS) != 0;
+    if (saved != NULL && strcmp(saved->value, actual->value) == 0)
+        return KRC_OK;
+    bool ends_compaction = saved != NULL && gains_word(saved, actual, "compact");
+    if (ends_compaction && (!may_change || harm_of_change(r, t, actual, saved) != NULL))
+        return refuse_compacting_topic(r, t, saved);
+    return follow_setting(r, t, actual);
+}
+
 /* The policy comes first, because it decides which of the other settings delete anything. */
 int krc_restore_follow_settings(krc_restore *r, struct krc_restore_topic *t)
 {
@@ -121,7 +147,7 @@ int krc_restore_follow_settings(krc_restore *r, struct krc_restore_topic *t)
     if (!krc_restore_follows_settings(r, t))
         return KRC_OK;
     if (policy != NULL)
-        KRC_TRY(follow_setting(r, t, policy));
+        KRC_TRY(follow_policy(r, t, policy));
     for (size_t i = 0; i < t->settings.count; i++)
         if (!is_setting(&t->settings.list[i], "cleanup.policy"))
             KRC_TRY(follow_setting(r, t, &t->settings.list[i]));
