@@ -113,6 +113,10 @@ def test_a_kill_after_any_response(tmp_path):
             change_everything(s)
             killed = s.trapped(words(s, "--standby"), responses, at=s.target)
             s.cluster.commit(A0, 0)
+            s.cluster.grow("b")
+            s.cluster.create("c")
+            s.produce_everywhere()
+            s.cluster.commit(A1, 1)
             force_full_copy(s)
             assert follow(s, "-q", "--point", "latest") == ""
             assert_equal(s)

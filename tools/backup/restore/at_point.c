@@ -208,7 +208,7 @@ static int leave_out_topic(struct krc_restore_input *b, struct krc_input_part *p
                      krc_archived(part->place)->extents.count > 0;
     part->is_selected = false;
     part->place = NULL;
-    return !has_files || krc_gone_topic_named(&b->gone, part->topic) != NULL
+    return !has_files || b->is_interim || krc_gone_topic_named(&b->gone, part->topic) != NULL
                ? KRC_OK
                : POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
                                "topic %s is left out: it %s point %lld", part->topic, why,
@@ -439,7 +439,7 @@ static int take_point_offsets(struct krc_restore_input *b, const char *topic,
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
-        if (row_in_point(b, row) == NULL && krc_input_wants_groups(b))
+        if (row_in_point(b, row) == NULL && krc_input_wants_groups(b) && !b->is_interim)
             KRC_TRY(
                 POINT_FINDING(GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
                               "group %s lacked offsets in topic %s at point %lld: "

@@ -131,6 +131,7 @@ struct krc_restore_input {
     const krc_options *options;
     /* A point id that replaces the option "point" (own_point.h, earlier_point.h); 0: none. */
     int64_t given_point;
+    bool is_interim; /* a standby only finishes that point, and then goes on to the newest one */
 
     struct krc_input_part *parts; /* sorted by topic and partition once it is open */
     size_t count;
@@ -182,6 +183,13 @@ struct krc_restore_input {
 static inline bool krc_input_wants_groups(const struct krc_restore_input *backup)
 {
     return !krc_option_number(backup->options, KRC_OPTION_NO_GROUPS);
+}
+
+/* For findings about the restored state: the newest point reports them again if they still hold. */
+static inline enum krc_found krc_note_if_interim(const struct krc_restore_input *backup,
+                                                 enum krc_found kind)
+{
+    return backup->is_interim ? KRC_FOUND_NOTE : kind;
 }
 
 /* Finds or adds a partition, which stays in place until the next one is added. */

@@ -51,7 +51,8 @@ static int resume_marked_point(krc_restore *r, const struct krc_point_mark_row *
     }
     r->has_chosen_point = mark->was_chosen;
     r->findings.parent = &r->held;
-    if (r->follows && !mark->was_chosen)
+    r->backup.is_interim = r->follows && !mark->was_chosen;
+    if (r->backup.is_interim)
         return KRC_REPORT(r, NOTE, KRC_NOWHERE,
                           "the standby first finishes the interrupted restore of point %lld, and "
                           "then goes on to the newest point",

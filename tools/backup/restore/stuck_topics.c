@@ -31,7 +31,7 @@ static bool stops_topic(const struct krc_finding *f)
 static int name_stuck_topic(krc_restore *r, const struct krc_restore_topic *t,
                             const struct krc_finding *why)
 {
-    bool is_final = r->backup.given_point == 0 || r->has_chosen_point;
+    bool is_final = !r->backup.is_interim;
     bool needs_deletion = why->kind == KRC_FOUND_RECORDS_DIFFER;
     return krc_report(&r->findings, is_final ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_LEFT_OUT,
                       KRC_IN_TOPIC(t->name), r->error,
