@@ -192,6 +192,45 @@ def test_a_group_that_was_moved_in_any_partition_is_not_rewound(s):
         assert s.target.dump() == before
 
 
+@pytest.mark.parametrize(("place", "cure"), [(A0, "--to-offset 1"), (A1, "delete"), (B0, "delete")])
+def test_an_offset_that_skips_records_is_unproven(s, place, cure):
+    s.cluster.commit(A0, 1)
+    update(s)
+    s.target.tell("commit", *place, 2)
+    s.produce_everywhere()
+    s.back_up()
+    dry_run = [w for w in words(s, "--standby", "--strict") if w != "--execute"]
+    assert cure in krc(*dry_run, status=3).stderr
+    (said,) = follow(s, "-q").splitlines()
+    assert cure in said and cure in follow(s, "--strict", status=3)
+    krc(*said.rpartition(": krc ")[2].split(), "-b", s.target.address, status=0)
+    assert follow(s, "-q", "--strict") == ""
+    assert_equal(s)
+
+
+def test_harmless_offsets_that_the_backup_lacks(s):
+    s.cluster.commit(A1, 1)
+    begin(s)
+    s.source.tell("commit", *A1, -1)
+    s.target.tell("commit", *B0, 0)
+    for _ in range(2):
+        assert update(s, "-q", "--strict") == ""
+    s.target.tell("commit", *A1, 2)
+    assert "none in the backup" in follow(s)
+    s.source.tell("commit", *A0, -1)  # now only the standby has the group
+    assert update(s, "-q", "--strict") == ""
+
+
+def test_a_topic_that_is_restored_anew_does_not_change_the_verdict_on_a_group(s):
+    s.cluster.commit(A0, 1)
+    update(s)
+    s.target.tell("commit", *A0, 2)
+    said = follow(s, "-q")
+    s.target.tell("delete b")
+    assert "further on" in said and follow(s, "-q") == said
+    assert_equal(s, "b")
+
+
 def test_a_group_is_rewound_into_an_earlier_copy(s):
     for key in "mnopq":
         s.cluster.produce(B0, key, producer=int(key in "mq"))

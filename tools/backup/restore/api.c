@@ -78,6 +78,7 @@ void krc_restore_free(krc_restore *r)
     krc_point_marks_free(&r->marks);
     free(r->calls);
     free(r->groups);
+    krc_committed_list_free(r->extra_offsets);
     krc_input_close(&r->backup);
     krc_findings_clear(&r->findings);
     krc_findings_clear(&r->held);

@@ -8,6 +8,7 @@
 #include "admin/committed.h"
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/offset_map.h"
+#include "backup/restore/moved_groups.h"
 #include "backup/restore/standby.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"
@@ -258,6 +259,8 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
                                                                      : KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_APPLIED_EARLIER && r->drops_metadata && g->had_metadata)
         c->status = KRC_CHANGE_PLANNED;
+    if (c->status == KRC_CHANGE_AHEAD && r->follows)
+        return krc_restore_report_moved_group(r, g, c->new_offset);
     if (c->status == KRC_CHANGE_AHEAD)
         return KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(g->partition->row.topic, .group = c->group),
                           "group %s is further on in topic %s in the target than in the backup, so "
@@ -368,6 +371,8 @@ static int check_group_set(struct group_set *w)
     }
     int rc = read_group_set(w);
     KRC_TRY(krc_finish_calls(w->r->client, w->heartbeats, w->count, rc, w->r->error));
+    if (w->r->follows)
+        KRC_TRY(krc_restore_collect_extra_offsets(w->r, w->offsets));
     return each_group(w, check_group);
 }
 
@@ -475,8 +480,10 @@ static bool will_stay_ahead(const krc_restore *r, const struct krc_restore_group
 static int report_rewind(krc_restore *r, const struct krc_restore_group *g)
 {
     const struct krc_spot spot = KRC_IN_TOPIC(g->topic->name, .group = g->change.group);
-    if (r->forces || !is_unmoved(g) || !will_stay_ahead(r, g))
+    if (r->forces || !will_stay_ahead(r, g))
         return KRC_OK;
+    if (!is_unmoved(g))
+        return r->follows ? krc_restore_report_moved_group(r, g, offset_to_commit(r, g)) : KRC_OK;
     if (r->follows)
         return KRC_REPORT(r, NOTE, spot, "group %s is rewound in topic %s, as in the backup",
                           g->change.group, g->topic->to_name);
@@ -508,11 +515,14 @@ int krc_restore_check_groups_ahead(krc_restore *r)
         untouched = untouched == NULL && krc_restore_is_untouched(t) ? t : untouched;
     }
     KRC_TRY(plan_rewinds(r));
+    KRC_TRY(krc_restore_report_extra_offsets(r));
     for (size_t i = 0; i < r->group_count; i++) {
         const struct krc_restore_group *g = &r->groups[i];
         const struct krc_restore_topic *lost = is_original(g->topic) ? replaced : untouched;
         if (lost == NULL || lost == g->topic || !will_stay_ahead(r, g) || may_rewind(r, g))
             continue;
+        if (krc_restore_follows(r, g->topic) && !is_original(g->topic))
+            continue; /* new topics are routine in a standby, and each run names the moved group */
         bool is_sure = is_original(g->topic) || r->backup.keeps_to_point;
         KRC_TRY(krc_report(
             &r->findings, is_sure ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN,

@@ -16,6 +16,7 @@
  *     creation.c   how the target lets a missing topic be created
  *     differences.c  how the result will differ from the original
  *     topics.c     checking, creating and configuring the topics
+ *     moved_groups.c  the offsets that others have committed in a standby
  *     groups.c     the groups' offsets
  *     stuck_topics.c  the topics that a standby leaves as they are
  *     plan.c       names in the target, and all checks
@@ -185,6 +186,7 @@ struct krc_restore {
     struct krc_saved_point completed; /* the point of an earlier run, which standby.c caches */
     struct krc_restore_group *groups;
     size_t group_count;
+    krc_committed_list *extra_offsets; /* those that only a standby has (moved_groups.h), or NULL */
     struct krc_arena arena;
 
     /* The remaining fields are valid only during a public call. */
