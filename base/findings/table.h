@@ -79,9 +79,9 @@
       "Restore with --point latest. krc points lists the points of a backup.") \
     X(TARGET_WEAKER, "target-weaker", UNPROVEN, \
       "A restored topic may lose records that the original kept: it has fewer replicas, or " \
-      "another cleanup policy.", \
+      "another cleanup policy. Or a standby has deleted records that the original still keeps.", \
       "Start all brokers, or change the topic, before you add --execute. To accept fewer " \
-      "replicas, name their number with --replication-factor.") \
+      "replicas, name their number with --replication-factor. For a standby, follow the message.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
       "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
       "has, or it has not compared all unread records. Or the offset may be wrong for its " \

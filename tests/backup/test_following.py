@@ -260,6 +260,36 @@ def test_a_group_is_rewound_only_to_the_log_start(s):
     assert_equal(s)
 
 
+@pytest.mark.parametrize("flags", [(), ("--saved-retention",)])
+@pytest.mark.parametrize("name", ["retention.ms", "retention.bytes"])
+def test_a_longer_retention_that_arrives_too_late(s, name, flags):
+    s.cluster.configure("a", "retention.ms", LONG)
+    s.cluster.configure("a", name, 10**6)
+    s.cluster.produce(A0, time=2 * LONG)
+    update(s, "--saved-retention")
+    s.target.tell("trim", *A0, 2)
+    assert update(s, "-q", "--strict", "--saved-retention") == ""
+    s.cluster.configure("a", name, LONG)
+    assert "topic a has lost records" in update(s, "-q", *flags)
+    if name == "retention.ms":
+        follow(s, "--strict", *flags, status=3)
+    s.target.tell("delete a")
+    assert follow(s, "-q", "--strict", *flags) == ""
+    assert_equal(s)
+
+
+def test_records_that_are_overdue_or_gone_in_the_original_are_not_missed(s):
+    s.cluster.configure("a", "retention.ms", 1000)
+    s.cluster.produce(A0, time=2 * LONG)
+    update(s, "--saved-retention")
+    s.target.tell("trim", *A0, 2)
+    s.cluster.configure("a", "retention.ms", 2000)
+    assert "lost" not in update(s, "--strict")
+    s.cluster.trim(A0, 2)
+    s.cluster.configure("a", "retention.ms", LONG)
+    assert update(s, "-q", "--strict") == ""
+
+
 def test_a_partition_that_the_standby_has_emptied(s):
     begin(s)
     s.target.tell("trim", *A0, 2)

@@ -5,6 +5,7 @@
 #include "backup/restore/at_point.h"
 #include "backup/restore/differences.h"
 #include "backup/restore/earlier_point.h"
+#include "backup/restore/early_expiry.h"
 #include "backup/restore/new_copy.h"
 #include "backup/restore/overdue.h"
 #include "backup/restore/saved_topics.h"
@@ -349,6 +350,7 @@ static int check_logs(krc_restore *r, struct krc_restore_topic *t)
 static int check_target(krc_restore *r, struct krc_restore_topic *t)
 {
     KRC_TRY(check_logs(r, t));
+    KRC_TRY(krc_restore_check_early_expiry(r, t));
     for (size_t i = 0; i < t->count; i++) {
         struct krc_restored *row = &t->partitions[i].row;
         row->creates_topic = t->facts.partitions == 0;

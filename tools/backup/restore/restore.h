@@ -6,6 +6,7 @@
  *     store.c      numbers in the store
  *     new_copy.c   how a new full copy relates to a standby
  *     checkpoint.c what complete restores have left
+ *     early_expiry.c  what a standby has deleted too early
  *     progress.c   how far this one has come
  *     settings.c   which settings a topic gets, and what others would spoil
  *     changed_settings.c  which changes of settings a standby follows
