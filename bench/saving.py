@@ -1,6 +1,7 @@
 """Saves a topic in PostgreSQL, with krc.sql and with the usual recipe.  Prints Markdown."""
 
 import os
+import platform
 import sys
 import tempfile
 from statistics import median
@@ -49,7 +50,8 @@ def saving_section() -> str:
 A group member copies {TOTAL:,} records of 100 bytes into PostgreSQL {version}, with psycopg's
 binary `COPY` and the offsets in each transaction (`make bench-sql`). The recipe on confluent-kafka
 has no fence, and sets `fetch.queue.backoff.ms=10`, so that a full queue does not stall it. The
-figures are medians of {RUNS} runs. CPU time and memory are those of the whole Python process.
+figures are medians of {RUNS} runs. CPU time and memory are those of the whole process, on
+Python {platform.python_version()}.
 
 {table(COLUMNS, lines)}"""
 

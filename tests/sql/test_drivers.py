@@ -153,6 +153,21 @@ def test_a_handler_that_ends_the_transaction(site, calls):
     assert site.query("SELECT max(next_offset) FROM krc_checkpoints") == [(0,)]
 
 
+@pytest.mark.parametrize("call", ["commit", "rollback"])
+@pytest.mark.parametrize("at", [0, 15], ids=["first", "prepared"])
+def test_a_handler_that_goes_on_in_another_transaction(site, call, at):
+    def handler(db, batches):
+        if next(rounds) == at:
+            getattr(db, call)()
+        save(db, batches)
+
+    rounds = iter(range(30))
+    with pytest.raises(errors.StateError, match="will repeat"):
+        site.run(handler, records=1)
+    assert site.query("SELECT sum(next_offset) FROM krc_checkpoints") == [(at,)]
+    site.saves_each_once()
+
+
 def test_a_handler_that_commits_and_raises(site, caplog):
     with pytest.raises(ZeroDivisionError):
         site.run(lambda db, batches: (save(db, batches), db.commit(), 1 / 0))

@@ -71,6 +71,12 @@ MOVE_ONE = """UPDATE krc_checkpoints SET next_offset = {arg}, checkpoint = {arg}
 WHERE group_id = {arg} AND topic = {arg} AND partition_id = {arg}
 AND next_offset = {arg} AND token = {arg}{limit_idle_time}"""
 
+# In PostgreSQL, a setting lasts until its transaction ends.  So an UPDATE can check that the
+# handler has not ended krc's transaction, which saves the round trip for releasing the savepoint.
+SAVEPOINT = "SAVEPOINT krc_handler"
+MARK_TRANSACTION = "SET LOCAL krc.handler = 'called'"
+IS_MARKED = " AND current_setting('krc.handler', true) = 'called'"
+
 
 def columns(define: Callable[[int, str, str], str]) -> str:
     return ", ".join(define(i, name, kind) for i, (name, kind) in enumerate(GIVEN.items()))

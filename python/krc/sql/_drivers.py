@@ -5,7 +5,17 @@ import enum
 import sys
 from typing import Any, ClassVar
 
-from ._dialects import FROZEN_SECONDS, MARIADB, POSTGRESQL, SQLITE, Dialect
+from ._dialects import (
+    FROZEN_SECONDS,
+    MARIADB,
+    MARK_TRANSACTION,
+    POSTGRESQL,
+    SAVEPOINT,
+    SQLITE,
+    Dialect,
+)
+
+IN_TRANSACTION = 2  # libpq's PQTRANS_INTRANS: one is open, and has not failed
 
 
 class Cause(enum.Enum):
@@ -22,6 +32,7 @@ class Driver:
     dialect: ClassVar[Dialect]
     causes: ClassVar[dict[object, Cause]]  # by the result of code_of
     errors_keep_savepoints = False
+    before_handler = SAVEPOINT
 
     def __init__(self, raw: Any, outer: Any) -> None:
         self.raw, self.outer = raw, outer
@@ -63,6 +74,10 @@ class Driver:
     def command(self, cursor: Any, statement: str) -> None:
         """Runs a statement of the transaction that has neither parameters nor rows."""
         cursor.execute(statement)
+
+    def can_check_mark(self) -> bool:
+        """Whether a statement with IS_MARKED can run now.  It does not ask the server."""
+        return False
 
     def limit_idle_time(self) -> None:
         """Applies FROZEN_SECONDS to this transaction, if the dialect's UPDATE cannot."""
@@ -124,6 +139,7 @@ class Sqlite(Driver):
 class Postgres(Driver):
     dialect = POSTGRESQL
     errors_keep_savepoints = True
+    before_handler = f"{SAVEPOINT}; {MARK_TRANSACTION}"
     causes = {
         "40001": Cause.CONFLICT,  # serialization_failure
         "40P01": Cause.CONFLICT,  # deadlock_detected
@@ -145,11 +161,15 @@ class Psycopg(Postgres):
             level = self.raw.isolation_level
             how = f" ISOLATION LEVEL {level.name.replace('_', ' ')}" if level else ""
             statement = f"BEGIN{how}; {statement}"
-        elif status != pq.TransactionStatus.INTRANS:
-            return super().command(cursor, statement)
+        elif status != IN_TRANSACTION:
+            cursor.execute(statement, prepare=False)  # several statements cannot be prepared
+            return
         result = connection.exec_(statement.encode())
         if result.status != pq.ExecStatus.COMMAND_OK:
             raise self.api.errors.error_from_result(result, self.raw.info.encoding)
+
+    def can_check_mark(self) -> bool:
+        return bool(self.raw.pgconn.transaction_status == IN_TRANSACTION)
 
     def cursor(self) -> Any:
         cursor = self.raw.cursor(row_factory=self.api.rows.tuple_row)
@@ -166,6 +186,9 @@ class Psycopg(Postgres):
 
 class Psycopg2(Postgres):
     module = "psycopg2"
+
+    def can_check_mark(self) -> bool:
+        return bool(self.raw.info.transaction_status == IN_TRANSACTION)
 
     def cursor(self) -> Any:
         return self.raw.cursor(cursor_factory=self.api.extensions.cursor)

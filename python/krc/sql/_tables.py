@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, NoReturn
 
 from .. import Checkpoint, errors
-from ._dialects import FORMAT_VERSION, INSERT, MOVE_ONE, RECORD, SELECT, SQLITE, TABLES
+from ._dialects import FORMAT_VERSION, INSERT, IS_MARKED, MOVE_ONE, RECORD, SELECT, SQLITE, TABLES
 from ._drivers import Cause, driver_of
 
 Place = tuple[str, int]
@@ -67,6 +67,7 @@ class Tables:
         self._dialect = self._driver.dialect
         self._update = self._dialect.sql(self._dialect.update)
         self._update_one = self._dialect.sql(MOVE_ONE)
+        self._update_if_marked = self._update_one + IS_MARKED
         self._expects_conflict = False
         self._without_transactions: list[str] = []
 
@@ -190,6 +191,10 @@ class Tables:
             with self._transaction():
                 if work is not None:
                     self._call(work)
+                    is_simple = len(moves) == 1 and not losses and self._driver.can_check_mark()
+                    if is_simple and self._move_one(self._update_if_marked, moves, token):
+                        return token
+                    self._check_transaction()
                 if losses:
                     self._write("record losses", self._dialect.sql(RECORD), losses)
                 self._move(moves, token)
@@ -208,9 +213,7 @@ class Tables:
         except Exception as error:
             self._fail("limit the transaction's idle time", error)
         if len(moves) == 1:
-            [(place, (seen, to))] = moves.items()
-            values = *to, token, self._group, *place, seen.checkpoint.next_offset, seen.token
-            count = self._execute("update the checkpoints", self._update_one, values).rowcount
+            count = self._move_one(self._update_one, moves, token)
         else:
             rows = [
                 (*place, seen.checkpoint.next_offset, to.next_offset, seen.token, to.text)
@@ -220,6 +223,11 @@ class Tables:
         if count != len(moves):
             raise Doubt("the UPDATE of krc_checkpoints has left rows unchanged", Cause.DUPLICATE)
 
+    def _move_one(self, statement: str, moves: Moves, token: str) -> int:
+        [(place, (seen, to))] = moves.items()
+        values = *to, token, self._group, *place, seen.checkpoint.next_offset, seen.token
+        return int(self._execute("update the checkpoints", statement, values).rowcount)
+
     def _have_changed(self, moves: Moves) -> bool:
         rows = self.read()
         return any(rows.get(place) != seen for place, (seen, _) in moves.items())
@@ -228,7 +236,7 @@ class Tables:
 
     def _call(self, work: Callable[[Any], object]) -> None:
         try:
-            self._driver.command(self._cursor, "SAVEPOINT krc_handler")
+            self._driver.command(self._cursor, self._driver.before_handler)
         except Exception as error:
             self._fail("begin a transaction", error)
         try:
@@ -238,6 +246,8 @@ class Tables:
             raise
         if result is not None:
             refuse_unfinished(result)
+
+    def _check_transaction(self) -> None:
         try:
             self._driver.command(self._cursor, "RELEASE SAVEPOINT krc_handler")
         except Exception as error:
