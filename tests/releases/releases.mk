@@ -14,4 +14,4 @@ check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the re
 check-releases: $(if $(filter formats all,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)
 check-releases: $(if $(filter s3 all,$(SUITES)),$(S3_SERVERS))
 check-releases: $(if $(filter brokers all,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
-                    $(BROKERS)/mirror/libs $(if $(ONLY),,wheel $(TRANSLATE_NEEDS)))
+                    $(BROKERS)/mirror/libs $(if $(ONLY),,wheel $(TRANSLATE_NEEDS) $(FRAMEWORKS)))
