@@ -1,6 +1,6 @@
 # The tests of the releases, against today's build: tests/releases/README.md.
 
-ALL_RELEASES := a43ab9e3 6632b9bf c7e29447 414b8e9b c47c2c46
+ALL_RELEASES := a43ab9e3 6632b9bf c7e29447 414b8e9b c47c2c46 81b824fe
 RELEASES     ?= $(ALL_RELEASES)
 SUITES       ?= command c python examples
 
@@ -13,5 +13,6 @@ check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the re
 
 check-releases: $(if $(filter formats all,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)
 check-releases: $(if $(filter s3 all,$(SUITES)),$(S3_SERVERS))
+check-releases: $(if $(filter sql all,$(SUITES)),build/sql/installed $(if $(ONLY),,brokers))
 check-releases: $(if $(filter brokers all,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
                     $(BROKERS)/mirror/libs $(if $(ONLY),,wheel $(TRANSLATE_NEEDS) $(FRAMEWORKS)))

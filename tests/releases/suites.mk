@@ -24,7 +24,8 @@ API_TESTS := $(wildcard $(patsubst %,tests/unit/%/test_*.c,consumer replay repla
 C_TESTS   := $(foreach test,$(call chosen,c,$(API_TESTS)),$(if $(call private_headers,$(test)),,$(test)))
 C_BIN     := $(C_TESTS:%.c=$(BUILD)/%)
 BROKERS   := $(BUILD)/tests/cli/hostile $(BUILD)/tests/fault/cluster
-EXAMPLES  := $(patsubst %,$(BUILD)/%,$(basename $(wildcard examples/*.c examples/*.cc)))
+POSTGRES  := $(BUILD)/examples/member_postgres
+EXAMPLES  := $(filter-out $(POSTGRES),$(patsubst %,$(BUILD)/%,$(basename $(wildcard examples/*.c examples/*.cc))))
 JOBS      := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/python/jobs.c))
 LIVES     := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/backup/cluster.c))
 CONSUMERS := $(if $(wildcard tests/s3/consumer.c),$(BUILD)/tests/s3/consumer $(BUILD)/tests/s3/plain_consumer)
@@ -53,6 +54,10 @@ $(C_BIN) $(BROKERS) $(EXAMPLES) $(JOBS) $(LIVES): %: %.o $(BUILD)/own.a
 	@$(CXX) $< $(TODAYS) $(BUILD)/own.a -Wl,--wrap=_mark_point $(WRAP) -o $@ $(LIBS)
 $(BUILD)/tests/fault/cluster $(LIVES): WRAP := -Wl,--wrap=_ck_assert_failed
 
+$(POSTGRES): examples/member_postgres.c
+	@mkdir -p $(@D)
+	@$(COMPILE) $< -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq)
+
 $(CONSUMERS): tests/s3/consumer.c $(TODAY)/libkrc.a
 	@mkdir -p $(@D)
 	@$(COMPILE) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $^ -o $@ $(LIBS)
@@ -65,13 +70,14 @@ PYTHON   := $(call chosen,python,$(filter-out %/test_cluster.py,$(wildcard tests
 TYPED    := $(call chosen,examples,$(wildcard examples/*.py))
 FORMATS  := $(call chosen,formats,$(wildcard tests/formats/test_*.py))
 BUCKETS  := $(call chosen,s3,$(wildcard tests/s3/test_*.py))
+SQL      := $(call chosen,sql,$(wildcard tests/sql/test_*.py))
 BACKUPS  := $(call chosen,backups,$(filter-out %/test_life.py,$(wildcard tests/backup/test_*.py)))
 ALONE    := tests/cli/stop.sh
 
 # A scenario with real brokers is chosen, and its differences are listed, by its file.
 file_of   = tests/kafka/$(subst -,_,$(patsubst online,broker,$(1:ledger=ledger/scenario))).py
 NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tests/kafka/check.py)
-SCENARIOS := $(strip $(foreach name,$(filter-out static versions,$(NAMED)), \
+SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql,$(NAMED)), \
                  $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
 
 export HARNESS BUILD
@@ -97,10 +103,11 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .PHONY: check
 check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(SCRIPTS)),$(EXAMPLES)) \
        $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS)$(PYTHON),$(LIVES)) \
-       $(if $(SCENARIOS),$(EXAMPLES))
+       $(if $(SCENARIOS),$(EXAMPLES)) $(if $(SQL),$(POSTGRES))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
+	    $(call judged,$(SQL),BROKERS=build/brokers $(CURDIR)/build/sql/bin/python -m pytest -p go_on $(SQL)) \
 	    $(call judged,$(PYTHON),pytest-3 -p go_on $(PYTHON)) \
 	    $(call judged,$(BACKUPS),pytest-3 -p go_on $(BACKUPS)) \
 	    $(foreach test,$(C_TESTS),$(call judged,$(test),$(BUILD)/$(test:.c=))) \
