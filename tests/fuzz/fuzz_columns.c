@@ -53,8 +53,8 @@ static void extend(struct krc_layout *layout, const struct krc_record *record, b
     struct krc_strbuf text = {0}, again = {0};
     must(krc_census_add_record(both, layout->decoder, &place, record, &why) >= 0);
     if (is_listed && !layout->sides[KRC_RECORD_VALUE].is_settled)
-        must(krc_decoder_list_versions(layout->decoder, KRC_RECORD_VALUE, place.topic,
-                                       krc_census_most_frequent(census), &listed, &why) >= 0);
+        must(krc_field_decoder_list_versions(layout->decoder, KRC_RECORD_VALUE, place.topic,
+                                             krc_census_most_frequent(census), &listed, &why) >= 0);
     krc_layout_add(layout, KRC_RECORD_VALUE, &(struct krc_known_schemas){census, &listed, NULL});
     must(krc_layout_finish(layout, &why) >= 0 && krc_layout_print(layout, &text, &why) >= 0);
     krc_layout_free(layout);
@@ -87,7 +87,7 @@ static void check_levels(const struct krc_column *c, const struct krc_levels *ou
     free(items.runs);
 }
 
-static void fill(struct krc_decoder *decoder, uint64_t choice, struct krc_cursor *in)
+static void fill(struct krc_field_decoder *decoder, uint64_t choice, struct krc_cursor *in)
 {
     static struct krc_decoded decoded;
     struct krc_rows rows = {{decoder, .is_portable = choice & PORTABLE}, .is_dense = true};
@@ -116,7 +116,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         {"protobuf:registry", "PROTOBUF"}, {"avro", "AVRO"}, {"json", "JSON"}};
     static krc_config *config;
     struct krc_cursor in = krc_cursor(data, size);
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     uint64_t choice = fuzz_number(&in, 1);
     const char *const *format = formats[choice % PORTABLE % COUNT(formats)];
     for (int i = 0; i < 2; i++)
@@ -127,11 +127,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(krc_config_set(config, "decode.value", format[0], NULL) >= 0);
     must(krc_config_set(config, "columns.portable", choice & PORTABLE ? "true" : "false", NULL) >=
          0);
-    struct krc_decoder_owner owner = {config, .note = note};
-    int rc = krc_decoder_open(&decoder, &owner, &why);
+    struct krc_field_decoder_owner owner = {config, .note = note};
+    int rc = krc_field_decoder_open(&decoder, &owner, &why);
     must(rc >= 0 || rc == KRC_E_UNSUPPORTED /* a build without Protobuf */);
     if (rc >= 0)
         fill(decoder, choice, &in);
-    krc_decoder_close(decoder);
+    krc_field_decoder_close(decoder);
     return 0;
 }

@@ -55,7 +55,8 @@ static struct krc_bytes headers_of(struct krc_cursor *in)
     return (struct krc_bytes){headers.data, headers.len};
 }
 
-static void decode(struct krc_decoder *decoder, struct krc_bytes value, struct krc_bytes headers)
+static void decode(struct krc_field_decoder *decoder, struct krc_bytes value,
+                   struct krc_bytes headers)
 {
     static struct krc_buffer prefix, line, copy;
     static struct krc_decoded decoded;
@@ -81,7 +82,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct krc_bytes line = fuzz_until(&in, '\n');
     struct krc_cursor options = krc_cursor(line.data, line.len);
     struct krc_bytes first = fuzz_until(&options, '\t');
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     krc_error error;
     char type[128] = "";
     for (size_t i = 0; i < first.len && i < sizeof type - 1 && first.data[i] != ':'; i++)
@@ -93,9 +94,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     must(krc_config_set(config, "schema.registry.url", "http://r", NULL) == KRC_OK);
     must(krc_config_set(config, "decode.value", type, NULL) == KRC_OK);
     choose_settings(config, fuzz_number(&options, 1));
-    struct krc_decoder_owner owner = {.config = config, .note = note};
-    if (fuzz_succeeded(krc_decoder_open(&decoder, &owner, &error), &error) && decoder != NULL)
+    struct krc_field_decoder_owner owner = {.config = config, .note = note};
+    if (fuzz_succeeded(krc_field_decoder_open(&decoder, &owner, &error), &error) && decoder != NULL)
         decode(decoder, fuzz_take(&in, krc_left(&in)), headers_of(&options));
-    krc_decoder_close(decoder);
+    krc_field_decoder_close(decoder);
     return 0;
 }

@@ -32,18 +32,19 @@ void krc_layout_news_free(struct krc_layout_news *news)
         krc_strbuf_free(&news->rounded[which]);
 }
 
-static void build_casts_to_json(struct krc_strbuf *text, const struct krc_decoder *decoder)
+static void build_casts_to_json(struct krc_strbuf *text, const struct krc_field_decoder *decoder)
 {
     krc_build(text, CASTS("%s" CAST("value", "%s")),
-              krc_decoder_decodes(decoder, KRC_RECORD_KEY, NULL) ? CAST("key", "JSON") ", " : "",
-              krc_decoder_decodes(decoder, KRC_RECORD_VALUE, NULL) ? "JSON" : "BLOB");
+              krc_field_decoder_decodes(decoder, KRC_RECORD_KEY, NULL) ? CAST("key", "JSON") ", "
+                                                                       : "",
+              krc_field_decoder_decodes(decoder, KRC_RECORD_VALUE, NULL) ? "JSON" : "BLOB");
 }
 
 /* Empties the text.  Half a query is of no use, so one that is too long for a note is left out. */
 static int send_news(const struct krc_output *out, const char *topic, struct krc_strbuf *text,
                      krc_error *error)
 {
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(out->decoder);
     int rc = krc_strbuf_check(text, error);
     bool fits = text->buffer.len < sizeof((struct krc_event *)NULL)->message - 1;
     if (rc >= 0)
@@ -83,7 +84,7 @@ static void list_new_variants(struct variant_list *list, const struct krc_type *
 static int note_variants(const struct krc_output *out, const char *topic,
                          const struct krc_layout *layout, enum krc_kind kind, krc_error *error)
 {
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(out->decoder);
     struct variant_list list = {0};
     krc_error text;
     KRC_KEY_AND_VALUE (which)
@@ -145,7 +146,7 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
 void krc_note_foreign_type(const struct krc_output *out, const char *topic,
                            enum krc_record_field which)
 {
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(out->decoder);
+    const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(out->decoder);
     char text[512];
     snprintf(text, sizeof text,
              "most %ss in a commit of \"%s\" get no columns, because the archive began with "

@@ -156,7 +156,7 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
 }
 
 int krc_output_open(struct krc_output *out, const krc_config *config,
-                    const krc_replay_options *options, struct krc_decoder *decoder,
+                    const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error)
 {
     init(out, config, options);

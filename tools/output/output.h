@@ -48,7 +48,7 @@ struct krc_output {
     /* The id of the source cluster, or "" if it is unknown. */
     char cluster_id[256];
     /* The decoder of keys and values, or NULL if they are not decoded. */
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     /* The record filter, or NULL to write all records. */
     struct krc_selection *selection;
     const char *path; /* `to` without "sqlite:" */
@@ -85,7 +85,7 @@ struct krc_output {
  * settings with those of the first run.  Call krc_output_close even after a failure.
  */
 int krc_output_open(struct krc_output *out, const krc_config *config,
-                    const krc_replay_options *options, struct krc_decoder *decoder,
+                    const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 
 /*

@@ -40,11 +40,11 @@ struct sampling {
 static int await_schemas(const struct sampling *s, const struct krc_record *record,
                          krc_error *error)
 {
-    int rc = krc_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
+    int rc = krc_field_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
     for (int64_t end_ms = rc == KRC_E_BUSY ? krc_monotonic_ms() + REGISTRY_WAIT_MS : 0;
          rc == KRC_E_BUSY && krc_monotonic_ms() < end_ms; (void)poll(NULL, 0, 10)) {
         KRC_TRY(krc_check_interrupt(&s->out->config->interrupt, "reading ahead", error));
-        rc = krc_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
+        rc = krc_field_decoder_prepare(s->out->decoder, s->commit->topic, record, error);
     }
     return rc;
 }
@@ -198,7 +198,7 @@ static void plan_unwritten(const struct sampling *s)
 
 static void note_long_reading(const struct sampling *s)
 {
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(s->out->decoder);
+    const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(s->out->decoder);
     long long offsets = 0;
     char text[256];
     for (size_t i = 0; i < s->count; i++)
@@ -243,8 +243,8 @@ static int open_and_read(struct sampling *s, sampling_fn *read, krc_error *error
 {
     static const struct krc_scan_ops ops = {count_schemas, .failure = pass_over_partition};
     s->scan = (struct krc_scan){.ops = &ops, .arg = s};
-    KRC_TRY(
-        open_own_consumer(&s->scan.handle, krc_decoder_owner_of(s->out->decoder)->config, error));
+    KRC_TRY(open_own_consumer(&s->scan.handle, krc_field_decoder_owner_of(s->out->decoder)->config,
+                              error));
     KRC_TRY(list_partitions(s, error));
     KRC_TRY(measure_logs(s, error));
     return read(s, error);

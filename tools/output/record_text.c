@@ -20,9 +20,9 @@ enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
 
 struct krc_text {
     struct krc_buffer bytes;
-    struct krc_buffer prefix;    /* of the JSON lines of the named partition */
-    struct krc_buffer headers;   /* of the last row of CSV, as JSON */
-    struct krc_decoder *decoder; /* NULL: none */
+    struct krc_buffer prefix;          /* of the JSON lines of the named partition */
+    struct krc_buffer headers;         /* of the last row of CSV, as JSON */
+    struct krc_field_decoder *decoder; /* NULL: none */
     struct krc_decoded decoded;
 };
 
@@ -38,7 +38,7 @@ void krc_text_free(krc_text *text)
     krc_buffer_free(&text->bytes);
     krc_buffer_free(&text->prefix);
     krc_buffer_free(&text->headers);
-    krc_decoder_close(text->decoder);
+    krc_field_decoder_close(text->decoder);
     krc_decoded_free(&text->decoded);
     free(text);
 }
@@ -116,15 +116,15 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
 
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
 {
-    struct krc_decoder_owner owner = {handle->config, krc_note_kind, NULL, handle};
-    KRC_TRY(krc_decoder_open(&text->decoder, &owner, error));
-    KRC_TRY(krc_decoder_use_store(text->decoder, handle->store, error));
+    struct krc_field_decoder_owner owner = {handle->config, krc_note_kind, NULL, handle};
+    KRC_TRY(krc_field_decoder_open(&text->decoder, &owner, error));
+    KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
     return text->decoder != NULL;
 }
 
 void krc_text_report_decoding(const krc_text *text)
 {
-    krc_decoder_report(text->decoder);
+    krc_field_decoder_report(text->decoder);
 }
 
 int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,

@@ -169,8 +169,8 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
         snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
     snprintf(group, sizeof group, "%s", krc_store_group(out->config)); /* as releases stored it */
     KRC_TRY(krc_store_get_setting(out->db, "decode", &begun, error));
-    krc_decoder_continue(out->decoder, begun);
-    krc_decoder_describe(out->decoder, decode, sizeof decode);
+    krc_field_decoder_continue(out->decoder, begun);
+    krc_field_decoder_describe(out->decoder, decode, sizeof decode);
     const struct setting settings[] = {
         {"format", "--format", out->kind.format->name, ""},
         {"compression", "--compress", out->kind.compression->name, ""},

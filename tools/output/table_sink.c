@@ -163,7 +163,7 @@ static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *e
 {
     const char *type =
         krc_timestamp_type_name((enum krc_timestamp_type)item->records.timestamp_type);
-    struct krc_decoder *decoder = sink->output->decoder;
+    struct krc_field_decoder *decoder = sink->output->decoder;
     struct krc_record records[ROWS_MAX];
     if (!sink->in_transaction)
         KRC_TRY(krc_store_begin(sink->output->db, error));

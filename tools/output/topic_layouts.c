@@ -89,7 +89,7 @@ struct layout_draft {
 
 static void hold_store(const struct layout_draft *d, bool is_held)
 {
-    const struct krc_decoder_owner *owner = krc_decoder_owner_of(d->out->decoder);
+    const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(d->out->decoder);
     owner->lock_store(owner->arg, is_held);
 }
 
@@ -214,7 +214,7 @@ static bool needs_other_records(struct layout_draft *d, enum krc_record_field wh
 {
     if (are_listed)
         return krc_layout_depends_on_use(&d->layout, which, known);
-    if (!krc_decoder_has_versions(d->out->decoder, which))
+    if (!krc_field_decoder_has_versions(d->out->decoder, which))
         return false;
     if (known->census->count == 0)
         return d->request->census[!which].count == 0;
@@ -229,8 +229,8 @@ static int begin_side(struct layout_draft *d, enum krc_record_field which,
     struct krc_versions versions = {0};
     const struct krc_known_schemas known = {census, &versions,
                                             census == own ? &d->ahead[which] : own};
-    int rc = krc_decoder_list_versions(d->out->decoder, which, d->request->spans.topic,
-                                       krc_census_most_frequent(census), &versions, error);
+    int rc = krc_field_decoder_list_versions(d->out->decoder, which, d->request->spans.topic,
+                                             krc_census_most_frequent(census), &versions, error);
     if (rc >= 0 && !d->has_read_ahead && needs_other_records(d, which, &known, rc > 0)) {
         d->has_read_ahead = true;
         rc = krc_census_add_unwritten(d->ahead, d->out, &d->request->spans, rc > 0, error);

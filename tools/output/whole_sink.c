@@ -55,7 +55,7 @@ static int start(struct krc_output *out, krc_error *error)
         (out->whole->scratch = krc_scratch_new(directory, out->config->spool_memory_bytes)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
     out->whole->direct_left = DIRECT_SINKS + out->options.jobs;
-    if (out->kind.format->has_columns && krc_decoder_has_schemas(out->decoder) &&
+    if (out->kind.format->has_columns && krc_field_decoder_has_schemas(out->decoder) &&
         (out->whole->layouts = krc_topic_layouts_new(out)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
     return krc_files_start(out, error);

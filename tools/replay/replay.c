@@ -251,7 +251,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(check_partitions(run, error));
     KRC_TRY(check_spellings(run, error));
     if (!run->options->recover)
-        KRC_TRY(krc_decoder_use_store(run->decoder, run->output.db, error));
+        KRC_TRY(krc_field_decoder_use_store(run->decoder, run->output.db, error));
     KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
     KRC_TRY(krc_run_count_first_partitions(run, error));
@@ -303,8 +303,8 @@ static void lock_store(void *run, bool locked)
 
 static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, run};
-    KRC_TRY(krc_decoder_open(&run->decoder, &owner, error));
+    struct krc_field_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, run};
+    KRC_TRY(krc_field_decoder_open(&run->decoder, &owner, error));
     if (run->decoder != NULL && !krc_output_kind_of(run->config, run->options).format->decodes)
         return krc_fail(error, KRC_E_INVALID,
                         "--decode needs JSON lines, Parquet or a SQLite table");
@@ -417,8 +417,8 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_config_set_note(copy, pass_note, &run);
     pthread_mutex_init(&run.mutex, NULL); /* finding the source reports notes */
     int rc = check_and_run(&run, error);
-    krc_decoder_report(run.decoder);
-    krc_decoder_close(run.decoder);
+    krc_field_decoder_report(run.decoder);
+    krc_field_decoder_close(run.decoder);
     krc_schema_saver_close(run.schema_saver);
     krc_client_close(run.client); /* before the run that its callbacks use */
     krc_places_close(&run.places);

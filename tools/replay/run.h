@@ -40,7 +40,7 @@ struct krc_replay_run {
     /* The first job's connections to the cluster, or NULL if the source is log directories. */
     struct krc_client *client;
     /* The decoder of keys and values, or NULL if they are not decoded. */
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     /* Copies the records' schemas into the archive, or is NULL if schemas are not saved. */
     struct krc_schema_saver *schema_saver;
     struct krc_output output;

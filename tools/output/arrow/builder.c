@@ -15,7 +15,7 @@ enum { ARRAY_BYTES = 8 << 20 };
 struct krc_arrow {
     krc_config *config;
     struct krc_store *store; /* of schemas; NULL: none */
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     struct krc_selection *selection;
     struct krc_census census[2];
     char **topics; /* that were previewed, sorted */
@@ -38,15 +38,15 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
 {
     if (a == NULL || (a->config = krc_config_copy(config)) == NULL)
         return krc_fail_nomem(error, sizeof *a);
-    struct krc_decoder_owner owner = {a->config, pass_note, NULL, a->config};
+    struct krc_field_decoder_owner owner = {a->config, pass_note, NULL, a->config};
     KRC_TRY(krc_selection_new(&a->selection, config, error));
-    KRC_TRY(krc_decoder_open(&a->decoder, &owner, error));
+    KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
-    if (krc_decoder_has_schemas(a->decoder) && config->store_file[0] != '\0')
+    if (krc_field_decoder_has_schemas(a->decoder) && config->store_file[0] != '\0')
         KRC_TRY(krc_store_open_as_it_is(&a->store, config->store_file, KRC_STORE_CREATE,
                                         &a->config->interrupt, error));
-    return krc_decoder_use_store(a->decoder, a->store, error);
+    return krc_field_decoder_use_store(a->decoder, a->store, error);
 }
 
 int krc_arrow_new(krc_arrow **arrow, const krc_config *config, krc_error *error)
@@ -62,7 +62,7 @@ int krc_arrow_new(krc_arrow **arrow, const krc_config *config, krc_error *error)
 
 void krc_arrow_report(krc_arrow *a)
 {
-    krc_decoder_report(a->decoder);
+    krc_field_decoder_report(a->decoder);
 }
 
 void krc_arrow_free(krc_arrow *a)
@@ -75,7 +75,7 @@ void krc_arrow_free(krc_arrow *a)
     while (a->topic_count > 0)
         free(a->topics[--a->topic_count]);
     free(a->topics);
-    krc_decoder_close(a->decoder);
+    krc_field_decoder_close(a->decoder);
     krc_store_close(a->store);
     krc_selection_free(a->selection);
     krc_config_free(a->config);
@@ -98,7 +98,8 @@ static int add_previewed(krc_arrow *a, enum krc_record_field which, krc_error *e
     if (all == NULL)
         return krc_fail_nomem(error, sizeof *all);
     for (size_t i = 0; rc >= 0 && i < a->topic_count; i++) {
-        rc = krc_decoder_list_versions(a->decoder, which, a->topics[i], usual, &all[i], error);
+        rc =
+            krc_field_decoder_list_versions(a->decoder, which, a->topics[i], usual, &all[i], error);
         all[i].next = &all[i + 1];
     }
     krc_layout_add(&a->rows.layout, which,
@@ -192,7 +193,7 @@ static int take_spans(krc_arrow *a, const struct krc_batch_info *info, const uin
 
 bool krc_arrow_needs_preview(const krc_arrow *a)
 {
-    return a->rows.columns == NULL && krc_decoder_has_schemas(a->decoder);
+    return a->rows.columns == NULL && krc_field_decoder_has_schemas(a->decoder);
 }
 
 int krc_arrow_preview(krc_arrow *a, const struct krc_batch_info *info, const uint8_t *data,

@@ -187,8 +187,8 @@ static void put_faults(struct krc_rows *r, const struct field_to_put *f)
     if (s->unnamed_fields > 0)
         snprintf(s->faults + len, sizeof s->faults - len, "; and %zu more", s->unnamed_fields);
     put_error(r, f, krc_bytes_of(s->faults));
-    krc_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, s->null_fields,
-                                  s->faults);
+    krc_field_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record,
+                                        s->null_fields, s->faults);
 }
 
 static bool has_any_member(const struct krc_column *record)
@@ -208,12 +208,13 @@ static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
     if (column->slots <= column->rows + f->i) /* it is JSON's null */
         return false;
     if (r->shredder.null_fields > 0 || has_any_member(column)) {
-        krc_decoder_note_unschemed(r->layout.decoder, f->which, f->place);
+        krc_field_decoder_note_unschemed(r->layout.decoder, f->which, f->place);
         return !krc_is_native_to_json(&r->layout.sides[f->which].type);
     }
     krc_column_truncate(column, column->rows + f->i);
     put_error(r, f, krc_bytes_of(foreign));
-    krc_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, 1, foreign);
+    krc_field_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, 1,
+                                        foreign);
     return true;
 }
 
@@ -246,7 +247,7 @@ static int put_all_fields(struct krc_rows *r, enum krc_record_field which,
 {
     struct krc_column *column = r->at[AT_FIELDS + which];
     const struct krc_record *record = slice.begin;
-    if (!krc_decoder_decodes(r->layout.decoder, which, NULL)) {
+    if (!krc_field_decoder_decodes(r->layout.decoder, which, NULL)) {
         for (size_t slot = column->rows; record < slice.end; record++, slot++)
             put_nullable(column, slot, which == KRC_RECORD_KEY ? record->key : record->value);
         return KRC_OK;

@@ -79,7 +79,7 @@ static int read_strategy(const krc_config *config, const char *property, bool *s
                     property, text);
 }
 
-int krc_catalog_new(struct krc_catalog **catalog, const struct krc_decoder_owner *owner,
+int krc_catalog_new(struct krc_catalog **catalog, const struct krc_field_decoder_owner *owner,
                     krc_error *error)
 {
     const krc_config *config = owner->config;
@@ -133,7 +133,7 @@ int krc_catalog_use_store(struct krc_catalog *c, struct krc_store *store, krc_er
 
 static void note(const struct krc_catalog *c, const krc_error *text)
 {
-    const struct krc_decoder_owner *owner = c->source.registry.owner;
+    const struct krc_field_decoder_owner *owner = c->source.registry.owner;
     owner->note(owner->arg, KRC_KIND_OTHER, "", text->message);
 }
 

@@ -14,7 +14,7 @@ struct krc_catalog;
 struct krc_storage;
 
 /* Creates a catalog.  Free it even after an error. */
-int krc_catalog_new(struct krc_catalog **catalog, const struct krc_decoder_owner *owner,
+int krc_catalog_new(struct krc_catalog **catalog, const struct krc_field_decoder_owner *owner,
                     krc_error *error) KRC_MUST_USE;
 void krc_catalog_free(struct krc_catalog *catalog);
 

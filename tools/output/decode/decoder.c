@@ -12,18 +12,18 @@
 
 enum { DECODER_NOTES_MAX = 3, KEPT_BYTES = 4 << 20 };
 
-int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
-                     krc_error *error)
+int krc_field_decoder_open(struct krc_field_decoder **decoder,
+                           const struct krc_field_decoder_owner *owner, krc_error *error)
 {
     const char *key = krc_config_text(owner->config, "decode.key");
     const char *value = krc_config_text(owner->config, "decode.value");
     *decoder = NULL;
     if (strcmp(key, "bytes") == 0 && strcmp(value, "bytes") == 0)
         return KRC_OK;
-    struct krc_decoder *d = *decoder = malloc(sizeof *d);
+    struct krc_field_decoder *d = *decoder = malloc(sizeof *d);
     if (d == NULL)
         return krc_fail_nomem(error, sizeof *d);
-    *d = (struct krc_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
+    *d = (struct krc_field_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
     pthread_mutex_init(&d->mutex, NULL);
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
         owner->note(owner->arg, KRC_KIND_OTHER, "",
@@ -33,7 +33,7 @@ int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owne
     return krc_rule_set(d, &d->value, value, error);
 }
 
-void krc_decoder_close(struct krc_decoder *d)
+void krc_field_decoder_close(struct krc_field_decoder *d)
 {
     if (d == NULL)
         return;
@@ -47,7 +47,7 @@ void krc_decoder_close(struct krc_decoder *d)
     free(d);
 }
 
-const struct krc_decoder_owner *krc_decoder_owner_of(const struct krc_decoder *d)
+const struct krc_field_decoder_owner *krc_field_decoder_owner_of(const struct krc_field_decoder *d)
 {
     return &d->owner;
 }
@@ -58,7 +58,8 @@ static bool needs_registry(const struct krc_decode_rule *rule)
            rule->row->format != KRC_SCHEMA_JSON;
 }
 
-int krc_decoder_use_store(struct krc_decoder *d, struct krc_store *store, krc_error *error)
+int krc_field_decoder_use_store(struct krc_field_decoder *d, struct krc_store *store,
+                                krc_error *error)
 {
     krc_error ignored;
     if (d == NULL || d->catalog == NULL)
@@ -68,7 +69,7 @@ int krc_decoder_use_store(struct krc_decoder *d, struct krc_store *store, krc_er
     return lacks_source && !needs_registry(&d->key) && !needs_registry(&d->value) ? KRC_OK : rc;
 }
 
-void krc_decoder_describe(const struct krc_decoder *d, char *text, size_t size)
+void krc_field_decoder_describe(const struct krc_field_decoder *d, char *text, size_t size)
 {
     if (d == NULL) {
         snprintf(text, size, "none");
@@ -82,7 +83,7 @@ void krc_decoder_describe(const struct krc_decoder *d, char *text, size_t size)
              has_frame ? krc_config_text(config, "decode.frame") : "");
 }
 
-void krc_decoder_continue(struct krc_decoder *d, const char *begun)
+void krc_field_decoder_continue(struct krc_field_decoder *d, const char *begun)
 {
     const char *value = strstr(begun, ",value=");
     if (d == NULL || value == NULL || strncmp(begun, "key=", strlen("key=")) != 0)
@@ -98,19 +99,19 @@ static bool finds_schemas(const struct krc_decode_rule *rule)
     return rule->row != NULL && rule->row->find != NULL;
 }
 
-bool krc_decoder_has_schemas(const struct krc_decoder *d)
+bool krc_field_decoder_has_schemas(const struct krc_field_decoder *d)
 {
     return d != NULL && (finds_schemas(&d->key) || finds_schemas(&d->value));
 }
 
-bool krc_decoder_has_versions(const struct krc_decoder *d, enum krc_record_field which)
+bool krc_field_decoder_has_versions(const struct krc_field_decoder *d, enum krc_record_field which)
 {
     const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     return rule->row != NULL && rule->row->schema == KRC_SCHEMA_IN_REGISTRY;
 }
 
-bool krc_decoder_decodes(const struct krc_decoder *d, enum krc_record_field which,
-                         struct krc_writer_schema *schema)
+bool krc_field_decoder_decodes(const struct krc_field_decoder *d, enum krc_record_field which,
+                               struct krc_writer_schema *schema)
 {
     if (d == NULL)
         return false;
@@ -149,10 +150,10 @@ static inline void end_task(struct krc_decode_task *t)
         krc_passing_schema_free(t->passing);
 }
 
-int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
-                            const struct krc_topic_partition *place,
-                            const struct krc_record *record, struct krc_writer_schema *schema,
-                            struct krc_schema_parts *parts, krc_error *error)
+int krc_field_decoder_find_schema(struct krc_field_decoder *d, enum krc_record_field which,
+                                  const struct krc_topic_partition *place,
+                                  const struct krc_record *record, struct krc_writer_schema *schema,
+                                  struct krc_schema_parts *parts, krc_error *error)
 {
     const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
@@ -177,7 +178,7 @@ int krc_decoder_find_schema(struct krc_decoder *d, enum krc_record_field which,
     return t.d.rc;
 }
 
-static int prepare_field(struct krc_decoder *d, const struct krc_decode_rule *rule,
+static int prepare_field(struct krc_field_decoder *d, const struct krc_decode_rule *rule,
                          const char *topic, const struct krc_record *record, krc_error *error)
 {
     struct krc_bytes in = rule == &d->key ? record->key : record->value;
@@ -195,14 +196,14 @@ static int prepare_field(struct krc_decoder *d, const struct krc_decode_rule *ru
     return krc_lookup_is_retriable(t.d.rc) ? t.d.rc : KRC_OK;
 }
 
-int krc_decoder_prepare(struct krc_decoder *d, const char *topic, const struct krc_record *record,
-                        krc_error *error)
+int krc_field_decoder_prepare(struct krc_field_decoder *d, const char *topic,
+                              const struct krc_record *record, krc_error *error)
 {
     KRC_TRY(prepare_field(d, &d->key, topic, record, error));
     return prepare_field(d, &d->value, topic, record, error);
 }
 
-static bool has_subject(const struct krc_decoder *d, const struct krc_decode_rule *rule,
+static bool has_subject(const struct krc_field_decoder *d, const struct krc_decode_rule *rule,
                         const struct krc_writer_schema *usual)
 {
     if (rule->row == NULL || rule->row->schema != KRC_SCHEMA_IN_REGISTRY ||
@@ -214,9 +215,9 @@ static bool has_subject(const struct krc_decoder *d, const struct krc_decode_rul
     return shape != &krc_any_json && !shape->is_of_envelope;
 }
 
-int krc_decoder_list_versions(struct krc_decoder *d, enum krc_record_field which, const char *topic,
-                              const struct krc_writer_schema *usual, struct krc_versions *versions,
-                              krc_error *error)
+int krc_field_decoder_list_versions(struct krc_field_decoder *d, enum krc_record_field which,
+                                    const char *topic, const struct krc_writer_schema *usual,
+                                    struct krc_versions *versions, krc_error *error)
 {
     const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_types all = {0};
@@ -237,14 +238,14 @@ int krc_decoder_list_versions(struct krc_decoder *d, enum krc_record_field which
                      "the columns of \"%s\" begin with the schemas of its first records, because "
                      "their other versions are not known",
                      topic);
-        krc_decoder_note_once(d, KRC_NOTE_NO_VERSIONS, error->message);
+        krc_field_decoder_note_once(d, KRC_NOTE_NO_VERSIONS, error->message);
     }
     return rc;
 }
 
 /* ---- Records ------------------------------------------------------------------------------- */
 
-void krc_decoder_report(struct krc_decoder *d)
+void krc_field_decoder_report(struct krc_field_decoder *d)
 {
     char text[128];
     if (d == NULL)
@@ -276,8 +277,8 @@ void krc_decoder_report(struct krc_decoder *d)
 enum topic_warning { WARNED_OF_VALUES, WARNED_OF_FIELDS, WARNED_OF_SCHEMAS };
 
 /* Without memory, a warning is repeated. */
-static bool is_first_warning(struct krc_decoder *d, enum krc_record_field which, const char *topic,
-                             enum topic_warning warning)
+static bool is_first_warning(struct krc_field_decoder *d, enum krc_record_field which,
+                             const char *topic, enum topic_warning warning)
 {
     int32_t number = 2 * (int32_t)warning + (int32_t)which;
     pthread_mutex_lock(&d->mutex);
@@ -287,7 +288,7 @@ static bool is_first_warning(struct krc_decoder *d, enum krc_record_field which,
     return !is_old;
 }
 
-static void count_nulls(struct krc_decoder *d, enum krc_record_field which,
+static void count_nulls(struct krc_field_decoder *d, enum krc_record_field which,
                         const struct krc_topic_partition *place, enum topic_warning warning,
                         size_t fields)
 {
@@ -306,9 +307,10 @@ static void count_nulls(struct krc_decoder *d, enum krc_record_field which,
     d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, place->topic, text);
 }
 
-void krc_decoder_count_null_fields(struct krc_decoder *d, enum krc_record_field which,
-                                   const struct krc_topic_partition *place,
-                                   const struct krc_record *record, size_t fields, const char *why)
+void krc_field_decoder_count_null_fields(struct krc_field_decoder *d, enum krc_record_field which,
+                                         const struct krc_topic_partition *place,
+                                         const struct krc_record *record, size_t fields,
+                                         const char *why)
 {
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     krc_error text;
@@ -320,8 +322,8 @@ void krc_decoder_count_null_fields(struct krc_decoder *d, enum krc_record_field 
     count_nulls(d, which, place, WARNED_OF_FIELDS, fields);
 }
 
-void krc_decoder_note_unschemed(struct krc_decoder *d, enum krc_record_field which,
-                                const struct krc_topic_partition *place)
+void krc_field_decoder_note_unschemed(struct krc_field_decoder *d, enum krc_record_field which,
+                                      const struct krc_topic_partition *place)
 {
     char text[300];
     if (!is_first_warning(d, which, place->topic, WARNED_OF_SCHEMAS))
@@ -334,7 +336,7 @@ void krc_decoder_note_unschemed(struct krc_decoder *d, enum krc_record_field whi
     d->owner.note(d->owner.arg, KRC_KIND_NO_SCHEMAS, place->topic, text);
 }
 
-int krc_decode_field(struct krc_decoder *d, enum krc_record_field which,
+int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_visitor *visitor, struct krc_decoded_field *field, krc_error *error)
 {

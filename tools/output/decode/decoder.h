@@ -16,33 +16,35 @@
  * Opens a decoder.  `*decoder` is NULL if nothing is to be decoded; the next five functions accept
  * NULL.  Close it even after an error.
  */
-int krc_decoder_open(struct krc_decoder **decoder, const struct krc_decoder_owner *owner,
-                     krc_error *error) KRC_MUST_USE;
-void krc_decoder_close(struct krc_decoder *decoder);
+int krc_field_decoder_open(struct krc_field_decoder **decoder,
+                           const struct krc_field_decoder_owner *owner,
+                           krc_error *error) KRC_MUST_USE;
+void krc_field_decoder_close(struct krc_field_decoder *decoder);
 
 /* Sets the store where schemas are kept, or NULL; call it before the first record. */
-int krc_decoder_use_store(struct krc_decoder *decoder, struct krc_store *store,
-                          krc_error *error) KRC_MUST_USE;
+int krc_field_decoder_use_store(struct krc_field_decoder *decoder, struct krc_store *store,
+                                krc_error *error) KRC_MUST_USE;
 
 /*
  * Describes the decoder, as in "key=string,value=avro", or as "none".  The text has a checksum in
  * place of a file, and includes the properties that change the result.
  */
-void krc_decoder_describe(const struct krc_decoder *decoder, char *text, size_t size);
+void krc_field_decoder_describe(const struct krc_field_decoder *decoder, char *text, size_t size);
 
 /*
- * Continues an output that has stored `begun`, a text of krc_decoder_describe.  If an earlier
+ * Continues an output that has stored `begun`, a text of krc_field_decoder_describe.  If an earlier
  * release made fewer columns of the same JSON Schema, the output keeps them.
  */
-void krc_decoder_continue(struct krc_decoder *decoder, const char *begun);
+void krc_field_decoder_continue(struct krc_field_decoder *decoder, const char *begun);
 
 /* Notes how many keys and values could not be decoded since the last report, if any. */
-void krc_decoder_report(struct krc_decoder *decoder);
+void krc_field_decoder_report(struct krc_field_decoder *decoder);
 
-const struct krc_decoder_owner *krc_decoder_owner_of(const struct krc_decoder *decoder);
+const struct krc_field_decoder_owner *
+krc_field_decoder_owner_of(const struct krc_field_decoder *decoder);
 
 /* Whether the types of the values depend on schemas that records name.  NULL is fine. */
-bool krc_decoder_has_schemas(const struct krc_decoder *decoder);
+bool krc_field_decoder_has_schemas(const struct krc_field_decoder *decoder);
 
 enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
 #define KRC_KEY_AND_VALUE(which) \
@@ -53,32 +55,33 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
  * schema of all records, or the main message of a file; with a registry, its `self` is NULL.  Both
  * pointers may be NULL.
  */
-bool krc_decoder_decodes(const struct krc_decoder *decoder, enum krc_record_field which,
-                         struct krc_writer_schema *schema);
+bool krc_field_decoder_decodes(const struct krc_field_decoder *decoder, enum krc_record_field which,
+                               struct krc_writer_schema *schema);
 
 /* Returns whether the keys or values may use any number of schemas, rather than only the types in
  * one schema file. */
-bool krc_decoder_has_versions(const struct krc_decoder *decoder, enum krc_record_field which);
+bool krc_field_decoder_has_versions(const struct krc_field_decoder *decoder,
+                                    enum krc_record_field which);
 
 /*
  * Finds the schema that a record names.  Returns 1, or 0 if there is none.  If the schema is not
  * kept, its `self` is NULL, and `parts` is filled.  `error` is not NULL.
  */
-int krc_decoder_find_schema(struct krc_decoder *decoder, enum krc_record_field which,
-                            const struct krc_topic_partition *place,
-                            const struct krc_record *record, struct krc_writer_schema *schema,
-                            struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
+int krc_field_decoder_find_schema(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                  const struct krc_topic_partition *place,
+                                  const struct krc_record *record, struct krc_writer_schema *schema,
+                                  struct krc_schema_parts *parts, krc_error *error) KRC_MUST_USE;
 
 /* Gets the record's schemas into the store, without a long wait for the registry.  It fails only if a
  * later call may succeed; decoding reports all other errors. */
-int krc_decoder_prepare(struct krc_decoder *decoder, const char *topic,
-                        const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+int krc_field_decoder_prepare(struct krc_field_decoder *decoder, const char *topic,
+                              const struct krc_record *record, krc_error *error) KRC_MUST_USE;
 
 /* Lists the registry's versions of the subject that the schema `usual` belongs to.  `usual` may be
  * NULL. */
-int krc_decoder_list_versions(struct krc_decoder *decoder, enum krc_record_field which,
-                              const char *topic, const struct krc_writer_schema *usual,
-                              struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
+int krc_field_decoder_list_versions(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                    const char *topic, const struct krc_writer_schema *usual,
+                                    struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
 
 /* The result of decoding a key or a value.  Zero the struct once, and reuse it. */
 struct krc_decoded_field {
@@ -99,18 +102,21 @@ struct krc_decoded_field {
  * Decodes a key or value; any thread may call it.  Bytes that cannot be decoded are not an error.
  * After an error, the record must not be written: a later run may decode it.  `error` is not NULL.
  */
-int krc_decode_field(struct krc_decoder *decoder, enum krc_record_field which,
+int krc_decode_field(struct krc_field_decoder *decoder, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_visitor *visitor, struct krc_decoded_field *field,
                      krc_error *error) KRC_MUST_USE;
 
 /* Counts a key or value that was decoded, but some of whose fields the visitor could not keep. */
-void krc_decoder_count_null_fields(struct krc_decoder *decoder, enum krc_record_field which,
-                                   const struct krc_topic_partition *place,
-                                   const struct krc_record *record, size_t fields, const char *why);
+void krc_field_decoder_count_null_fields(struct krc_field_decoder *decoder,
+                                         enum krc_record_field which,
+                                         const struct krc_topic_partition *place,
+                                         const struct krc_record *record, size_t fields,
+                                         const char *why);
 
 /* Warns of JSON without a schema, which the visitor has read by the types of its columns. */
-void krc_decoder_note_unschemed(struct krc_decoder *decoder, enum krc_record_field which,
-                                const struct krc_topic_partition *place);
+void krc_field_decoder_note_unschemed(struct krc_field_decoder *decoder,
+                                      enum krc_record_field which,
+                                      const struct krc_topic_partition *place);
 
 #endif

@@ -213,7 +213,7 @@ struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit
     return (struct krc_json_printer){{.visit = visit}, out, limit, KRC_VALUE_FIELD};
 }
 
-static inline int print(struct krc_decoder *decoder, enum krc_record_field which,
+static inline int print(struct krc_field_decoder *decoder, enum krc_record_field which,
                         const struct krc_topic_partition *place, const struct krc_record *record,
                         struct krc_decoded_field *field, krc_error *error)
 {
@@ -226,7 +226,7 @@ static inline int print(struct krc_decoder *decoder, enum krc_record_field which
     return KRC_OK;
 }
 
-int krc_decode_to_json(struct krc_decoder *decoder, const struct krc_topic_partition *place,
+int krc_decode_to_json(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
                        const struct krc_record *record, struct krc_decoded *decoded,
                        krc_error *error)
 {

@@ -22,7 +22,7 @@ struct krc_decoded {
 };
 
 /* As krc_decode_field.  A decoded field has its JSON in `text`, and as plain text in `plain`. */
-int krc_decode_to_json(struct krc_decoder *decoder, const struct krc_topic_partition *place,
+int krc_decode_to_json(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
                        const struct krc_record *record, struct krc_decoded *decoded,
                        krc_error *error) KRC_MUST_USE;
 

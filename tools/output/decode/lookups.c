@@ -50,7 +50,7 @@ static void drop_note(void *arg, enum krc_kind kind, const char *topic, const ch
 static void *ask_each_server(void *arg)
 {
     struct krc_schema_lookup *l = arg;
-    struct krc_decoder_owner owner = {l->config, .note = drop_note};
+    struct krc_field_decoder_owner owner = {l->config, .note = drop_note};
     struct krc_registry registry = {0};
     l->rc = krc_registry_init(&registry, &owner, &l->error);
     for (const char *url = l->rc < 0 ? NULL : registry.urls; url != NULL;

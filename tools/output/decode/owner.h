@@ -6,7 +6,7 @@
 
 #include "consumer/config/config.h"
 
-struct krc_decoder_owner {
+struct krc_field_decoder_owner {
     const krc_config *config;
     krc_noted_fn *note;
     void (*lock_store)(void *arg, bool locked); /* NULL: only one thread uses the store */
@@ -14,14 +14,14 @@ struct krc_decoder_owner {
 };
 
 /* The owner gets each of these notes once. */
-struct krc_decoder;
-enum krc_decoder_note {
+struct krc_field_decoder;
+enum krc_field_decoder_note {
     KRC_NOTE_APICURIO,
     KRC_NOTE_NO_JSON_SCHEMA,
     KRC_NOTE_NO_VERSIONS,
     KRC_NOTE_NOT_PORTABLE
 };
-void krc_decoder_note_once(struct krc_decoder *decoder, enum krc_decoder_note which,
-                           const char *text);
+void krc_field_decoder_note_once(struct krc_field_decoder *decoder,
+                                 enum krc_field_decoder_note which, const char *text);
 
 #endif

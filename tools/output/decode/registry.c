@@ -22,7 +22,7 @@ enum { NO_SUCH_SUBJECT = 40401, NO_SUCH_SCHEMA = 40403 }; /* between them: no su
 
 /* ---- Settings ------------------------------------------------------------------------------ */
 
-int krc_registry_init(struct krc_registry *r, const struct krc_decoder_owner *owner,
+int krc_registry_init(struct krc_registry *r, const struct krc_field_decoder_owner *owner,
                       krc_error *error)
 {
     const krc_config *config = owner->config;

@@ -9,7 +9,7 @@
 #include "output/decode/owner.h"
 
 struct krc_registry {
-    const struct krc_decoder_owner *owner;
+    const struct krc_field_decoder_owner *owner;
     /* The registry's URLs, separated by commas, or "" if no registry is configured. */
     const char *urls;
     const char *url; /* the entry of `urls` that is asked next */
@@ -26,7 +26,7 @@ struct krc_registry {
 };
 
 /* Initialises a zeroed `registry`.  Free it even after an error. */
-int krc_registry_init(struct krc_registry *registry, const struct krc_decoder_owner *owner,
+int krc_registry_init(struct krc_registry *registry, const struct krc_field_decoder_owner *owner,
                       krc_error *error) KRC_MUST_USE;
 void krc_registry_free(struct krc_registry *registry);
 

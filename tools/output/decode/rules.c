@@ -16,7 +16,8 @@
 #include "output/decode/protobuf.h"
 #include "output/decode/schema_file.h"
 
-void krc_decoder_note_once(struct krc_decoder *d, enum krc_decoder_note which, const char *text)
+void krc_field_decoder_note_once(struct krc_field_decoder *d, enum krc_field_decoder_note which,
+                                 const char *text)
 {
     if ((atomic_fetch_or(&d->notes, 1U << which) >> which & 1) == 0)
         d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
@@ -26,11 +27,11 @@ void krc_decoder_note_once(struct krc_decoder *d, enum krc_decoder_note which, c
 
 static void take_frame(struct krc_decode_task *t)
 {
-    struct krc_decoder *decoder = t->decoder;
+    struct krc_field_decoder *decoder = t->decoder;
     krc_schema_id_take(&t->frame, &t->d, (enum krc_framing)decoder->owner.config->decode_frame,
                        t->rule == &decoder->key, t->record->headers);
     if (t->frame.may_be_apicurio)
-        krc_decoder_note_once(
+        krc_field_decoder_note_once(
             decoder, KRC_NOTE_APICURIO,
             "a record has an Apicurio header, or the schema id 0, which may be the first half of "
             "an 8-byte Apicurio id; if Apicurio wrote it, set decode.frame");
@@ -153,14 +154,14 @@ static const void *find_json_shape(struct krc_decode_task *t)
     if (t->d.rc != KRC_E_CORRUPT)
         return shape;
     krc_error_in(t->d.error, "JSON without a schema gets no columns");
-    krc_decoder_note_once(t->decoder, KRC_NOTE_NO_JSON_SCHEMA, t->d.error->message);
+    krc_field_decoder_note_once(t->decoder, KRC_NOTE_NO_JSON_SCHEMA, t->d.error->message);
     t->d.rc = KRC_OK;
     return &krc_any_json;
 }
 
 static void note_omissions(const struct krc_decode_task *t, struct krc_json_omissions *omissions)
 {
-    const struct krc_decoder_owner *owner = &t->decoder->owner;
+    const struct krc_field_decoder_owner *owner = &t->decoder->owner;
     char text[KRC_OMISSIONS_LINE_MAX + 200];
     if (omissions->is_told || atomic_exchange(&omissions->is_told, true))
         return;
@@ -300,8 +301,8 @@ static void set_checksum(char setting[KRC_SETTING_SIZE], const struct krc_decode
 }
 
 /* The checksum leaves out the blanks between tokens, unless the text is more than plain JSON. */
-static int parse_avro_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *text,
-                           krc_error *error)
+static int parse_avro_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
+                           const char *text, krc_error *error)
 {
     struct krc_avro_parser parser = {.arena = &d->schemas,
                                      .has_connect_types = d->owner.config->connect_types};
@@ -321,8 +322,8 @@ static int parse_avro_file(struct krc_decoder *d, struct krc_decode_rule *rule, 
     return rc;
 }
 
-static int parse_json_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
-                           const char *text, krc_error *error)
+static int parse_json_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
+                           const char *path, const char *text, krc_error *error)
 {
     KRC_TRY(krc_json_schema_read(path, text, &d->schemas, &rule->json_file, error));
     rule->schema = rule->json_file.shapes[KRC_JSON_DETAILS - 1];
@@ -357,8 +358,9 @@ static int parse_proto_file(struct krc_decode_rule *rule, const char *path, cons
 }
 
 /* `text` stands in for the file's own, unless it is NULL. */
-static int parse_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule, const char *path,
-                             const char *text, const char *message, krc_error *error)
+static int parse_schema_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
+                             const char *path, const char *text, const char *message,
+                             krc_error *error)
 {
     struct krc_buffer own = {0};
     bool is_json = rule->row->format == KRC_SCHEMA_JSON;
@@ -376,7 +378,7 @@ static int parse_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule
 }
 
 /* `argument`: the path, and for bare Protobuf the message. */
-static int read_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule,
+static int read_schema_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
                             const char *argument, krc_error *error)
 {
     bool has_message = rule->row->format == KRC_SCHEMA_PROTOBUF && rule->row->find == NULL;
@@ -397,7 +399,7 @@ static int read_schema_file(struct krc_decoder *d, struct krc_decode_rule *rule,
     return rc;
 }
 
-int krc_rule_set(struct krc_decoder *d, struct krc_decode_rule *rule, const char *text,
+int krc_rule_set(struct krc_field_decoder *d, struct krc_decode_rule *rule, const char *text,
                  krc_error *error)
 {
     snprintf(rule->setting, sizeof rule->setting, "%s", text);

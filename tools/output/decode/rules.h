@@ -25,8 +25,8 @@ struct krc_decode_rule {
     _Atomic(long long) failures, partial, null_fields;
 };
 
-struct krc_decoder {
-    struct krc_decoder_owner owner;
+struct krc_field_decoder {
+    struct krc_field_decoder_owner owner;
     struct krc_decode_rule key, value;
     /* Finds the schemas of ids.  It is NULL if neither keys nor values need it. */
     struct krc_catalog *catalog;
@@ -42,7 +42,7 @@ struct krc_decoder {
 struct krc_decode_task {
     struct krc_decoding d;
     const struct krc_decode_rule *rule;
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     const struct krc_record *record;
     const char *topic;
     struct krc_schema_id frame;
@@ -68,7 +68,7 @@ struct krc_decode_type {
 };
 
 /* Sets a rule from `text`, the value of decode.key or decode.value. */
-int krc_rule_set(struct krc_decoder *decoder, struct krc_decode_rule *rule, const char *text,
+int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
 
 /* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */

@@ -38,7 +38,7 @@ struct saved_field {
 };
 
 struct krc_schema_saver {
-    struct krc_decoder_owner owner;
+    struct krc_field_decoder_owner owner;
     const char *to;
     pthread_mutex_t mutex; /* for the rest */
     struct krc_catalog *catalog;
@@ -51,8 +51,9 @@ struct krc_schema_saver {
     size_t field_count;
 };
 
-int krc_schema_saver_open(struct krc_schema_saver **saver, const struct krc_decoder_owner *owner,
-                          const char *to, krc_error *error)
+int krc_schema_saver_open(struct krc_schema_saver **saver,
+                          const struct krc_field_decoder_owner *owner, const char *to,
+                          krc_error *error)
 {
     struct krc_schema_saver *s = *saver = calloc(1, sizeof *s);
     if (s == NULL)

@@ -13,8 +13,9 @@ struct krc_schema_saver;
  * Opens a saver.  `to` must outlive it, and need not exist yet.  Close it even after an error;
  * closing NULL is allowed.
  */
-int krc_schema_saver_open(struct krc_schema_saver **saver, const struct krc_decoder_owner *owner,
-                          const char *to, krc_error *error) KRC_MUST_USE;
+int krc_schema_saver_open(struct krc_schema_saver **saver,
+                          const struct krc_field_decoder_owner *owner, const char *to,
+                          krc_error *error) KRC_MUST_USE;
 void krc_schema_saver_close(struct krc_schema_saver *saver);
 
 /*

@@ -25,7 +25,7 @@ static bool is_offline(const struct krc_schema_source *c)
 
 static void lock_store(const struct krc_schema_source *c, bool locked)
 {
-    const struct krc_decoder_owner *owner = c->registry.owner;
+    const struct krc_field_decoder_owner *owner = c->registry.owner;
     if (owner->lock_store != NULL)
         owner->lock_store(owner->arg, locked);
 }

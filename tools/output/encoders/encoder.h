@@ -53,7 +53,7 @@ struct krc_encoder {
     const krc_config *config;
     const krc_replay_options *options;
     /* The decoder of keys and values, or NULL if they are not decoded. */
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     /* The current thread's buffers for decoded keys and values. */
     struct krc_decoded *decoded;
     struct krc_compression compression;

@@ -44,7 +44,7 @@ static void advise_portable(const struct krc_encoder *e, const struct krc_column
                  "the column %s is %s, which Spark cannot read; for files that all engines read, "
                  "replay to a new target with --portable",
                  path, type);
-        krc_decoder_note_once(e->decoder, KRC_NOTE_NOT_PORTABLE, text);
+        krc_field_decoder_note_once(e->decoder, KRC_NOTE_NOT_PORTABLE, text);
         return;
     }
 }

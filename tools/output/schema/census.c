@@ -56,7 +56,7 @@ static int add_parts(struct krc_census *c, struct krc_schema_count one,
     return rc;
 }
 
-int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,
+int krc_census_add_record(struct krc_census both[2], struct krc_field_decoder *decoder,
                           const struct krc_topic_partition *place, const struct krc_record *record,
                           krc_error *error)
 {
@@ -66,8 +66,8 @@ int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder
     KRC_KEY_AND_VALUE (which) {
         struct krc_schema_count one = {.records = 1};
         struct krc_schema_parts parts;
-        int found =
-            krc_decoder_find_schema(decoder, which, place, record, &one.schema, &parts, error);
+        int found = krc_field_decoder_find_schema(decoder, which, place, record, &one.schema,
+                                                  &parts, error);
         if (found > 0)
             found = one.schema.self != NULL ? krc_census_add(&both[which], one, error)
                                             : add_parts(&both[which], one, &parts, error);

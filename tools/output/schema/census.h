@@ -28,7 +28,7 @@ krc_census_most_frequent(const struct krc_census *census); /* or NULL */
 int64_t krc_census_records(const struct krc_census *census);
 
 /* In these functions, `both[0]` counts the schemas of keys, and `both[1]` the schemas of values. */
-int krc_census_add_record(struct krc_census both[2], struct krc_decoder *decoder,
+int krc_census_add_record(struct krc_census both[2], struct krc_field_decoder *decoder,
                           const struct krc_topic_partition *place, const struct krc_record *record,
                           krc_error *error) KRC_MUST_USE;
 int krc_census_add_all(struct krc_census both[2], const struct krc_census more[2],

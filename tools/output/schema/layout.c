@@ -401,7 +401,7 @@ int krc_layout_finish(struct krc_layout *layout, krc_error *error)
     KRC_KEY_AND_VALUE (which) {
         struct krc_layout_side *side = &layout->sides[which];
         struct krc_writer_schema schema;
-        if (!krc_decoder_decodes(layout->decoder, which, &schema))
+        if (!krc_field_decoder_decodes(layout->decoder, which, &schema))
             side->type = (struct krc_type){.kind = KRC_TYPE_BYTES};
         else if (side->type.kind == KRC_TYPE_NOTHING)
             (void)absorb(side, side_of(&schema), &side->type, KRC_MERGE_EXTEND);

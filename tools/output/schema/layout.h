@@ -10,7 +10,7 @@
 
 /* Starts zeroed, except for `decoder` (NULL: none) and `is_portable`. */
 struct krc_layout {
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     bool is_portable;
     struct krc_layout_side {
         struct krc_types types;

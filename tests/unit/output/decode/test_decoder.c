@@ -36,15 +36,15 @@ static void ignore(void *arg, enum krc_kind kind, const char *topic, const char 
     (void)arg, (void)kind, (void)topic, (void)text;
 }
 
-static int open_decoder(const char *type, krc_config *config, struct krc_decoder **decoder)
+static int open_decoder(const char *type, krc_config *config, struct krc_field_decoder **decoder)
 {
-    struct krc_decoder_owner owner = {.config = config, .note = ignore};
+    struct krc_field_decoder_owner owner = {.config = config, .note = ignore};
     char file[4200];
     tempdir_write_text("schema", with_quotes(type));
     snprintf(file, sizeof file, "bare-avro:%s", tempdir_path("schema"));
     type = strchr("'[{", type[0]) != NULL ? file : type;
     ck_assert_int_eq(krc_config_set(config, "decode.value", type, &error), KRC_OK);
-    return krc_decoder_open(decoder, &owner, &error);
+    return krc_field_decoder_open(decoder, &owner, &error);
 }
 
 static const struct krc_topic_partition place = {.topic = "t"};
@@ -54,14 +54,14 @@ static bool decode(const struct example *example, struct krc_decoded *decoded)
 {
     krc_config *config = krc_config_new();
     struct krc_record record = {.value = example->in};
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     bool is_open = open_decoder(example->type, config, &decoder) >= 0;
     if (is_open)
         ck_assert_int_eq(krc_decode_to_json(decoder, &place, &record, decoded, &error), KRC_OK);
     else
         ck_assert_msg(example->in.data == NULL && strstr(error.message, with_quotes(example->out)),
                       "%s", error.message);
-    krc_decoder_close(decoder);
+    krc_field_decoder_close(decoder);
     krc_config_free(config);
     return is_open;
 }
@@ -222,7 +222,7 @@ static struct summer visit(const char *type, struct krc_bytes in, const char *re
     struct summer s = {.visitor = {.visit = sum}};
     struct krc_record record = {.value = in};
     struct krc_decoded_field field = {0};
-    struct krc_decoder *decoder;
+    struct krc_field_decoder *decoder;
     ck_assert_int_eq(open_decoder(type, config, &decoder), KRC_OK);
     ck_assert_int_eq(
         krc_decode_field(decoder, KRC_RECORD_VALUE, &place, &record, &s.visitor, &field, &error),
@@ -231,7 +231,7 @@ static struct summer visit(const char *type, struct krc_bytes in, const char *re
     ck_assert_int_eq(krc_buffer_append(&field.text, "", 1, &error), KRC_OK);
     ck_assert_str_eq((const char *)field.text.data, reason);
     krc_buffer_free(&field.text);
-    krc_decoder_close(decoder);
+    krc_field_decoder_close(decoder);
     krc_config_free(config);
     return s;
 }
