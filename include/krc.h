@@ -1584,6 +1584,43 @@ struct krc_finding_kind {
 };
 KRC_API const struct krc_finding_kind *krc_finding_kind_at(size_t i); /* NULL: there are no more */
 
+/* ---- Decoding Avro, Protobuf and JSON -------------------------------------------------------- */
+
+/*
+ * A decoder turns keys and values into JSON, by "decode.key", "decode.value" and the properties of the
+ * schema registry (docs/reference/decoding.md).  It decodes each record with the record's own schema,
+ * and keeps the schemas in memory.  It copies the configuration, and needs no open consumer.  One thread
+ * at a time may use it.  Notes go to the function of krc_config_set_note.  libkrc-core has no decoder.
+ */
+typedef struct krc_decoder krc_decoder;
+KRC_API int krc_decoder_new(krc_decoder **decoder, const krc_config *config,
+                            krc_error *error) KRC_MUST_USE;
+KRC_API void krc_decoder_free(krc_decoder *decoder);
+
+/*
+ * Decode a record's key or value.  Of `info`, only the topic and the partition are used.  `*json` is
+ * NULL for a null key or value, and after an error.  The text belongs to the decoder, and is valid until
+ * the same function is called again.
+ *
+ * Only KRC_E_CORRUPT means that the record cannot be decoded.  After any other error the record may be
+ * sound, so do not skip it; a later call tries again:
+ *
+ *   - KRC_E_TIMEOUT: the registry is down;
+ *   - KRC_E_REFUSED: the registry rejects the login or the request;
+ *   - KRC_E_NOT_FOUND: the registry does not know the record's schema;
+ *   - KRC_E_INTERRUPTED: see krc_config_set_interrupt.
+ *
+ * For a new schema, a call retries a registry that is down for "default.api.timeout.ms".  With
+ * "group.id", it returns in time for a member's next poll: within half of "max.poll.interval.ms", and
+ * without "heartbeat.thread" also within half of "session.timeout.ms".
+ */
+KRC_API int krc_decode_key(krc_decoder *decoder, const struct krc_batch_info *info,
+                           const struct krc_record *record, const char **json,
+                           krc_error *error) KRC_MUST_USE;
+KRC_API int krc_decode_value(krc_decoder *decoder, const struct krc_batch_info *info,
+                             const struct krc_record *record, const char **json,
+                             krc_error *error) KRC_MUST_USE;
+
 /* ---- Arrow ----------------------------------------------------------------------------------- */
 
 /*

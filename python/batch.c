@@ -22,7 +22,7 @@ static void free_batch(struct batch *b)
     }
     PyObject *owned[] = {b->topic,          b->partition, b->leader_epoch, b->next_offset,
                          b->timestamp_type, b->builder,   b->view,         b->bytes,
-                         b->rows,           b->collected};
+                         b->rows,           b->collected, b->decoders};
     for (size_t i = 0; i < sizeof owned / sizeof(PyObject *); i++)
         Py_XDECREF(owned[i]);
     free_object(&b->head);
@@ -80,8 +80,8 @@ static bool is_inside(struct krc_span span, Py_ssize_t len)
 static PyObject *restore(PyObject *self, PyObject *arguments)
 {
     struct batch *b = (struct batch *)self;
-    PyObject *bytes, *rows, *id;
-    if (!PyArg_ParseTuple(arguments, "SSS", &bytes, &rows, &id))
+    PyObject *bytes, *rows, *id, *decoders;
+    if (!PyArg_ParseTuple(arguments, "SSSO", &bytes, &rows, &id, &decoders))
         return NULL;
     const struct krc_record_spans *first = (void *)PyBytes_AsString(rows);
     const struct krc_record_spans *end = first + (size_t)PyBytes_Size(rows) / sizeof *first;
@@ -95,6 +95,7 @@ static PyObject *restore(PyObject *self, PyObject *arguments)
     memcpy(&b->topic_id, PyBytes_AsString(id), sizeof b->topic_id);
     b->bytes = Py_NewRef(bytes);
     b->rows = Py_NewRef(rows);
+    b->decoders = Py_NewRef(decoders);
     b->first = first;
     b->end = end;
     return Py_NewRef(Py_None);
@@ -156,6 +157,16 @@ static Py_ssize_t count_of(const struct batch *b)
     }
 BATCH_LISTS(LISTER)
 
+static PyObject *decoded_keys(PyObject *self, PyObject *arguments, PyObject *named)
+{
+    return decode_fields((struct batch *)self, NULL, true, arguments, named);
+}
+
+static PyObject *decoded_values(PyObject *self, PyObject *arguments, PyObject *named)
+{
+    return decode_fields((struct batch *)self, NULL, false, arguments, named);
+}
+
 #define LIST_ROW(name, doc, result) \
     {#name, list_##name, METH_NOARGS, #name "($self, /)\n--\n\n" doc},
 /* A deleted attribute must be missing, not None: only then does unittest.mock restore it. */
@@ -165,6 +176,8 @@ BATCH_LISTS(LISTER)
 int add_batch_type(PyObject *module)
 {
     static PyMethodDef methods[] = {BATCH_LISTS(LIST_ROW){"_restore", restore, METH_VARARGS, NULL},
+                                    DECODING_METHOD(decoded_keys, "decode.key"),
+                                    DECODING_METHOD(decoded_values, "decode.value"),
                                     {0}};
     static PyGetSetDef fields[] = {
         {"_topic_id", .get = get_topic_id}, {"_info", .get = get_info}, {0}};

@@ -11,6 +11,8 @@
 #include <krc.h>
 #include <structmember.h>
 
+#include "output/decode/binding.h"
+
 #define SLOT(name, function) {Py_##name, __extension__(void *)(function)}
 
 /* ---- lists.c: the module --------------------------------------------------------------------- */
@@ -20,7 +22,7 @@
     X(poll) X(ended) X(descriptor) X(wakeup) X(stop) X(event_next) X(batch_info) X(batch_topic_id) \
     X(batch_spans) X(header_next) X(release) X(drop_records) X(done) X(ack_batch) X(keep_alive)   \
     X(next) X(retry) X(poll_events) X(position) X(stage_offset) X(next_staged_commit)             \
-    X(close) X(config_set_trace) X(config_set_token) X(checkpoint)
+    X(close) X(config_set_trace) X(config_set_token) X(checkpoint) X(private_decoder_binding)
 /* clang-format on */
 
 /* Of the libkrc that ctypes has loaded. */
@@ -58,6 +60,7 @@ static inline PyObject *bytes_or_none(struct krc_bytes bytes)
 struct batch {
     PyObject head;
     PyObject *topic, *partition, *leader_epoch, *next_offset, *timestamp_type, *builder;
+    PyObject *decoders;     /* two _batch.Decoders: for values, and for keys */
     PyObject *bytes, *view; /* a memoryview of them; NULL: none was needed yet */
     PyObject *rows;         /* bytes, which these point into: */
     const struct krc_record_spans *first, *end;
@@ -91,6 +94,28 @@ extern PyTypeObject *record_type;
 int add_record_types(PyObject *module);
 PyObject *records_of(struct batch *batch);
 PyObject *list_headers(struct krc_bytes encoded);
+
+/* ---- objects.c, decoder.c -------------------------------------------------------------------- */
+
+extern const struct krc_decoder_binding *binding; /* prepare_decoding sets it */
+PyObject *prepare_decoding(PyObject *module, PyObject *by_name);
+
+/* NULL: there is an exception, or else `error` is filled. */
+PyObject *decode_object(krc_decoder *decoder, const struct krc_encoded_field *field,
+                        krc_error *error);
+
+int add_decoder_type(PyObject *module);
+
+/* Returns the key or value of the record `only`.  If that is NULL, returns a list for the whole batch. */
+PyObject *decode_fields(struct batch *batch, const struct krc_record_spans *only, bool is_key,
+                        PyObject *arguments, PyObject *named);
+
+#define DECODING_METHOD(name, property)                                                        \
+    {#name, (PyCFunction)(void (*)(void))(name), METH_VARARGS | METH_KEYWORDS,                 \
+     #name                                                                                     \
+     "($self, /, type=None)\n--\n\nDecodes by `type`, such as \"json\", or else by " property  \
+     ".  Null is None.\nOnly DecodeError means that a record is bad; after other errors, try " \
+     "again."}
 
 /* ---- message.c, cursor.c, owner.c: for krc.confluent ----------------------------------------- */
 

@@ -73,6 +73,7 @@ PyMODINIT_FUNC PyInit__lists(void)
     static PyMethodDef methods[] = {{"use_library", use_library, METH_O, NULL},
                                     {"disguise_messages", disguise_messages, METH_O, NULL},
                                     {"arrow_stream", arrow_stream, METH_O, NULL},
+                                    {"prepare_decoding", prepare_decoding, METH_O, NULL},
                                     {0}};
     static PyModuleDef definition = {PyModuleDef_HEAD_INIT, .m_name = "_lists", .m_size = -1,
                                      .m_methods = methods};
@@ -81,7 +82,8 @@ PyMODINIT_FUNC PyInit__lists(void)
     PyObject *module = PyModule_Create(&definition);
     if (module != NULL && (add_batch_type(module) < 0 || add_record_types(module) < 0 ||
                            add_reader_type(module) < 0 || add_message_type(module) < 0 ||
-                           add_cursor_type(module) < 0 || add_owner_types(module) < 0))
+                           add_cursor_type(module) < 0 || add_owner_types(module) < 0 ||
+                           add_decoder_type(module) < 0))
         Py_CLEAR(module);
     return module;
 }

@@ -5,9 +5,10 @@ PACKAGE := $(BUILD)/python/krc
 PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
 EXTENSION := $(BUILD)/extension/_lists.abi3.so
+$(EXTENSION): CHECKS = $(if $(filter asan,$(VARIANT)),$(CFLAGS_asan),$(HARDEN))
 $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(HARDEN) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
+	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 # The package loads the library by its path, so that has the same name on all systems.

@@ -15,7 +15,7 @@ struct reader {
     const char *interrupt;
     bool *is_busy;
 
-    PyObject *acquire, *release, *batch_class, *builder;
+    PyObject *acquire, *release, *batch_class, *builder, *decoders;
     PyObject *collected; /* pointers of batches that Python has freed */
     unsigned forks;
     long ticked;
@@ -102,6 +102,7 @@ static PyObject *hand_out(struct reader *r, PyObject *poll)
     r->fetched = take_fetched(r); /* forgets a copy that an exception kept from being returned */
     r->returned_by = Py_NewRef(poll);
     b->builder = Py_NewRef(r->builder);
+    b->decoders = Py_NewRef(r->decoders);
     b->collected = Py_NewRef(r->collected);
     *(b->newest = &r->newest) = b;
     return &b->head;
@@ -307,10 +308,10 @@ static PyObject *quick_checkpoint(struct reader *r, PyObject *arguments)
 
 static PyObject *bind_reader(struct reader *r, PyObject *arguments)
 {
-    PyObject *lock, *batch_class, *builder;
-    if (!PyArg_ParseTuple(arguments, "(O&O&O&O&)OOO", to_pointer, &r->handle, to_pointer, &r->event,
-                          to_pointer, &r->interrupt, to_pointer, &r->is_busy, &lock, &batch_class,
-                          &builder) ||
+    PyObject *lock, *batch_class, *builder, *decoders;
+    if (!PyArg_ParseTuple(arguments, "(O&O&O&O&)OOOO", to_pointer, &r->handle, to_pointer,
+                          &r->event, to_pointer, &r->interrupt, to_pointer, &r->is_busy, &lock,
+                          &batch_class, &builder, &decoders) ||
         (r->acquire = PyObject_GetAttrString(lock, "acquire")) == NULL ||
         (r->release = PyObject_GetAttrString(lock, "release")) == NULL ||
         (r->collected = PyList_New(0)) == NULL)
@@ -318,6 +319,7 @@ static PyObject *bind_reader(struct reader *r, PyObject *arguments)
     take_fetched(r);
     r->batch_class = Py_NewRef(batch_class);
     r->builder = Py_NewRef(builder);
+    r->decoders = Py_NewRef(decoders);
     r->forks = forks;
     return Py_NewRef(Py_None);
 }
@@ -329,6 +331,7 @@ static void free_reader(struct reader *r)
     Py_XDECREF(r->release);
     Py_XDECREF(r->batch_class);
     Py_XDECREF(r->builder);
+    Py_XDECREF(r->decoders);
     Py_XDECREF(r->collected);
     free_object(&r->head);
 }

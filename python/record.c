@@ -140,6 +140,18 @@ static Py_ssize_t row_of(const struct record *r)
     }
 RECORD_FIELDS(GETTER)
 
+static PyObject *decoded_key(PyObject *self, PyObject *arguments, PyObject *named)
+{
+    const struct record *r = (struct record *)self;
+    return decode_fields(r->batch, r->spans, true, arguments, named);
+}
+
+static PyObject *decoded_value(PyObject *self, PyObject *arguments, PyObject *named)
+{
+    const struct record *r = (struct record *)self;
+    return decode_fields(r->batch, r->spans, false, arguments, named);
+}
+
 static PyObject *show_record(struct record *r)
 {
     PyObject *topic = get_topic(&r->head, NULL), *text = NULL;
@@ -166,7 +178,10 @@ int add_record_types(PyObject *module)
     static char doc[] = "A record.  A null key or value is None.  A view keeps its whole batch in "
                         "memory; bytes(view) is a copy that does not.";
     static PyGetSetDef fields[] = {RECORD_FIELDS(FIELD_ROW){0}};
-    static PyMethodDef methods[] = {{"__reduce__", reduce_record, METH_NOARGS, NULL}, {0}};
+    static PyMethodDef methods[] = {{"__reduce__", reduce_record, METH_NOARGS, NULL},
+                                    DECODING_METHOD(decoded_key, "decode.key"),
+                                    DECODING_METHOD(decoded_value, "decode.value"),
+                                    {0}};
     PyType_Slot of_record[] = {SLOT(tp_new, new_record),
                                SLOT(tp_dealloc, free_record),
                                SLOT(tp_repr, show_record),

@@ -150,8 +150,8 @@ enum {
     P_KEPT("decode.value", \
         "bytes, avro, avro:FILE, bare-avro:FILE, json, json:FILE, protobuf, protobuf:registry, " \
         "protobuf:FILE, bare-protobuf:FILE:MESSAGE, string, uuid, letters for numbers", "bytes", \
-        "type of values, which krc read and replays decode to JSON (--decode); krc_next always " \
-        "returns bytes"), \
+        "type of values, for krc read, replays (--decode), krc_decode_value and Python's " \
+        "decoded_values(); krc_next always returns bytes"), \
     P_BYTES("decompressed.batch.max.bytes", "268435456", max_decompressed_bytes, 1, INT32_MAX, \
         "fail on a batch that decompresses to more; the position stays before it"), \
     P_MS("default.api.timeout.ms", "60000", api_timeout_ms, 0, INT32_MAX, \

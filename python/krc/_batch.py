@@ -9,8 +9,8 @@ from typing import Any
 
 from . import _native, errors
 from ._arrow import Builder
-from ._calls import address, call
-from ._lists import BatchBase, Record, use_library
+from ._calls import Config, address, call
+from ._lists import BatchBase, DecoderBase, Record, use_library
 from ._native import lib
 
 ROW = 8  # numbers in a struct krc_record_spans
@@ -18,6 +18,24 @@ NO_TOPIC_ID = bytes(16)
 ATTRIBUTES = "topic", "partition", "leader_epoch", "next_offset", "timestamp_type"
 
 use_library(lib._handle)
+
+
+class Decoders(dict[object, DecoderBase]):
+    """A consumer's decoders for keys or for values, by type.  Each is opened at its first use."""
+
+    def __init__(self, config: Config | None, field: str) -> None:
+        self.config, self.field = config, field
+
+    def __missing__(self, type: object) -> DecoderBase:
+        from ._decoding import open_decoder
+        return self.setdefault(type, open_decoder(self.config, self.field, type))
+
+
+def decoders_of(config: Config | None) -> tuple[Decoders, Decoders]:
+    return Decoders(config, "value"), Decoders(config, "key")
+
+
+DECODERS_OF_PICKLES = decoders_of(None)
 
 
 class Batch(BatchBase):
@@ -39,7 +57,8 @@ class Batch(BatchBase):
     def __setstate__(self, state: dict[str, Any]) -> None:
         for name in ATTRIBUTES:
             setattr(self, name, state[name])
-        self._restore(state["_bytes"], bytes(state["_rows"]), state.get("_topic_id", NO_TOPIC_ID))
+        self._restore(state["_bytes"], bytes(state["_rows"]), state.get("_topic_id", NO_TOPIC_ID),
+                      DECODERS_OF_PICKLES)
 
     def __copy__(self) -> "Batch":
         return self
@@ -53,7 +72,8 @@ class Batch(BatchBase):
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         """For pyarrow.table() and the like.  All batches of a consumer have the same columns, which
-        the first one that is used in this way decides."""
+        the first one that is used in this way decides.  Records that do not fit them become null,
+        so a service should use decoded_values() instead."""
         if self._builder is None:
             raise errors.StateError("an unpickled batch lacks its consumer's columns: convert it "
                                     "to Arrow before you pickle it")

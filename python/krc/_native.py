@@ -240,6 +240,8 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_event_next": (c_int, P, POINTER(Event)),
     "krc_replay_filtered": (c_int64, POINTER(ReplayResult)),
     "krc_check_archives": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
+    "krc_decoder_new": (c_int, POINTER(P), P, ERROR),
+    "krc_decoder_free": (None, P),
     "krc_arrow_new": (c_int, POINTER(P), P, ERROR),
     "krc_arrow_free": (None, P),
     "krc_arrow_report": (None, P),

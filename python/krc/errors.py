@@ -119,3 +119,16 @@ class InterruptError(Error):
 class IncompleteError(Error):
     """The broker does not return the last offsets."""
     code = -21
+
+
+class DecodeError(CorruptError, ValueError):
+    """This key or value cannot be decoded.  Trying again would not help."""
+
+
+class UnknownSchemaError(NotFoundError):
+    """The registry does not know a record's schema.  The record may be sound."""
+
+
+class RegistryDownError(TimedOutError):
+    """The schema registry cannot be reached, or is failing.  The record may be sound."""
+    level = logging.WARNING

@@ -116,7 +116,7 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
 
 int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
 {
-    struct krc_field_decoder_owner owner = {handle->config, krc_note_kind, NULL, handle};
+    struct krc_field_decoder_owner owner = {handle->config, krc_note_kind, .arg = handle};
     KRC_TRY(krc_field_decoder_open(&text->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
     return text->decoder != NULL;

@@ -303,7 +303,7 @@ static void lock_store(void *run, bool locked)
 
 static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_field_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, run};
+    struct krc_field_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, .arg = run};
     KRC_TRY(krc_field_decoder_open(&run->decoder, &owner, error));
     if (run->decoder != NULL && !krc_output_kind_of(run->config, run->options).format->decodes)
         return krc_fail(error, KRC_E_INVALID,

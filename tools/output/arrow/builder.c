@@ -24,21 +24,13 @@ struct krc_arrow {
     krc_error failure;    /* that has left a row incomplete */
 };
 
-static void pass_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
-{
-    const krc_config *config = arg;
-    struct krc_event event = krc_note_event(kind, topic, text);
-    event.from = event.to = -1;
-    krc_log_event(config, &event);
-    if (config->note != NULL)
-        config->note(config->note_arg, &event);
-}
-
 static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error)
 {
     if (a == NULL || (a->config = krc_config_copy(config)) == NULL)
         return krc_fail_nomem(error, sizeof *a);
-    struct krc_field_decoder_owner owner = {a->config, pass_note, NULL, a->config};
+    struct krc_field_decoder_owner owner = krc_application_as_owner(a->config);
+    owner.null_advice = "; to decode each record with its own schema, use a batch's "
+                        "decoded_values() in Python, or krc_decode_value in C";
     KRC_TRY(krc_selection_new(&a->selection, config, error));
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};

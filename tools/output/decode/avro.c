@@ -9,7 +9,7 @@
  */
 #include "output/decode/avro.h"
 
-enum { DEPTH_MAX = 500, RUN_MIN = 3 }; /* a shorter run does not pay */
+enum { RUN_MIN = 3 }; /* a shorter run does not pay */
 
 static const enum krc_value_type integer_types[] = {
     [KRC_AVRO_PLAIN] = KRC_VALUE_INTEGER,
@@ -22,6 +22,11 @@ static const enum krc_value_type integer_types[] = {
 static inline struct krc_bytes take_bytes(struct krc_decoding *d)
 {
     return krc_decoding_take(d, krc_decoding_take_small(d));
+}
+
+static inline bool is_like_fastavro(const struct krc_decoding *d)
+{
+    return d->visitor->dialect == KRC_DIALECT_FASTAVRO;
 }
 
 static void decode_boolean(struct krc_decoding *d)
@@ -83,14 +88,24 @@ static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *typ
 {
     if (type->logical == KRC_AVRO_DECIMAL)
         visit_decimal(d, krc_decoding_take(d, len), type->scale);
+    else if (type->logical == KRC_AVRO_DURATION && is_like_fastavro(d))
+        KRC_VISIT(d, DURATION, .bytes = krc_decoding_take(d, len));
+    else if (type->logical == KRC_AVRO_PLAIN || is_like_fastavro(d))
+        KRC_VISIT(d, BYTES, .bytes = krc_decoding_take(d, len));
     else if (type->logical == KRC_AVRO_BIG_DECIMAL)
         decode_big_decimal(d, len);
     else if (type->logical == KRC_AVRO_UUID)
         krc_visit_uuid(d, krc_decoding_take(d, len));
-    else if (type->logical == KRC_AVRO_DURATION)
-        decode_duration(d);
     else
-        KRC_VISIT(d, BYTES, .bytes = krc_decoding_take(d, len));
+        decode_duration(d);
+}
+
+__attribute__((always_inline)) static inline void decode_text(struct krc_decoding *d,
+                                                              const struct krc_avro_type *type)
+{
+    bool is_uuid = type->logical == KRC_AVRO_UUID && is_like_fastavro(d);
+    krc_visit(d, &(struct krc_value){is_uuid ? KRC_VALUE_UUID : KRC_VALUE_STRING,
+                                     .bytes = take_bytes(d)});
 }
 
 /* As krc_decode_avro, without a call for the most frequent types. */
@@ -100,7 +115,7 @@ decode_member(struct krc_decoding *d, const struct krc_avro_type *type, int dept
     if (type->kind == KRC_AVRO_INT || type->kind == KRC_AVRO_LONG)
         decode_integer(d, type);
     else if (type->kind == KRC_AVRO_STRING)
-        KRC_VISIT(d, STRING, .bytes = take_bytes(d));
+        decode_text(d, type);
     else if (type->kind == KRC_AVRO_DOUBLE && krc_left(&d->in) >= 8)
         KRC_VISIT(d, DOUBLE, .integer = (int64_t)__builtin_bswap64(krc_be64(krc_take(&d->in, 8))));
     else if (type->kind == KRC_AVRO_NULL)
@@ -219,7 +234,7 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
     const struct krc_avro_member *member = &type->members[i];
     if (type->kind == KRC_AVRO_ENUM)
         KRC_VISIT(d, STRING, .bytes = name_of_member(member));
-    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type))
+    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type) || is_like_fastavro(d))
         decode_member(d, member->type, depth);
     else
         decode_fields(d,
@@ -232,7 +247,7 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
 {
     enum krc_avro_kind kind = type->kind;
-    if (++depth >= DEPTH_MAX)
+    if (++depth >= KRC_AVRO_DEPTH_MAX)
         krc_decoding_refuse(d, "values are nested 500 deep");
     else if (kind == KRC_AVRO_NULL)
         KRC_VISIT(d, NULL);
@@ -243,7 +258,7 @@ void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, i
     else if (kind == KRC_AVRO_FLOAT || kind == KRC_AVRO_DOUBLE)
         krc_visit_real(d, kind == KRC_AVRO_FLOAT ? 4 : 8, true);
     else if (kind == KRC_AVRO_STRING)
-        KRC_VISIT(d, STRING, .bytes = take_bytes(d));
+        decode_text(d, type);
     else if (kind == KRC_AVRO_BYTES || kind == KRC_AVRO_FIXED)
         decode_bytes(d, type, kind == KRC_AVRO_FIXED ? type->count : krc_decoding_take_varlong(d));
     else if (type->logical == KRC_AVRO_VARIABLE_DECIMAL)

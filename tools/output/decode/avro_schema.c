@@ -34,7 +34,7 @@ static const struct {
     {"decimal", KRC_AVRO_BYTES, KRC_AVRO_DECIMAL, 0, 0},
     {"decimal", KRC_AVRO_FIXED, KRC_AVRO_DECIMAL, 0, 0},
     {"big-decimal", KRC_AVRO_BYTES, KRC_AVRO_BIG_DECIMAL, 0, 0},
-    {"uuid", KRC_AVRO_STRING, KRC_AVRO_UUID, 0, 0}, /* it is visited as any string */
+    {"uuid", KRC_AVRO_STRING, KRC_AVRO_UUID, 0, 0}, /* usually visited as any string */
     {"uuid", KRC_AVRO_FIXED, KRC_AVRO_UUID, 0, 16},
     {"duration", KRC_AVRO_FIXED, KRC_AVRO_DURATION, 0, 12},
 };

@@ -7,7 +7,6 @@
 #include "output/decode/catalog.h"
 
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -17,43 +16,25 @@
 #include "output/decode/fingerprint.h"
 #include "output/decode/json_schema.h"
 #include "output/decode/protobuf.h"
+#include "output/decode/schema_cache.h"
 #include "output/decode/schema_source.h"
 #include "output/decode/urls.h"
 
 enum {
     SCHEMAS_BYTES = 64 << 20,
     UNKNOWN_MAX = 10000,
-    RECENT_SLOTS = 1024,
     REFERENCES_MAX = 1000,
     REFERENCE_DEPTH = 32,
     NAME_MAX_BYTES = 1000,
     SPREAD_MS = 3000, /* a new schema may take this long to reach all servers of a registry */
 };
 
-/* What a record says about its schema. */
-struct key {
-    int64_t id;
-    uint8_t guid[16];
-    int32_t kind, is_key;
-};
-
-/* Never changes. */
-struct known {
-    struct key key;
-    const char *topic;
-    const void *type;
-    const char *why; /* there is no type */
-};
-
 struct krc_catalog {
-    _Atomic(const struct known *) recent[RECENT_SLOTS]; /* read without the mutex */
-    pthread_mutex_t mutex;
+    struct krc_schema_cache cache;
+    pthread_mutex_t mutex; /* guards the fields below, also during requests */
     struct krc_schema_source source;
     bool sends_subject[2]; /* for values, for keys */
     bool has_noted_subject;
-    struct krc_partition_map paths; /* indexes of `known` */
-    const struct known **known;
-    size_t known_count;
     struct krc_partition_map unknown; /* indexes of `asked_ms` */
     int64_t *asked_ms;
     size_t unknown_count;
@@ -87,6 +68,7 @@ int krc_catalog_new(struct krc_catalog **catalog, const struct krc_field_decoder
     if (c == NULL)
         return krc_fail_nomem(error, sizeof *c);
     pthread_mutex_init(&c->mutex, NULL);
+    krc_schema_cache_init(&c->cache);
     c->schemas.limit = SCHEMAS_BYTES;
     KRC_TRY(read_strategy(config, "value.subject.name.strategy", &c->sends_subject[0], error));
     KRC_TRY(read_strategy(config, "key.subject.name.strategy", &c->sends_subject[1], error));
@@ -117,8 +99,7 @@ void krc_catalog_free(struct krc_catalog *c)
     krc_lookups_free(&c->source.lookups);
     krc_schema_archives_close(&c->source.archives);
     krc_registry_free(&c->source.registry);
-    krc_partition_map_free(&c->paths);
-    free(c->known);
+    krc_schema_cache_free(&c->cache);
     forget_unknown(c);
     krc_index_free(&c->types);
     krc_arena_free(&c->schemas);
@@ -419,30 +400,6 @@ static int remember_unknown(struct krc_catalog *c, const char *path, krc_error *
     return KRC_OK;
 }
 
-static struct key key_of(const struct krc_schema_query *query)
-{
-    struct key key = {query->frame->id, {0}, (int32_t)query->frame->kind, query->is_key};
-    if (key.kind == KRC_ID_GUID)
-        memcpy(key.guid, query->frame->bytes, sizeof key.guid);
-    return key;
-}
-
-/* Without a type, `error` has the reason. */
-static int remember(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
-                    const void *type, krc_error *error)
-{
-    struct known *schema = krc_arena_take(&c->schemas, sizeof *schema);
-    const char *why = type != NULL ? "" : krc_arena_text(&c->schemas, krc_bytes_of(error->message));
-    const char *topic = krc_arena_text(&c->schemas, krc_bytes_of(query->topic));
-    if (schema == NULL || why == NULL || topic == NULL)
-        return krc_fail_nomem(error, sizeof *schema);
-    *schema =
-        (struct known){key_of(query), strstr(path, "?subject=") != NULL ? topic : NULL, type, why};
-    KRC_TRY(KRC_GROW(c->known, c->known_count, error));
-    c->known[c->known_count] = schema;
-    return krc_partition_map_add(&c->paths, path, query->is_key, c->known_count++, error);
-}
-
 /* How long a record's schema may still need to reach all servers. */
 static int64_t spreading_ms(int64_t timestamp_ms)
 {
@@ -454,18 +411,21 @@ static int64_t spreading_ms(int64_t timestamp_ms)
 
 /* An unknown id may be registered later, so it is asked for again if a record is newer than the
  * answer. */
+static bool is_still_unknown(const struct krc_catalog *c, const char *path, int64_t timestamp_ms)
+{
+    const size_t *asked = krc_partition_map_find(&c->unknown, path, 0);
+    bool is_future = timestamp_ms > krc_now_ms() + SPREAD_MS;
+    return asked != NULL && (timestamp_ms <= c->asked_ms[*asked] || is_future);
+}
+
 static int learn(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
                  krc_error *error)
 {
-    const size_t *asked = krc_partition_map_find(&c->unknown, path, 0);
-    int64_t now_ms = krc_now_ms(), timestamp_ms = query->timestamp_ms;
-    bool is_future = timestamp_ms > now_ms + SPREAD_MS;
-    if (asked != NULL && (timestamp_ms <= c->asked_ms[*asked] || is_future))
-        return KRC_OK;
     struct assembly a = new_assembly(c, query);
-    a.doubt_ms = spreading_ms(timestamp_ms);
-    c->source.asks_ahead = query->is_ahead;
-    int rc = query->is_ahead ? gather_texts(a, path, error) : 1;
+    a.doubt_ms = spreading_ms(query->timestamp_ms);
+    c->source.asks_ahead = query->asking == KRC_ASK_AHEAD;
+    bool may_fail_often = c->source.asks_ahead || c->failure.code < 0;
+    int rc = may_fail_often ? gather_texts(a, path, error) : 1;
     if (rc == 1)
         rc = assemble(&a, "the schema", path, error);
     free_assembly(&a);
@@ -473,7 +433,8 @@ static int learn(struct krc_catalog *c, const struct krc_schema_query *query, co
         *c->source.registry.urls == '\0')
         rc = KRC_E_CORRUPT; /* JSON can do without a registry */
     if (rc == 1 || rc == KRC_E_CORRUPT)
-        rc = remember(c, query, path, rc == 1 ? a.type : NULL, error);
+        rc = krc_schema_cache_add(&c->cache, &c->schemas, query, path, rc == 1 ? a.type : NULL,
+                                  error);
     else if (rc == 0)
         rc = remember_unknown(c, path, error);
     c->source.asks_ahead = false;
@@ -501,39 +462,58 @@ static int write_path(const struct krc_catalog *c, const struct krc_schema_query
     return krc_buffer_append(path, "", 1, error);
 }
 
-static int find(struct krc_catalog *c, const struct krc_schema_query *query, const char *id,
-                const char *path, const struct known **schema, krc_error *error)
+/* The caller has the mutex.  Another thread may have learnt the schema meanwhile. */
+static int learn_if_due(struct krc_catalog *c, const struct krc_schema_query *query,
+                        const char *path, krc_error *error)
 {
-    if (c->failure.code == KRC_OK &&
-        krc_partition_map_find(&c->paths, path, query->is_key) == NULL &&
-        learn(c, query, path, error) < 0) {
-        if (query->is_ahead && krc_lookup_is_retriable(error->code))
-            return error->code;
+    if (krc_schema_cache_find(&c->cache, query, path) != NULL)
+        return KRC_OK;
+    if (query->asking == KRC_ASK_AGAIN)
+        c->source.registry.is_stopped = false;
+    else if (c->failure.code < 0 || is_still_unknown(c, path, query->timestamp_ms))
+        return krc_return(c->failure.code, &c->failure, error);
+    int rc = learn(c, query, path, error);
+    if (rc >= 0)
+        c->failure.code = KRC_OK;
+    else if (query->asking != KRC_ASK_AHEAD || !krc_lookup_is_retriable(rc))
         c->failure = *error;
+    return rc;
+}
+
+static int find(struct krc_catalog *c, const struct krc_schema_query *query, const char *id,
+                const char *path, const void **type, krc_error *error)
+{
+    if (query->asking != KRC_ASK_NOBODY) {
+        pthread_mutex_lock(&c->mutex);
+        int rc = learn_if_due(c, query, path, error);
+        pthread_mutex_unlock(&c->mutex);
+        KRC_TRY(rc);
     }
-    if (c->failure.code < 0) {
-        *error = c->failure;
-        return error->code;
-    }
-    const size_t *at = krc_partition_map_find(&c->paths, path, query->is_key);
-    if (at == NULL)
+    const struct krc_known_schema *schema = krc_schema_cache_find(&c->cache, query, path);
+    if (schema == NULL && query->asking == KRC_ASK_NOBODY)
+        return krc_fail(error, KRC_E_BUSY, "schema %s is not loaded yet", id);
+    if (schema == NULL && query->asking == KRC_ASK_AGAIN)
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "the registry has no schema %s; check that schema.registry.url names the "
+                        "producer's registry",
+                        id);
+    if (schema == NULL)
         return krc_fail(error, KRC_E_CORRUPT, "the registry has no schema %s", id);
-    if (c->known[*at]->type == NULL)
-        return krc_fail(error, KRC_E_CORRUPT, "cannot use schema %s: %s", id, c->known[*at]->why);
-    *schema = c->known[*at];
+    if ((*type = schema->type) == NULL)
+        return krc_fail(error, KRC_E_CORRUPT, "cannot use schema %s: %s", id, schema->why);
     return KRC_OK;
 }
 
-static int find_by_path(struct krc_catalog *c, const struct krc_schema_query *query,
-                        const struct known **schema, krc_error *error)
+int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query, const void **type,
+                     krc_error *error)
 {
+    if ((*type = krc_schema_cache_peek(&c->cache, query)) != NULL)
+        return KRC_OK;
     struct krc_buffer path = {0};
     char id[KRC_UUID_TEXT_SIZE];
     int rc = write_path(c, query, id, &path, error);
-    pthread_mutex_lock(&c->mutex);
     if (rc >= 0)
-        rc = find(c, query, id, (const char *)path.data, schema, error);
-    pthread_mutex_unlock(&c->mutex);
+        rc = find(c, query, id, (const char *)path.data, type, error);
     krc_buffer_free(&path);
     return rc;
 }
@@ -547,32 +527,11 @@ int krc_catalog_copy(struct krc_catalog *c, const struct krc_schema_query *query
     int rc = write_path(c, query, id, &path, error);
     pthread_mutex_lock(&c->mutex);
     c->source.copy_to = to;
-    c->source.asks_ahead = query->is_ahead;
+    c->source.asks_ahead = query->asking == KRC_ASK_AHEAD;
     if (rc >= 0)
         rc = gather_texts(a, (const char *)path.data, error);
     c->source.copy_to = NULL;
     pthread_mutex_unlock(&c->mutex);
     krc_buffer_free(&path);
     return rc;
-}
-
-static bool matches(const struct known *schema, const struct key *key, const char *topic)
-{
-    return schema != NULL && memcmp(&schema->key, key, sizeof *key) == 0 &&
-           (schema->topic == NULL || strcmp(schema->topic, topic) == 0);
-}
-
-int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query, const void **type,
-                     krc_error *error)
-{
-    struct key key = key_of(query);
-    size_t number = (size_t)key.id + key.guid[0] + (size_t)key.guid[1] * 256;
-    size_t slot = (2 * (number + (uintptr_t)query->topic / 16 * 37) + query->is_key) % RECENT_SLOTS;
-    const struct known *schema = atomic_load_explicit(&c->recent[slot], memory_order_acquire);
-    if (!matches(schema, &key, query->topic)) {
-        KRC_TRY(find_by_path(c, query, &schema, error));
-        atomic_store_explicit(&c->recent[slot], schema, memory_order_release);
-    }
-    *type = schema->type;
-    return KRC_OK;
 }

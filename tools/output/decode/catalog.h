@@ -25,24 +25,10 @@ void krc_catalog_free(struct krc_catalog *catalog);
 int krc_catalog_use_store(struct krc_catalog *catalog, struct krc_store *store,
                           krc_error *error) KRC_MUST_USE;
 
-enum krc_schema_format { KRC_SCHEMA_AVRO, KRC_SCHEMA_PROTOBUF, KRC_SCHEMA_JSON };
-
-struct krc_schema_query {
-    /* The schema id from the record, in Confluent's or Apicurio's framing. */
-    const struct krc_schema_id *frame;
-    const char *topic;
-    bool is_key;
-    /* The record's timestamp. */
-    int64_t timestamp_ms;
-    /* The expected format, which must be the same for all keys, and the same for all values. */
-    enum krc_schema_format format;
-    bool is_ahead; /* do not wait for the registry: errors as in output/decode/lookups.h */
-};
-
 /*
  * Finds a schema; any thread may call it.  The type is a struct krc_avro_type, krc_proto_pool or
  * krc_json_shape, and lives as long as the catalog.  KRC_E_CORRUPT: it is certain that the id has
- * no valid schema of that format.
+ * no valid schema of that format.  `query->asking` has further errors.
  */
 int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query *query,
                      const void **type, krc_error *error) KRC_MUST_USE;

@@ -12,6 +12,21 @@
 
 enum { DECODER_NOTES_MAX = 3, KEPT_BYTES = 4 << 20 };
 
+static void pass_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
+{
+    const krc_config *config = arg;
+    struct krc_event event = krc_note_event(kind, topic, text);
+    event.from = event.to = -1;
+    krc_log_event(config, &event);
+    if (config->note != NULL)
+        config->note(config->note_arg, &event);
+}
+
+struct krc_field_decoder_owner krc_application_as_owner(krc_config *config)
+{
+    return (struct krc_field_decoder_owner){config, pass_note, .arg = config};
+}
+
 int krc_field_decoder_open(struct krc_field_decoder **decoder,
                            const struct krc_field_decoder_owner *owner, krc_error *error)
 {
@@ -190,7 +205,7 @@ static int prepare_field(struct krc_field_decoder *d, const struct krc_decode_ru
                                 record,
                                 topic,
                                 .frame.id = -1,
-                                .is_ahead = true};
+                                .asking = KRC_ASK_AHEAD};
     (void)rule->row->find(&t);
     end_task(&t);
     return krc_lookup_is_retriable(t.d.rc) ? t.d.rc : KRC_OK;
@@ -294,16 +309,17 @@ static void count_nulls(struct krc_field_decoder *d, enum krc_record_field which
 {
     const char *name = (which == KRC_RECORD_KEY ? &d->key : &d->value)->name;
     krc_stats *row;
-    char text[160];
+    char text[320];
     if (krc_stats_partition(d->owner.config->stats, place->topic, place->partition, &row, NULL) >=
         0)
         krc_stats_add(row, KRC_STAT_NULL_FIELDS, (int64_t)fields);
     if (!is_first_warning(d, which, place->topic, warning))
         return;
-    snprintf(
-        text, sizeof text,
-        "some rows have null in place of %stheir %s: %s_bytes has the data, and %s_error says why",
-        warning == WARNED_OF_FIELDS ? "a field of " : "", name, name, name);
+    snprintf(text, sizeof text,
+             "some rows have null in place of %stheir %s: %s_bytes has the data, and %s_error says "
+             "why%s",
+             warning == WARNED_OF_FIELDS ? "a field of " : "", name, name, name,
+             d->owner.null_advice != NULL ? d->owner.null_advice : "");
     d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, place->topic, text);
 }
 
@@ -382,4 +398,57 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     if (visitor->is_typed != NULL)
         count_nulls(d, which, place, WARNED_OF_VALUES, 1);
     return KRC_OK;
+}
+
+/* ---- For krc_decoder ----------------------------------------------------------------------- */
+
+bool krc_field_decoder_has_objects(const struct krc_field_decoder *d,
+                                   const struct krc_encoded_field *field)
+{
+    return (field->is_key ? &d->key : &d->value)->has_objects;
+}
+
+static struct krc_decode_task task_for(struct krc_field_decoder *d,
+                                       const struct krc_encoded_field *field,
+                                       enum krc_schema_asking asking, krc_error *error)
+{
+    struct krc_bytes in = krc_encoded_bytes(field);
+    return (struct krc_decode_task){
+        {krc_cursor(in.data, in.len), NULL, krc_decoded_max(in.len), KRC_OK, error},
+        field->is_key ? &d->key : &d->value,
+        d,
+        field->record,
+        field->topic,
+        .frame.id = -1,
+        .asking = asking};
+}
+
+int krc_field_decoder_visit(struct krc_field_decoder *d, const struct krc_encoded_field *field,
+                            struct krc_visitor *visitor, krc_error *error)
+{
+    struct krc_decode_task t = task_for(d, field, KRC_ASK_NOBODY, error);
+    t.d.visitor = visitor;
+    t.rule->row->decode(&t);
+    int rc = krc_decoding_end(&t.d);
+    end_task(&t);
+    if (rc < 0)
+        suggest_framing(&t, rc);
+    else if (t.is_partial)
+        krc_field_decoder_note_once(
+            d, KRC_NOTE_UNKNOWN_FIELDS,
+            "some keys or values have fields that their schema lacks; those "
+            "are not decoded");
+    return rc;
+}
+
+int krc_field_decoder_fetch(struct krc_field_decoder *d, const struct krc_encoded_field *field,
+                            krc_error *error)
+{
+    struct krc_decode_task t = task_for(d, field, KRC_ASK_AGAIN, error);
+    if (finds_schemas(t.rule))
+        (void)t.rule->row->find(&t);
+    end_task(&t);
+    if (t.d.rc < 0)
+        suggest_framing(&t, t.d.rc);
+    return t.d.rc;
 }

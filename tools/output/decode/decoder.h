@@ -6,11 +6,15 @@
 
 #include "base/buffer.h"
 #include "base/topic_partition.h"
+#include "output/decode/binding.h"
 #include "output/decode/owner.h"
 #include "output/decode/type.h"
 #include "output/decode/versions.h"
 #include "output/decode/visitor.h"
 #include "store/store.h"
+
+/* Returns an owner that passes notes to the function of krc_config_set_note. */
+struct krc_field_decoder_owner krc_application_as_owner(krc_config *config);
 
 /*
  * Opens a decoder.  `*decoder` is NULL if nothing is to be decoded; the next five functions accept
@@ -118,5 +122,18 @@ void krc_field_decoder_count_null_fields(struct krc_field_decoder *decoder,
 void krc_field_decoder_note_unschemed(struct krc_field_decoder *decoder,
                                       enum krc_record_field which,
                                       const struct krc_topic_partition *place);
+
+/* ---- For krc_decoder.  The field has a type and is not null.  Failures are not counted. ------ */
+
+/* Whether Python's objects are made from the visited values, and not from their JSON. */
+bool krc_field_decoder_has_objects(const struct krc_field_decoder *decoder,
+                                   const struct krc_encoded_field *field);
+
+/* Decodes without waiting.  KRC_E_BUSY: the schema must be fetched first. */
+int krc_field_decoder_visit(struct krc_field_decoder *decoder,
+                            const struct krc_encoded_field *field, struct krc_visitor *visitor,
+                            krc_error *error) KRC_MUST_USE;
+int krc_field_decoder_fetch(struct krc_field_decoder *decoder,
+                            const struct krc_encoded_field *field, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -74,8 +74,10 @@ static char take_digit(uint8_t **first, const uint8_t *end)
 }
 
 /* The time is quadratic, which is why decoders limit the digits. */
-static char *put_decimal(char *out, struct krc_bytes unscaled, int scale)
+char *krc_put_scaled_decimal(char *out, const struct krc_value *decimal)
 {
+    struct krc_bytes unscaled = decimal->bytes;
+    int scale = decimal->scale;
     uint8_t number[KRC_DECIMAL_BYTES_MAX], *first = number, *end = number + unscaled.len;
     char text[3 * KRC_DECIMAL_BYTES_MAX], *at = text + sizeof text;
     bool is_negative = unscaled.data[0] >= 0x80;
@@ -88,10 +90,10 @@ static char *put_decimal(char *out, struct krc_bytes unscaled, int scale)
         if (++digits == scale)
             *--at = '.';
     }
-    out = stpcpy(stpcpy(out, is_negative ? "\"-" : "\""), at);
+    out = stpcpy(stpcpy(out, is_negative ? "-" : ""), at);
     for (; scale < 0 && *at != '0'; scale++)
         *out++ = '0';
-    return stpcpy(out, "\"");
+    return out;
 }
 
 static char *put_uuid(char *out, const uint8_t bytes[16])
@@ -136,7 +138,7 @@ static char *put_moment(char *out, const struct krc_value *value)
 
 /* ---- Values ---------------------------------------------------------------------------------- */
 
-enum { SHORT_MAX = 3 * KRC_DECIMAL_BYTES_MAX + KRC_DECIMAL_SCALE_MAX }; /* what put_short writes */
+enum { SHORT_MAX = KRC_DECIMAL_TEXT_SIZE }; /* what put_short writes */
 
 static char *put_short(char *out, const struct krc_value *value)
 {
@@ -163,7 +165,7 @@ static char *put_short(char *out, const struct krc_value *value)
     case KRC_VALUE_UNSIGNED:
         return put_digits(out, "", (uint64_t)value->integer, 1);
     case KRC_VALUE_DECIMAL:
-        return put_decimal(out, value->bytes, value->scale);
+        return stpcpy(krc_put_scaled_decimal(stpcpy(out, "\""), value), "\"");
     case KRC_VALUE_UUID:
         return put_uuid(out, value->bytes.data);
     default:

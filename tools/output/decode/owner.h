@@ -11,6 +11,7 @@ struct krc_field_decoder_owner {
     krc_noted_fn *note;
     void (*lock_store)(void *arg, bool locked); /* NULL: only one thread uses the store */
     void *arg;
+    const char *null_advice; /* ends the warning about null rows; NULL: nothing does */
 };
 
 /* The owner gets each of these notes once. */
@@ -19,7 +20,8 @@ enum krc_field_decoder_note {
     KRC_NOTE_APICURIO,
     KRC_NOTE_NO_JSON_SCHEMA,
     KRC_NOTE_NO_VERSIONS,
-    KRC_NOTE_NOT_PORTABLE
+    KRC_NOTE_NOT_PORTABLE,
+    KRC_NOTE_UNKNOWN_FIELDS
 };
 void krc_field_decoder_note_once(struct krc_field_decoder *decoder,
                                  enum krc_field_decoder_note which, const char *text);

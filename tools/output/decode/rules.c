@@ -99,7 +99,7 @@ static const void *ask_catalog(struct krc_decode_task *t)
                                            t->rule == &t->decoder->key,
                                            t->record->timestamp_ms,
                                            t->rule->row->format,
-                                           t->is_ahead};
+                                           t->asking};
     t->d.rc = krc_catalog_find(t->decoder->catalog, &query, &schema, t->d.error);
     return schema;
 }
@@ -414,6 +414,8 @@ int krc_rule_set(struct krc_field_decoder *d, struct krc_decode_rule *rule, cons
                         "string, uuid, bytes, or letters for numbers such as i or q",
                         rule->name, text);
     rule->is_text = rule->row->decode == decode_string || rule->row->decode == decode_uuid;
+    rule->has_objects =
+        rule->row->decode == decode_string || rule->row->describe == krc_describe_avro;
     if (rule->row->schema == KRC_NO_SCHEMA)
         return KRC_OK;
     bool is_protobuf = rule->row->format == KRC_SCHEMA_PROTOBUF;

@@ -22,6 +22,7 @@ struct krc_decode_rule {
     struct krc_json_schema_file json_file; /* zeroed unless the schema is a JSON Schema file */
     uint64_t fingerprint;
     bool is_text;
+    bool has_objects; /* see krc_field_decoder_has_objects */
     _Atomic(long long) failures, partial, null_fields;
 };
 
@@ -48,7 +49,8 @@ struct krc_decode_task {
     struct krc_schema_id frame;
     struct krc_buffer inflated;
     struct krc_arena *passing; /* owns a schema that is not kept; NULL: there is none */
-    bool is_partial, is_ahead;
+    enum krc_schema_asking asking;
+    bool is_partial;
 };
 
 struct krc_decode_type {

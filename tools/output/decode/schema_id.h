@@ -40,6 +40,32 @@ struct krc_schema_id {
     bool may_be_apicurio;
 };
 
+enum krc_schema_format { KRC_SCHEMA_AVRO, KRC_SCHEMA_PROTOBUF, KRC_SCHEMA_JSON };
+
+/* What happens if a schema is not in memory. */
+enum krc_schema_asking {
+    /* Wait for the registry.  Its failure is final, and an unknown id is KRC_E_CORRUPT. */
+    KRC_ASK_ONCE,
+    /* Ask in the background, and return the errors of output/decode/lookups.h meanwhile. */
+    KRC_ASK_AHEAD,
+    /* Wait for the registry, whatever it has said before.  An unknown id is KRC_E_NOT_FOUND. */
+    KRC_ASK_AGAIN,
+    /* Return KRC_E_BUSY at once. */
+    KRC_ASK_NOBODY,
+};
+
+struct krc_schema_query {
+    /* The schema id from the record, in Confluent's or Apicurio's framing. */
+    const struct krc_schema_id *frame;
+    const char *topic;
+    bool is_key;
+    /* The record's timestamp. */
+    int64_t timestamp_ms;
+    /* The expected format, which must be the same for all keys, and the same for all values. */
+    enum krc_schema_format format;
+    enum krc_schema_asking asking;
+};
+
 static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
 {
     return frame->kind == KRC_ID_CONFLUENT || frame->kind == KRC_ID_GUID;

@@ -143,7 +143,7 @@ static void do_without(struct krc_schema_saver *s, const struct krc_schema_query
     krc_error_in(why, "the records are saved without their schemas");
     if (s->resume_ms == 0)
         s->owner.note(s->owner.arg, KRC_KIND_NO_SCHEMAS, "", why->message);
-    s->resume_ms = q->is_ahead ? krc_monotonic_ms() + ASK_AGAIN_MS : INT64_MAX;
+    s->resume_ms = q->asking == KRC_ASK_AHEAD ? krc_monotonic_ms() + ASK_AGAIN_MS : INT64_MAX;
 }
 
 enum { SCHEMA_UNKNOWN, SCHEMA_EXISTS, SCHEMA_SKIPPED };
@@ -234,7 +234,7 @@ int krc_save_schemas(struct krc_schema_saver *s, const char *topic, const struct
             if (!names_other_schema(s, &record, is_key, &last[is_key]))
                 continue;
             struct krc_schema_query query = {&last[is_key], topic, is_key, record.timestamp_ms,
-                                             .is_ahead = is_ahead};
+                                             .asking = is_ahead ? KRC_ASK_AHEAD : KRC_ASK_ONCE};
             pthread_mutex_lock(&s->mutex);
             int rc = save_unless_recent(s, &query, error);
             pthread_mutex_unlock(&s->mutex);

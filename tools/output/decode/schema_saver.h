@@ -20,7 +20,7 @@ void krc_schema_saver_close(struct krc_schema_saver *saver);
 
 /*
  * Saves an item's schemas durably.  Call it before the item is written, from any thread.
- * `is_ahead`: as in struct krc_schema_query.  `saver` may be NULL.
+ * `is_ahead`: see KRC_ASK_AHEAD.  `saver` may be NULL.
  */
 int krc_save_schemas(struct krc_schema_saver *saver, const char *topic, const struct krc_item *item,
                      bool is_ahead, krc_error *error) KRC_MUST_USE;

@@ -30,14 +30,18 @@ enum krc_value_type {
     /* The name of a record's field, or a key of a map. */
     KRC_VALUE_FIELD,
     KRC_VALUE_BYTES,
-    KRC_VALUE_JSON,    /* a document that has no schema */
-    KRC_VALUE_DECIMAL, /* a big-endian two's complement number, divided by 10^scale */
-    KRC_VALUE_UUID,    /* 16 bytes, or 36 characters */
-    KRC_VALUE_INVALID, /* replaces an undecodable value, and says why; decoding continues */
+    KRC_VALUE_JSON,     /* a document that has no schema */
+    KRC_VALUE_DECIMAL,  /* a big-endian two's complement number, divided by 10^scale */
+    KRC_VALUE_UUID,     /* 16 bytes, or 36 characters */
+    KRC_VALUE_DURATION, /* Avro's 12 bytes; only in KRC_DIALECT_FASTAVRO */
+    KRC_VALUE_INVALID,  /* replaces an undecodable value, and says why; decoding continues */
 };
 
 /* These limits allow decimals of 1,000 digits. */
 enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 };
+enum { KRC_DECIMAL_TEXT_SIZE = 3 * KRC_DECIMAL_BYTES_MAX + KRC_DECIMAL_SCALE_MAX };
+
+enum { KRC_AVRO_DEPTH_MAX = 500 };
 
 struct krc_value {
     enum krc_value_type type;
@@ -50,6 +54,16 @@ struct krc_value {
         struct krc_bytes bytes; /* valid during the call */
     };
     bool is_truncated; /* a TIMESTAMP or a real number had more digits */
+};
+
+/* Some data can be presented in several ways. */
+enum krc_value_dialect {
+    KRC_DIALECT_COMMAND,
+    /* Protobuf's fields without presence have their defaults, and its 64-bit integers are numbers. */
+    KRC_DIALECT_CONSUMER,
+    /* Avro's unions do not name their branches, and the logical types are those that fastavro knows.  A
+     * UUID is a text that was not checked. */
+    KRC_DIALECT_FASTAVRO,
 };
 
 struct krc_json_shape;
@@ -80,6 +94,7 @@ struct krc_visitor {
      */
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
                         krc_error *error);
+    enum krc_value_dialect dialect;
 };
 
 /* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield

@@ -166,7 +166,8 @@ void Walk::symbol(const pb::EnumDescriptor *type, int number) const
 
 void Walk::long_integer(const krc_value &value) const
 {
-    return is_typed() ? visit(value) : visit(value_of(KRC_VALUE_STRING, text_of(value)));
+    return is_typed() || is_for_consumer() ? visit(value)
+                                           : visit(value_of(KRC_VALUE_STRING, text_of(value)));
 }
 
 void Walk::item(const Node &n, const Field &field, int i)
@@ -255,7 +256,7 @@ void Walk::any(const Node &n)
                               "an Any holds \"" + url + "\", which the schema does not import"));
     Node inner = parse(*type, bytes, n.depth + ANY_DEPTH);
     has_unknown |= !inner.r->GetUnknownFields(inner.data).empty();
-    record(inner, false, &url);
+    record(inner, is_for_consumer(), &url);
 }
 
 void Walk::canonical(const Node &n)
@@ -274,7 +275,7 @@ void Walk::canonical(const Node &n)
                 return field(n, each);
         return visit(value_of(KRC_VALUE_NULL));
     default:
-        return record(n, false);
+        return record(n, is_for_consumer());
     }
 }
 

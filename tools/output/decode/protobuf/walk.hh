@@ -88,6 +88,10 @@ struct Walk {
     {
         return visitor->is_typed != nullptr && visitor->is_typed(visitor);
     }
+    bool is_for_consumer() const
+    {
+        return visitor->dialect == KRC_DIALECT_CONSUMER;
+    }
     void visit(const krc_value &value) const;
     Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
     void message(const Node &n);
