@@ -307,6 +307,7 @@ check-brokers: $(if $(filter cutover mature rolling,$(SCENARIOS)),$(BROKERS)/mir
 
 include tests/old_sqlite/old_sqlite.mk
 include tests/formats/formats.mk
+include tests/decoding/decoding.mk
 include tests/confluent/confluent.mk
 include tests/sql/sql.mk
 
