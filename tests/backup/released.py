@@ -3,7 +3,8 @@
     KRC=build/release/krc PYTHONPATH=tests/kafka python3 tests/backup/released.py COMMIT ITS-KRC
 
 It writes tests/data/releases/COMMIT-backups.tar.xz, and COMMIT-standby.tar.xz with a standby's
-store and a saved verification.  test_releases.py continues both.
+store and a saved verification.  COMMIT-following.tar.xz has the store of --standby, a replay
+with a relative start, and a verification with a damaged range.  test_releases.py continues them.
 """
 
 import sys
@@ -51,6 +52,27 @@ def pack(folder, name):
         tar.add(folder, ".", filter=without_owner)
 
 
+def standby_words(s):
+    return s.restore_words("--standby", "--store", s.folder / "standby.db")
+
+
+def recent_words(s):
+    return "replay", "-b", s.source.address, "-ta", "-oend", "--to", s.folder / "recent", "--strict"
+
+
+def record_following(commit):
+    with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
+        for _ in history(s.cluster):
+            s.cluster.configure("a", "flush.messages", 5)
+            s.back_up("--compress", "none")
+        krc(*standby_words(s), status=0)
+        krc(*recent_words(s), "-p0", status=0)
+        damaged = s.files("a-1/*")[-1]
+        damaged.write_bytes(damaged.read_bytes()[:-2] + b"XX")
+        krc("verify", "-d", s.archive, "--save-result", status=1)
+        pack(folder, f"{commit}-following")
+
+
 def main(commit, command):
     logs.KRC = command
     with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
@@ -67,6 +89,7 @@ def main(commit, command):
         damaged.write_bytes(damaged.read_bytes()[:-2] + b"XX")
         krc("verify", "-d", s.archive, "--save-result", status=1)
         pack(folder, f"{commit}-standby")
+    record_following(commit)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import tarfile
 
 import pytest
 from model import fault_of
-from released import RELEASES, history
+from released import RELEASES, history, recent_words, standby_words
 from scene import Scene, krc
 
 
@@ -61,3 +61,36 @@ def test_its_verification_counts_and_its_standby_goes_on(path, flags, tmp_path):
         s.back_up()
         krc(*s.restore_words("--store", tmp_path / "standby.db", *flags), status=0)
         assert not fault_of(s.target.dump(), [s.cluster.topics])
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*-following.tar.xz")), ids=lambda path: path.name[:8])
+def following(request, tmp_path):
+    with Scene(tmp_path) as scene, tarfile.open(request.param) as tar:
+        tar.extractall(tmp_path)
+        list(history(scene.cluster))
+        yield scene
+
+
+def test_its_damaged_range_spoils_only_the_later_point(following):
+    assert [point["consistent"] for point in following.points()] == [True, False]
+
+
+def test_its_standby_follows_settings_and_rewound_groups(following):
+    s = following
+    s.repair("--execute", status=0)
+    s.restore(status=0)  # the target as the release has left it
+    assert s.target.dump()["a"][0]["flush.messages"] == "5"
+    s.cluster.configure("a", "flush.messages", 77)
+    s.cluster.commit(("a", 0), 0)
+    s.produce_everywhere()
+    s.back_up()
+    assert krc(*standby_words(s), "-q", "--strict", status=0).stderr == ""
+    assert not fault_of(s.target.dump(), [s.cluster.topics])
+
+
+def test_its_replay_knows_which_partition_was_added(following):
+    following.cluster.grow("a")
+    following.produce_everywhere("k")
+    krc(*recent_words(following), status=0)
+    read = krc("read", "-qd", following.folder / "recent", "-f%p:%o ", status=0)
+    assert sorted(read.stdout.split()) == ["0:8", "2:0"]
