@@ -241,8 +241,9 @@ static bool may_reach_coordinator(struct krc_requests *requests, struct krc_requ
         if (other->state == KRC_CONN_READY && other->purpose == KRC_FOR_REQUESTS &&
             !krc_conn_is_overdue(other))
             waits |= krc_cluster_ids_ask(ids, other);
-    if (ids->mismatch[0] == '\0')
-        return !waits;
+    krc_cluster_ids_renew(ids, requests->link);
+    if (ids->state != KRC_IDS_DIFFER)
+        return ids->state == KRC_IDS_AGREE && !waits;
     request->mismatch = ids->mismatch;
     done(request, KRC_E_MISMATCH);
     return false;
@@ -281,7 +282,7 @@ int64_t krc_requests_tick(struct krc_requests *requests)
         if (request->state == KRC_REQUEST_DONE) /* wake the caller that waits for the request */
             next_ms = requests->link->now_ms + 1;
     }
-    return next_ms;
+    return krc_sooner(next_ms, krc_cluster_ids_tick(&requests->metadata->ids, requests->nodes));
 }
 
 /* ---- Error reporting ------------------------------------------------------------------------ */
