@@ -6,14 +6,17 @@
 
 #include "base/bytes.h"
 #include "base/vec.h"
+#include "output/policy.h"
 
 #define FIRST_COUNT_PREFIX "krc-first-partitions "
+#define UPPER_BOUND_SUFFIX " at most"
 
 struct krc_first_count {
     int64_t present, listed; /* the partitions in the cluster, and in this run */
     int64_t stored;          /* the highest partition in the output, plus 1 */
     int64_t first;           /* 0: not known yet */
-    char metadata[48];
+    bool is_upper_bound;     /* `first` was counted by a later run than the first one */
+    char metadata[56];
 };
 
 static struct krc_first_count *first_count_of(const struct krc_replay_run *run, const char *topic)
@@ -54,13 +57,21 @@ static int count_stored(void *run, const char *group, const char *topic, int32_t
         return 0;
     c->stored = krc_greatest(c->stored, (int64_t)partition + 1);
     if (c->first <= 0 &&
-        strncmp(row->metadata, FIRST_COUNT_PREFIX, strlen(FIRST_COUNT_PREFIX)) == 0)
+        strncmp(row->metadata, FIRST_COUNT_PREFIX, strlen(FIRST_COUNT_PREFIX)) == 0) {
         c->first = strtoll(row->metadata + strlen(FIRST_COUNT_PREFIX), NULL, 10);
+        c->is_upper_bound = strstr(row->metadata, UPPER_BOUND_SUFFIX) != NULL;
+    }
     return 0;
 }
 
-/* Earlier releases stored no count.  If this run selects the whole topic, their runs probably did, too;
- * and more records than were asked for are better than fewer. */
+/* A backup has anchors in place of the count, and needs whole partitions more than an exact start. */
+static void replace_missing_count(const struct krc_replay_run *run, struct krc_first_count *c)
+{
+    bool is_backup = krc_policy_of(run->config)->keeps_anchors;
+    c->first = is_backup && c->stored > 0 && c->listed == c->present ? c->stored : c->present;
+    c->is_upper_bound = !is_backup && c->stored > 0;
+}
+
 int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
 {
     const struct krc_first_counts *all = &run->first_counts;
@@ -72,8 +83,9 @@ int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(krc_store_each(run->output.db, krc_store_group(run->config), count_stored, run, error));
     for (struct krc_first_count *c = all->list; c < all->list + all->count; c++) {
         if (c->first <= 0)
-            c->first = c->stored > 0 && c->listed == c->present ? c->stored : c->present;
-        snprintf(c->metadata, sizeof c->metadata, FIRST_COUNT_PREFIX "%lld", (long long)c->first);
+            replace_missing_count(run, c);
+        snprintf(c->metadata, sizeof c->metadata, FIRST_COUNT_PREFIX "%lld%s", (long long)c->first,
+                 c->is_upper_bound ? UPPER_BOUND_SUFFIX : "");
     }
     return KRC_OK;
 }
@@ -83,6 +95,12 @@ int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_repl
     const struct krc_first_count *c = first_count_of(run, p->topic);
     return c != NULL && p->partition >= c->first && has_moving_start(run, p) ? KRC_EARLIEST
                                                                              : p->start;
+}
+
+bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic)
+{
+    const struct krc_first_count *c = first_count_of(run, topic);
+    return c != NULL && c->is_upper_bound;
 }
 
 const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic)

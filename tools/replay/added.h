@@ -17,6 +17,9 @@ int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
 int64_t krc_run_start_of(const struct krc_replay_run *run,
                          const struct krc_replay_partition *partition);
 
+/* Whether the output began without a count, so that any partition that it lacks may have been added. */
+bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic);
+
 /* Returns the metadata for the topic's offsets, which is "" unless its start moves with time. */
 const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic);
 

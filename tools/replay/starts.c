@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "output/policy.h"
+#include "replay/added.h"
 #include "replay/deleted_start.h"
 
 enum { START_QUERIES_MS = 5000 };
@@ -69,6 +70,26 @@ void krc_explain_start_in_files(const struct krc_partition_writer *w)
         explain_ignored_start(w, log.log_start_offset);
 }
 
+static bool may_be_added(const struct krc_partition_writer *w)
+{
+    return w->rewrite == NULL && !w->tracker.stored.found && w->start != KRC_EARLIEST &&
+           krc_run_lacks_first_count(w->run, w->place.topic);
+}
+
+static void warn_if_added(const struct krc_partition_writer *w, int64_t log_start)
+{
+    if (!may_be_added(w) || (w->start >= 0 && w->start <= log_start))
+        return;
+    struct krc_event note = krc_note_event(KRC_KIND_WINDOW_UNPROVEN, w->place.topic,
+                                           "the output does not have this partition yet, and has "
+                                           "not recorded whether it existed at the first run; "
+                                           "it begins at the start of this run, so it lacks any "
+                                           "records between the first run's start and this one; "
+                                           "to get them, replay the partition into a new output");
+    note.partition = w->place.partition;
+    krc_run_report(w->run, &note);
+}
+
 /* ---- The group ------------------------------------------------------------------------------- */
 
 static bool may_ignore_group(const struct krc_partition_writer *w)
@@ -113,7 +134,7 @@ static void ask_about_start(const struct krc_partition_writer *w, struct start_q
     q->log_start = q->committed = (struct krc_partition_query){
         KRC_QUERY_OFFSET, w->policy.topic, w->place.partition, .timestamp = KRC_TIMESTAMP_EARLIEST};
     q->committed.type = KRC_QUERY_COMMITTED;
-    if (may_ignore_start(w) || may_ignore_group(w))
+    if (may_ignore_start(w) || may_ignore_group(w) || may_be_added(w))
         krc_query_ask(queries, &q->log_start);
     if (may_ignore_group(w) || (config->group_commit && *config->group_id != '\0'))
         krc_query_ask(queries, &q->committed);
@@ -134,7 +155,8 @@ static int64_t await_start_query(struct krc_replay_job *job, struct krc_partitio
 static bool needs_start_queries(const struct krc_replay_job *job)
 {
     for (size_t i = 0; i < job->count; i++)
-        if (may_ignore_start(job->writers[i]) || *job->run->config->group_id != '\0')
+        if (may_ignore_start(job->writers[i]) || may_be_added(job->writers[i]) ||
+            *job->run->config->group_id != '\0')
             return true;
     return false;
 }
@@ -184,8 +206,9 @@ int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error)
         w->group_offset = await_start_query(job, &queries[i].committed, deadline_ms);
         if (log_start >= 0 && may_ignore_start(w))
             explain_ignored_start(w, log_start);
-        else if (log_start >= 0)
+        else if (log_start >= 0 && may_ignore_group(w))
             explain_ignored_group(w, log_start);
+        warn_if_added(w, log_start);
     }
     free(queries);
     return KRC_OK;
