@@ -78,17 +78,14 @@ int cmd_configure_window(const struct cmd_source *source)
                : CMD_DONE;
 }
 
-/* A replay opens the cluster again, and may only wait for the rest of the time. */
 static int ask_window(const struct listing *listing, struct krc_offset_query *queries, size_t count,
                       krc_error *error)
 {
     const struct cmd_source *source = listing->source;
-    int64_t deadline_ms = cmd_clock_ms() + source->config->window_wait_ms;
     int64_t until = source->until.kind == CMD_TIME     ? KRC_UNTIL_TIME(source->until.number)
                     : source->until.kind == CMD_OFFSET ? source->until.number
                                                        : KRC_NO_END;
-    int rc = krc_list_window_starts(listing->handle, queries, count, until, error);
-    return rc < 0 ? rc : set_window_wait(source->config, deadline_ms - cmd_clock_ms(), error);
+    return krc_list_window_starts(listing->handle, queries, count, until, error);
 }
 
 /* Queries the start and end offsets of each partition. */
@@ -292,10 +289,15 @@ static int list_ranges(struct listing listing, struct krc_replay_partition **lis
     krc *handle = listing.handle;
     size_t wanted;
     int rc = load(&listing, &wanted, error);
+    int64_t deadline_ms = cmd_clock_ms() + source->config->window_wait_ms;
     if (rc == KRC_OK)
         rc = resolve(&listing, wanted, error);
     if (rc == KRC_OK && source->from.kind == CMD_TAIL)
         rc = cmd_find_tails(handle, listing.list, listing.count, source->from.number, error);
+    /* A replay opens the cluster again, and may only wait for the rest of the time. */
+    if (rc == KRC_OK && source->config->window_wait_ms > 0 &&
+        (listing.is_window || source->from.kind == CMD_TAIL))
+        rc = set_window_wait(source->config, deadline_ms - cmd_clock_ms(), error);
     cmd_drop_events(handle);
     *list = listing.list;
     *count = listing.count;

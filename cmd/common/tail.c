@@ -108,7 +108,7 @@ static int search(struct search *s, krc_error *error)
             if (first || s->tails[i].offsets != NULL)
                 rc = begin(s, i, error);
         if (rc == KRC_OK)
-            rc = krc_scan_run(&s->scan, error);
+            rc = krc_scan_before_window(&s->scan, error);
         krc_scan_clear(&s->scan);
         distance = distance > INT64_MAX / FARTHER ? INT64_MAX : distance * FARTHER;
         for (size_t i = 0; i < s->count; i++)

@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import random
 import re
 import signal
 import sqlite3
@@ -288,6 +289,23 @@ def test_records_that_are_overdue_or_gone_in_the_original_are_not_missed(s):
     s.cluster.trim(A0, 2)
     s.cluster.configure("a", "retention.ms", LONG)
     assert update(s, "-q", "--strict") == ""
+
+
+@pytest.mark.parametrize("seed", range(4))
+def test_a_size_limit_is_lifted_only_while_it_would_delete_unread_records(s, seed):
+    """Four batches exceed the limit, and the original keeps six."""
+    chance, place = random.Random(seed), ("full", 0)
+    s.cluster.create("full")
+    s.cluster.configure("full", "retention.bytes", 3900)
+    for night, lag in enumerate([1, 1, 1, *chance.sample(range(7), 7), 1]):
+        for _ in range(chance.randint(1, 5) if night else 9):
+            s.cluster.produce(place, padding=1000)
+        end = s.cluster.log(place).end
+        s.cluster.trim(place, end - 6)
+        s.cluster.commit(place, end - lag)
+        said = update(s, "-q", "--saved-retention", "--as-it-was")
+        assert settings(s, "full")["retention.bytes"] == ("-1" if lag > 4 else "3900")
+        assert "yet to read" in said if lag > 4 else said == ""
 
 
 def test_a_partition_that_the_standby_has_emptied(s):

@@ -207,6 +207,10 @@ tell_offset(const struct broker_request *r, const struct krc_list_offsets_reques
             (asked->timestamp >= 0 && answer.offset >= 0 && asked->timestamp == newest_time(p)))
             answer.timestamp = newest_time(p);
     }
+    /* A search by time reads the segment that has its result. */
+    if (world.remote.is_down && asked->timestamp >= 0 && answer.offset >= 0 &&
+        answer.offset < p->local_start)
+        answer.error_code = KRC_KAFKA_UNKNOWN_SERVER_ERROR;
     return answer;
 }
 

@@ -7,11 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "admin/calls.h"
+#include "admin/settings/describe.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "kafka/protocol/describe_configs.h"
 #include "kafka/protocol/list_offsets.h"
+
+/* The window may be readable although its check is not, as when remote storage is down. */
+enum { START_STEP_MS = 4000 };
 
 struct start_check {
     struct krc_client *client;
@@ -19,114 +21,110 @@ struct start_check {
     size_t count;
     struct krc_partition_query *queries;
     struct krc_describe_configs_resource *topics;
+    krc_error failure; /* why some partitions could not be checked */
 };
 
-static int ask_each_start(struct start_check *c, int64_t timestamp, krc_error *error)
+static int64_t step_deadline(const struct start_check *c)
 {
-    for (size_t i = 0; i < c->count; i++)
+    return krc_loop_now_ms() + krc_least(START_STEP_MS, c->client->config->api_timeout_ms);
+}
+
+/* A broker answers in order, so a request that hangs would hold up those of the reader. */
+static int end_step(struct start_check *c, int rc)
+{
+    const struct krc_nodes *nodes = &c->client->cluster.nodes;
+    for (size_t i = 0; rc == KRC_E_TIMEOUT && i < nodes->count; i++)
+        krc_node_close_overdue(nodes->list[i], "no response to the check of a start time");
+    return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
+}
+
+typedef bool start_proof_fn(struct krc_window_start *start,
+                            const struct krc_partition_query *found);
+
+/* Looks up an offset in each partition.  Drops those that it proves sound, or that do not respond. */
+static int drop_proven(struct start_check *c, int64_t timestamp, start_proof_fn *proves)
+{
+    int64_t deadline_ms = step_deadline(c);
+    size_t kept = 0;
+    int rc = KRC_OK;
+    for (size_t i = 0; i < c->count; i++) {
         c->queries[i] = (struct krc_partition_query){
             KRC_QUERY_OFFSET, c->starts[i].topic, c->starts[i].partition, .timestamp = timestamp};
-    KRC_TRY(krc_client_ask(c->client, c->queries, c->count, error));
-    for (size_t i = 0; i < c->count; i++)
-        if (c->queries[i].rc < 0)
-            return krc_query_explain(&c->queries[i], error);
-    return KRC_OK;
-}
-
-static int drop_whole_logs(struct start_check *c, krc_error *error)
-{
-    size_t kept = 0;
-    KRC_TRY(ask_each_start(c, KRC_TIMESTAMP_EARLIEST, error));
-    for (size_t i = 0; i < c->count; i++)
-        if ((c->starts[i].log_start = c->queries[i].offset) > 0)
+        krc_query_ask(&c->client->cluster.queries, &c->queries[i]);
+    }
+    for (size_t i = 0; i < c->count; i++) {
+        struct krc_partition_query *q = &c->queries[i];
+        while (rc >= 0 && q->state != KRC_QUERY_DONE)
+            rc = krc_client_wait(c->client, deadline_ms, "the brokers did not answer", &c->failure);
+        if (q->state == KRC_QUERY_DONE && q->rc >= 0 && !proves(&c->starts[i], q))
             c->starts[kept++] = c->starts[i];
+        else if (rc >= 0 && q->rc < 0)
+            krc_query_explain(q, &c->failure);
+        krc_query_drop(q);
+    }
     c->count = kept;
+    return end_step(c, rc);
+}
+
+static int take_retention(void *arg, struct krc_description *described, krc_error *error)
+{
+    const struct start_check *c = arg;
+    const struct krc_retention retention = krc_retention_of(&described->settings);
+    const struct krc_topic *topic =
+        krc_topic_find(&c->client->cluster.metadata, krc_bytes_of(described->name));
+    (void)error;
+    for (struct krc_window_start *s = c->starts; s < c->starts + c->count; s++)
+        if (s->topic == topic)
+            s->retention = retention;
     return KRC_OK;
 }
 
-/* ---- Retention ------------------------------------------------------------------------------- */
-
-static bool has_config_name(struct krc_bytes bytes, const char *name)
+static int ask_retention(struct start_check *c)
 {
-    return bytes.len == strlen(name) && memcmp(bytes.data, name, bytes.len) == 0;
-}
-
-static bool read_retention(const struct krc_config_result *result, const char *name, int64_t *value)
-{
-    char text[24], *end;
-    for (int32_t i = 0; result->error_code == 0 && i < result->entry_count; i++) {
-        const struct krc_config_entry *e = &result->entries[i];
-        if (!has_config_name(e->name, name) || e->value.len == 0 || e->value.len >= sizeof text)
-            continue;
-        snprintf(text, sizeof text, "%.*s", (int)e->value.len, (const char *)e->value.data);
-        *value = strtoll(text, &end, 10);
-        return *end == '\0';
-    }
-    return false;
-}
-
-static enum krc_response_action take_retention(struct krc_request *call,
-                                               const struct krc_response *answer, int16_t *code)
-{
-    const struct start_check *c = call->arg;
-    const struct krc_describe_configs_response *r = answer->response;
-    int64_t now_ms = krc_now_ms(), ms, bytes;
-    *code = 0;
-    for (int32_t t = 0; t < r->result_count; t++) {
-        if (!read_retention(&r->results[t], "retention.ms", &ms) ||
-            !read_retention(&r->results[t], "retention.bytes", &bytes))
-            continue;
-        const struct krc_topic *topic =
-            krc_topic_find(&c->client->cluster.metadata, r->results[t].name);
-        for (struct krc_window_start *s = c->starts; s < c->starts + c->count; s++)
-            if (s->topic == topic)
-                s->retention = bytes < 0 && (ms < 0 || s->time_ms >= now_ms - ms)
-                                   ? KRC_RETENTION_SPARES
-                                   : KRC_RETENTION_REACHES;
-    }
-    return KRC_RESPONSE_FINAL;
-}
-
-static int drop_spared_logs(struct start_check *c, krc_error *error)
-{
-    struct krc_bytes keys[] = {krc_bytes_of("retention.ms"), krc_bytes_of("retention.bytes")};
-    struct krc_describe_configs_request body = {c->topics, 0};
-    struct krc_request call = {.node_id = -1,
-                               .api = &krc_describe_configs_api,
-                               .body = &body,
-                               .take = take_retention,
-                               .arg = c};
-    size_t kept = 0;
+    struct krc_describing d = {{c->topics, 0}, take_retention, .arg = c};
+    struct krc_request call = krc_describe_request(&d);
+    int64_t deadline_ms = step_deadline(c);
+    int rc = KRC_OK;
     for (size_t i = 0; i < c->count; i++)
         if (i == 0 || c->starts[i].topic != c->starts[i - 1].topic)
-            c->topics[body.resource_count++] = (struct krc_describe_configs_resource){
-                KRC_RESOURCE_TOPIC, krc_bytes_of(c->starts[i].topic->name), keys, 2};
-    if (c->count > 0)
-        KRC_TRY(krc_make_calls(c->client, &call, 1, error));
-    for (size_t i = 0; i < c->count; i++)
-        if (c->starts[i].retention != KRC_RETENTION_SPARES)
-            c->starts[kept++] = c->starts[i];
-    c->count = kept;
-    return KRC_OK;
+            c->topics[d.body.resource_count++] = krc_topic_resource(c->starts[i].topic->name);
+    krc_request_begin(&c->client->cluster.requests, &call);
+    while (rc >= 0 && call.state != KRC_REQUEST_DONE)
+        rc = krc_client_wait(c->client, deadline_ms, "the brokers did not answer", &c->failure);
+    krc_request_drop(&call);
+    return end_step(c, rc < 0 ? rc : krc_describe_result(&call, &c->failure));
 }
 
-/* ---- The first record ------------------------------------------------------------------------ */
+static bool is_whole_log(struct krc_window_start *s, const struct krc_partition_query *earliest)
+{
+    s->log_start = earliest->offset;
+    return s->log_start <= 0;
+}
+
+/* Judges a record with the window's first timestamp, just before the log start. */
+static bool is_within_retention(struct krc_window_start *s, const struct krc_partition_query *end)
+{
+    struct krc_later_bytes later = krc_bytes_of_offsets(&s->retention, end->offset - s->log_start);
+    return krc_retention_judge(&s->retention, s->time_ms, later, krc_now_ms()) == KRC_OVERDUE_NO;
+}
 
 /* The first offset may be a marker's, whose time says nothing about the records after it.  But then the
  * search for the start has only moved on if it has met an older record (time_rule.h). */
-static int drop_older_logs(struct start_check *c, krc_error *error)
+static bool has_older_record(struct krc_window_start *s, const struct krc_partition_query *first)
 {
-    size_t kept = 0;
-    KRC_TRY(ask_each_start(c, 0, error));
-    for (size_t i = 0; i < c->count; i++) {
-        const struct krc_partition_query *first = &c->queries[i];
-        const struct krc_window_start *s = &c->starts[i];
-        bool is_older = first->found_timestamp >= 0 && first->found_timestamp < s->time_ms;
-        if (!is_older && s->offset <= krc_greatest(first->offset, s->log_start))
-            c->starts[kept++] = *s;
-    }
-    c->count = kept;
-    return KRC_OK;
+    return (first->found_timestamp >= 0 && first->found_timestamp < s->time_ms) ||
+           s->offset > krc_greatest(first->offset, s->log_start);
+}
+
+static int drop_sound_logs(struct start_check *c)
+{
+    if (c->queries == NULL || c->topics == NULL)
+        return krc_fail_nomem(&c->failure, c->count * sizeof *c->queries);
+    KRC_TRY(drop_proven(c, KRC_TIMESTAMP_EARLIEST, is_whole_log));
+    if (c->count > 0)
+        KRC_TRY(ask_retention(c));
+    KRC_TRY(drop_proven(c, KRC_TIMESTAMP_LATEST, is_within_retention));
+    return drop_proven(c, 0, has_older_record);
 }
 
 struct krc_event krc_deleted_start_note(enum krc_kind kind, const char *topic, int32_t partition,
@@ -142,24 +140,15 @@ struct krc_event krc_deleted_start_note(enum krc_kind kind, const char *topic, i
     return note;
 }
 
-static int drop_sound_logs(struct start_check *c, krc_error *error)
-{
-    if (c->queries == NULL || c->topics == NULL)
-        return krc_fail_nomem(error, c->count * sizeof *c->queries);
-    KRC_TRY(drop_whole_logs(c, error));
-    KRC_TRY(drop_spared_logs(c, error));
-    return drop_older_logs(c, error);
-}
-
 int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start *starts,
                              size_t count, void (*report)(void *arg, const struct krc_event *note),
                              void *arg, krc_error *error)
 {
     struct start_check c = {client, starts, count, calloc(count + 1, sizeof *c.queries),
-                            calloc(count + 1, sizeof *c.topics)};
-    int rc = drop_sound_logs(&c, error);
+                            .topics = calloc(count + 1, sizeof *c.topics)};
+    int rc = drop_sound_logs(&c);
     for (const struct krc_window_start *s = starts; rc >= 0 && s < starts + c.count; s++) {
-        bool is_known = s->retention == KRC_RETENTION_REACHES;
+        bool is_known = s->retention.is_known;
         const struct krc_event note = krc_deleted_start_note(
             is_known ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_OTHER, s->topic->name, s->partition,
             s->log_start,
@@ -168,7 +157,12 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
                 : "to compare that time with the topic's retention, krc needs DescribeConfigs");
         report(arg, &note);
     }
+    if (rc >= 0 && c.failure.code < 0) {
+        krc_error_in(&c.failure, "cannot check whether records after the start time were deleted");
+        const struct krc_event note = krc_note_event(KRC_KIND_OTHER, "", c.failure.message);
+        report(arg, &note);
+    }
     free(c.queries);
     free(c.topics);
-    return rc;
+    return krc_return(rc, &c.failure, error);
 }

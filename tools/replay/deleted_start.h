@@ -2,6 +2,7 @@
 #ifndef KRC_REPLAY_DELETED_START_H
 #define KRC_REPLAY_DELETED_START_H
 
+#include "admin/settings/retention.h"
 #include "consumer/driver/client.h"
 
 struct krc_window_start {
@@ -10,10 +11,11 @@ struct krc_window_start {
     int64_t time_ms, offset; /* the start of the window, and the offset that was found for it */
     /* The check uses the remaining fields. */
     int64_t log_start;
-    enum { KRC_RETENTION_UNKNOWN, KRC_RETENTION_SPARES, KRC_RETENTION_REACHES } retention;
+    struct krc_retention retention;
 };
 
-/* Checks the partitions together, and overwrites the list.  `report` gets a note for each doubt. */
+/* Checks the partitions together, and overwrites the list.  `report` gets a note for each doubt.
+ * It fails only if it is interrupted or lacks memory. */
 int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start *starts,
                              size_t count, void (*report)(void *arg, const struct krc_event *note),
                              void *arg, krc_error *error) KRC_MUST_USE;

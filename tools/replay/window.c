@@ -1,13 +1,14 @@
 /*
  * krc_list_window_starts: finds where a window of time starts, so that it fits the window before it.
  */
+#include "replay/window.h"
+
 #include <stdlib.h>
 
 #include "archive/reading/partition.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
 #include "consumer/source/places.h"
 #include "replay/deleted_start.h"
 
@@ -98,11 +99,42 @@ static int settle_starts(krc *handle, struct krc_offset_query *queries,
     return rc;
 }
 
+static void spend_window_wait(krc_config *config, int64_t begun_ms)
+{
+    config->window_wait_ms =
+        krc_greatest(0, config->window_wait_ms - (krc_monotonic_ms() - begun_ms));
+}
+
+struct note_receiver {
+    krc_note_fn *note;
+    void *arg;
+};
+
+static void tell_of_search(void *arg, const struct krc_event *note)
+{
+    const struct note_receiver *to = arg;
+    if (to->note != NULL && krc_event_kind(note) != KRC_KIND_WINDOW_UNPROVEN)
+        to->note(to->arg, note);
+}
+
+int krc_scan_before_window(struct krc_scan *scan, krc_error *error)
+{
+    krc *handle = scan->handle;
+    KRC_HOLD(handle);
+    struct note_receiver to = {handle->config->note, handle->config->note_arg};
+    int64_t begun_ms = krc_monotonic_ms();
+    krc_config_set_note(handle->config, tell_of_search, &to);
+    int rc = krc_scan_run(scan, error);
+    krc_config_set_note(handle->config, to.note, to.arg);
+    spend_window_wait(handle->config, begun_ms);
+    return rc;
+}
+
 /* The ends are requested first, because a transaction may end after it has misled the look-up. */
 static int list_settled_starts(krc *handle, struct krc_offset_query *queries, size_t count,
                                krc_error *error)
 {
-    int64_t deadline_ms = krc_monotonic_ms() + handle->config->window_wait_ms;
+    int64_t begun_ms = krc_monotonic_ms();
     struct krc_offset_query *ends = calloc(2 * count + 1, sizeof *ends);
     if (ends == NULL)
         return krc_fail_nomem(error, 2 * count * sizeof *ends);
@@ -115,7 +147,7 @@ static int list_settled_starts(krc *handle, struct krc_offset_query *queries, si
         rc = krc_list_offsets(handle, queries, count, error);
     if (rc >= 0)
         rc = settle_starts(handle, queries, ends, count, error);
-    handle->config->window_wait_ms = krc_greatest(0, deadline_ms - krc_monotonic_ms());
+    spend_window_wait(handle->config, begun_ms);
     free(ends);
     return rc;
 }

@@ -1,9 +1,11 @@
 """Consecutive windows of time add up to the log, or a run has warned."""
 
+import contextlib
 import itertools
 import json
 import logging
 import random
+import sqlite3
 import subprocess
 import time
 from datetime import datetime, timedelta, timezone
@@ -154,6 +156,49 @@ def test_deleted_records_are_a_warning_only_if_they_may_belong_to_the_window(t, 
     assert way == "krc.replay" or "DescribeConfigs" in t.said
 
 
+@pytest.mark.parametrize("way", WAYS)
+def test_a_size_limit_counts_only_if_the_log_may_have_reached_it(t, way):
+    for ms in range(4):
+        t.produce(T0 + ms)
+    t.tell("set t max.message.bytes 500")
+    for log_start, policy, hours, size, warns in (
+        (2, "delete", 200, 1001, False),
+        (2, "delete", 200, 1000, True),
+        (2, "compact,delete", 200, 1001, True),
+        (2, "compact", 1, 1, False),
+        (4, "compact,delete", 200, 1, False),
+        (4, "delete", 1, 1001, True),
+    ):
+        t.tell("trim t 0", log_start)
+        t.tell("set t cleanup.policy", policy)
+        t.retain(hours * HOUR, size)
+        assert t.export(way, T0, T0 + 9) == ([*range(log_start, 4)], warns)
+
+
+@pytest.mark.parametrize("way", ["read", "replay"])
+def test_local_records_are_read_although_the_check_needs_remote_storage(t, way):
+    for ms in range(5):
+        t.produce(T0 + ms)
+        if ms == 1:
+            t.tell("trim t 0 1")
+            t.tell("tier t 0 -1")
+    assert t.export(way, T0 + 3, T0 + 9) == ([3, 4], False)
+    assert "cannot check whether" in t.said and t.said.count("krc: ") == 1, t.said
+
+
+@pytest.mark.parametrize("way", ["read", "replay"])
+def test_the_search_for_a_tail_uses_up_the_wait(t, way, tmp_path):
+    t.produce(T0)
+    for _ in range(6):
+        t.produce(T0, 8)
+        t.finish(8, commits=False)
+    t.produce(T0, 7)
+    words = way, "-tt", "-b", t.address, "--tail=1", "--until=@now", "-Xwindow.wait.ms=1000"
+    output = ["--to", tmp_path / "out"] * (way == "replay")
+    said = command(*words, *output, "--strict", status=3, text=True).stderr
+    assert said.count("waiting up to") <= 1 and said.count("open transaction") <= 2, said
+
+
 @pytest.mark.parametrize("seed", range(12))
 def test_windows_add_up_or_warn(t, seed):
     """The log is ahead of each export by a random time.  Its timestamps ascend."""
@@ -192,3 +237,25 @@ def test_a_continued_replay_has_all_of_an_added_partition(t, start, tmp_path):
     command(*replay)
     assert offsets_in(tmp_path / "out", 1) == [2] * (start == "-o-1")
     assert offsets_in(tmp_path / "out", 2) == [0, 1, 2]
+
+
+@pytest.mark.parametrize("start", ["-oend", "-o@-1h"])
+@pytest.mark.parametrize("is_killed_again", [False, True])
+def test_without_a_stored_count_a_missing_partition_keeps_the_start(
+    t, start, is_killed_again, tmp_path
+):
+    out = tmp_path / "out"
+    replay = "replay", "-qtt", "-b", t.address, "--to", out, start, "--strict"
+    t.tell("grow t 2")
+    t.tell("produce t 1 0", T0, "k v")
+    command(*replay, "-p0")
+    with contextlib.closing(sqlite3.connect(out / "krc.db")) as db, db:
+        assert db.execute("UPDATE offsets SET metadata = ''").rowcount == 1  # as in 0.5.0
+    if is_killed_again:
+        t.produce(T0)
+        command(*replay, "-p0")
+    assert "t-1: the output does not have" in command(*replay, status=3, text=True).stderr
+    t.tell("grow t 3")
+    t.tell("produce t 2 0", T0, "k v")
+    assert not command(*replay).stderr
+    assert (offsets_in(out, 1), offsets_in(out, 2)) == ([], [0])

@@ -5,7 +5,7 @@
  */
 #include "backup/points/log_facts.h"
 
-#include "admin/calls.h"
+#include "admin/settings/describe.h"
 #include "backup/points/observer.h"
 #include "base/bytes.h"
 #include "base/vec.h"
@@ -48,8 +48,6 @@ struct describing {
     struct krc_saved_point *point;
     struct krc_describe_configs_resource topics[DESCRIBED_TOGETHER];
     struct krc_partition_map first_logs; /* of the topics */
-    struct krc_arena scratch;
-    krc_error failure;
 };
 
 static int by_setting_name(const void *left, const void *right)
@@ -69,48 +67,34 @@ static bool are_same_settings(const struct krc_topic_settings *a,
     return a->count == b->count;
 }
 
-/* Sorted, so that no broker's order makes a new point. */
-static int sorted_settings(struct krc_topic_settings *s, const struct krc_config_result *result,
-                           int16_t version, struct krc_arena *texts, krc_error *error)
+/* Returns their number in the point.  They are sorted, so that no broker's order makes a new point. */
+static int share_settings(struct krc_saved_point *point, struct krc_topic_settings *described,
+                          krc_error *error)
 {
-    *s = (struct krc_topic_settings){0};
-    KRC_TRY(krc_settings_add_described(s, result, version, texts, error));
-    if (s->count > 0)
-        qsort(s->list, s->count, sizeof *s->list, by_setting_name);
-    return KRC_OK;
-}
-
-/* Returns their number in the point. */
-static int share_settings(struct describing *d, const struct krc_config_result *result,
-                          int16_t version)
-{
-    struct krc_saved_point *point = d->point;
-    struct krc_topic_settings described;
     size_t i = 0;
-    int rc = sorted_settings(&described, result, version, &d->scratch, &d->failure);
-    while (i < point->settings_count && !are_same_settings(&point->settings[i], &described))
+    if (described->count > 0)
+        qsort(described->list, described->count, sizeof *described->list, by_setting_name);
+    while (i < point->settings_count && !are_same_settings(&point->settings[i], described))
         i++;
-    free(described.list);
-    KRC_TRY(rc);
     if (i == point->settings_count) {
-        KRC_TRY(KRC_GROW(point->settings, point->settings_count, &d->failure));
-        KRC_TRY(sorted_settings(&point->settings[point->settings_count++], result, version,
-                                &point->texts, &d->failure));
+        KRC_TRY(KRC_GROW(point->settings, point->settings_count, error));
+        point->settings[point->settings_count++] = (struct krc_topic_settings){0};
+        KRC_TRY(krc_settings_add_all(&point->settings[i], described, &point->texts, error));
     }
     return (int)i + 1;
 }
 
 /* Gives the topic's logs its settings, or notes that the broker has refused them. */
-static int keep_described(struct describing *d, const struct krc_config_result *result,
-                          int16_t version)
+static int keep_described(void *arg, struct krc_description *described, krc_error *error)
 {
+    struct describing *d = arg;
     struct krc_saved_point *point = d->point;
-    krc_arena_reset(&d->scratch);
-    int number = result->error_code == 0 ? share_settings(d, result, version) : 0;
+    const char *topic = described->name;
+    if (described->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+        return KRC_OK;
+    int number =
+        described->error_code == 0 ? share_settings(point, &described->settings, error) : 0;
     KRC_TRY(number);
-    const char *topic = krc_arena_text(&d->scratch, result->name);
-    if (topic == NULL)
-        return krc_fail_nomem(&d->failure, result->name.len);
     const size_t *first = krc_partition_map_find(&d->first_logs, topic, 0);
     for (size_t i = first != NULL ? *first : point->log_count;
          i < point->log_count && strcmp(point->logs[i].topic, topic) == 0; i++) {
@@ -118,24 +102,6 @@ static int keep_described(struct describing *d, const struct krc_config_result *
         point->logs[i].are_settings_refused = number == 0;
     }
     return KRC_OK;
-}
-
-static enum krc_response_action take_described(struct krc_request *call,
-                                               const struct krc_response *answer, int16_t *code)
-{
-    struct describing *d = call->arg;
-    const struct krc_describe_configs_response *r = answer->response;
-    *code = 0;
-    for (int32_t i = 0; i < r->result_count && d->failure.code == KRC_OK; i++) {
-        int16_t refusal = r->results[i].error_code;
-        if (refusal == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
-            continue;
-        if (refusal != 0 && krc_kafka_error_retriable(refusal))
-            *code = refusal;
-        else
-            (void)keep_described(d, &r->results[i], answer->version);
-    }
-    return *code != 0 ? KRC_RESPONSE_RETRY : KRC_RESPONSE_FINAL;
 }
 
 static int ask_log_starts(krc *handle, struct krc_saved_point *point, krc_error *error)
@@ -159,22 +125,16 @@ static int describe_next_topics(krc *handle, struct describing *d, size_t *next,
         int is_known = krc_partition_map_add(&d->first_logs, logs[*next].topic, 0, *next, error);
         KRC_TRY(is_known);
         if (!is_known)
-            d->topics[body.resource_count++] = (struct krc_describe_configs_resource){
-                KRC_RESOURCE_TOPIC, krc_bytes_of(logs[*next].topic), NULL, -1};
+            d->topics[body.resource_count++] = krc_topic_resource(logs[*next].topic);
     }
-    struct krc_request call = {.node_id = -1,
-                               .api = &krc_describe_configs_api,
-                               .body = &body,
-                               .take = take_described,
-                               .arg = d};
+    struct krc_describing describing = {body, keep_described, .arg = d};
+    struct krc_request call = krc_describe_request(&describing);
     if (body.resource_count == 0)
         return KRC_OK;
     krc_request_begin(&handle->client->cluster.requests, &call);
     int rc = is_first ? ask_log_starts(handle, d->point, error) : KRC_OK;
     KRC_TRY(krc_finish_calls(handle->client, &call, 1, rc, error));
-    if (call.rc < 0 && call.rc != KRC_E_UNSUPPORTED)
-        return krc_request_explain(&call, error);
-    return krc_return(d->failure.code, &d->failure, error);
+    return krc_describe_result(&call, error);
 }
 
 int krc_point_describe(krc *handle, struct krc_saved_point *point, krc_error *error)
@@ -184,6 +144,5 @@ int krc_point_describe(krc *handle, struct krc_saved_point *point, krc_error *er
     for (size_t next = 0; rc >= 0 && next < point->log_count;)
         rc = describe_next_topics(handle, &d, &next, error);
     krc_partition_map_free(&d.first_logs);
-    krc_arena_free(&d.scratch);
     return rc;
 }

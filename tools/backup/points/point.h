@@ -7,7 +7,7 @@
 
 #include "admin/committed.h"
 #include "backup/points/saved_names.h"
-#include "backup/points/topic_settings.h"
+#include "admin/settings/topic_settings.h"
 #include "archive/identity.h"
 #include "base/partition_map.h"
 #include "kafka/records/batch.h"

@@ -57,7 +57,7 @@ static bool deletes_more(const struct krc_restore_topic *t, const struct krc_top
     if (is_setting(now, "remote.storage.enable"))
         return gains_word(now, next, "false");
     bool is_active = is_retention(now)
-                         ? krc_settings_have_retention(&t->wanted)
+                         ? krc_retention_of(&t->wanted).deletes
                          : (is_compaction_lag(now) || is_setting(now, "delete.retention.ms")) &&
                                krc_settings_contain(&t->wanted, "cleanup.policy", "compact");
     return is_active && limit_of(next) < limit_of(now);

@@ -6,6 +6,7 @@
  */
 #include "backup/restore/differences.h"
 
+#include "admin/settings/describe.h"
 #include "backup/restore/settings.h"
 #include "consumer/private.h"
 
@@ -14,27 +15,19 @@
 struct broker_settings {
     struct krc_topic_settings settings;
     struct krc_arena texts;
-    krc_error failure;
 };
 
 /* A refusal leaves the list empty. */
-static enum krc_response_action
-take_broker_settings(struct krc_request *call, const struct krc_response *answer, int16_t *code)
+static int take_broker_settings(void *arg, struct krc_description *broker, krc_error *error)
 {
-    struct broker_settings *b = call->arg;
-    const struct krc_describe_configs_response *r = answer->response;
-    *code = 0;
-    if (r->result_count == 1 && r->results->error_code == 0)
-        (void)!krc_settings_add_described(&b->settings, r->results, answer->version, &b->texts,
-                                          &b->failure);
-    return KRC_RESPONSE_FINAL;
+    struct broker_settings *b = arg;
+    return krc_settings_add_all(&b->settings, &broker->settings, &b->texts, error);
 }
 
 /* A preview has the defaults of the controller, whose file may differ from those of the brokers.  The
  * controller that the metadata names is always a broker. */
 static int describe_a_broker(krc_restore *r, struct broker_settings *b)
 {
-    enum { RESOURCE_BROKER = 4 };
     const struct krc_restore_topic *t = r->topics, *end = t + r->topic_count;
     while (t < end && (t->preview.settings.count == 0 || t->saved.settings.count == 0))
         t++;
@@ -42,17 +35,14 @@ static int describe_a_broker(krc_restore *r, struct broker_settings *b)
         return KRC_OK;
     char id[12];
     snprintf(id, sizeof id, "%d", (int)t->facts.controller);
-    struct krc_describe_configs_resource broker = {RESOURCE_BROKER, krc_bytes_of(id), NULL, -1};
-    const struct krc_describe_configs_request body = {&broker, 1};
-    struct krc_request call = {.node_id = t->facts.controller,
-                               .api = &krc_describe_configs_api,
-                               .body = &body,
-                               .take = take_broker_settings,
-                               .arg = b};
+    struct krc_describe_configs_resource broker = {KRC_RESOURCE_BROKER, krc_bytes_of(id), NULL, -1};
+    struct krc_describing d = {{&broker, 1}, take_broker_settings, .arg = b};
+    struct krc_request call = krc_describe_request(&d);
+    call.node_id = t->facts.controller;
     int rc = krc_client_request(r->client, &call, r->error);
     return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED
                ? rc
-               : krc_return(b->failure.code, &b->failure, r->error);
+               : krc_return(d.failure.code, &d.failure, r->error);
 }
 
 /* By the name of a topic's setting. */

@@ -13,7 +13,8 @@ enum { EXPIRY_CLOCK_SKEW_MS = 60 * 1000 };
 
 struct kept_search {
     const struct krc_point_log *restored;
-    int64_t since_ms, offset;
+    struct krc_retention retention;
+    int64_t now_ms, offset;
 };
 
 static int stop_at_kept(void *arg, const struct krc_batch_header *header,
@@ -21,7 +22,9 @@ static int stop_at_kept(void *arg, const struct krc_batch_header *header,
 {
     struct kept_search *s = arg;
     (void)error;
-    if (record->timestamp_ms < s->since_ms || !krc_point_has_batch(s->restored, header))
+    if (krc_retention_judge(&s->retention, record->timestamp_ms, (struct krc_later_bytes){0, 0},
+                            s->now_ms) != KRC_OVERDUE_NO ||
+        !krc_point_has_batch(s->restored, header))
         return 0;
     s->offset = record->offset;
     return 1;
@@ -37,12 +40,11 @@ static int is_before_standby_start(krc_restore *r, const struct krc_restore_part
 
 /* Returns 1 if the standby has deleted the first record from the offset `from` on that is not overdue. */
 static int lacks_kept_record(krc_restore *r, const struct krc_restore_partition *p, int64_t from,
-                             int64_t retention_ms)
+                             struct krc_retention retention)
 {
     const struct krc_restore_checkpoint *c = &p->part->checkpoint;
-    struct kept_search s = {&c->log, INT64_MIN, c->records_end};
-    if (retention_ms >= 0)
-        s.since_ms = krc_now_ms() + EXPIRY_CLOCK_SKEW_MS - retention_ms;
+    struct kept_search s = {&c->log, retention, krc_now_ms() + EXPIRY_CLOCK_SKEW_MS,
+                            c->records_end};
     int rc = from < c->records_end ? is_before_standby_start(r, p, from) : 0;
     if (rc <= 0)
         return rc;
@@ -54,12 +56,11 @@ static int lacks_kept_record(krc_restore *r, const struct krc_restore_partition 
 /* Sizes differ between the clusters, so a limit in bytes explains any deletion unless it was raised. */
 int krc_restore_check_early_expiry(krc_restore *r, const struct krc_restore_topic *t)
 {
-    const struct krc_topic_settings *saved = &t->saved.settings;
+    struct krc_retention saved = krc_retention_of(&t->saved.settings);
+    saved.is_known = true; /* a restore sets no limit that the backup does not name */
     if (!krc_restore_follows_settings(r, t) || r->backup.is_interim)
         return KRC_OK;
-    bool expires = krc_settings_have_retention(saved);
-    int64_t ms = expires ? krc_settings_number(saved, "retention.ms") : -1,
-            bytes = expires ? krc_settings_number(saved, "retention.bytes") : -1;
+    int64_t ms = saved.ms, bytes = saved.bytes;
     bool is_raised = (t->found_bytes >= 0 && t->found_bytes < bytes) ||
                      (t->found_ms >= 0 && (ms < 0 || t->found_ms < ms));
     if (bytes >= 0 && !is_raised)
@@ -69,8 +70,8 @@ int krc_restore_check_early_expiry(krc_restore *r, const struct krc_restore_topi
         if (part->in_point == NULL || part->checkpoint.target_start == 0)
             continue;
         int64_t start = krc_greatest(part->in_point->start, part->saved_from),
-                overdue_until = expires && bytes < 0 ? p->overdue_until : 0;
-        int rc = lacks_kept_record(r, p, krc_greatest(start, overdue_until), ms);
+                overdue_until = saved.deletes && bytes < 0 ? p->overdue_until : 0;
+        int rc = lacks_kept_record(r, p, krc_greatest(start, overdue_until), saved);
         KRC_TRY(rc);
         if (rc == 1)
             return KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),

@@ -51,21 +51,15 @@ static bool exceeds(int64_t number, const struct krc_topic_settings *settings, c
     return limit >= 0 && number > limit;
 }
 
-/* Kafka's default policy is "delete". */
-bool krc_settings_have_retention(const struct krc_topic_settings *settings)
-{
-    return krc_settings_find(settings, POLICY) == NULL ||
-           krc_settings_contain(settings, POLICY, "delete");
-}
-
 bool krc_retention_would_delete(const struct krc_restore_topic *t,
                                 const struct krc_topic_settings *settings, const char *name)
 {
-    if (!krc_settings_have_retention(settings))
-        return false;
-    if (strcmp(name, "retention.ms") == 0)
-        return exceeds(krc_now_ms() - extremes_of(t).oldest_ms, settings, name);
-    return strcmp(name, "retention.bytes") == 0 && exceeds(extremes_of(t).bytes, settings, name);
+    struct krc_retention retention = krc_retention_of(settings);
+    const struct krc_input_part all = extremes_of(t);
+    retention.ms = strcmp(name, "retention.ms") == 0 ? retention.ms : -1;
+    retention.bytes = strcmp(name, "retention.bytes") == 0 ? retention.bytes : -1;
+    /* The first batch has at least one of the bytes. */
+    return krc_is_overdue(&retention, all.oldest_ms, all.bytes - 1, krc_now_ms());
 }
 
 /* Like krc_retention_would_delete, but ignores the overdue records that the restore gives up. */
@@ -199,7 +193,7 @@ bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *na
     if (stage_of(name) == STAGE_POLICY)
         return stage_of(other) == STAGE_COMPACTION && is_compacting(&t->wanted);
     return stage_of(name) == STAGE_RETENTION && stage_of(other) == STAGE_POLICY &&
-           !krc_settings_have_retention(&t->wanted);
+           !krc_retention_of(&t->wanted).deletes;
 }
 
 /* Whether records depend on it.  Then it is wanted even if the topic had it from its brokers. */
@@ -270,7 +264,7 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
         if (is_limited(s, LAG_MAX))
             KRC_TRY(propose(r, to, LAG_MAX, NO_LIMIT));
     }
-    if (krc_settings_have_retention(s) &&
+    if (krc_retention_of(s).deletes &&
         !(holds == KRC_HOLDS_FORCED && (r->forces || t->overdue.are_given_up)))
         KRC_TRY(hold_retention(r, t, s, holds, to));
     if (has_setting(s, TIME_TYPE, "LogAppendTime"))
@@ -433,7 +427,7 @@ static bool may_delete_others(const struct krc_restore_topic *t, const char *nam
 {
     int64_t found = strcmp(name, "retention.ms") == 0 ? t->found_ms : t->found_bytes;
     return t->others != KRC_OTHERS_EMPTY && stage_of(name) == STAGE_RETENTION &&
-           krc_settings_have_retention(&t->wanted) &&
+           krc_retention_of(&t->wanted).deletes &&
            exceeds(found < 0 ? INT64_MAX : found, &t->wanted, name);
 }
 

@@ -7,6 +7,7 @@
 #ifndef KRC_BACKUP_RESTORE_SETTINGS_H
 #define KRC_BACKUP_RESTORE_SETTINGS_H
 
+#include "admin/settings/retention.h"
 #include "backup/restore/restore.h"
 
 /* How far topic settings are loosened while records are restored.  A target with a policy is
@@ -99,8 +100,6 @@ bool krc_restore_contradicts_settings(const struct krc_restore_topic *t, int16_t
 
 /* Whether a log that lacks one of `changes` may alter or delete records, and not just reject them. */
 bool krc_restore_changes_protect_records(const struct krc_restore_topic *t);
-
-bool krc_settings_have_retention(const struct krc_topic_settings *settings);
 
 /* The size of the largest batch that a topic with these settings accepts. */
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings);

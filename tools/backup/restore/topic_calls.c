@@ -5,7 +5,7 @@
  */
 #include "backup/restore/topic_calls.h"
 
-#include "admin/calls.h"
+#include "admin/settings/describe.h"
 
 /* ---- The quota on new partitions ------------------------------------------------------------- */
 
@@ -40,7 +40,7 @@ struct topic_call {
     };
     union {
         struct krc_metadata_request look_up;
-        struct krc_describe_configs_request describe;
+        struct krc_describing describe;
         struct krc_incremental_alter_configs_request alter;
         struct krc_create_topics_request create;
         struct krc_create_partitions_request grow;
@@ -99,35 +99,26 @@ static enum krc_response_action take_facts(struct krc_request *request,
                : conclude(call, *code, (struct krc_bytes){0});
 }
 
-static enum krc_response_action take_settings(struct krc_request *request,
-                                              const struct krc_response *answer, int16_t *code)
+static int take_settings(void *arg, struct krc_description *d, krc_error *error)
 {
-    const struct topic_call *call = request->arg;
-    const struct krc_describe_configs_response *r = answer->response;
-    if (r->result_count != 1)
-        return lack_result(request);
-    if ((*code = r->results->error_code) == 0)
-        (void)!krc_settings_add_described(call->asked->settings, r->results, answer->version,
-                                          call->texts, &call->asked->refusal);
-    return conclude(request->arg, *code, r->results->error_message);
+    struct topic_call *call = arg;
+    call->asked->refusal.code = KRC_OK;
+    KRC_TRY(krc_settings_add_all(call->asked->settings, &d->settings, call->texts, error));
+    return conclude(call, d->error_code, d->error_message) == KRC_RESPONSE_RETRY;
 }
 
 /* A broker may not know a new topic yet, so only the metadata shows that one was deleted. */
-static enum krc_response_action
-take_listed_settings(struct krc_request *request, const struct krc_response *answer, int16_t *code)
+static int take_listed_settings(void *arg, struct krc_description *d, krc_error *error)
 {
-    const struct topic_call *call = request->arg;
-    enum krc_response_action action = take_settings(request, answer, code);
-    if (*code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
-        return action;
+    const struct topic_call *call = arg;
+    if (d->error_code != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION)
+        return take_settings(arg, d, error);
     const struct krc_topic *topic =
         krc_topic_find(call->metadata, krc_bytes_of(call->asked->topic));
-    if (topic != NULL && !krc_topic_is_gone(topic)) {
-        krc_metadata_refresh(call->metadata);
-        return action;
-    }
-    krc_fail(&call->asked->refusal, KRC_E_NOT_FOUND, "it was deleted meanwhile");
-    return KRC_RESPONSE_FINAL;
+    if (topic == NULL || krc_topic_is_gone(topic))
+        return krc_fail(error, KRC_E_NOT_FOUND, "it was deleted meanwhile");
+    krc_metadata_refresh(call->metadata);
+    return 1;
 }
 
 static enum krc_response_action take_altered(struct krc_request *request,
@@ -204,12 +195,16 @@ static void ask_settings(struct topic_call *call, struct krc_request *request)
 {
     free(call->asked->settings->list);
     *call->asked->settings = (struct krc_topic_settings){0};
-    call->described = (struct krc_describe_configs_resource){
-        KRC_RESOURCE_TOPIC, krc_bytes_of(call->asked->topic), NULL, -1};
-    call->body.describe = (struct krc_describe_configs_request){&call->described, 1};
+    call->described = krc_topic_resource(call->asked->topic);
+    call->body.describe = (struct krc_describing){
+        {&call->described, 1},
+        call->asked->verb == KRC_TOPIC_DESCRIBE ? take_settings : take_listed_settings,
+        .arg = call};
     call->right = "DescribeConfigs";
-    request->api = &krc_describe_configs_api;
-    request->take = call->asked->verb == KRC_TOPIC_DESCRIBE ? take_settings : take_listed_settings;
+    *request = krc_describe_request(&call->body.describe);
+    /* This stands until the topic's description arrives. */
+    krc_fail(&call->asked->refusal, KRC_E_CORRUPT,
+             "the response to DescribeConfigs lacks the topic");
 }
 
 static int ask_to_alter(struct topic_call *call, struct krc_request *request, krc_error *error)
@@ -316,6 +311,8 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
                             error));
     for (size_t i = 0; i < sent; i++) {
         krc_error *why = &calls[i].asked->refusal;
+        if (requests[i].api == &krc_describe_configs_api && calls[i].body.describe.failure.code < 0)
+            *why = calls[i].body.describe.failure;
         int rc = requests[i].rc < 0 ? krc_request_explain(&requests[i], why) : why->code;
         if (rc < 0 && rc != KRC_E_INVALID && rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED) {
             krc_error_in(why, "topic %s", calls[i].asked->topic);

@@ -4,7 +4,7 @@
 #ifndef KRC_BACKUP_RESTORE_TOPIC_CALLS_H
 #define KRC_BACKUP_RESTORE_TOPIC_CALLS_H
 
-#include "backup/points/topic_settings.h"
+#include "admin/settings/topic_settings.h"
 #include "consumer/driver/client.h"
 
 /* Bits of Kafka's authorized operations. */

@@ -33,7 +33,8 @@ static int has_aborted_copies(struct krc_review *review)
                                (row->extra > 0 && lone_originals >= KRC_LONE_RANGES_MAX);
     if (row->aborted > 0)
         return 1;
-    return review->policy->compacts && review->compared->has_aborted && has_unknown_origins
+    return review->policy->retention.compacts && review->compared->has_aborted &&
+                   has_unknown_origins
                ? krc_review_aborted(review)
                : 0;
 }
@@ -46,7 +47,8 @@ static int review_by_policy(struct krc_review *review)
         return krc_review_refuse(review, "the copy has aborted records");
     if (review->policy->origin == KRC_SETTINGS_UNKNOWN)
         return review_without_policy(review);
-    return review->policy->compacts ? krc_review_keys(review) : krc_review_retention(review);
+    return review->policy->retention.compacts ? krc_review_keys(review)
+                                              : krc_review_retention(review);
 }
 
 static bool was_read_whole(const struct krc_comparison *row)

@@ -168,7 +168,7 @@ static int judge_lone_key(struct key_review *k, const struct krc_compared_key *e
 {
     struct common_start *common = &k->common[side];
     int64_t offset = e->offsets[side];
-    bool may_have_expired = k->review->policy->deletes &&
+    bool may_have_expired = k->review->policy->retention.deletes &&
                             (side == KRC_ORIGINAL || krc_review_start(k->review, KRC_ORIGINAL) > 0);
     if (e->is_keyless && k->review->logs[!side].has_gaps && offset < common->first_keyless)
         return KRC_OK;
@@ -303,9 +303,9 @@ static int judge_all_keys(struct key_review *k)
 
 static int64_t young_from_ms(const struct krc_cleanup_policy *p)
 {
-    if (p->origin != KRC_SETTINGS_OF_SOURCE || p->retention_bytes >= 0)
+    if (p->origin != KRC_SETTINGS_OF_SOURCE || p->retention.bytes >= 0)
         return INT64_MAX;
-    return p->retention_ms < 0 ? 0 : krc_now_ms() - p->retention_ms;
+    return p->retention.ms < 0 ? 0 : krc_now_ms() - p->retention.ms;
 }
 
 int krc_review_keys(struct krc_review *review)

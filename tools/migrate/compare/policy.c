@@ -3,9 +3,7 @@
  */
 #include "migrate/compare/policy.h"
 
-#include <stdlib.h>
-
-#include "admin/calls.h"
+#include "admin/settings/describe.h"
 #include "archive/reading/partition.h"
 #include "backup/restore/saved.h"
 #include "base/bytes.h"
@@ -18,55 +16,26 @@ static void take_cleanup_settings(struct krc_cleanup_policy *policy,
     if (krc_settings_find(settings, "cleanup.policy") == NULL)
         return;
     policy->origin = KRC_SETTINGS_OF_SOURCE;
-    policy->deletes = krc_settings_contain(settings, "cleanup.policy", "delete");
-    policy->compacts = krc_settings_contain(settings, "cleanup.policy", "compact");
-    policy->retention_ms = krc_settings_number(settings, "retention.ms");
-    policy->retention_bytes = krc_settings_number(settings, "retention.bytes");
+    policy->retention = krc_retention_of(settings);
 }
 
 /* ---- A cluster ------------------------------------------------------------------------------- */
 
-struct policy_request {
-    struct krc_topic_settings settings;
-    struct krc_arena texts;
-    krc_error failure;
-};
-
-/* A refusal leaves the settings empty. */
-static enum krc_response_action
-take_policy_response(struct krc_request *call, const struct krc_response *answer, int16_t *code)
+static int take_described_policy(void *policy, struct krc_description *topic, krc_error *error)
 {
-    struct policy_request *request = call->arg;
-    const struct krc_describe_configs_response *r = answer->response;
-    *code = 0;
-    if (r->result_count != 1)
-        return KRC_RESPONSE_FINAL;
-    if (r->results->error_code == 0)
-        (void)!krc_settings_add_described(&request->settings, r->results, answer->version,
-                                          &request->texts, &request->failure);
-    else if (krc_kafka_error_retriable(r->results->error_code))
-        *code = r->results->error_code;
-    return *code != 0 ? KRC_RESPONSE_RETRY : KRC_RESPONSE_FINAL;
+    (void)error;
+    take_cleanup_settings(policy, &topic->settings);
+    return topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
 }
 
 static int ask_for_policy(struct krc_cleanup_policy *policy, struct krc_client *client,
                           const char *topic, krc_error *error)
 {
-    struct policy_request request = {0};
-    struct krc_describe_configs_resource all = {KRC_RESOURCE_TOPIC, krc_bytes_of(topic), NULL, -1};
-    struct krc_describe_configs_request body = {&all, 1};
-    struct krc_request call = {.node_id = -1,
-                               .api = &krc_describe_configs_api,
-                               .body = &body,
-                               .take = take_policy_response,
-                               .arg = &request};
-    int rc = krc_make_calls(client, &call, 1, error);
-    if (rc >= 0 && call.rc < 0 && call.rc != KRC_E_UNSUPPORTED)
-        rc = krc_request_explain(&call, error);
-    take_cleanup_settings(policy, &request.settings);
-    free(request.settings.list);
-    krc_arena_free(&request.texts);
-    return rc < 0 ? rc : krc_return(request.failure.code, &request.failure, error);
+    struct krc_describe_configs_resource all = krc_topic_resource(topic);
+    struct krc_describing d = {{&all, 1}, take_described_policy, .arg = policy};
+    struct krc_request call = krc_describe_request(&d);
+    KRC_TRY(krc_make_calls(client, &call, 1, error));
+    return krc_describe_result(&call, error);
 }
 
 /* ---- A directory ----------------------------------------------------------------------------- */
@@ -123,10 +92,10 @@ static int infer_policy(struct krc_cleanup_policy *policy, struct krc_comparing 
 {
     enum krc_stored_policy traces = policy_by_traces(compared_place(c, row, KRC_ORIGINAL));
     KRC_TRY(load_policy_of_side(policy, c, row, KRC_COPY));
-    policy->retention_ms = policy->retention_bytes = -1;
-    policy->deletes |= traces == KRC_POLICY_DELETE;
+    policy->retention.ms = policy->retention.bytes = -1;
+    policy->retention.deletes |= traces == KRC_POLICY_DELETE;
     if (traces == KRC_POLICY_DELETE || traces == KRC_POLICY_COMPACT)
-        policy->compacts = traces == KRC_POLICY_COMPACT;
+        policy->retention.compacts = traces == KRC_POLICY_COMPACT;
     else if (policy->origin == KRC_SETTINGS_UNKNOWN)
         return KRC_OK;
     else
@@ -145,7 +114,7 @@ int krc_cleanup_policy_load(struct krc_cleanup_policy *policy, struct krc_compar
     bool is_final = is_cluster || policy->origin != KRC_SETTINGS_UNKNOWN;
     if (is_final && policy->topic != NULL && strcmp(policy->topic, row->topic) == 0)
         return KRC_OK;
-    *policy = (struct krc_cleanup_policy){.retention_ms = -1, .retention_bytes = -1};
+    *policy = (struct krc_cleanup_policy){.retention = {.ms = -1, .bytes = -1}};
     KRC_TRY(load_policy_of_side(policy, c, row, KRC_ORIGINAL));
     if (policy->origin == KRC_SETTINGS_UNKNOWN && !is_cluster)
         KRC_TRY(infer_policy(policy, c, row));

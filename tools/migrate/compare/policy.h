@@ -7,6 +7,7 @@
 #ifndef KRC_MIGRATE_COMPARE_POLICY_H
 #define KRC_MIGRATE_COMPARE_POLICY_H
 
+#include "admin/settings/retention.h"
 #include "migrate/compare/reading.h"
 
 struct krc_cleanup_policy {
@@ -16,8 +17,7 @@ struct krc_cleanup_policy {
         KRC_SETTINGS_OF_SOURCE,
         KRC_SETTINGS_INFERRED, /* for a directory: only `deletes` and `compacts` are set */
     } origin;
-    bool deletes, compacts;
-    int64_t retention_ms, retention_bytes; /* negative: no limit */
+    struct krc_retention retention;
 };
 
 /* Loads the policy of the row's topic, unless `policy` has it already.  It starts zeroed. */

@@ -14,9 +14,9 @@
 
 /* ---- A prefix that only the source has ------------------------------------------------------- */
 
-/* A record is overdue if it is older than retention.ms, or if retention.bytes follow it. */
 struct overdue_search {
-    int64_t last_offset, due_before_ms, retention_bytes;
+    const struct krc_retention *retention;
+    int64_t last_offset, now_ms;
     int64_t young;     /* the last offset of the prefix that its age does not excuse; -1: none */
     int64_t young_end; /* the position of the record after `young`; -1: none was read */
 };
@@ -33,8 +33,8 @@ static int look_for_young(void *arg, const struct krc_reviewed_record *record, k
     if (s->young_end < 0)
         s->young_end = record->position;
     if (record->digest.offset > s->last_offset)
-        return s->young < 0 || bytes_after_young(s, record->position) >= s->retention_bytes;
-    if (record->timestamp_ms < 0 || record->timestamp_ms >= s->due_before_ms) {
+        return s->young < 0 || bytes_after_young(s, record->position) >= s->retention->bytes;
+    if (!krc_is_overdue(s->retention, record->timestamp_ms, 0, s->now_ms)) {
         s->young = record->digest.offset;
         s->young_end = -1;
     }
@@ -48,7 +48,7 @@ static int look_for_young(void *arg, const struct krc_reviewed_record *record, k
  */
 static int fills_retention(struct krc_review *review, int64_t bytes)
 {
-    int64_t limit = review->policy->retention_bytes;
+    int64_t limit = review->policy->retention.bytes;
     struct krc_review_reading copy = {.side = KRC_COPY};
     if (limit < 0 || bytes < limit - limit / 10)
         return 0;
@@ -63,16 +63,11 @@ static int fills_retention(struct krc_review *review, int64_t bytes)
 int krc_review_overdue(struct krc_review *review, int64_t last_offset)
 {
     const struct krc_cleanup_policy *p = review->policy;
-    struct overdue_search s = {
-        .last_offset = last_offset,
-        .due_before_ms = p->retention_ms < 0 ? 0 : krc_now_ms() - p->retention_ms,
-        .retention_bytes = p->retention_bytes,
-        .young = -1,
-    };
+    struct overdue_search s = {&p->retention, last_offset, krc_now_ms(), .young = -1};
     struct krc_review_reading reading = {KRC_ORIGINAL, look_for_young, .arg = &s};
     if (p->origin != KRC_SETTINGS_OF_SOURCE)
         return krc_review_refuse(review, LACKS_PREFIX "'s retention is unknown", last_offset);
-    if (!p->deletes)
+    if (!p->retention.deletes)
         return krc_review_refuse(review, LACKS_PREFIX "'s cleanup.policy has no \"delete\"",
                                  last_offset);
     KRC_TRY(krc_review_read(review, &reading));
@@ -84,7 +79,7 @@ int krc_review_overdue(struct krc_review *review, int64_t last_offset)
                              LACKS_PREFIX " must still keep offset %" PRId64
                                           " (retention.ms=%" PRId64 ", retention.bytes=%" PRId64
                                           ")",
-                             last_offset, s.young, p->retention_ms, p->retention_bytes);
+                             last_offset, s.young, p->retention.ms, p->retention.bytes);
 }
 
 /* ---- Either prefix --------------------------------------------------------------------------- */
@@ -106,7 +101,7 @@ static int excuse_prefix(struct krc_review *review, struct lone_prefix prefix)
         row->overdue = is_overdue > 0 ? prefix.records : 0;
         return is_overdue;
     }
-    if (!review->policy->deletes)
+    if (!review->policy->retention.deletes)
         return krc_review_refuse(review, "the source's cleanup.policy has no \"delete\"");
     if (prefix.records > deleted)
         return krc_review_refuse(review,

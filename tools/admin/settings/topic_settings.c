@@ -3,7 +3,7 @@
  *
  * A topic has a few dozen settings, so they are searched one by one.
  */
-#include "backup/points/topic_settings.h"
+#include "admin/settings/topic_settings.h"
 
 #include "base/json_string.h"
 #include "base/vec.h"
@@ -48,16 +48,13 @@ int krc_settings_add_copy(struct krc_topic_settings *s, struct krc_bytes name,
     return krc_settings_add(s, setting, error);
 }
 
-int krc_settings_add_described(struct krc_topic_settings *s, const struct krc_config_result *result,
-                               int16_t version, struct krc_arena *texts, krc_error *error)
+int krc_settings_add_all(struct krc_topic_settings *s, const struct krc_topic_settings *more,
+                         struct krc_arena *texts, krc_error *error)
 {
-    for (int32_t i = 0; i < result->entry_count; i++) {
-        const struct krc_config_entry *e = &result->entries[i];
-        if (e->value.data != NULL)
-            KRC_TRY(krc_settings_add_copy(s, e->name, e->value,
-                                          e->source == (version == 0 ? 0 : KRC_SOURCE_TOPIC), texts,
-                                          error));
-    }
+    for (size_t i = 0; i < more->count; i++)
+        KRC_TRY(krc_settings_add_copy(s, krc_bytes_of(more->list[i].name),
+                                      krc_bytes_of(more->list[i].value), more->list[i].is_override,
+                                      texts, error));
     return KRC_OK;
 }
 

@@ -1,8 +1,8 @@
 /*
  * A topic's settings: as brokers describe them, and as a backup stores them.
  */
-#ifndef KRC_BACKUP_POINTS_TOPIC_SETTINGS_H
-#define KRC_BACKUP_POINTS_TOPIC_SETTINGS_H
+#ifndef KRC_ADMIN_SETTINGS_TOPIC_SETTINGS_H
+#define KRC_ADMIN_SETTINGS_TOPIC_SETTINGS_H
 
 #include <stdio.h>
 
@@ -31,10 +31,9 @@ int64_t krc_settings_number(const struct krc_topic_settings *settings, const cha
 bool krc_settings_contain(const struct krc_topic_settings *settings, const char *name,
                           const char *word);
 
-/* Adds the described settings that have a value.  `version` is the version of the response. */
-int krc_settings_add_described(struct krc_topic_settings *settings,
-                               const struct krc_config_result *result, int16_t version,
-                               struct krc_arena *texts, krc_error *error) KRC_MUST_USE;
+/* Adds copies of all settings in `more`, each of which must have a value. */
+int krc_settings_add_all(struct krc_topic_settings *settings, const struct krc_topic_settings *more,
+                         struct krc_arena *texts, krc_error *error) KRC_MUST_USE;
 
 /* These write and read the members "settings" and "defaults" of a JSON object. */
 void krc_settings_write_json(const struct krc_topic_settings *settings, FILE *out);
