@@ -59,6 +59,16 @@ static bool expect_topic(struct krc_assigned_partition *assigned)
     return false;
 }
 
+/* The epoch of a group's offset may have no record at all, so its one offset is not taken as read. */
+static struct krc_epochs epochs_read(const struct krc_start *start)
+{
+    struct krc_epochs read = start->epochs;
+    int64_t first_end = read.count > 1 ? read.first[1] : read.end;
+    if (read.incomplete && read.count > 0 && read.first[0] + 1 == first_end)
+        read.first[0] = first_end;
+    return read;
+}
+
 static int open_at_checkpoint(struct krc_assigned_partition *assigned, krc_error *error)
 {
     const struct krc_start *start = &assigned->origin.sought->facts.start;
@@ -74,7 +84,7 @@ static int open_at_checkpoint(struct krc_assigned_partition *assigned, krc_error
     if (krc_uuid_differs(&start->topic_id, &assigned->place.topic_id))
         return krc_tracker_assign(tracker, KRC_STORED, start, error);
     tracker->source->resumed = (struct krc_resumption){true, start->offset, start->absent};
-    return krc_tracker_recall(tracker, start->epochs, start->epoch, error);
+    return krc_tracker_recall(tracker, epochs_read(start), start->epoch, error);
 }
 
 static int read_checkpoint(const struct krc_assigned_partition *assigned,
@@ -159,7 +169,7 @@ static struct krc_start describe_position(const struct krc_assigned_partition *a
     krc_epochs_truncate(&start.epochs, start.offset);
     if (start.epochs.count > 0)
         return start;
-    /* A group's offset comes with the epoch of only one record. */
+    /* A group's offset comes with one epoch; checkpoint_text.h explains this form. */
     start.epochs = (struct krc_epochs){.incomplete = start.epoch >= 0};
     if (start.epoch >= 0 && start.offset > 0)
         krc_epochs_add(&start.epochs, start.epoch, start.offset - 1, start.offset);
@@ -178,10 +188,10 @@ static int take_checkpoint(krc *handle, const char *topic, int32_t partition,
     }
     KRC_TRY(krc_locate(handle, topic, partition, &position, error));
     assigned = krc_find_assigned(handle, topic, partition); /* callbacks may have run */
-    if (assigned->state == KRC_ASSIGNED_OPEN) {
+    if (assigned->state == KRC_ASSIGNED_OPEN)
         krc_tracker_pass_ahead(&assigned->tracker, handle->client != NULL);
+    if (assigned->tracker.offsets.position != position)
         krc_assigned_changed(assigned);
-    }
     struct krc_checkpoint_facts facts = {.start = describe_position(assigned, unsaved)};
     snprintf(facts.cluster_id, sizeof facts.cluster_id, "%s", krc_cluster_name(handle));
     krc_checkpoint_format(&facts, checkpoint);

@@ -5,7 +5,8 @@
  *     krc1 offset=70 topic=ID cluster=ID epoch=5 epochs=3@0,5@42, end=70 incomplete=0 compacted=0;
  *
  * `epochs`, `end` and `incomplete` are a struct krc_epochs.  A cluster's id can be any string, so it
- * is percent-encoded.
+ * is percent-encoded.  The epoch of a group's offset is written as an incomplete list that begins one
+ * offset earlier.
  */
 #ifndef KRC_CONSUMER_CHECKPOINT_TEXT_H
 #define KRC_CONSUMER_CHECKPOINT_TEXT_H

@@ -37,7 +37,8 @@ static int execute(const char *sql, int count, const char *const *values, struct
 int main(int argc, char **argv)
 {
     /* If records are lost, a person must decide.  auto.offset.reset=nearest records that, and goes on. */
-    const char *const own[] = {"heartbeat.thread=true", "auto.offset.reset=none", NULL};
+    const char *const own[] = {"heartbeat.thread=true", "auto.offset.reset=none",
+                               "truncation.reset=nearest", NULL};
     int status = 1;
     if (argc < 3) {
         fprintf(stderr, "usage: %s TOPIC DATABASE NAME=VALUE...\n", argv[0]);

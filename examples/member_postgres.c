@@ -43,7 +43,7 @@ static int execute(const char *sql, int count, const char *const *values, struct
 
 int main(int argc, char **argv)
 {
-    const char *const own[] = {"heartbeat.thread=true", NULL};
+    const char *const own[] = {"heartbeat.thread=true", "truncation.reset=nearest", NULL};
     int status = 1;
     if (argc < 3) {
         fprintf(stderr, "usage: %s TOPIC DATABASE_URL NAME=VALUE...\n", argv[0]);

@@ -64,3 +64,16 @@ int32_t krc_epochs_floor(const struct krc_epochs *epochs, int32_t epoch, int64_t
         *end = epochs->first[--i];
     return i > 0 ? epochs->epoch[i - 1] : -1;
 }
+
+/* In a full list, an epoch without an entry may have been merged into the next one.  The last entry is
+ * never the result of a merge. */
+int64_t krc_epochs_start_after(const struct krc_epochs *epochs, int32_t epoch, int64_t position)
+{
+    int32_t i = 0;
+    bool has_entry = false;
+    for (; i < epochs->count && epochs->epoch[i] <= epoch; i++)
+        has_entry = epochs->epoch[i] == epoch;
+    if (!has_entry && epochs->count == KRC_EPOCHS_MAX && i + 1 < epochs->count)
+        i++;
+    return i < epochs->count ? epochs->first[i] : position;
+}

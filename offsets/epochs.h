@@ -48,4 +48,10 @@ void krc_epochs_truncate(struct krc_epochs *epochs, int64_t offset);
  */
 int32_t krc_epochs_floor(const struct krc_epochs *epochs, int32_t epoch, int64_t *end);
 
+/*
+ * Returns the offset from which the records read are certainly of a later epoch than `epoch`, or
+ * `position` if no such epoch is known.
+ */
+int64_t krc_epochs_start_after(const struct krc_epochs *epochs, int32_t epoch, int64_t position);
+
 #endif

@@ -130,6 +130,7 @@ static void reset(struct krc_offsets *o, const struct krc_offset_event *e,
     struct krc_epochs *read = &o->epochs;
     bool complete = read->count > 0 && !read->incomplete;
     u->unsure = e->unsure;
+    u->divergence = e->offset;
     krc_epochs_truncate(read, e->offset);
     int32_t epoch = read->count > 0 ? read->epoch[read->count - 1] : complete ? -1 : e->epoch;
     if (e->cause == KRC_CAUSE_BEYOND_END && read->end < e->offset)
@@ -141,6 +142,7 @@ static void reset(struct krc_offsets *o, const struct krc_offset_event *e,
 static void start_at_located(struct krc_offsets *o, const struct krc_offset_event *e,
                              struct krc_offset_update *u)
 {
+    u->divergence = o->agreed;
     if (krc_cause_starts_history(o->cause))
         o->epochs = (struct krc_epochs){0};
     if (o->cause == KRC_CAUSE_NONE)
@@ -261,6 +263,7 @@ static void ignore(struct krc_offsets *o, const struct krc_offset_event *e,
                      struct krc_offset_update *u)                             \
     {                                                                         \
         o->cause = e->cause;                                                  \
+        o->agreed = e->offset;                                                \
         o->wanted = what;                                                     \
         ask(o, u, what);                                                      \
     }
@@ -318,6 +321,15 @@ static void ask_earlier_epoch_end(struct krc_offsets *o, const struct krc_offset
                                   struct krc_offset_update *u)
 {
     request_epoch_end(o, u, e->epoch, e->offset);
+}
+
+static void ask_next_batch(struct krc_offsets *o, const struct krc_offset_event *e,
+                           struct krc_offset_update *u)
+{
+    o->found_epoch = e->epoch;
+    o->found_end = e->offset;
+    ask(o, u, KRC_ASK_NEXT_BATCH);
+    u->offset = krc_epochs_start_after(&o->epochs, e->epoch, o->agreed);
 }
 
 static void resume_and_ask_epoch_end(struct krc_offsets *o, const struct krc_offset_event *e,

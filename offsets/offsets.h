@@ -37,9 +37,12 @@ enum krc_ask {
     KRC_ASK_NOTHING,
     /* Look up the committed offset.  Reply with STORED, STORED_NO_EPOCH or a RESET_ event. */
     KRC_ASK_STORED,
-    /* Look up where leader epoch `epoch` ends.  Reply with VALID, EPOCH_UNKNOWN, DIVERGED or a
-     * RESET_ event. */
+    /* Look up where leader epoch `epoch` ends.  Reply with VALID, EPOCH_UNKNOWN, EPOCH_MISSING,
+     * DIVERGED or a RESET_ event. */
     KRC_ASK_EPOCH_END,
+    /* Look up where the first batch at or after `offset` begins.  Reply with VALID, DIVERGED or a
+     * RESET_ event. */
+    KRC_ASK_NEXT_BATCH,
     /* Look up the log's start and end offsets.  Reply with INSIDE or a RESET_ event. */
     KRC_ASK_RANGE,
     /* Look up the log start offset.  Reply with LOCATED. */
@@ -84,10 +87,12 @@ struct krc_offset_event {
      * (table.h). */
     uint32_t match;
     /* Depending on the event, the new position, the end of a batch or range, or the acknowledged
-     * offset.  For DIVERGED, the logs diverge at or before this offset. */
+     * offset.  For DIVERGED, and for a reset after a truncation, the logs diverge at or before this
+     * offset.  For EPOCH_MISSING, the end of `epoch` in the log. */
     int64_t offset;
     /* For BATCH, PASSED, STORED and RESET_HERE, the leader epoch that goes with `offset`, or -1.
-     * For DIVERGED, the next epoch whose end must be looked up. */
+     * For DIVERGED, the next epoch whose end must be looked up.  For EPOCH_MISSING, the epoch that
+     * the log has instead. */
     int32_t epoch;
     /* For STORED and ASSIGN_OFFSET, the leader epochs read before `offset`, or NULL if unknown. */
     const struct krc_epochs *epochs;
@@ -103,12 +108,14 @@ struct krc_offset_event {
 struct krc_offset_update {
     enum krc_ask ask;
     uint32_t generation; /* the driver copies this value to `match` in its reply */
-    int64_t offset;      /* KRC_ASK_FETCH: where to fetch from */
+    int64_t offset;      /* for KRC_ASK_FETCH and KRC_ASK_NEXT_BATCH, where to begin */
     int32_t epoch;       /* for KRC_ASK_EPOCH_END, the leader epoch to look up */
     bool stale;          /* the event answered an older request and was ignored */
     bool reset;          /* the position was reset, and the following fields describe the reset */
     enum krc_reset_cause cause;
     int64_t from, to;
+    int64_t
+        divergence; /* after a truncation, where the logs diverge; the policy may choose another `to` */
     bool unsure; /* records below `to` may have been replaced too: their leader epochs are
                          unknown */
     /* The same offsets now hold different records, so the counts in the account restart. */
@@ -123,11 +130,13 @@ struct krc_offsets {
     uint32_t seek_generation;   /* incremented by each seek and each new history */
     int32_t epoch;              /* leader epoch of the record before `position`; -1: unknown */
     int32_t asked_epoch;        /* VALIDATING: the epoch whose end was requested */
+    int32_t found_epoch;        /* after EPOCH_MISSING, the epoch that the log has instead */
     int32_t acked_epoch;        /* leader epoch of the record before `acknowledged` */
     /* The offset at which `account` begins, which each seek and each new history sets. */
     int64_t start;
-    int64_t position;     /* next offset to read; -1: unknown */
-    int64_t agreed;       /* in VALIDATING, the logs diverge at or before this offset */
+    int64_t position;  /* next offset to read; -1: unknown */
+    int64_t agreed;    /* in VALIDATING and its reset, the logs diverge at or before this offset */
+    int64_t found_end; /* the end of `found_epoch` in the log */
     int64_t delivered_to; /* end of the last delivered batch */
     int64_t acknowledged;
     int64_t committed;          /* the last offset committed since `start` was set, or -1 */
@@ -188,10 +197,21 @@ struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *off
  * diverge at the lower of two offsets: `end`, and where `found` ended in the records read.  If no
  * record of `found` was read, the driver has to ask for the last earlier epoch in which records
  * were read.
+ *
+ * But if `end` reaches the position, the log may be sound.  A new replica knows only the epochs of the
+ * batches that it has copied, and every replica forgets an epoch in which nothing was written.
  */
 struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets *offsets,
                                                        enum krc_reset_policy policy, int32_t found,
                                                        int64_t end);
+
+/*
+ * Returns the event that answers KRC_ASK_NEXT_BATCH.  Without a batch, `base_offset` is the log's end.  The
+ * log was truncated if it has a batch of the earlier epoch where a later one had already begun.
+ */
+struct krc_offset_event krc_offset_event_for_next_batch(const struct krc_offsets *offsets,
+                                                        enum krc_reset_policy policy,
+                                                        int64_t base_offset);
 
 const char *krc_offset_state_name(enum krc_offset_state state);
 const char *krc_offset_event_name(enum krc_offset_event_type type);

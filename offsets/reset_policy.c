@@ -61,9 +61,9 @@ struct krc_offset_event krc_offset_event_for_range(const struct krc_offsets *off
 /* Returns the event for a log that diverges from the records read at `offset`, after a record of
  * leader epoch `epoch`. */
 static struct krc_offset_event diverges_at(enum krc_reset_policy policy, int64_t offset,
-                                           int32_t epoch, enum krc_offset_event_type nearest)
+                                           int32_t epoch)
 {
-    struct krc_offset_event event = by_policy(policy, KRC_CAUSE_TRUNCATED, nearest);
+    struct krc_offset_event event = by_policy(policy, KRC_CAUSE_TRUNCATED, KRC_ON_RESET_HERE);
     event.offset = offset;
     event.epoch = epoch;
     return event;
@@ -74,30 +74,48 @@ static int64_t lower(int64_t a, int64_t b)
     return a < b ? a : b;
 }
 
+/* Returns the event for a truncated log that has the earlier epoch `found` in place of the requested one. */
+static struct krc_offset_event diverges_before(const struct krc_offsets *offsets,
+                                               enum krc_reset_policy policy, int32_t found,
+                                               int64_t end)
+{
+    int64_t read_to;
+    int32_t read = krc_epochs_floor(&offsets->epochs, found, &read_to);
+    int64_t agreed = lower(lower(end, read_to), offsets->agreed);
+    bool decided = read == found || read < 0;
+    struct krc_offset_event event =
+        diverges_at(policy, agreed, decided && agreed == end ? found : read);
+    if (!decided && policy != KRC_RESET_NONE)
+        event.type = KRC_ON_DIVERGED;
+    event.unsure = read < 0 && (offsets->epochs.incomplete || offsets->epochs.count == 0);
+    return event;
+}
+
 struct krc_offset_event krc_offset_event_for_epoch_end(const struct krc_offsets *offsets,
                                                        enum krc_reset_policy policy, int32_t found,
                                                        int64_t end)
 {
     int32_t asked = offsets->asked_epoch;
-    int64_t read_to, agreed = offsets->agreed;
-    bool unknown = end < 0 || found < 0 || found > asked;
+    int64_t agreed = offsets->agreed;
     bool is_last = asked == krc_offsets_last_epoch(offsets);
-    if (is_last && unknown)
-        return (struct krc_offset_event){.type = KRC_ON_EPOCH_UNKNOWN};
-    if (is_last && found == asked && end >= agreed)
+    if (end < 0 || found < 0 || found > asked)
+        return is_last ? (struct krc_offset_event){.type = KRC_ON_EPOCH_UNKNOWN}
+                       : diverges_at(policy, agreed, asked);
+    if (!is_last || end < agreed)
+        return found == asked ? diverges_at(policy, lower(end, agreed), asked)
+                              : diverges_before(offsets, policy, found, end);
+    if (found == asked || krc_epochs_start_after(&offsets->epochs, found, agreed) == end)
         return (struct krc_offset_event){.type = KRC_ON_VALID};
-    if (unknown)
-        return diverges_at(policy, agreed, asked, KRC_ON_RESET_HERE);
-    if (found == asked)
-        return diverges_at(policy, lower(end, agreed), asked, KRC_ON_RESET_HERE);
-    int32_t read = krc_epochs_floor(&offsets->epochs, found, &read_to);
-    agreed = lower(lower(end, read_to), agreed);
-    bool decided = read == found || read < 0;
-    int32_t epoch = decided && agreed == end ? found : read;
-    struct krc_offset_event event =
-        diverges_at(policy, agreed, epoch, decided ? KRC_ON_RESET_HERE : KRC_ON_DIVERGED);
-    event.unsure = read < 0 && (offsets->epochs.incomplete || offsets->epochs.count == 0);
-    return event;
+    return (struct krc_offset_event){.type = KRC_ON_EPOCH_MISSING, .offset = end, .epoch = found};
+}
+
+struct krc_offset_event krc_offset_event_for_next_batch(const struct krc_offsets *offsets,
+                                                        enum krc_reset_policy policy,
+                                                        int64_t base_offset)
+{
+    if (base_offset >= offsets->found_end)
+        return (struct krc_offset_event){.type = KRC_ON_VALID};
+    return diverges_before(offsets, policy, offsets->found_epoch, offsets->found_end);
 }
 
 const char *krc_reset_cause_text(enum krc_reset_cause cause)

@@ -30,11 +30,13 @@
     X(UNASSIGN, NOTHING, "stop reading the partition")                                           \
     X(STORED, ASK, "the committed offset, with its leader epoch")                                \
     X(STORED_NO_EPOCH, ASK, "the committed offset, without a leader epoch")                      \
-    X(VALID, ASK, "the position's leader epoch ends at or after the position")                   \
+    X(VALID, ASK, "the log agrees with the records that were read")                              \
     X(EPOCH_UNKNOWN, ASK,                                                                        \
       "the log does not know the epoch; the fetch will show whether the position is valid")      \
     X(DIVERGED, ASK,                                                                             \
       "the log has another epoch there, of which nothing was read; ask for an earlier one")      \
+    X(EPOCH_MISSING, ASK,                                                                        \
+      "an earlier epoch reaches the position, after either compaction or a truncation")          \
     X(OUT_OF_RANGE, ASK, "the position is outside the log")                                      \
     X(INSIDE, ASK, "the position is inside the log after all")                                   \
     X(NEW_EPOCH, NOTHING, "there is a new leader epoch; only sent if the position has an epoch") \
@@ -72,6 +74,7 @@
   T(VALIDATING, VALID,           FETCHING,   fetch)                                               \
   T(VALIDATING, EPOCH_UNKNOWN,   FETCHING,   fetch)                                               \
   T(VALIDATING, DIVERGED,        VALIDATING, ask_earlier_epoch_end)                               \
+  T(VALIDATING, EPOCH_MISSING,   VALIDATING, ask_next_batch)                                      \
   T(VALIDATING, RESET_HERE,      FETCHING,   reset)                                               \
   T(VALIDATING, RESET_START,     LOCATING,   ask_start_for_reset)                                 \
   T(VALIDATING, RESET_END,       LOCATING,   ask_end_for_reset)                                   \

@@ -69,9 +69,10 @@ struct krc_config {
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
-    int64_t new_losses_only;  /* replay.new.losses.only: 0 or 1 */
-    int64_t read_uncommitted; /* 1 if isolation.level is read_uncommitted */
-    int64_t reset_policy;     /* auto.offset.reset: enum krc_reset_policy */
+    int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
+    int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
+    int64_t reset_policy;         /* auto.offset.reset: enum krc_reset_policy */
+    int64_t truncates_to_nearest; /* truncation.reset */
     int64_t reset_duration_ms;
     int64_t max_message_bytes;
     int64_t max_decompressed_bytes;

@@ -436,6 +436,11 @@ enum {
     P_PARSED("trace", "broker, security, metadata, group, fetch, store, all", "", krc_value_trace, \
         "categories of the trace, separated by commas; it has a line for each connection, " \
         "request, response and change of state (--trace; in C, see krc_config_set_trace)"), \
+    P_CHOICE("truncation.reset", "policy, nearest", "policy", krc_value_choice, \
+        truncates_to_nearest, "policy nearest", \
+        "where to continue after leader epochs have shown a truncation; policy: as " \
+        "auto.offset.reset says, which may repeat or skip records; nearest: where the logs " \
+        "diverge, unless auto.offset.reset is none"), \
     P_KEPT("value.subject.name.strategy", "class", "", \
         "TopicNameStrategy or empty: ask the schema registry for an id under the subject " \
         "TOPIC-value; RecordNameStrategy, TopicRecordNameStrategy: without a subject"), \

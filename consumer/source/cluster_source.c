@@ -39,6 +39,7 @@ KRC_COLD static int epoch_end(struct krc_source *source, int32_t epoch, int32_t 
                               int64_t *end, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
+    s->batch_search.step = KRC_BATCH_SEARCH_NEW; /* each validation searches afresh */
     int rc = krc_source_ask(
         s, (struct krc_partition_query){.type = KRC_QUERY_EPOCH_END, .epoch = epoch}, error);
     if (rc <= 0)
@@ -243,6 +244,7 @@ static const struct krc_source_ops ops = {
     .notice = notice,
     .stored = stored,
     .epoch_end = epoch_end,
+    .next_batch = krc_cluster_source_next_batch,
     .range = range,
     .where = where,
     .fetch = krc_cluster_source_fetch,

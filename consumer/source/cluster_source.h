@@ -5,6 +5,7 @@
  *   cluster_fetch.c   the item at a position, from completed fetches
  *   cluster_gaps.c    offsets that the broker does not return
  *   cluster_hidden.c  records that an open transaction hides from an end time
+ *   cluster_batch.c   where the next batch begins, to tell compaction from a truncation
  *   cluster_query.c   queries to brokers, such as ListOffsets
  */
 #ifndef KRC_CONSUMER_SOURCE_CLUSTER_SOURCE_H
@@ -48,6 +49,19 @@ struct krc_unstable_end {
     struct krc_hidden_search *search;
 };
 
+struct krc_batch_search {
+    struct krc_records_examiner examiner; /* must be the first member */
+    enum {
+        KRC_BATCH_SEARCH_NEW,
+        KRC_BATCH_SEARCH_FETCH,
+        KRC_BATCH_SEARCH_LOG_START,   /* the offset was out of range */
+        KRC_BATCH_SEARCH_LOCAL_START, /* responses stay empty, perhaps because of remote storage */
+        KRC_BATCH_SEARCH_DONE,
+    } step;
+    int64_t from;        /* the offset to fetch from */
+    int64_t base_offset; /* the result, unless a later response changes it */
+};
+
 struct krc_cluster_source {
     struct krc_source base;
     struct krc_partition_fetch *fetch;
@@ -66,6 +80,7 @@ struct krc_cluster_source {
     bool has_new_leader;  /* the leader has changed since the last batch was read */
     /* The running search for the offset of the start time or the end time, or NULL. */
     struct krc_time_search *search;
+    struct krc_batch_search batch_search;
     struct krc_gap_evidence gaps;
     /* The offset after the last batch that straddled the high watermark, or 0. */
     int64_t crossed_to;
@@ -114,7 +129,7 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused);
 /* Continues a source that no poll has served for a while.  It reports the end of the log again. */
 void krc_cluster_source_continue(struct krc_source *source);
 
-/* ---- Between the five files ----------------------------------------------------------------- */
+/* ---- Between these files -------------------------------------------------------------------- */
 
 /*
  * Sends a query, or collects its result.  Returns KRC_ANSWERED with the result in fetch->query,
@@ -175,6 +190,8 @@ const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source
 int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
                              struct krc_buffer *scratch, struct krc_item *item,
                              krc_error *error) KRC_MUST_USE;
+int krc_cluster_source_next_batch(struct krc_source *source, int64_t from, int64_t *base_offset,
+                                  krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int64_t to,
                            krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_fate(struct krc_source *source, const struct krc_batch_header *header,

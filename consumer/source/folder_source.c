@@ -346,6 +346,18 @@ static int epoch_end(struct krc_source *source, int32_t epoch, int32_t *found, i
     return KRC_ANSWERED;
 }
 
+KRC_COLD static int find_next_batch(struct krc_source *source, int64_t from, int64_t *base_offset,
+                                    krc_error *error)
+{
+    struct krc_folder_source *s = krc_folder_source_of(source);
+    s->has_batch = false;
+    s->expected = -1; /* the reader moves */
+    KRC_TRY(krc_reader_seek(s->reader, from, error));
+    int rc = have_batch(s, from, error);
+    *base_offset = rc > 0 ? s->batch.header.base_offset : s->log_end;
+    return rc < 0 ? rc : KRC_ANSWERED;
+}
+
 static int range(struct krc_source *source, int64_t position, int64_t *start, int64_t *end,
                  krc_error *error)
 {
@@ -515,6 +527,7 @@ static const struct krc_filter_ops filter_ops = {.gap = pass_gap, .fate = fate, 
 static const struct krc_source_ops ops = {
     .notice = krc_no_notice,
     .epoch_end = epoch_end,
+    .next_batch = find_next_batch,
     .range = range,
     .where = where,
     .fetch = fetch,

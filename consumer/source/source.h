@@ -100,6 +100,11 @@ struct krc_source_ops {
     int (*epoch_end)(struct krc_source *source, int32_t epoch, int32_t *found, int64_t *end,
                      krc_error *error);
 
+    /* Gets the base offset of the first batch that ends at or after `from`, or the log's end if there
+     * is none.  This operation is NULL for a source that knows no leader epochs. */
+    int (*next_batch)(struct krc_source *source, int64_t from, int64_t *base_offset,
+                      krc_error *error);
+
     /* Gets the log's start and end offsets.  `*end` may be INT64_MAX if `position` is before the
      * start. */
     int (*range)(struct krc_source *source, int64_t position, int64_t *start, int64_t *end,

@@ -114,6 +114,12 @@ static enum krc_reset_policy policy_of(const struct krc_tracker *t)
     return (enum krc_reset_policy)t->config->reset_policy;
 }
 
+static enum krc_reset_policy truncation_policy_of(const struct krc_tracker *t)
+{
+    bool is_nearest = t->config->truncates_to_nearest && policy_of(t) != KRC_RESET_NONE;
+    return is_nearest ? KRC_RESET_NEAREST : policy_of(t);
+}
+
 /*
  * Remembers the offsets that a reset has lost below the log start offset, which is not always the
  * new position.
@@ -245,7 +251,21 @@ KRC_COLD static int answer_epoch_end(struct krc_tracker *t, krc_error *error)
     int rc = t->source->ops->epoch_end(t->source, t->todo.epoch, &found, &end, error);
     if (rc <= 0)
         return rc;
-    KRC_TRY(step(t, krc_offset_event_for_epoch_end(&t->offsets, policy_of(t), found, end), error));
+    KRC_TRY(step(t,
+                 krc_offset_event_for_epoch_end(&t->offsets, truncation_policy_of(t), found, end),
+                 error));
+    return KRC_ANSWERED;
+}
+
+KRC_COLD static int answer_next_batch(struct krc_tracker *t, krc_error *error)
+{
+    int64_t base_offset;
+    int rc = t->source->ops->next_batch(t->source, t->todo.offset, &base_offset, error);
+    if (rc <= 0)
+        return rc;
+    KRC_TRY(step(t,
+                 krc_offset_event_for_next_batch(&t->offsets, truncation_policy_of(t), base_offset),
+                 error));
     return KRC_ANSWERED;
 }
 
@@ -358,9 +378,13 @@ static int answer(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_
                   krc_error *error)
 {
     static int (*const answers[])(struct krc_tracker *, krc_error *) = {
-        [KRC_ASK_STORED] = answer_stored, [KRC_ASK_EPOCH_END] = answer_epoch_end,
-        [KRC_ASK_RANGE] = answer_range,   [KRC_ASK_START] = answer_where,
-        [KRC_ASK_END] = answer_where,     [KRC_ASK_TIME] = answer_where,
+        [KRC_ASK_STORED] = answer_stored,
+        [KRC_ASK_EPOCH_END] = answer_epoch_end,
+        [KRC_ASK_RANGE] = answer_range,
+        [KRC_ASK_START] = answer_where,
+        [KRC_ASK_END] = answer_where,
+        [KRC_ASK_TIME] = answer_where,
+        [KRC_ASK_NEXT_BATCH] = answer_next_batch,
     };
     if (t->todo.ask == KRC_ASK_NOTHING)
         return ended(t, item);
@@ -478,6 +502,8 @@ KRC_COLD int krc_tracker_recall(struct krc_tracker *t, struct krc_epochs read, i
                                      .epoch = epoch,
                                      .epochs = &read};
     krc_epochs_truncate(&read, event.offset);
+    if (read.count == 0)
+        read = krc_epochs_of_offset(epoch, event.offset);
     if (read.count == 0)
         return KRC_OK;
     KRC_TRY(step(t, event, error));

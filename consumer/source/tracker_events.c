@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/decimal.h"
 #include "consumer/source/tracker.h"
 
@@ -41,12 +42,26 @@ krc_unprotected(struct krc_event *note, const struct krc_topic_partition *place,
     return note;
 }
 
+KRC_COLD static void describe_detour(const struct krc_offset_update *u, char *text, size_t size)
+{
+    snprintf(
+        text, size,
+        "the records that were read from offset %lld on are gone from the log, and a new history "
+        "begins (see krc --help); auto.offset.reset %s offsets %lld to %lld: set "
+        "truncation.reset=nearest to continue where the logs diverge",
+        (long long)u->divergence, u->to < u->divergence ? "repeats" : "skips",
+        (long long)krc_least(u->to, u->divergence),
+        (long long)krc_greatest(u->to, u->divergence) - 1);
+}
+
 /* Describes what a reset loses, as the end of a sentence. */
 KRC_COLD static void describe_loss(const struct krc_offset_update *u, char *text, size_t size)
 {
     if (u->cause == KRC_CAUSE_BELOW_START)
         snprintf(text, size, "offsets %lld to %lld are lost", (long long)u->from,
                  (long long)u->to - 1);
+    else if (u->cause == KRC_CAUSE_TRUNCATED && u->to != u->divergence)
+        describe_detour(u, text, size);
     else if (u->cause == KRC_CAUSE_TRUNCATED)
         snprintf(text, size,
                  "the records that were read from there on are gone from the log, and a new "
@@ -68,7 +83,7 @@ KRC_COLD void krc_tracker_report_reset(struct krc_tracker *t, const struct krc_o
         [KRC_CAUSE_REPLACED] = KRC_EVENT_TRUNCATED,   [KRC_CAUSE_RECREATED] = KRC_EVENT_RECREATED,
         [KRC_CAUSE_UNDELETED] = KRC_EVENT_NOTE,
     };
-    char loss[240];
+    char loss[300];
     if (u->cause == KRC_CAUSE_RECREATED)
         t->place->topic_id = t->source->topic_id;
     describe_loss(u, loss, sizeof loss);

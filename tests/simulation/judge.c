@@ -63,6 +63,8 @@ void judge_event(void *unused, const struct krc_event *e)
     }
     if (e->type == KRC_EVENT_RESET && e->to > truths[e->partition].highest_start && !was_recreated)
         violated("a loss without a cause: t-%d up to %d", (int)e->partition, (int)e->to);
+    if (e->type == KRC_EVENT_TRUNCATED && truths[e->partition].elections == 0 && !was_recreated)
+        violated("a truncation without a cause: t-%d at %d", (int)e->partition, (int)e->to);
     if (e->type == KRC_EVENT_TRUNCATED && is_joined(run.plan) && e->to <= e->from &&
         strstr(e->message, "are not known") != NULL && unsure_to[e->partition] < e->to)
         unsure_to[e->partition] = e->to;
@@ -144,8 +146,8 @@ static void check_offset(int p, int offset, bool is_begun)
     require(c->is_counted || b == NULL, "an offset is in no account: t-%d@%d", p, offset);
     if (is_unknowable(p, offset))
         return;
-    require(c->delivered == NULL || c->delivered == b, "a truncation was not noticed: t-%d@%d", p,
-            offset);
+    require(c->delivered == NULL || c->delivered == b || (b != NULL && b->was_uncopied),
+            "a truncation was not noticed: t-%d@%d", p, offset);
     require(!c->is_counted || b != NULL, "an account ends after the log: t-%d@%d", p, offset);
     if (b != NULL && b->kind != MARKER && !b->is_aborted && !b->was_compacted)
         require(c->delivered != NULL || c->is_lost, "a committed record is missing: t-%d@%d", p,

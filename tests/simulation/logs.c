@@ -13,6 +13,7 @@ enum { LEADER = 0 };
 static struct log {
     struct batch *batches[BATCHES]; /* including the deleted ones */
     bool is_compacted[BATCHES];
+    bool is_uncopied[BATCHES]; /* it was gone before this replica was made */
     int count, start, end;
     const struct batch *open[PRODUCERS + 1]; /* a batch of each producer's open transaction */
 } logs[PARTITIONS][NODES];
@@ -73,19 +74,27 @@ static void encode_records(struct world_partition *to, const struct batch *b, in
                                                 .count = count});
 }
 
+static bool begins_epoch(const struct log *log, int index)
+{
+    int before = index - 1;
+    while (before >= 0 && log->is_uncopied[before])
+        before--;
+    return before < 0 || log->batches[before]->epoch != log->batches[index]->epoch;
+}
+
 /* Compaction leaves the header of an epoch's first batch: the brokers have no epoch cache. */
 static void encode(struct world_partition *to, const struct log *log, int index)
 {
     const struct batch *b = log->batches[index];
     size_t at = to->log.len;
-    if (b->is_hidden)
+    if (b->is_hidden || log->is_uncopied[index])
         return;
     if (b->kind == MARKER) {
         build_marker(&to->log, b->base, b->producer, 0, !b->is_aborted);
         krc_put_be32(to->log.data + at + KRC_BATCH_PREFIX, (uint32_t)b->epoch);
     } else if (!log->is_compacted[index]) {
         encode_records(to, b, b->count);
-    } else if (at == 0 || log->batches[index - 1]->epoch != b->epoch) {
+    } else if (at == 0 || begins_epoch(log, index)) {
         encode_records(to, b, 0);
     }
 }
@@ -220,6 +229,22 @@ static void elect(int p)
 void move_leader(void)
 {
     elect(any_partition());
+}
+
+/* A new replica knows only the epochs of the batches that it has copied.  The cleaner keeps the last one. */
+void replace_leader(void)
+{
+    int p = any_partition();
+    struct log *log = &logs[p][LEADER];
+    int last = log->count - 1;
+    while (last > 0 && log->batches[last]->is_hidden)
+        last--;
+    for (int i = 0; i < last; i++)
+        if (log->is_compacted[i])
+            log->is_uncopied[i] = log->batches[i]->was_uncopied = true;
+    trace("t-%d: a new replica has copied the log", p);
+    publish(p);
+    elect(p);
 }
 
 void fall_behind(void)

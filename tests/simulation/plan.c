@@ -44,6 +44,7 @@ static const struct {
     {recreate_topic,     1, ALONE | TOPIC_IDS | FORGETS},
     {add_partition,      2, GROWS | ALWAYS},
     {move_leader,        4, READS},
+    {replace_leader,     6, COMPACTED | FORGETS | ALWAYS},
     {fall_behind,        6, DIVERGES | ALWAYS},
     {elect_uncleanly,    5, DIVERGES | FORGETS},
     {prefer_follower,    2, READS},

@@ -90,6 +90,7 @@ struct batch {
     bool is_aborted;
     bool is_hidden;      /* a MARKER that begins a transaction, and that no broker returns */
     bool was_compacted;  /* in some replica */
+    bool was_uncopied;   /* some replica does not even know its epoch */
     int64_t unlisted_ms; /* when a response first did not list it as aborted; 0: never */
 };
 
@@ -112,7 +113,8 @@ const struct batch *batch_by_id(int id);
 void logs_open(void);
 void logs_end_transactions(void);
 void produce(void), transact(void), delete_records(void), compact(void), move_leader(void),
-    fall_behind(void), elect_uncleanly(void), recreate_topic(void), add_partition(void);
+    replace_leader(void), fall_behind(void), elect_uncleanly(void), recreate_topic(void),
+    add_partition(void);
 
 /* ---- late.c: what requests that nobody waits for may cause ---- */
 

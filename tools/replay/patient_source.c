@@ -33,6 +33,12 @@ static int await_epoch_end(struct krc_source *s, int32_t epoch, int32_t *found, 
     return unless_denied(s, plain_ops_of(s)->epoch_end(s, epoch, found, end, error), error);
 }
 
+static int await_next_batch(struct krc_source *s, int64_t from, int64_t *base_offset,
+                            krc_error *error)
+{
+    return unless_denied(s, plain_ops_of(s)->next_batch(s, from, base_offset, error), error);
+}
+
 static int await_range(struct krc_source *s, int64_t position, int64_t *start, int64_t *end,
                        krc_error *error)
 {
@@ -82,6 +88,7 @@ void krc_source_pause_on_faults(struct krc_source *source)
     struct krc_patient_ops *p = &krc_writer_of(source)->patient;
     *p = (struct krc_patient_ops){source->ops, *source->ops};
     p->own.epoch_end = await_epoch_end;
+    p->own.next_batch = await_next_batch;
     p->own.range = await_range;
     p->own.where = await_offset;
     p->own.fetch = await_item;

@@ -84,11 +84,16 @@ static void normalize(struct state *s)
     o->cause = KRC_CAUSE_NONE;
     o->generation = s->update.ask != KRC_ASK_NOTHING;
     s->update = (struct krc_offset_update){
-        .ask = s->update.ask, .generation = o->generation, .epoch = o->asked_epoch};
+        .ask = s->update.ask,
+        .generation = o->generation,
+        .epoch = o->asked_epoch,
+        .offset = s->update.ask == KRC_ASK_NEXT_BATCH ? s->update.offset : 0};
     if (o->state != KRC_VALIDATING) {
         o->asked_epoch = s->update.epoch = NONE;
         o->agreed = 0;
     }
+    if (s->update.ask != KRC_ASK_NEXT_BATCH)
+        o->found_end = o->found_epoch = 0;
     for (size_t k = 0; k < sizeof lists / sizeof *lists; k++)
         for (int i = lists[k]->count; i < KRC_EPOCHS_MAX; i++)
             lists[k]->first[i] = lists[k]->epoch[i] = 0;
@@ -226,6 +231,10 @@ static void answer(struct walk *w, const struct state *s)
     case KRC_ASK_EPOCH_END:
         found = epoch_end(s, s->update.epoch, &end);
         step(w, s, krc_offset_event_for_epoch_end(&s->machine, KRC_RESET_NEAREST, found, end));
+        break;
+    case KRC_ASK_NEXT_BATCH: /* these logs have no gaps */
+        step(w, s,
+             krc_offset_event_for_next_batch(&s->machine, KRC_RESET_NEAREST, s->update.offset));
         break;
     case KRC_ASK_RANGE:
         step(w, s,

@@ -84,6 +84,8 @@ static void normalize(struct state *s)
         o->asked_epoch = -1;
         o->agreed = 0;
     }
+    if (ask != KRC_ASK_NEXT_BATCH)
+        o->found_end = o->found_epoch = 0;
     memset(&s->update, 0, sizeof s->update);
     s->update.ask = ask;
     s->update.generation = o->generation;
@@ -252,6 +254,9 @@ static void answer_request(uint32_t at, const struct state *s)
         end = epoch_end(w, s->update.epoch, &found);
         answer(at, s, krc_offset_event_for_epoch_end(&s->machine, policy, found, end));
         answer(at, s, krc_offset_event_for_epoch_end(&s->machine, policy, -1, -1));
+        break;
+    case KRC_ASK_NEXT_BATCH:
+        answer(at, s, krc_offset_event_for_next_batch(&s->machine, policy, s->update.offset));
         break;
     case KRC_ASK_RANGE:
         answer(at, s, krc_offset_event_for_range(&s->machine, policy, w->log_start, w->log_end));

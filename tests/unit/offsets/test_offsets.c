@@ -503,9 +503,14 @@ START_TEST(an_epoch_that_the_log_does_not_have)
     /* the log's e1 ends at 90, but the records read of it end at 10 */
     check_event(krc_offset_event_for_epoch_end(&o, KRC_RESET_NEAREST, 1, 90), KRC_ON_RESET_HERE,
                 KRC_CAUSE_TRUNCATED, 10, 1);
-    /* even if it ends after the position */
-    check_event(krc_offset_event_for_epoch_end(&o, KRC_RESET_NEAREST, 1, 200), KRC_ON_RESET_HERE,
+    /* if it reaches the position, its batches decide */
+    check_event(krc_offset_event_for_epoch_end(&o, KRC_RESET_NEAREST, 1, 100), KRC_ON_EPOCH_MISSING,
+                KRC_CAUSE_NONE, 100, 1);
+    o.found_epoch = 1;
+    o.found_end = 200;
+    check_event(krc_offset_event_for_next_batch(&o, KRC_RESET_NEAREST, 199), KRC_ON_RESET_HERE,
                 KRC_CAUSE_TRUNCATED, 10, 1);
+    ck_assert_int_eq(krc_offset_event_for_next_batch(&o, KRC_RESET_NONE, 200).type, KRC_ON_VALID);
     /* no records of e3 were read, so e2 decides */
     check_event(krc_offset_event_for_epoch_end(&o, KRC_RESET_NEAREST, 3, 50), KRC_ON_DIVERGED,
                 KRC_CAUSE_TRUNCATED, 20, 2);

@@ -124,6 +124,18 @@ static int64_t end_of_common_log(const struct disk_replica *best, const struct d
     return common;
 }
 
+/* 1: `best` only lacks the last epochs of `other`, because it was copied after their batches were compacted away. */
+static int lacks_compacted_epochs(const struct disk_replica *best, const struct disk_replica *other,
+                                  int64_t common, krc_error *error)
+{
+    struct krc_batch_header next;
+    KRC_TRY(read_replica_header(best, common, &next, error));
+    int32_t found;
+    int64_t end;
+    return krc_log_epoch_end(best->log, other->epoch, best->end, &found, &end) &&
+           end >= other->end && next.size > 0 && next.base_offset >= end;
+}
+
 /* 1: `best` has another batch in the place of the last one of `other`.  Compaction may have changed
  * either, but then also its count or its delete horizon. */
 static int contradicts(const struct disk_replica *best, const struct disk_replica *other,
@@ -147,7 +159,9 @@ static int report_other_end(struct krc_findings *findings, const struct disk_rep
 {
     struct krc_log_place *p = best->place;
     int64_t common = end_of_common_log(best, other), seen = other->place->high_watermark;
-    if (common < other->end)
+    int is_continued = common < other->end ? lacks_compacted_epochs(best, other, common, error) : 1;
+    KRC_TRY(is_continued);
+    if (!is_continued)
         return krc_report(
             findings, seen > common ? KRC_FOUND_HISTORY_CHANGED : KRC_FOUND_LEFT_OUT,
             KRC_IN_OFFSETS(p->topic, p->partition, common, other->end), error,
