@@ -90,6 +90,7 @@ struct krc_assigned_partition {
     /* These fields keep the results for krc_position after the partition is DONE. */
     struct krc_log_offsets log_offsets;
     int64_t undecided;
+    struct krc_resumption resumed;
     bool settled;
 };
 

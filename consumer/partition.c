@@ -67,15 +67,17 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
     bool follows = assigned->start == KRC_STORED;
     if (handle->store == NULL || assigned->loaded)
         return KRC_OK;
-    krc_assigned_changed(assigned); /* with commit.to.group, the group may lack the stored offset */
     int rc = krc_history_load(&assigned->history, krc_idle_store(handle),
                               krc_store_group(handle->config), follows, &assigned->stored, error);
     if (follows || rc < 0)
         krc_trace_loaded(handle->config, &assigned->place, rc, &assigned->stored, error);
     assigned->loaded = rc >= 0;
-    if (rc == 1 && follows && krc_history_unprotected(&assigned->history, &assigned->stored))
+    if (rc != 1 || !follows)
+        return rc < 0 ? rc : KRC_OK;
+    krc_assigned_changed(assigned); /* with commit.to.group, the group may lack the stored offset */
+    if (krc_history_unprotected(&assigned->history, &assigned->stored))
         krc_note_unprotected(handle, &assigned->place);
-    return rc < 0 ? rc : KRC_OK;
+    return KRC_OK;
 }
 
 static int new_source(struct krc_assigned_partition *assigned, struct krc_source **source,
@@ -252,6 +254,7 @@ void krc_assigned_end(struct krc_assigned_partition *assigned)
         struct krc_source *source = assigned->tracker.source;
         source->ops->log_offsets(source, &assigned->log_offsets);
         assigned->undecided = source->ops->undecided(source);
+        assigned->resumed = source->resumed;
         assigned->settled = krc_tracker_settled(&assigned->tracker);
         krc_tracker_close(&assigned->tracker);
     }

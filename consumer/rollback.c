@@ -99,16 +99,31 @@ static void note_passed(const struct krc_assigned_partition *assigned, struct kr
     krc_push_event(assigned->krc, &event);
 }
 
+static void note_undone(const struct krc_assigned_partition *assigned)
+{
+    struct krc_event event = krc_note_event(KRC_KIND_OTHER_START, assigned->place.topic,
+                                            "the rollback undoes a seek, because records before "
+                                            "its target were finished and are no longer "
+                                            "saved, so the records that it skipped are delivered "
+                                            "again: to skip a record for good, finish it "
+                                            "without saving it");
+    event.partition = assigned->place.partition;
+    krc_push_event(assigned->krc, &event);
+}
+
 /* After a seek to KRC_STORED, a row may be one of the open transaction, so it proves nothing. */
 static void judge_seeks(struct krc_assigned_partition *assigned)
 {
     struct krc_reading_origin *origin = &assigned->origin;
     bool is_rolled_back = origin->is_rolled_back;
-    if ((is_rolled_back || !assigned->stored.found) &&
-        krc_origin_undo_seeks(origin, &assigned->history))
+    bool is_undone = (is_rolled_back || !assigned->stored.found) &&
+                     krc_origin_undo_seeks(origin, &assigned->history);
+    if (is_undone)
         krc_assigned_end_suspension(assigned);
     if (!is_rolled_back)
         return;
+    if (is_undone)
+        note_undone(assigned);
     struct krc_interval passed = krc_origin_passed(origin, &assigned->history);
     if (passed.from < passed.to)
         note_passed(assigned, passed);

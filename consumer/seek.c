@@ -28,7 +28,7 @@ int krc_resume(krc *handle, const char *topic, int32_t partition)
     return set_paused(handle, topic, partition, false);
 }
 
-int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
+static int move_position(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     assigned->open_again = NULL;
     krc_assigned_end_suspension(assigned);
@@ -50,6 +50,21 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, k
     int rc = is_urgent ? krc_assigned_open_or_end(assigned, error) : KRC_OK;
     bool is_locked = rc == KRC_E_BUSY && assigned->state == KRC_ASSIGNED_WAITING;
     return is_locked ? KRC_OK : rc; /* a later poll opens the partition */
+}
+
+/* A backup may have several full copies of a partition, and where a reader has resumed decides which ones
+ * it reads.  A reader that only repeats offsets must get the same records again. */
+int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
+{
+    struct krc_tracker *tracker = &assigned->tracker;
+    struct krc_resumption resumed =
+        tracker->source != NULL ? tracker->source->resumed : assigned->resumed;
+    bool repeats =
+        resumed.is_stored && resumed.offset <= offset && offset <= tracker->offsets.position;
+    KRC_TRY(move_position(assigned, offset, error));
+    if (repeats && assigned->log != NULL && tracker->source != NULL)
+        tracker->source->resumed = resumed;
+    return KRC_OK;
 }
 
 /* Whether a seek to KRC_STORED returns to where the partition began, if the store has no row.

@@ -34,16 +34,21 @@ static void roll_back(void)
     sql(db, "BEGIN");
 }
 
-/* A warning must name the offsets from `passed` up to `offset`, unless there are none. */
-static void check_returns_to(int64_t offset, int64_t passed)
+/* A warning must name the offsets from `passed` up to `offset`, unless there are none.  Returns how many
+ * warnings report an undone seek. */
+static int check_returns_to(int64_t offset, int64_t passed)
 {
+    int undone = 0;
     struct krc_event warning = {.from = offset, .to = offset};
     roll_back();
     take_batch(0, offset, offset / 10 * 10 + 9);
-    for (struct krc_event event; krc_event_next(handle, &event) == 1;)
+    for (struct krc_event event; krc_event_next(handle, &event) == 1;) {
         warning = krc_event_kind(&event) == KRC_KIND_PASSED_OVER ? event : warning;
+        undone += krc_event_kind(&event) == KRC_KIND_OTHER_START;
+    }
     ck_assert_int_eq(warning.from, passed);
     ck_assert_int_eq(warning.to, offset);
+    return undone;
 }
 
 START_TEST(a_seek_past_unsaved_work_is_undone)
@@ -53,7 +58,7 @@ START_TEST(a_seek_past_unsaved_work_is_undone)
     seek(targets[_i / 2]);
     if (_i % 2 == 1)
         OK(krc_commit(handle, &error));
-    check_returns_to(10, 10);
+    ck_assert_int_eq(check_returns_to(10, 10), 1);
 }
 END_TEST
 
@@ -82,7 +87,7 @@ START_TEST(a_seek_past_durable_work_stays)
     sql(db, "COMMIT; BEGIN");
     seek(50);
     finish(50, 60);
-    check_returns_to(50, 50);
+    ck_assert_int_eq(check_returns_to(50, 50), 0);
 }
 END_TEST
 
