@@ -45,7 +45,9 @@ void krc_push_event(krc *handle, const struct krc_event *event)
         return;
     }
     krc_log_event(handle->config, event);
-    if (is_minor(event) && handle->minor_events == KRC_EVENTS_KEPT) {
+    /* In one poll, each partition may catch up, with a note about its end. */
+    if (is_minor(event) && handle->minor_events >= KRC_EVENTS_KEPT &&
+        handle->minor_events >= 2 * handle->most_assigned) {
         handle->events_dropped++;
         return;
     }

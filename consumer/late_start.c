@@ -8,14 +8,14 @@
 #include "consumer/private.h"
 
 /*
- * Returns whether earlier runs have committed only partitions of the topic with lower numbers.  That
- * shows nothing for a group in which idle partitions are never committed.
+ * Returns whether earlier runs have stored only partitions of the topic with lower numbers.  A group's
+ * offsets would show nothing, because those of idle partitions expire, or are never committed.
  */
 static bool follows_resumed(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
     int32_t highest = -1;
-    if (!handle->has_resumed || (handle->store == NULL && handle->config->commits_manually))
+    if (!handle->has_resumed || handle->store == NULL)
         return false;
     for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->beginning == KRC_BEGAN_AT_COMMIT && a->place.partition > highest &&
@@ -24,12 +24,16 @@ static bool follows_resumed(const struct krc_assigned_partition *assigned)
     return highest >= 0 && highest < assigned->place.partition;
 }
 
-static bool was_added(const struct krc_assigned_partition *assigned)
+/* Returns whether a member has seen the partition appear.  That counts only once, because the member may
+ * read the records, and get the partition again without a commit. */
+static bool take_addition(const struct krc_assigned_partition *assigned)
 {
-    const struct krc_topic *topic = assigned->topic;
-    return (assigned->krc->joining != KRC_NOT_JOINED && topic != NULL &&
-            topic->partitions[assigned->place.partition].was_added) ||
-           follows_resumed(assigned);
+    if (assigned->topic == NULL)
+        return false;
+    struct krc_partition_info *partition = &assigned->topic->partitions[assigned->place.partition];
+    bool was_added = partition->was_added;
+    partition->was_added = false;
+    return was_added && assigned->krc->joining != KRC_NOT_JOINED;
 }
 
 static void note_skipped(const struct krc_assigned_partition *assigned, int64_t from, int64_t to)
@@ -62,7 +66,8 @@ KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool 
         return;
     assigned->beginning = KRC_BEGAN_ELSEWHERE;
     int64_t from = krc_greatest(log.log_start_offset, 0);
+    bool was_added = take_addition(assigned);
     if (is_by_policy && !tracker->stored.found && from < tracker->offsets.start &&
-        was_added(assigned))
+        (was_added || follows_resumed(assigned)))
         note_skipped(assigned, from, tracker->offsets.start);
 }

@@ -55,6 +55,7 @@ int krc_store_find_second_file(struct krc_store *store, char *name, size_t size,
     sqlite3_stmt *list = NULL;
     bool is_found = false;
     if (sqlite3_get_autocommit(store->db) ||
+        sqlite3_txn_state(store->db, "main") == SQLITE_TXN_WRITE ||
         sqlite3_prepare_v2(store->db, "PRAGMA database_list", -1, &list, NULL) != SQLITE_OK)
         return 0;
     while (!is_found && sqlite3_step(list) == SQLITE_ROW)

@@ -15,6 +15,9 @@ bool krc_store_is_deferred(const struct krc_store *store);
  * Looks for a database from ATTACH that the open transaction writes to, and that SQLite would not
  * commit atomically with the store.  Returns 1 with its name, or 0.  It fails only if SQLite has
  * rolled the transaction back.
+ *
+ * BEGIN IMMEDIATE locks all databases for writing, so a lock proves a write only while the main
+ * database has none.
  */
 int krc_store_find_second_file(struct krc_store *store, char *name, size_t size,
                                krc_error *error) KRC_MUST_USE;

@@ -59,6 +59,22 @@ static int fail_unreadable(struct krc_store *store, krc_error *error)
                     store->path, sqlite3_libversion());
 }
 
+/* Only SQLite's message tells an unfinished statement from a lock. */
+static int fail_busy(const struct krc_store *store, krc_error *error, const char *doing)
+{
+    if (!store->is_borrowed)
+        return krc_fail(
+            error, KRC_E_BUSY,
+            "cannot %s in the offset store %s: locked by another process for %d s; try again",
+            doing, store->path, store->waited_ms / 1000);
+    return krc_fail(
+        error, KRC_E_BUSY, "cannot %s in the offset store %s: %s", doing, store->path,
+        strstr(sqlite3_errmsg(store->db), "statements in progress") != NULL
+            ? "a statement that writes, such as INSERT ... RETURNING, is unfinished on the "
+              "attached connection; call sqlite3_reset on it first"
+            : "locked by another connection; try again");
+}
+
 int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
 {
     switch (sqlite3_errcode(store->db) & 0xff) {
@@ -76,15 +92,7 @@ int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
                         doing, store->path);
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-        if (store->is_borrowed)
-            return krc_fail(
-                error, KRC_E_BUSY,
-                "cannot %s in the offset store %s: locked by another connection; try again", doing,
-                store->path);
-        return krc_fail(
-            error, KRC_E_BUSY,
-            "cannot %s in the offset store %s: locked by another process for %d s; try again",
-            doing, store->path, store->waited_ms / 1000);
+        return fail_busy(store, error, doing);
     case SQLITE_CORRUPT:
     case SQLITE_NOTADB:
         return fail_unreadable(store, error);

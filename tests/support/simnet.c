@@ -505,7 +505,8 @@ void sim_open(void)
 
 static void note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
-    (void)arg, (void)kind;
+    (void)arg;
+    sim.noted_kind = kind;
     snprintf(sim.noted, sizeof sim.noted, "%s", text);
     sim_say("note of %s", topic);
 }

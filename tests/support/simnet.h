@@ -61,6 +61,7 @@ extern struct sim {
     bool shows_connects, shows_greetings, shows_metadata, shows_details;
     char trace[16384];
     char noted[512]; /* the latest note */
+    enum krc_kind noted_kind;
 } sim;
 
 /* Call it when the world is open.  `sim.settings` may be changed before sim_start. */

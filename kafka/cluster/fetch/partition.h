@@ -87,9 +87,10 @@ struct krc_partition_fetch {
     int64_t reported_stable, reported_high;
     /* Earlier offsets are in remote storage (remote.h).  Both are 0 until the leader is asked. */
     int64_t local_start, local_start_asked_ms;
-    /* The offset at which an open transaction blocks the reader, and when to report that; 0: it is
-     * not blocked; INT64_MAX: it was reported. */
-    int64_t blocked_at, blocked_note_ms;
+    bool knows_local_start;
+    /* The offset at which an open transaction blocks the reader, and since when; 0: it is not blocked. */
+    int64_t blocked_at, blocked_since_ms;
+    int blocked_notes; /* how often that was reported */
     struct krc_probe probe;
     /* Advice for the user about empty responses at the log's end, or NULL. */
     const char *tail_advice;

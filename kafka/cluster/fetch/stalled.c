@@ -158,43 +158,61 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_
         report_partitions(scan, topic, cause, code, &list);
 }
 
-/* Returns true, once, if an open transaction has kept records from the reader for half a minute. */
-static bool has_waited_for_transaction(struct krc_partition_fetch *r, int64_t now_ms)
+/* A long transaction is no fault, so it gets a warning only when the broker should have aborted it. */
+static const struct patience {
+    int64_t ms;
+    enum krc_kind kind;
+    const char *text;
+} patiences[] = {
+    {30 * 1000, KRC_KIND_OTHER, "half a minute"},
+    {16 * 60 * 1000, KRC_KIND_IDLE, "longer than Kafka's default transaction.max.timeout.ms"},
+};
+
+enum { PATIENCES = sizeof patiences / sizeof *patiences };
+
+/* Returns each patience once, when an open transaction has kept records from the reader for that long. */
+static const struct patience *ended_patience(struct krc_partition_fetch *r, int64_t now_ms)
 {
-    enum { PATIENCE_MS = 30000 };
     int64_t stable = r->last_stable_offset;
     if (r->paused || stable < 0 || r->wanted < stable || r->wanted >= r->until ||
         r->high_watermark <= r->wanted) {
-        r->blocked_note_ms = 0;
-    } else if (r->blocked_note_ms == 0 || r->blocked_at != stable) {
+        r->blocked_since_ms = 0;
+    } else if (r->blocked_since_ms == 0 || r->blocked_at != stable) {
         r->blocked_at = stable;
-        r->blocked_note_ms = now_ms + PATIENCE_MS;
-    } else if (now_ms >= r->blocked_note_ms) {
-        r->blocked_note_ms = INT64_MAX;
-        return true;
+        r->blocked_since_ms = now_ms;
+        r->blocked_notes = 0;
+    } else if (r->blocked_notes < PATIENCES &&
+               now_ms - r->blocked_since_ms >= patiences[r->blocked_notes].ms) {
+        return &patiences[r->blocked_notes++];
     }
-    return false;
+    return NULL;
 }
 
-/* One note names the first partition, because a transaction may block thousands. */
+/* One note names the partition that has waited longest, because a transaction may block thousands. */
 static void look_for_transactions(const struct krc_fetching *fetching)
 {
     const struct krc_partition_fetch *first = NULL;
-    char text[300], others[48] = "";
+    const struct patience *longest = NULL;
+    char text[320], others[48] = "";
     int count = 0;
-    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next)
-        if (has_waited_for_transaction(r, fetching->link->now_ms) && count++ == 0)
+    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next) {
+        const struct patience *ended = ended_patience(r, fetching->link->now_ms);
+        count += ended != NULL;
+        if (ended != NULL && (longest == NULL || ended > longest)) {
+            longest = ended;
             first = r;
+        }
+    }
     if (first == NULL)
         return;
     if (count > 1)
         snprintf(others, sizeof others, " (%d partitions are blocked)", count);
     snprintf(text, sizeof text,
-             "partition %d: an open transaction has blocked offsets %lld to %lld for half a "
-             "minute%s: reading goes on when it ends; krc txns shows its producer",
+             "partition %d: an open transaction has blocked offsets %lld to %lld for %s%s: reading "
+             "goes on when it ends; krc txns shows its producer",
              (int)first->index, (long long)first->wanted, (long long)first->high_watermark - 1,
-             others);
-    krc_note(fetching->link, KRC_KIND_IDLE, first->topic->name, text);
+             longest->text, others);
+    krc_note(fetching->link, longest->kind, first->topic->name, text);
 }
 
 static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan *scan)

@@ -77,7 +77,7 @@ START_TEST(a_partition_is_added_between_two_runs)
         open_consumer();
         OK(krc_subscribe(handle, t, KRC_STORED, KRC_PRESENT_END, &error));
         UNTIL(krc_ended(handle), poll_once());
-        if (run == 2)
+        if (run == 2 && _i == 0) /* a group may lack an offset because it has expired */
             check_skipped();
         ck_assert(!was_noted(KRC_KIND_PASSED_OVER));
         OK(krc_commit(handle, &error));
@@ -97,6 +97,17 @@ START_TEST(a_partition_is_added_under_a_member)
     set_partitions(2);
     give(1, "t-0 t-1");
     check_skipped();
+    give(1, "t-0");
+    wait_for(KRC_EVENT_REVOKED, 1);
+    UNTIL(krc_list_assignment(handle, NULL, 0) == 1, poll_once());
+    serve_lock();
+    p[1].committed = -1; /* as if the member had read without committing */
+    serve_unlock();
+    give(1, "t-0 t-1");
+    struct krc_position at;
+    UNTIL(krc_position(handle, t, 1, &at) == KRC_OK && at.lag == 0, poll_once());
+    poll_once();
+    ck_assert(!was_noted(KRC_KIND_PASSED_OVER));
 }
 END_TEST
 

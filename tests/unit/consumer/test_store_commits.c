@@ -194,9 +194,13 @@ START_TEST(a_second_file_gets_one_warning_unless_it_is_atomic)
     sql(db, "BEGIN; INSERT INTO x SELECT count() FROM saved");
     commit_batch(0);
     ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), 0);
-    sql(db, "INSERT INTO saved VALUES (1)");
+    sql(db, "COMMIT; BEGIN IMMEDIATE; SELECT count() FROM saved");
     commit_batch(10);
-    commit_batch(20);
+    ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), 0);
+    for (int offset = 20; offset <= 30; offset += 10) {
+        sql(db, "COMMIT; BEGIN; INSERT INTO saved VALUES (1)");
+        commit_batch(offset);
+    }
     ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), _i > 0);
 }
 END_TEST
@@ -215,11 +219,49 @@ START_TEST(a_recorded_loss_keeps_the_last_rowid)
 }
 END_TEST
 
+START_TEST(a_start_that_was_only_located_is_not_committed)
+{
+    int64_t offset;
+    struct krc_checkpoint checkpoint;
+    open_attached();
+    assign();
+    commit_batch(0);
+    close_consumer();
+    open_attached();
+    OK(krc_assign(handle, "t", 0, KRC_LATEST, KRC_NO_END, &error));
+    OK(krc_locate(handle, "t", 0, &offset, &error));
+    OK(krc_checkpoint(handle, "t", 0, &checkpoint, &error));
+    OK(krc_commit(handle, &error));
+    ck_assert_int_eq(offset, 40);
+    ck_assert_int_eq(durable_offset(0), 10);
+}
+END_TEST
+
+/* SQLite 3.34 lacks RETURNING, but count_changes also makes an INSERT return a row. */
+START_TEST(an_unfinished_statement_is_no_lock)
+{
+    sqlite3_stmt *insert;
+    open_attached();
+    assign();
+    krc_done(next_batch(0, 0, 9));
+    sql(db, "CREATE TABLE saved (x); PRAGMA count_changes = ON; BEGIN");
+    ck_assert_int_eq(sqlite3_prepare_v2(db, "INSERT INTO saved VALUES (1)", -1, &insert, NULL), 0);
+    ck_assert_int_eq(sqlite3_step(insert), SQLITE_ROW);
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_BUSY);
+    check_says(error.message, "is unfinished on the attached connection; call sqlite3_reset");
+    sqlite3_finalize(insert);
+    sql(db, "PRAGMA count_changes = OFF");
+    OK(krc_commit(handle, &error));
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/store_commits", begin_with_records, end_attached);
     tcase_add_loop_test(tc, a_queued_commit_reaches_the_store_and_the_group, 0, 3);
     tcase_add_test(tc, an_event_loop_sends_the_last_copy);
+    tcase_add_test(tc, a_start_that_was_only_located_is_not_committed);
+    tcase_add_test(tc, an_unfinished_statement_is_no_lock);
     tcase_add_test(tc, staged_offsets_rule_out_a_database);
     tcase_add_loop_test(tc, the_group_follows_inside_transactions, 0, 4);
     tcase_add_test(tc, polls_that_cannot_read_back_warn_once);

@@ -172,3 +172,14 @@ def test_a_replay_decodes_avro(tmp_path):
     assert [json.loads(line)["value"]["price"] for line in lines] == ["12.30", "6.35", "0.40"]
     with pytest.raises(krc.Error, match="decode.connect.types"):
         krc.replay({**properties, "decode.connect.types": False}, "orders", to=tmp_path)
+
+
+def test_each_of_many_partitions_reports_its_end(tmp_path):
+    events = []
+    for partition in range(1500):
+        (tmp_path / f"t-{partition}").mkdir()
+        (tmp_path / f"t-{partition}/{0:020}.log").touch()
+    with krc.Consumer({"log.dirs": tmp_path}, on_event=events.append) as consumer:
+        consumer.subscribe("t")
+        assert offsets(consumer) == []
+    assert [event.type for event in events] == [krc.EventType.CAUGHT_UP] * 1500
