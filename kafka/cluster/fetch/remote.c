@@ -24,6 +24,7 @@ static void local_start_known(void *arg)
 {
     struct krc_partition_fetch *r = arg;
     r->local_start = r->side_query.rc >= 0 ? r->side_query.offset : 0;
+    r->knows_local_start = true;
     r->topic->is_tiered |= krc_fetch_is_remote(r);
     if (r->session != NULL)
         r->session->remote.held_to_ms = 0;
@@ -37,6 +38,12 @@ static void ask_local_start(struct krc_partition_fetch *r)
     krc_fetch_ask_aside(r, KRC_TIMESTAMP_EARLIEST_LOCAL, local_start_known);
 }
 
+/* Only the first answer is worth a wait.  A later one rarely changes anything. */
+static bool awaits_local_start(const struct krc_partition_fetch *r)
+{
+    return !r->knows_local_start && has_side_query(r) && r->side_query.backoff.failures == 0;
+}
+
 /* If spread lanes have proven faster, the link is the bottleneck, and they take all partitions. */
 struct krc_session *krc_remote_route(struct krc_session *first, struct krc_partition_fetch *r)
 {
@@ -47,7 +54,7 @@ struct krc_session *krc_remote_route(struct krc_session *first, struct krc_parti
         r->fetching->has_new_queries = true;
     }
     if (!krc_fetch_is_remote(r))
-        return has_side_query(r) && r->side_query.backoff.failures == 0 ? NULL : first;
+        return awaits_local_start(r) ? NULL : first;
     if (first->remote.lane == NULL) {
         first->remote.lane = krc_lanes_new(first);
         first->remote.size =
@@ -128,6 +135,7 @@ void krc_remote_answered(struct krc_session *lane, const struct krc_response *an
         if (lane->members[i] != NULL && lane->members[i]->in_response)
             count_remote_read(lane->members[i], answer->frame, &seen);
     krc_remote_size_answered(&remote->size, &seen);
+    remote->is_advancing = seen.filled > 0;
     /* Partitions that get nothing must not keep the others waiting. */
     for (size_t i = 0; i < (seen.filled > 0 ? 1 : lane->count) && i < lane->count; i++)
         if (lane->members[i] != NULL)

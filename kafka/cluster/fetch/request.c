@@ -147,11 +147,14 @@ static bool has_spread_backlog(const struct krc_session *session)
     return sizing->spread.state != KRC_SPREAD_SINGLE && sizing->behind > 0;
 }
 
-/* Returns whether the remote lane's next request would have to wait behind a long poll. */
+/* Returns whether a long poll would delay a partition that is about to reach its local records, or the
+ * remote lane's next request. */
 static bool delays_remote_lane(const struct krc_session *session)
 {
     const struct krc_session *remote = session->remote.lane;
-    return remote != NULL && remote->sizing.fetchable_count > 0 &&
+    if (remote == NULL || remote->sizing.fetchable_count == 0)
+        return false;
+    return (remote->in_flight && session->remote.is_advancing) ||
            krc_remote_shares_conn(krc_node_find(session->fetching->nodes, session->node_id));
 }
 

@@ -48,6 +48,7 @@ struct krc_remote {
     int64_t dropped_bytes;          /* krc_fetching.dropped_bytes at the lane's last response */
     int64_t look_ms;    /* the earliest time to look for remote partitions again; 0: never looked */
     int64_t held_to_ms; /* the first lane waits for the result until this time */
+    bool is_advancing;  /* the lane's last response had records */
 };
 
 struct krc_session {

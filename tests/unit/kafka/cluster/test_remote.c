@@ -39,14 +39,19 @@ static void begin(void)
     sim.settings.partition_grows = true;
 }
 
-static void read_backlog(int partitions, int bytes_each)
+static void append_batches(struct world_partition *p, int bytes)
 {
     static const uint8_t value[BATCH - 100];
     const struct build_record record = {.value = {value, sizeof value}};
+    for (int i = 0; i < bytes / BATCH; i++, p->end++, written++)
+        build_batch(&p->log, &(struct build_batch){p->end, .records = &record, .count = 1});
+}
+
+static void read_backlog(int partitions, int bytes_each)
+{
     for (int i = 0; i < partitions; i++) {
         struct world_partition *p = &topic->partitions[i];
-        for (; p->end < bytes_each / BATCH; p->end++, written++)
-            build_batch(&p->log, &(struct build_batch){p->end, .records = &record, .count = 1});
+        append_batches(p, bytes_each);
         p->local_start = p->end;
         read_from("t", i, 0);
     }
@@ -84,6 +89,25 @@ START_TEST(a_broker_that_reads_one_partition_at_a_time_gets_large_reads)
     read_backlog(4, 8 * MB);
     read_all();
     ck_assert_int_le(world.remote.reads, 10);
+}
+END_TEST
+
+START_TEST(local_records_follow_without_a_long_poll)
+{
+    sim.settings.fetch_max_wait_ms = 1500;
+    sim.settings.partition_grows = false;
+    read_from("t", LIVE, 0);
+    read_backlog(1, 60 * MB);
+    topic->partitions[0].local_start /= 2;
+    while (readers.records < topic->partitions[0].local_start)
+        sim_run(10);
+    ck_assert_int_lt(read_all(), 400);
+    /* Each response is now slow, and shows a backlog, so krc asks again where the local log starts. */
+    for (int i = 0; i < 5; i++) {
+        sim_run(1100);
+        append_batches(&topic->partitions[0], 3 * MB);
+        ck_assert_int_lt(read_all(), 100);
+    }
 }
 END_TEST
 
@@ -256,6 +280,7 @@ int main(void)
         quiet_partitions_share_a_fetch,
         a_broker_that_reads_one_partition_at_a_time_gets_large_reads,
         a_live_partition_does_not_wait_for_remote_reads,
+        local_records_follow_without_a_long_poll,
         on_a_single_connection_it_waits_for_one_read,
         a_broker_may_refuse_the_connection,
         reads_stay_below_the_deadline,
