@@ -87,7 +87,7 @@
     X(OSSL_PROVIDER_load)                 \
     X(OSSL_PROVIDER_unload)               \
     X(PEM_read_bio_PrivateKey)            \
-    X(PEM_read_bio_X509)                  \
+    X(PEM_read_bio_X509_AUX)              \
     X(PKCS12_SAFEBAGS_it)                 \
     X(PKCS12_SAFEBAG_free)                \
     X(PKCS12_SAFEBAG_get0_p8inf)          \

@@ -20,12 +20,12 @@ static int give_password(char *to, int size, int is_for_writing, void *arg)
     return (int)len;
 }
 
-/* Reads all certificates, and ignores what is between them. */
+/* Reads all certificates, also those with OpenSSL's trust settings, and ignores what is between them. */
 static int take_certificates(struct krc_store_reader *r, BIO *pem, OPENSSL_STACK *to)
 {
     struct krc_password none = {.text = ""};
     X509 *certificate;
-    while ((certificate = openssl.PEM_read_bio_X509(pem, NULL, give_password, &none)) != NULL)
+    while ((certificate = openssl.PEM_read_bio_X509_AUX(pem, NULL, give_password, &none)) != NULL)
         KRC_TRY(krc_store_push(to, certificate, r->error));
     if (ERR_GET_REASON(openssl.ERR_peek_last_error()) == PEM_R_NO_START_LINE)
         return KRC_OK;

@@ -84,3 +84,4 @@ cat authority.pem >folder/second.crt
 echo "this is not a certificate" >folder/README
 echo "this is not a certificate either" >empty/README
 sed 's/^MII/M!!/' authority.pem >damaged.pem
+openssl x509 -in authority.pem -addtrust serverAuth -out trusted.pem

@@ -330,6 +330,7 @@ START_TEST(formats_of_the_trust_store)
         {made("trust.p12"), "PKCS12", "store-secret", ""},
         {made("trust.p12"), "", "store-secret", ""},
         {"", "PEM", "", text},
+        {made("trusted.pem"), "", "", ""}, /* BEGIN TRUSTED CERTIFICATE */
         {made("between.pem"), "", "", ""}, /* not a root, but it signed the certificate */
     };
     for (size_t i = 0; i < sizeof stores / sizeof *stores; i++) {
