@@ -12,17 +12,19 @@
 #include <krc.h>
 #include <signal.h>
 #include <sqlite3.h>
+#include <string.h>
 #include <sys/epoll.h>
 #include <sys/signalfd.h>
 #include <time.h>
 #include <unistd.h>
 
 enum {
-    QUEUE_MAX = 64,     /* the most batches in one transaction */
-    LOCK_WAIT_MS = 50,  /* the whole loop stands still while SQLite waits for a lock */
-    RETRY_MS = 500,     /* the pause after the database has failed */
-    TRIAL_MS = 5000,    /* the longest that a reload waits for the cluster */
-    RESTART_MS = 10000, /* the pause before a partition that has failed is read again */
+    QUEUE_MAX = 64,       /* the most batches in one transaction */
+    LOCK_WAIT_MS = 50,    /* the whole loop stands still while SQLite waits for a lock */
+    RETRY_MS = 500,       /* the pause after the database has failed */
+    PAUSE_MAX_MS = 30000, /* after failures that cost traffic, the pause doubles up to this */
+    TRIAL_MS = 5000,      /* the longest that a reload waits for the cluster */
+    RESTART_MS = 10000,   /* the pause before a partition that has failed is read again */
 };
 
 struct daemon {
@@ -35,6 +37,8 @@ struct daemon {
     int queued;
     bool must_save, must_reload, must_stop;
     int64_t retry_at, restart_at; /* 0: not planned */
+    int pause_ms;
+    int64_t written_bytes; /* of the values in the last transaction, unless it has committed */
     int status;
 };
 
@@ -63,6 +67,11 @@ static void give_up(struct daemon *d)
 {
     d->must_stop = true;
     d->status = 1;
+}
+
+static void lengthen_pause(struct daemon *d)
+{
+    d->pause_ms = 2 * d->pause_ms < PAUSE_MAX_MS ? 2 * d->pause_ms : PAUSE_MAX_MS;
 }
 
 static void watch(const struct daemon *d, int fd)
@@ -123,21 +132,24 @@ static int insert_row(sqlite3_stmt *insert, const struct krc_batch_info *info,
  * then finished like any other.  If the constraint has rolled back the whole transaction, its row in
  * bad_records is committed by itself, and makes the next attempt leave the record out.
  */
-static bool save_record(const struct daemon *d, const struct krc_batch_info *info,
+static bool save_record(struct daemon *d, const struct krc_batch_info *info,
                         const struct krc_record *record)
 {
     int rc = insert_row(d->insert, info, record);
+    d->written_bytes += (int64_t)record->value.len;
     if (rc == SQLITE_CONSTRAINT || rc == SQLITE_MISMATCH) {
         warnx("%s-%d: setting offset %lld aside in bad_records: %s", info->topic,
               (int)info->partition, (long long)record->offset, sqlite3_errmsg(d->db));
         sqlite3_bind_text(d->set_aside, 5, sqlite3_mprintf("%s", sqlite3_errmsg(d->db)), -1,
                           sqlite3_free);
         rc = insert_row(d->set_aside, info, record);
+        if (rc == SQLITE_OK && sqlite3_get_autocommit(d->db))
+            d->pause_ms = RETRY_MS / 2; /* the next attempt will get further */
     }
     return succeeds(d, rc, "INSERT") && !sqlite3_get_autocommit(d->db);
 }
 
-static bool insert_batch(const struct daemon *d, krc_batch *batch)
+static bool insert_batch(struct daemon *d, krc_batch *batch)
 {
     struct krc_batch_info info;
     bool is_saved = true;
@@ -175,17 +187,50 @@ static void roll_back(struct daemon *d)
     d->restart_at = 0;
 }
 
+/*
+ * Each rollback makes krc fetch its records again.  So after one, a row of their size is written and
+ * rolled back until the disk takes it.
+ */
+static bool has_room(struct daemon *d)
+{
+    char sql[100];
+    if (d->written_bytes == 0)
+        return true;
+    sqlite3_snprintf(sizeof sql, sql,
+                     "INSERT INTO bad_records (value) VALUES (zeroblob(min(%lld, 1e8)))",
+                     (long long)d->written_bytes);
+    if (!run(d, "BEGIN IMMEDIATE"))
+        return false;
+    int rc = sqlite3_exec(d->db, sql, NULL, NULL, NULL);
+    if (rc == SQLITE_OK)
+        rc = sqlite3_db_cacheflush(d->db) & 0xff;
+    if (!sqlite3_get_autocommit(d->db))
+        run(d, "ROLLBACK");
+    if (rc == SQLITE_FULL || rc == SQLITE_IOERR) {
+        warnx("waiting for the disk: %s", sqlite3_errstr(rc));
+        lengthen_pause(d);
+        return false;
+    }
+    d->written_bytes = 0;
+    return true;
+}
+
 /* Writes the queued records and their offsets in one transaction. */
 static bool save(struct daemon *d)
 {
-    if (!prepare(d) || !run(d, "BEGIN IMMEDIATE"))
+    if (!prepare(d) || !has_room(d) || !run(d, "BEGIN IMMEDIATE"))
         return false; /* the batches stay in the queue */
     bool is_saved = true;
     for (int i = 0; is_saved && i < d->queued; i++)
         is_saved = insert_batch(d, d->queue[i]);
     is_saved = is_saved && commit_offsets(d) && run(d, "COMMIT");
-    if (!is_saved)
+    if (is_saved) {
+        d->written_bytes = 0;
+        d->pause_ms = RETRY_MS;
+    } else {
         roll_back(d);
+        lengthen_pause(d);
+    }
     d->must_save = !is_saved;
     return is_saved;
 }
@@ -202,11 +247,27 @@ static void read_events(struct daemon *d)
     }
 }
 
+/* A device without a battery starts in 1970, and its clock is set later.  A new consumer tries again. */
+static void wait_for_clock(struct daemon *d)
+{
+    krc_close(d->consumer);
+    d->consumer = NULL;
+    d->queued = 0;
+    d->must_save = false;
+    d->must_reload = true;
+    d->restart_at = 0;
+    lengthen_pause(d);
+    d->retry_at = now_ms() + d->pause_ms;
+}
+
 /* After a warning, such as for a locked database, krc tries again by itself. */
 static void handle_poll_error(struct daemon *d)
 {
-    enum krc_level level = krc_error_level(krc_last_error(d->consumer));
-    if (level == KRC_LEVEL_FATAL)
+    const krc_error *error = krc_last_error(d->consumer);
+    enum krc_level level = krc_error_level(error);
+    if (level == KRC_LEVEL_FATAL && strstr(error->message, "certificate is not valid yet") != NULL)
+        wait_for_clock(d);
+    else if (level == KRC_LEVEL_FATAL)
         give_up(d);
     else if (level == KRC_LEVEL_ERROR && d->restart_at == 0)
         d->restart_at = now_ms() + RESTART_MS;
@@ -221,9 +282,9 @@ static void fill_queue(struct daemon *d)
         d->queued += rc == 1;
     }
     d->must_save |= d->queued > 0;
+    read_events(d);
     if (rc < 0)
         handle_poll_error(d);
-    read_events(d);
 }
 
 /* ---- Starting and reloading ------------------------------------------------------------------ */
@@ -244,7 +305,9 @@ static int open_consumer(const struct daemon *d, krc **consumer, krc_error *erro
         errx(1, "out of memory");
     krc_config_set_log(config, log_line, NULL);
     krc_config_set_trace(config, trace_line, NULL);
-    int rc = krc_config_load(config, d->properties, NULL, NULL, error);
+    int rc = krc_config_set(config, "truncation.reset", "nearest", error);
+    if (rc >= 0)
+        rc = krc_config_load(config, d->properties, NULL, NULL, error);
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
     if (rc >= 0)
@@ -288,7 +351,7 @@ static void use_database(struct daemon *d)
     if (now_ms() < d->retry_at)
         return;
     bool has_worked = (!d->must_save || save(d)) && (!d->must_reload || reload(d));
-    d->retry_at = has_worked ? 0 : now_ms() + RETRY_MS;
+    d->retry_at = has_worked ? 0 : now_ms() + d->pause_ms;
 }
 
 static int shorten(int timeout_ms, int64_t deadline)
@@ -313,6 +376,7 @@ static void wait_for_work(struct daemon *d)
     for (struct signalfd_siginfo info; read(d->signals, &info, sizeof info) > 0;) {
         d->must_reload |= info.ssi_signo == SIGHUP;
         d->must_stop |= info.ssi_signo != SIGHUP;
+        d->retry_at = 0;
     }
 }
 
@@ -336,7 +400,8 @@ int main(int argc, char **argv)
 {
     if (argc != 4)
         errx(2, "usage: daemon DATABASE PROPERTIES-FILE TOPIC");
-    struct daemon d = {.properties = argv[2], .topic = argv[3], .must_reload = true};
+    struct daemon d = {
+        .properties = argv[2], .topic = argv[3], .must_reload = true, .pause_ms = RETRY_MS};
     open_loop(&d);
     if (sqlite3_open(argv[1], &d.db) != SQLITE_OK)
         errx(1, "cannot open %s: %s", argv[1], sqlite3_errmsg(d.db));

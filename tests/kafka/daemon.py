@@ -1,5 +1,5 @@
-"""Runs examples/daemon.c on a real broker, with bad records, locks, a full disk, kills, reloads
-and deleted records.  Java's consumer says which records the database must have.
+"""Runs examples/daemon.c on a real broker, with bad records, locks, a full disk, a wrong clock,
+kills, reloads and deleted records.  Java's consumer says which records the database must have.
 SEED repeats a run.
 """
 
@@ -15,6 +15,7 @@ import tempfile
 import time
 from pathlib import Path
 
+from certificates import Certificates
 from common import KRC, check, differ, java_read, same
 from kafka import Broker, Helper
 from processes import PATIENCE, start, wait_until
@@ -53,10 +54,11 @@ class Daemon:
         except SystemExit as late:
             raise SystemExit(f"{late}; it ends with: {self.log.read_text()[-600:]}") from None
 
-    def begin(self):
+    def begin(self, **environment):
         """The log passes through a pipe, because the test limits the size of the daemon's files."""
         program = Path(KRC).parent / "examples/daemon"
-        self.process = start(program, self.database, self.file, TOPIC, stderr=subprocess.PIPE)
+        command = program, self.database, self.file, TOPIC
+        self.process = start(*command, stderr=subprocess.PIPE, env=os.environ | environment)
         with open(self.log, "ab") as log, self.process.stderr:
             start("cat", stdin=self.process.stderr, stdout=log)
 
@@ -154,6 +156,49 @@ def judge_records(d, folder):
     print(f"daemon: {len(saved)} records saved, {len(bad)} set aside")
 
 
+def wait_for_the_disk(d):
+    """Each rollback costs a download, so there must be only one."""
+    logged = len(d.log.read_text())
+    limit = d.database.stat().st_size + 50_000, resource.getrlimit(resource.RLIMIT_FSIZE)[1]
+    former = resource.prlimit(d.process.pid, resource.RLIMIT_FSIZE, limit)
+    d.java("send", TOPIC, 0, 0, 1, 500_000)
+    for _ in range(2):
+        with d.saying("waiting for the disk"):
+            pass
+    same("failed transactions", 1, d.log.read_text()[logged:].count("has failed: disk"))
+    resource.prlimit(d.process.pid, resource.RLIMIT_FSIZE, former)
+    d.catch_up()
+
+
+def wait_for_the_clock(d, port, certificates):
+    d.end(signal.SIGKILL)
+    clock = d.file.with_name("clock")
+    clock.write_text("-50y")
+    d.file.write_text(
+        f"{d.properties}bootstrap.servers=127.0.0.1:{port}\nsecurity.protocol=SSL\n"
+        f"ssl.ca.location={certificates.path('authority.crt')}"
+    )
+    d.java("send", TOPIC, 0, 0, 10, 10)
+    with d.saying("not valid yet"):
+        d.begin(
+            LD_PRELOAD="/usr/$LIB/faketime/libfaketimeMT.so.1",
+            FAKETIME_TIMESTAMP_FILE=str(clock),
+            FAKETIME_NO_CACHE="1",
+            FAKETIME_DONT_FAKE_MONOTONIC="1",
+        )
+    clock.with_name("set").write_text("+0")
+    clock.with_name("set").replace(clock)
+    d.catch_up()
+
+
+def with_tls(folder, certificates):
+    settings = (
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,PROXIED:PLAINTEXT,"
+        f"SSL:SSL\nssl.keystore.type=PEM\nssl.keystore.location={certificates.path('server.pem')}\n"
+    )
+    return Broker(folder, more=settings, listeners=["SSL"])
+
+
 def lose_records(d):
     """The first transaction with the loss is rolled back."""
     d.end(signal.SIGKILL)
@@ -178,7 +223,7 @@ def check_daemon():
     print(f"daemon: SEED={seed}")
     with (
         tempfile.TemporaryDirectory() as folder,
-        Broker(folder) as broker,
+        with_tls(folder, certificates := Certificates(f"{folder}/certificates")) as broker,
         Helper(broker.bootstrap, folder) as java,
     ):
         java("create", TOPIC, len(PARTITIONS))
@@ -194,5 +239,7 @@ def check_daemon():
         java("unload", "load")
         java("await-markers")
         d.catch_up()
+        wait_for_the_disk(d)
+        wait_for_the_clock(d, broker.ports["SSL"], certificates)
         judge_records(d, folder)
         lose_records(d)

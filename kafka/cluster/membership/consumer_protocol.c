@@ -154,7 +154,7 @@ static bool has_topics(struct krc_membership *member)
     if (member->epoch == KRC_MEMBER_JOINS)
         krc_member_find_topics(member);
     if (member->topic_count == 0)
-        krc_metadata_refresh(member->metadata);
+        krc_metadata_await_topic(member->metadata);
     return member->topic_count > 0 || member->epoch != KRC_MEMBER_JOINS;
 }
 

@@ -280,7 +280,7 @@ static void take_cluster_id(struct krc_metadata *metadata, struct krc_bytes id)
 
 static void take_metadata(struct krc_metadata *metadata, const struct krc_metadata_response *from)
 {
-    bool waiting = false, pending = false;
+    bool waiting = false, pending = false, unlisted = false;
     metadata->missing = metadata->listed = 0;
     metadata->is_partial = false;
     take_brokers(metadata, from);
@@ -288,7 +288,10 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     for (size_t i = 0; i < metadata->count; i++) {
         check_unanswered(metadata, metadata->list[i]);
         metadata->missing += krc_topic_has_error(metadata->list[i]);
-        waiting |= is_waited_for(metadata->list[i]);
+        if (metadata->list[i]->is_omitted && !metadata->list[i]->is_known)
+            unlisted |= is_waited_for(metadata->list[i]);
+        else
+            waiting |= is_waited_for(metadata->list[i]);
         pending |= krc_topic_is_pending(metadata->list[i]);
         if (metadata->list[i]->was_asked && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
             metadata->fault = "a broker's metadata leaves out a topic that krc asks for";
@@ -300,6 +303,8 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
     /* Space out consecutive requests.  The backoff resets when no request follows for a while. */
     krc_backoff_fail(metadata->link, &metadata->backoff);
     metadata->refresh |= waiting || metadata->is_partial;
+    if (unlisted)
+        krc_metadata_await_topic(metadata);
 }
 
 /* Handles a Metadata response.  A slow broker's response must not override a newer one: a topic id

@@ -195,6 +195,17 @@ void krc_metadata_refresh(struct krc_metadata *metadata)
     metadata->refresh = true;
 }
 
+void krc_metadata_await_topic(struct krc_metadata *metadata)
+{
+    const struct krc_link *link = metadata->link;
+    if (metadata->awaited_since_ms == 0 || metadata->awaited_in + 1 < metadata->generation)
+        metadata->awaited_since_ms = link->now_ms;
+    metadata->awaited_in = metadata->generation;
+    int64_t waited_ms = link->now_ms - metadata->awaited_since_ms;
+    metadata->fresh_to_ms = krc_sooner(
+        metadata->fresh_to_ms, link->now_ms + link->settings.retry_backoff_max_ms + waited_ms);
+}
+
 void krc_metadata_want(struct krc_metadata *metadata)
 {
     metadata->refresh = true;

@@ -19,8 +19,9 @@ struct krc_partition_info {
     int32_t leader_epoch; /* -1: unknown */
     uint32_t replicas;    /* index into the topic's replica lists */
     int16_t error_code;
-    bool is_read;   /* the partition is being read, so its leader must be known */
-    bool was_added; /* earlier metadata had the topic without this partition */
+    bool is_read; /* the partition is being read, so its leader must be known */
+    bool
+        was_added; /* earlier metadata had the topic without this partition, and nobody here has read it */
 };
 
 enum krc_cleanup {
@@ -85,6 +86,9 @@ struct krc_metadata {
     struct krc_backoff backoff; /* spaces out consecutive Metadata requests */
     int64_t asked_at_ms;        /* when the metadata in use was requested */
     int64_t fresh_to_ms;
+    int64_t
+        awaited_since_ms; /* since when a topic has been awaited after each response; 0: never */
+    uint64_t awaited_in;  /* the generation in which a topic was last awaited */
     int64_t unanswered_since_ms; /* -1: the last request was answered */
     size_t missing;              /* topics with an error in the last response */
     size_t listed;               /* partitions in the last response */
@@ -154,6 +158,10 @@ struct krc_topic *krc_topic_with_partition(const struct krc_metadata *metadata, 
 /* Requests new metadata, because something is missing from the current metadata or contradicts
  * it. */
 void krc_metadata_refresh(struct krc_metadata *metadata);
+
+/* Plans a refresh for a topic that does not exist yet.  A list of all topics may be large, so the pauses
+ * double, up to metadata.max.age.ms. */
+void krc_metadata_await_topic(struct krc_metadata *metadata);
 
 /* Like krc_metadata_refresh, but with the minimum backoff, because the application needs more
  * topics. */

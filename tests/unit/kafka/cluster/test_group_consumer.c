@@ -267,9 +267,11 @@ END_TEST
 /* Brokers reject members without topics. */
 START_TEST(by_a_pattern_that_matches_nothing_yet)
 {
+    sim.shows_metadata = true;
     owner_join("^later");
     sim_run(30000);
     ck_assert_int_eq(said("ConsumerGroupHeartbeat"), 0);
+    ck_assert_int_le(said("Metadata"), 7);
     world_topic("later-1", 1);
     owner_until(KRC_MEMBER_STABLE);
     ck_assert_int_eq(said("ConsumerGroupHeartbeat n1 0 wants later-1 holds -"), 1);
