@@ -23,6 +23,12 @@ double now(void)
     return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
 }
 
+/* The package uses this in place of time.monotonic, which the tests of programs freeze. */
+static PyObject *monotonic(PyObject *Py_UNUSED(module), PyObject *Py_UNUSED(argument))
+{
+    return PyFloat_FromDouble(now());
+}
+
 #ifdef __APPLE__
 #define CLOCK_MONOTONIC_COARSE CLOCK_MONOTONIC_RAW_APPROX
 #endif
@@ -71,6 +77,7 @@ static PyObject *use_library(PyObject *Py_UNUSED(module), PyObject *handle)
 PyMODINIT_FUNC PyInit__lists(void)
 {
     static PyMethodDef methods[] = {{"use_library", use_library, METH_O, NULL},
+                                    {"monotonic", monotonic, METH_NOARGS, NULL},
                                     {"disguise_messages", disguise_messages, METH_O, NULL},
                                     {"arrow_stream", arrow_stream, METH_O, NULL},
                                     {"prepare_decoding", prepare_decoding, METH_O, NULL},

@@ -4,12 +4,12 @@ import functools
 import logging
 import os
 import threading
-import weakref
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 from . import _native, errors
 from ._findings import Findings
+from ._freeing import when_freed
 from ._native import lib
 from ._trace import Trace
 from ._types import Account, Event, EventType, Kind
@@ -155,7 +155,7 @@ class Config:
         self.pointer = lib.krc_config_new()
         if not self.pointer:
             raise errors.NoMemoryError("out of memory")
-        weakref.finalize(self, lib.krc_config_free, self.pointer).atexit = False
+        when_freed(self, lib.krc_config_free, self.pointer)
         if not hasattr(properties, "items"):
             raise TypeError("properties are a mapping, such as {'bootstrap.servers': 'host:9092'}, "
                             f"not a {type(properties).__name__}")
@@ -181,7 +181,7 @@ class Config:
         self.stats = stats  # must outlive what is opened
         self.trace = Trace(self.pointer, log) if self.has("trace") else None
         if self.trace:
-            weakref.finalize(self, self.trace.end).atexit = False
+            when_freed(self, setattr, self.trace, "is_over", True)
 
     def set_token(self, source: TokenSource) -> None:
         if not callable(source):

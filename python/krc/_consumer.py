@@ -12,7 +12,6 @@ import math
 import os
 import select
 import threading
-import time
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
 from dataclasses import replace
 from types import BuiltinFunctionType
@@ -27,7 +26,7 @@ from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
 from ._checkpoints import Checkpoint, native_checkpoint, take_checkpoint
 from ._findings import Findings
 from ._handle import Handle, closed_at_exit, exclusive
-from ._lists import Record
+from ._lists import Record, monotonic
 from ._native import lib
 from ._lookups import load_and_call
 from ._overrides import commit_through
@@ -47,7 +46,7 @@ LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was
 
 
 def deadline_of(timeout: float | None) -> float:
-    return math.inf if timeout is None else time.monotonic() + timeout
+    return math.inf if timeout is None else monotonic() + timeout
 
 
 class Consumer(Handle):
@@ -317,7 +316,7 @@ class Consumer(Handle):
         this_poll = object()
         try:
             left = math.inf if timeout is None else timeout
-            deadline = left if left == math.inf else time.monotonic() + left
+            deadline = left if left == math.inf else monotonic() + left
             # gevent and eventlet replace select's functions, to run other greenlets during a wait.
             longest = LONGEST_WAIT if isinstance(select.select, BuiltinFunctionType) else 0
             while True:
@@ -325,12 +324,12 @@ class Consumer(Handle):
                     return found
                 if found is None and ((batch := self._take(this_poll)) is not None or self.ended):
                     return batch
-                if (left := deadline - time.monotonic()) <= 0:
+                if (left := deadline - monotonic()) <= 0:
                     return None
                 if found is None or not longest:
                     with self._waiting(deadline) as (descriptor, seconds):
                         wait_until_readable(descriptor, seconds)
-                    left = deadline - time.monotonic()
+                    left = deadline - monotonic()
         except BaseException:
             if self.__reader._returned_by is this_poll:  # a signal handler has raised it
                 self.__reader._returned_by = None
@@ -376,7 +375,7 @@ class Consumer(Handle):
                 async with _asyncio.holding(self._own_lock(), self.__reader._backlog):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
-                        if found is not None or self.ended or time.monotonic() >= deadline:
+                        if found is not None or self.ended or monotonic() >= deadline:
                             return found
                         descriptor, seconds = stack.enter_context(self._waiting(deadline))
                 if not isinstance(found, Event):
@@ -463,7 +462,7 @@ class Consumer(Handle):
         descriptor = self._descriptor(ms := ctypes.c_int(10))
         try:
             due = math.inf if ms.value < 0 else ms.value / 1000
-            yield descriptor, max(0, min(due, deadline - time.monotonic(), LONGEST_WAIT))
+            yield descriptor, max(0, min(due, deadline - monotonic(), LONGEST_WAIT))
         finally:
             self.__reader._is_waiting = False
             if descriptor is not None:

@@ -2,11 +2,11 @@
 import ctypes
 import enum
 import itertools
-import weakref
 from collections.abc import Iterator
 from dataclasses import dataclass
 
 from . import _native, errors
+from ._freeing import when_freed
 from ._native import lib
 
 
@@ -63,7 +63,7 @@ class Findings:
         self._pointer = ctypes.c_void_p(lib.krc_findings_new())
         if not self._pointer:
             raise errors.NoMemoryError("out of memory")
-        weakref.finalize(self._pointer, lib.krc_findings_free, self._pointer.value).atexit = False
+        when_freed(self._pointer, lib.krc_findings_free, self._pointer.value)
 
     def __iter__(self) -> Iterator[Finding]:
         rows = (lib.krc_finding_at(self._pointer, i) for i in itertools.count())

@@ -52,7 +52,8 @@ class Handle:
         self._config, self._handle = config, ctypes.c_void_p()
         self._lock, self._pid = threading.RLock(), os.getpid()
         self._close = functools.partial(close_handle, close, self._handle, config, self._pid)
-        weakref.finalize(self, self._close).atexit = False  # a daemon thread may still use it
+        self.__finalizer = weakref.finalize(self, self._close)
+        self.__finalizer.atexit = False  # a daemon thread may still use it
         config.long_call(open, self._handle, config.pointer)
 
     def close(self) -> None:
@@ -63,6 +64,9 @@ class Handle:
         with self._own_lock():
             if not self._config.is_busy:
                 self._close()
+                # The collector's callbacks would drop the exception of a signal handler.
+                self.__finalizer.detach()
+                closed_at_exit.discard(self)
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(f"cannot pickle the {self._noun}: create one in each process")

@@ -1,5 +1,4 @@
 """Replays: each record exactly once into files or a SQLite table."""
-import time
 from collections.abc import Callable, Sequence
 from datetime import datetime
 from typing import Any, Literal
@@ -10,6 +9,7 @@ from ._calls import (Config, Path, Properties, Worker, address, exception_of, in
                      logged_event, text, texts, values_of)
 from ._consumer import Consumer
 from ._findings import Findings
+from ._lists import monotonic
 from ._native import lib
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult, until_time
@@ -48,7 +48,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
             raise errors.InvalidError("start is after until")
         properties = {**properties, "replay.start.ms": start - until_time(0)}
     patience_ms = wait_ms(Config(properties, config_file, None)) if is_time(until) else 0
-    properties, began = {**properties, WAIT: patience_ms}, time.monotonic()
+    properties, began = {**properties, WAIT: patience_ms}, monotonic()
     if join and (start, until) != (EARLIEST, NO_END):
         raise errors.InvalidError("join cannot be combined with start or until: "
                                   "a member continues at the group's offsets")
@@ -68,7 +68,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     if not join and not name_partitions(options, properties, config_file, topics, start, until,
                                         stop, on_event, findings):
         return []
-    waited_ms = int((time.monotonic() - began) * 1000)
+    waited_ms = int((monotonic() - began) * 1000)
     properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
     run = Run(options, topics, stop, on_event, on_progress)
     return run.run(Config(properties, config_file, stats._pointer if stats else None, findings))

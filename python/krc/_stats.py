@@ -1,10 +1,10 @@
 """Metrics; docs/reference/metrics.md lists them."""
 import ctypes
-import weakref
 
 from . import _native, errors
 from ._calls import text, values_of
 from ._findings import Findings
+from ._freeing import when_freed
 from ._native import lib
 from ._types import Sample
 
@@ -17,7 +17,7 @@ class Stats:
         self._pointer = ctypes.c_void_p(lib.krc_stats_new())
         if not self._pointer:
             raise errors.NoMemoryError("out of memory")
-        weakref.finalize(self._pointer, lib.krc_stats_free, self._pointer.value).atexit = False
+        when_freed(self._pointer, lib.krc_stats_free, self._pointer.value)
         self._findings = findings
         lib.krc_stats_set_findings(self._pointer, findings._pointer if findings else None)
 

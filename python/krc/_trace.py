@@ -32,13 +32,13 @@ class Trace:
         self._lines: list[bytes] = []
         self.callback = OnTrace(self._lines.insert)
         self._lock, self._pid = threading.RLock(), os.getpid()
-        self._is_over = False
+        self.is_over = False
         lib.krc_config_set_trace(config, self.callback, sys.maxsize)
         traces.add(self)
         threading.Thread(target=self._run, name="krc-trace", daemon=True).start()
 
     def _run(self) -> None:
-        while not self._is_over:
+        while not self.is_over:
             pause(FLUSH_INTERVAL)
             self.flush()
         self.flush()
@@ -63,9 +63,6 @@ class Trace:
             print(f"krc: {line}", file=sys.stderr)
         else:
             self.logger.log(logging.DEBUG, "%s", line)
-
-    def end(self) -> None:
-        self._is_over = True
 
 
 traces: "weakref.WeakSet[Trace]" = weakref.WeakSet()

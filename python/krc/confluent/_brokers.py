@@ -2,11 +2,11 @@
 
 import collections
 import functools
-import time
 
 from confluent_kafka import KafkaError, ThrottleEvent
 
 from .. import _native
+from .._lists import monotonic
 from .._native import lib
 from ._client import Client
 
@@ -25,7 +25,7 @@ class Broker:
         self.name = f"{address}/{'bootstrap' if node_id < 0 else node_id}"
         self.last = _native.BrokerTraffic()
         self.totals: collections.Counter[str] = collections.Counter()
-        self.changed_at = dict.fromkeys(["state", *COUNTERS], time.monotonic())
+        self.changed_at = dict.fromkeys(["state", *COUNTERS], monotonic())
         self.is_throttled = False
 
     def update(self, now: _native.BrokerTraffic) -> dict[str, int]:
@@ -34,7 +34,7 @@ class Broker:
         if min(growth.values()) < 0:
             growth = {name: getattr(now, name) for name in COUNTERS}
         changes = growth | {"state": now.state != self.last.state}
-        self.changed_at |= dict.fromkeys(filter(changes.get, changes), time.monotonic())
+        self.changed_at |= dict.fromkeys(filter(changes.get, changes), monotonic())
         self.totals.update(growth)
         self.last = now
         return growth

@@ -15,7 +15,6 @@ import logging
 import os
 import queue
 import threading
-import time
 import weakref
 from collections.abc import Callable, Collection
 from typing import Any, Literal, NoReturn, TypeAlias, TypeVar
@@ -24,7 +23,7 @@ from confluent_kafka import KafkaError, KafkaException
 
 from .. import _native, errors
 from .._calls import ROUTINE, Config, call, event_of, exception_of, text
-from .._lists import Cursor, Message, Owner
+from .._lists import Cursor, Message, Owner, monotonic
 from .._native import lib
 from .._partitions import Place, with_its_set
 from .._stats import Stats
@@ -167,7 +166,7 @@ class Client(Cursor):
         """All calls of libkrc in `function` share that time.  It needs the handle."""
         former, outer = lib.krc_swap_timeout(self.handle, 0), self._deadline
         try:
-            self._deadline = time.monotonic() + seconds
+            self._deadline = monotonic() + seconds
             self.limit_next_call()
             return function(*arguments)
         finally:
@@ -179,7 +178,7 @@ class Client(Cursor):
 
     def limit_next_call(self) -> None:
         if self._deadline is not None:
-            left_ms = max(self._deadline - time.monotonic(), 0) * 1000
+            left_ms = max(self._deadline - monotonic(), 0) * 1000
             lib.krc_swap_timeout(self.handle, round(min(left_ms, 2**31 - 1)))
 
     def ask(
@@ -191,14 +190,14 @@ class Client(Cursor):
     ) -> Result:
         """use().  Programs wait like this for a cluster to start, where libkrc would give up."""
         seconds = self._default_timeout if timeout is None or timeout < 0 else timeout
-        deadline = time.monotonic() + seconds
+        deadline = monotonic() + seconds
         while True:
             try:
                 return self.use(lambda left: self.within(left, function, *arguments), seconds)
             except KafkaException as error:
                 if error.args[0].code() not in (KafkaError._TRANSPORT, KafkaError._TIMED_OUT):
                     raise
-                if (seconds := deadline - time.monotonic()) < RETRY_PAUSE:
+                if (seconds := deadline - monotonic()) < RETRY_PAUSE:
                     raise failure(late, error.args[0].str()) from error
             pause(RETRY_PAUSE)
             self.use(lib.krc_keep_alive, self.handle, None)
@@ -217,7 +216,7 @@ class Client(Cursor):
         lock.  They are shut out by now, so the locks can go once their last call has ended."""
         lock, self._lock = self._lock, contextlib.nullcontext()
         self.telling = self._lock
-        if not lock.acquire(timeout=max(0, deadline - time.monotonic())):
+        if not lock.acquire(timeout=max(0, deadline - monotonic())):
             self.is_closed = True  # if that call ever ends, it closes the handle
             return
         lock.release()
@@ -384,10 +383,10 @@ def begin_exit() -> None:
     for client in ours:
         client.shut_out_others()
         client.alarm.put(Alarm.EXIT)
-    deadline = time.monotonic() + EXIT_PATIENCE
+    deadline = monotonic() + EXIT_PATIENCE
     for client in ours:
         client.take_over(deadline)
     # If Python stopped one of these threads, its references would keep destructors from running.
     for thread in list(timer_threads):
         if thread.is_alive():
-            thread.join(max(0, deadline - time.monotonic()))
+            thread.join(max(0, deadline - monotonic()))

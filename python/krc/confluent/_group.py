@@ -1,6 +1,5 @@
 """The subscription, and the callbacks of a rebalance."""
 
-import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -8,6 +7,7 @@ from confluent_kafka import OFFSET_STORED, TopicPartition
 
 from .. import _native, errors
 from .._calls import texts, values_of
+from .._lists import monotonic
 from .._native import lib
 from .._partitions import Place
 from .._types import EventType, GroupMetadata, Rebalance
@@ -129,7 +129,7 @@ class Group:
             self.client.use_if_open(self._begin, event)
             if self._is_told(event):
                 self._told = event.type
-                self.last_rebalance = self.last_rebalance[0] + 1, time.monotonic(), event.message
+                self.last_rebalance = self.last_rebalance[0] + 1, monotonic(), event.message
                 if callback := self._callbacks.get(event.type):
                     places = [place for place in event.partitions if place in assignment.owned]
                     callback(consumer, [TopicPartition(*place) for place in places])

@@ -8,7 +8,6 @@ Stored offsets are also staged in libkrc, whose thread makes the timed commits t
 import dataclasses
 import functools
 import logging
-import time
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -22,7 +21,7 @@ from confluent_kafka import (
 
 from .. import _native, errors
 from .._calls import exception_of
-from .._lists import Message
+from .._lists import Message, monotonic
 from .._native import lib
 from .._partitions import Place, committed_offsets, exact_rows
 from ._client import Client
@@ -115,7 +114,9 @@ class Offsets:
         """Also before a seek or pause, which begins libkrc's account anew."""
         firsts = first_offsets(one for some in [*self.unreturned.values()] for one in some)
         for place in self.assigned.keys() & places:
-            progress, last = self.assigned[place], self.client.take_last(place)
+            if (progress := self.assigned.get(place)) is None:
+                continue  # a signal handler has closed the consumer
+            last = self.client.take_last(place)
             if (found := self.client.progress(place)) is None:
                 # It is lost, but keeps its position: only a transaction with offsets is fenced.
                 if last is not None:
@@ -146,11 +147,12 @@ class Offsets:
 
     def _uncommitted(self) -> Commit | None:
         """The stored offsets that are beyond the committed ones.  None: the partitions are lost."""
-        is_fenced = bool(self.assigned) and lib.krc_keep_alive(self.client.handle, None) < 0
-        if is_fenced or None in (returned := self.client.returned_offsets(self.assigned)):
+        ours = self.assigned.copy()  # a signal handler may close the consumer meanwhile
+        is_fenced = bool(ours) and lib.krc_keep_alive(self.client.handle, None) < 0
+        if is_fenced or None in (returned := self.client.returned_offsets(ours)):
             return None
         self._take_timed_commits()
-        assigned, committed = self.assigned.items(), self._committed
+        assigned, committed = ours.items(), self._committed
         self.update([
             place
             for (place, one), offset in zip(assigned, returned, strict=True)
@@ -220,7 +222,7 @@ class Offsets:
             sent, self._sent, self.client.has_commit_result = self._sent, [], False
             self._take_result(sent, self.client.commit_result)
         self._take_timed_commits()
-        if self._waiting and not self._sent and time.monotonic() >= self._paused_until:
+        if self._waiting and not self._sent and monotonic() >= self._paused_until:
             self._begin()
 
     def flush(self) -> None:
@@ -238,7 +240,7 @@ class Offsets:
             commits = self._waiting[:]
             self._report(commits, self._commit(commits))
             del self._waiting[: len(commits)]
-            self._paused_until = time.monotonic() + STORE_PAUSE
+            self._paused_until = monotonic() + STORE_PAUSE
             return
         self._sent, self._waiting = self._waiting, []
         try:

@@ -10,6 +10,7 @@ from confluent_kafka import OFFSET_INVALID
 
 from .. import _native
 from .._calls import text
+from .._lists import monotonic
 from .._native import lib
 from .._partitions import Place
 from ._brokers import UP, Broker, Brokers
@@ -54,16 +55,16 @@ def window(total: int, count: int) -> Report:
 
 
 def microseconds_since(moment: float) -> int:
-    return int((time.monotonic() - moment) * 1e6)
+    return int((monotonic() - moment) * 1e6)
 
 
 class Statistics:
     def __init__(self, group: Group, brokers: Brokers) -> None:
         self.group, self.brokers, self.client = group, brokers, group.client
         self.offsets, self.cluster = group.assignment.offsets, group.assignment.cluster
-        self._opened_at = self._state_at = time.monotonic()
+        self._opened_at = self._state_at = monotonic()
         self._state = "init"
-        self._topics_at: dict[str, float] = collections.defaultdict(time.monotonic)
+        self._topics_at: dict[str, float] = collections.defaultdict(monotonic)
         self._reported: dict[str, collections.Counter[str]] = {}  # the totals of each broker
         self._ends: dict[Place, int] = {}  # the last end that fetching has reached
 
@@ -122,7 +123,7 @@ class Statistics:
     def _membership(self) -> Report:
         states = [one.last.state for one in self.brokers.all.values()]
         if (state := "up" if UP in states or not states else "query-coord") != self._state:
-            self._state, self._state_at = state, time.monotonic()
+            self._state, self._state_at = state, monotonic()
         count, moment, reason = self.group.last_rebalance
         return {
             "state": state,

@@ -4,13 +4,13 @@ import logging
 import queue
 import select
 import threading
-import time
 import weakref
 from collections.abc import Callable
 from types import BuiltinFunctionType
 
 from confluent_kafka import KafkaException
 
+from .._lists import monotonic
 from .._native import lib
 from .._trace import pause
 from ._brokers import Brokers
@@ -37,7 +37,7 @@ class Timers:
             from ._statistics import Statistics  # here, because most programs need no JSON
 
             self.intervals[Statistics(group, self.brokers).report] = settings.stats_interval
-        self.due = {job: time.monotonic() + wait for job, wait in self.intervals.items() if wait}
+        self.due = {job: monotonic() + wait for job, wait in self.intervals.items() if wait}
 
     def start(self) -> Callable[[], None]:
         """Returns the function for polls.  Under gevent or eventlet they must run the jobs, too:
@@ -47,12 +47,12 @@ class Timers:
         timer_threads.add(thread)
         thread.start()
         if not isinstance(select.select, BuiltinFunctionType):
-            self.client.due_at = time.monotonic()
+            self.client.due_at = monotonic()
         return self._run_in_poll
 
     def _run_in_poll(self) -> None:
-        if 0 < self.client.due_at <= time.monotonic():
-            self.client.due_at = min(self.run(), GREENLET_INTERVAL) + time.monotonic()
+        if 0 < self.client.due_at <= monotonic():
+            self.client.due_at = min(self.run(), GREENLET_INTERVAL) + monotonic()
 
     @property
     def awaits_responses(self) -> bool:
@@ -60,14 +60,14 @@ class Timers:
 
     def run(self) -> float:
         """Runs the jobs that are due, and returns the seconds until the next one."""
-        for job in [job for job, at in self.due.items() if at <= time.monotonic()]:
+        for job in [job for job, at in self.due.items() if at <= monotonic()]:
             self._do(job)
-            self.due[job] = time.monotonic() + self.intervals[job]
+            self.due[job] = monotonic() + self.intervals[job]
         if self.awaits_responses:
             self._do(self._take_responses)
         if self.watches_brokers:
             self._do(self.brokers.watch)
-        return max(0, min(self.due.values()) - time.monotonic())
+        return max(0, min(self.due.values()) - monotonic())
 
     def _do(self, job: Callable[[], None]) -> None:
         try:
@@ -89,7 +89,10 @@ def keep_time(reference: "weakref.ref[Timers]", alarm: "queue.SimpleQueue[Alarm]
     while reason is not Alarm.EXIT and (timers := reference()) is not None:
         if reason is Alarm.DROPPED or timers.client.is_closed:
             return timers.client.close()
-        seconds = timers.run()
+        try:
+            seconds = timers.run()
+        except SystemExit:  # the exit has shut this thread out, which threading.excepthook must not see
+            return
         if timers.awaits_responses or timers.watches_brokers:
             seconds = min(tick, seconds)
         del timers
