@@ -60,6 +60,13 @@ def check_years():
     check("years", years.wait() or None)
 
 
+def check_truncations():
+    """librdkafka is its judge."""
+    environment = {**os.environ, "PYTHONPATH": f"{os.path.dirname(KRC)}/python"}
+    scenario = start("build/judges/bin/python", "-B", "tests/kafka/truncations.py", env=environment)
+    check("truncations", scenario.wait() or None)
+
+
 def check_standby():
     """librdkafka is its judge."""
     standby = start("build/judges/bin/python", "-B", "tests/kafka/standby.py")
@@ -81,6 +88,7 @@ SCENARIOS = {
     "stress": check_stress,
     "cluster": check_cluster,
     "elections": check_elections,
+    "truncations": check_truncations,
     "gaps": check_gaps,
     "lookups": check_lookups,
     "tiered": check_tiered,
