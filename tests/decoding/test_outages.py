@@ -12,7 +12,7 @@ import pytest
 from krc import errors
 from logs import sized
 from processes import wait_until
-from registry import SILENT
+from registry import SILENT, Registry
 from topics import record
 
 DOWN = 503, {"message": "starting"}
@@ -65,6 +65,14 @@ def test_a_reference_that_fails(topic, fault):
         topic.registry.faults = [None, fault]
         failure_of(batch.decoded_values)
     assert batch.decoded_values() == [{"city": {"name": "Oslo"}}]
+
+
+def test_a_later_call_asks_the_next_server(topic):
+    with Registry() as first:
+        first.faults, urls = [DOWN] * 2, f"{first.url},{topic.registry.url}"
+        batch = topic.batch([topic.avro("int")(1)], schema_registry_url=urls)
+        failure_of(batch.decoded_values)
+        assert batch.decoded_values() == [1]
 
 
 def test_a_short_outage_is_only_a_warning(topic, caplog):

@@ -227,14 +227,18 @@ int krc_registry_get(struct krc_registry *r, const struct krc_registry_query *qu
         int64_t end_ms = start_ms + (rc == 0 ? query->doubt_ms : config->api_timeout_ms);
         if (r->is_impatient)
             end_ms = krc_least(end_ms, start_ms + IMPATIENT_RETRY_MS);
+        bool may_pass = rc == KRC_E_IO || rc == KRC_E_TIMEOUT;
+        bool retries = (may_pass || rc == KRC_REGISTRY_LACKS_IT) && now_ms < end_ms;
+        if (retries || may_pass ||
+            r->is_stopped) /* a later call also begins with the next server */
+            r->url = krc_urls_next(r->url) != NULL ? krc_urls_next(r->url) : r->urls;
         if (r->is_stopped)
             break;
-        if ((rc != 0 && rc != KRC_E_IO && rc != KRC_E_TIMEOUT) || now_ms >= end_ms)
+        if (!retries)
             return rc;
         if (rc < 0 && failures++ == 0)
             note_wait(r, error->message);
         krc_retry_pause(&retry, end_ms);
-        r->url = krc_urls_next(r->url) != NULL ? krc_urls_next(r->url) : r->urls;
     }
     return krc_fail(error, KRC_E_INTERRUPTED, "stopped while waiting for the schema registry");
 }
