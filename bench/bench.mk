@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
-BENCH_PARTS := headlines size sql habits latency distance tiered connect archives restore backup
+BENCH_PARTS := headlines size sql decoding habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -122,6 +122,13 @@ bench-sql: $B/measure $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(D
            $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 bench-sql: ## COPY into PostgreSQL, with krc.sql and with the usual recipe on confluent-kafka
 	@PATH="$(abspath $(DRIVERS))/bin:$$PATH" $(BENCH_PYTHON) bench/saving.py $(BENCH_OUT)
+
+.PHONY: bench-decoding
+bench-decoding: $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed judges
+bench-decoding: ## Avro in Python, also into PostgreSQL, beside AvroDeserializer and fastavro
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) \
+	    PYTHONPATH=$(BUILD)/python:tests/kafka:tests/formats:$$(echo $(DRIVERS)/lib/*/site-packages) \
+	    $(JUDGES)/bin/python -B bench/decoding.py $(BENCH_OUT)
 
 .PHONY: bench-rebalances
 bench-rebalances: $B/measure $(BUILD)/krc ## 1,000 and 10,000 partitions of a cluster, also in a group
