@@ -45,6 +45,7 @@ TESTS_replay/journal           := backup/runs backup/page
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.
 $(foreach m,archive/s3 kafka/security/aws output/journal replay/journal,$(eval MORE_$m := check-s3))
 $(foreach m,arrow columns decode parquet schema,$(eval MORE_output/$m := check-formats))
+MORE_output/decode += check-decoding
 
 ALL_MODULES := $(sort $(patsubst %/,%,$(dir $(LIB_SRC:tools/%=%) $(CMD_SRC))) python)
 modules_in   = $(filter $1 $1/%,$(ALL_MODULES))

@@ -2,6 +2,7 @@
 
 import contextlib
 import ctypes
+import doctest
 import gc
 import io
 import json
@@ -233,6 +234,7 @@ def test_damaged_records_in_several_threads(topic, type):
 def allocated_bytes():
     """ASan also counts the memory of libkrc."""
     gc.collect()
+    sys._clear_type_cache()  # it keeps the names of methods that C has called
     with contextlib.suppress(AttributeError):
         return ctypes.CDLL(None)["__sanitizer_get_current_allocated_bytes"]()
     return tracemalloc.get_traced_memory()[0]
@@ -252,6 +254,11 @@ def test_nothing_leaks(topic, type):
         growth.append(allocated_bytes() - before)
     tracemalloc.stop()
     assert min(growth) < 500, growth
+
+
+def test_the_guide():
+    failed, tried = doctest.testfile("docs/consume/decode.md", module_relative=False)
+    assert tried and not failed
 
 
 def test_an_unpickled_batch_needs_a_type(topic):

@@ -17,6 +17,7 @@ from judges import assert_same, by_krc_read, connect
 from logs import BUILD, FIXTURES, TIME, Record, write_log
 from scripted import Scripted
 from test_parquet import some_records
+from topics import record
 
 LOGS = FIXTURES / "kafka-4.3.1"
 READERS = {
@@ -194,3 +195,18 @@ def test_guide(tmp_path):
         (tmp_path / "guide").write_text(page.read().split("\n## Arrow tables\n")[1])
     failed, tried = doctest.testfile(str(tmp_path / "guide"), module_relative=False)
     assert tried and not failed
+
+
+@pytest.mark.parametrize("name", ["Order", "Refund"])
+def test_a_batch_that_does_not_fit_the_columns_names_the_cure(topic, caplog, name):
+    order = {"id": 1, "note": "new"}
+    schemas = record("Order", id="int"), record(name, id="int", note="string")
+    topic.write([topic.avro(schema)(order) for schema in schemas])
+    topic.registry.resources["/subjects/t-value/versions?deleted=true"].pop()  # it comes later
+    decoding = {"decode.value": "avro", "schema.registry.url": topic.registry.url}
+    with krc.Consumer({"log.dirs": topic.logs, **decoding}) as consumer:
+        consumer.subscribe("t")
+        first, second = consumer
+        assert pyarrow.table(first).schema == pyarrow.table(second).schema
+    assert "some rows have null" in caplog.text and "decoded_values()" in caplog.text
+    assert second.decoded_values() == [order]

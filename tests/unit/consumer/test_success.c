@@ -115,6 +115,22 @@ static void call_arrow(void)
     array.release(&array);
 }
 
+static void call_decoder(void)
+{
+    const struct krc_batch_info info = {.topic = "t"};
+    const struct krc_record record = {.key = krc_bytes_of("1"), .value = krc_bytes_of("2")};
+    krc_config *types = krc_config_new();
+    krc_decoder *decoder;
+    const char *json;
+    SUCCEEDS(krc_config_set, types, "decode.key", "json");
+    SUCCEEDS(krc_config_set, types, "decode.value", "json");
+    SUCCEEDS(krc_decoder_new, &decoder, types);
+    SUCCEEDS(krc_decode_key, decoder, &info, &record, &json);
+    SUCCEEDS(krc_decode_value, decoder, &info, &record, &json);
+    krc_decoder_free(decoder);
+    krc_config_free(types);
+}
+
 static void call_with_log_directory(void)
 {
     sqlite3 *db;
@@ -136,6 +152,7 @@ static void call_with_log_directory(void)
     SUCCEEDS(krc_unsubscribe, handle);
     close_consumer();
     call_arrow();
+    call_decoder();
     SUCCEEDS(krc_check_archives, config, NULL, 0);
     call_replay("from-directory");
     krc_buffer_free(&make_bytes);
