@@ -10,11 +10,16 @@ from databases import Postgres
 from kafka import Broker, Helper
 from measure import Runs, ratio, table
 from processes import end_all
+from saving_live import live_part
 
 RUNS, TOTAL = int(os.environ.get("BENCH_RUNS", 3)), 960_000
 LIBRARIES = "krc.sql", "confluent-kafka"
 ROWS = (6, 500), (6, 5000), (120, 500)  # partitions, and records in a transaction
 COLUMNS = ["partitions", "`records`", "library", "records a second", "CPU s", "peak MB"]
+TABLES = (
+    "CREATE TABLE saved (p integer, o bigint, value bytea)",
+    "CREATE TABLE offsets (p integer PRIMARY KEY, o bigint)",
+)
 
 
 def lines_of(broker: Broker, database: Postgres, partitions: int, records: int) -> list[list[str]]:
@@ -41,10 +46,10 @@ def saving_section() -> str:
             for partitions in dict(ROWS):
                 helper("create", f"t{partitions}", partitions)
                 helper("fill", f"t{partitions}", partitions, TOTAL // partitions)
-        database.query("CREATE TABLE saved (p integer, o bigint, value bytea)")
-        database.query("CREATE TABLE offsets (p integer PRIMARY KEY, o bigint)")
+        database.query(*TABLES)
         version = database.query("SHOW server_version")[0][0].split()[0]
         lines = [line for row in ROWS for line in lines_of(broker, database, *row)]
+        live = live_part(broker, TABLES)
     return f"""## Saving in PostgreSQL
 
 A group member copies {TOTAL:,} records of 100 bytes into PostgreSQL {version}, with psycopg's
@@ -53,7 +58,8 @@ has no fence, and sets `fetch.queue.backoff.ms=10`, so that a full queue does no
 figures are medians of {RUNS} runs. CPU time and memory are those of the whole process, on
 Python {platform.python_version()}.
 
-{table(COLUMNS, lines)}"""
+{table(COLUMNS, lines)}
+{live}"""
 
 
 if __name__ == "__main__":

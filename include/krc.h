@@ -454,6 +454,17 @@ KRC_API void krc_stats_free(krc_stats *stats);
  * partitions may share it. */
 KRC_API void krc_config_set_stats(krc_config *config, krc_stats *stats);
 
+/*
+ * For a program that keeps checkpoints in its own database.  krc_stats_set_saved makes a partition's
+ * lag count from the offset in that database instead of the position, until the partition is
+ * unassigned.  krc_stats_count_commit counts a transaction as a commit, or a failed commit, to an
+ * offset store.  Both do nothing if `stats` is NULL.  KRC_E_INVALID: the topic's name is not valid,
+ * or a number is negative.
+ */
+KRC_API int krc_stats_set_saved(krc_stats *stats, const char *topic, int32_t partition,
+                                int64_t next_offset, krc_error *error) KRC_MUST_USE;
+KRC_API void krc_stats_count_commit(krc_stats *stats, bool succeeded);
+
 /* Describes the i-th of all metrics.  Returns false if there are no more. */
 struct krc_metric {
     const char *name; /* "krc_partition_lag_offsets" */

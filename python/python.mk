@@ -12,7 +12,7 @@ $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 # The package loads the library by its path, so that has the same name on all systems.
-$(PACKAGE)/_lists.abi3.so: $(wildcard python/krc/* python/krc/*/*.py) $(BUILD)/krc $(EXTENSION) $(PROTOBUF)
+$(PACKAGE)/_lists.abi3.so: $(wildcard python/krc/* python/krc/*/*.py python/krc/*/*/*.py) $(BUILD)/krc $(EXTENSION) $(PROTOBUF)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
 	@strip $(STRIP_FLAGS) -o $(@D)/libkrc.so.0 $(BUILD)/$(SHARED)
 	@$(if $(PROTOBUF),strip $(STRIP_FLAGS) -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))

@@ -9,12 +9,19 @@ static int64_t distance(int64_t from, int64_t to)
     return from < 0 || to < 0 ? -1 : to > from ? to - from : 0;
 }
 
+void krc_stats_update_lag(krc_stats *row)
+{
+    int64_t saved = row->saved;
+    int64_t from = saved >= 0 ? saved : row->values[KRC_STAT_POSITION];
+    krc_stats_set(row, KRC_STAT_LAG, distance(from, row->visible_end));
+}
+
 void krc_stats_set_position(krc_stats *row, int64_t position)
 {
     if (row == NULL)
         return;
     krc_stats_set(row, KRC_STAT_POSITION, position);
-    krc_stats_set(row, KRC_STAT_LAG, distance(position, row->visible_end));
+    krc_stats_update_lag(row);
 }
 
 void krc_stats_set_log(krc_stats *row, const struct krc_log_offsets *log, bool read_committed)
@@ -55,6 +62,8 @@ void krc_stats_end(krc_stats *row)
 
 void krc_stats_unassign(krc_stats *row)
 {
+    if (row != NULL)
+        row->saved = -1;
     krc_stats_set_log(row, &(struct krc_log_offsets){-1, -1, -1, -1}, true);
     krc_stats_set_position(row, -1);
     krc_stats_set(row, KRC_STAT_COMMITTED, -1);

@@ -27,6 +27,7 @@ static void init_row(krc_stats *row, const char *topic, int32_t partition)
     row->partition = partition;
     atomic_init(&row->next, NULL);
     atomic_init(&row->visible_end, -1);
+    atomic_init(&row->saved, -1);
     for (size_t i = 0; i < KRC_STAT_COUNT; i++)
         atomic_init(&row->values[i],
                     krc_stat_kinds[i] == KRC_KIND_GAUGE || krc_stat_kinds[i] == KRC_KIND_AGE ? -1

@@ -19,6 +19,7 @@ struct krc_stats {
     int32_t partition;
     atomic_llong values[KRC_STAT_COUNT]; /* negative if the metric has no sample */
     atomic_llong visible_end;            /* the offset that lag is measured to; -1: unknown */
+    atomic_llong saved;                  /* the offset that it is measured from; -1: the position */
 };
 
 extern const enum krc_stat_kind krc_stat_kinds[KRC_STAT_COUNT];
@@ -66,6 +67,7 @@ int64_t krc_stats_value(const krc_stats *row, enum krc_stat stat);
 
 /* ---- Rows of partitions: base/metrics/partition.c ------------------------------------------------- */
 
+void krc_stats_update_lag(krc_stats *row); /* `row` must not be NULL */
 void krc_stats_set_position(krc_stats *row, int64_t position);
 void krc_stats_set_log(krc_stats *row, const struct krc_log_offsets *log, bool read_committed);
 

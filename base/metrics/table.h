@@ -37,9 +37,10 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
     X(GROUP_FAILURES, COUNTER, "krc_group_commit_failures_total", "",                              \
       "Commits that the group rejected, or did not answer.")                                       \
     X(STORE_COMMITS, COUNTER, "krc_store_commits_total", "",                                       \
-      "Commits to an offset store or a bucket that are durable.")                                  \
+      "Commits to an offset store, a bucket or the database of krc.sql that are durable.")         \
     X(STORE_FAILURES, COUNTER, "krc_store_commit_failures_total", "",                              \
-      "Commits to an offset store or a bucket that failed.")                                       \
+      "Commits to an offset store or a bucket that failed; with krc.sql, also attempts to "        \
+      "reach its database.")                                                                       \
     X(SINK_BYTES, COUNTER, "krc_sink_written_bytes_total", "bytes",                                \
       "Output of replays, before compression; an estimate for SQLite.")                            \
     X(SINK_COMMITTED, COUNTER, "krc_sink_committed_bytes_total", "bytes",                          \
@@ -61,7 +62,7 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
       "The high watermark; in a log directory, the log end offset.")                               \
     X(LAG, GAUGE, "krc_partition_lag_offsets", "offsets",                                          \
       "From the position to the last stable offset; to the end if that is not known, or with "     \
-      "read_uncommitted.")                                                                         \
+      "read_uncommitted. With krc.sql, from the row in the database.")                             \
     X(UNDECIDED, GAUGE, "krc_partition_undecided_offsets", "offsets",                              \
       "From the last stable offset to the end.")                                                   \
     X(UNDECIDED_AGE, AGE, "krc_partition_undecided_age_seconds", "seconds",                        \

@@ -1,6 +1,7 @@
-"""Copies a topic into PostgreSQL exactly once: saver.py LIBRARY SERVERS TOPIC URL TOTAL RECORDS.
+"""Copies a topic into PostgreSQL once: saver.py LIBRARY SERVERS TOPIC URL TOTAL RECORDS [WAIT].
 
-It prints the seconds from the first record to the last commit.
+A transaction fills for WAIT seconds.  It prints the seconds from the first record to the last
+commit.
 """
 
 import os
@@ -12,7 +13,8 @@ from typing import Any
 import psycopg
 
 library, servers, topic, url = sys.argv[1:5]
-left, records = map(int, sys.argv[5:])
+left, records = map(int, sys.argv[5:7])
+wait = float(sys.argv[7]) if sys.argv[7:] else {"krc.sql": 0.1, "confluent-kafka": 1}[library]
 properties: dict[str, Any] = {"bootstrap.servers": servers, "group.id": os.urandom(8).hex()}
 began = 0.0
 
@@ -39,7 +41,7 @@ def with_krc() -> None:
 
     with krc.sql.Consumer(properties, lambda: psycopg.connect(url)) as consumer:
         consumer.join(topic)
-        consumer.run(save, records)
+        consumer.run(save, records, interval_seconds=wait)
         print(time.monotonic() - began)
 
 
@@ -59,7 +61,7 @@ def with_the_recipe() -> None:
     consumer.subscribe([topic], on_assign=on_assign)
     while left > 0:
         rows, offsets = [], {}
-        for message in consumer.consume(min(records, left), 1):
+        for message in consumer.consume(min(records, left), wait):
             if message.error():
                 raise KafkaException(message.error())
             rows.append(row := (message.partition(), message.offset(), message.value()))

@@ -2,7 +2,7 @@
 import ctypes
 
 from . import _native, errors
-from ._calls import text, values_of
+from ._calls import call, integer, text, values_of
 from ._findings import Findings
 from ._freeing import when_freed
 from ._native import lib
@@ -20,6 +20,16 @@ class Stats:
         when_freed(self._pointer, lib.krc_stats_free, self._pointer.value)
         self._findings = findings
         lib.krc_stats_set_findings(self._pointer, findings._pointer if findings else None)
+
+    def set_saved(self, topic: str, partition: int, next_offset: int) -> None:
+        """For checkpoints in your own database: the partition's lag counts from this offset instead
+        of the position, until the partition is unassigned."""
+        call(lib.krc_stats_set_saved, self._pointer, text(topic), integer(partition, 32),
+             integer(next_offset))
+
+    def count_commit(self, succeeded: bool) -> None:
+        """Counts a transaction of your own database like a commit to an offset store."""
+        lib.krc_stats_count_commit(self._pointer, succeeded)
 
     def samples(self) -> list[Sample]:
         """A value that is not known has no sample."""

@@ -1,4 +1,4 @@
-"""Debian's PostgreSQL and MariaDB on free local ports, and SQLite with the same methods."""
+"""PostgreSQL, PgBouncer, MariaDB and MySQL on local ports, and SQLite with the same methods."""
 
 import contextlib
 import glob
@@ -24,9 +24,9 @@ class Database:
         self.crash()
         shutil.rmtree(self.folder)
 
-    def query(self, *statements):
+    def query(self, *statements, **options):
         """Returns the rows of the last statement."""
-        with contextlib.closing(self.connect()) as db:
+        with contextlib.closing(self.connect(**options)) as db:
             cursor = db.cursor()
             for statement in statements:
                 cursor.execute(statement)
@@ -59,7 +59,7 @@ class Sqlite(Database):
 
 
 class Server(Database):
-    """Neither server runs as root."""
+    """PostgreSQL and PgBouncer refuse to run as root."""
 
     def create(self):
         (self.address,) = free_ports(1)
@@ -67,8 +67,11 @@ class Server(Database):
         if os.getuid() == 0:
             shutil.chown(self.folder, self.user)
             self.how["user"] = self.user
-        subprocess.run(self.installer(), check=True, **self.how)
+        self.install()
         self.start()
+
+    def install(self):
+        subprocess.run(self.installer(), check=True, **self.how)
 
     def start(self):
         with open(f"{self.folder}/output", "ab") as output:
@@ -122,6 +125,31 @@ class Postgres(Server):
         return psycopg.connect(self.url, **options)
 
 
+class PgBouncer(Postgres):
+    """In transaction mode.  It resets the session after each transaction, as a change would."""
+
+    fatal_signal = signal.SIGKILL
+
+    def __init__(self, postgres):
+        self.postgres = postgres
+
+    def install(self):
+        with open(self.data, "w") as file:
+            file.write(f"""[databases]
+* = host=127.0.0.1 port={self.postgres.address} user=krc
+[pgbouncer]
+listen_addr = 127.0.0.1
+listen_port = {self.address}
+unix_socket_dir =
+auth_type = any
+pool_mode = transaction
+server_reset_query_always = 1
+""")
+
+    def command(self):
+        return "/usr/sbin/pgbouncer", self.data
+
+
 class MariaDB(Server):
     dialect, user, fatal_signal = "mariadb", "mysql", signal.SIGKILL
 
@@ -140,3 +168,22 @@ class MariaDB(Server):
 
         usual = {"user": "root", "database": "test", "ssl_disabled": True}
         return pymysql.connect(host="127.0.0.1", port=self.address, **usual | options)
+
+
+class MySQL(MariaDB):
+    """That of conda-forge: scripts/setup mysql.  Other users may be unable to reach its files."""
+
+    dialect, user = "mysql8", "root"
+    program = os.path.realpath(os.environ.get("MYSQLD", "build/mysql/bin/mysqld"))
+
+    def options(self):
+        lean = "--skip-log-bin", "--performance-schema=OFF", "--innodb-flush-log-at-trx-commit=2"
+        return "--no-defaults", f"--datadir={self.data}", "--user=root", *lean
+
+    def installer(self):
+        with open(script := f"{self.folder}/init.sql", "w") as file:
+            file.write("CREATE DATABASE test;\nRENAME USER root@localhost TO root@'127.0.0.1';\n")
+        return self.program, *self.options(), "--initialize-insecure", f"--init-file={script}"
+
+    def command(self):
+        return self.program, *super().command()[1:], "--mysqlx=OFF", "--tls-version="

@@ -1,7 +1,26 @@
 """The servers of these tests.  Run them with `make check-brokers SCENARIOS=sql`."""
 
 import pytest
-from databases import MariaDB, Postgres, Sqlite
+from databases import MariaDB, MySQL, PgBouncer, Postgres, Sqlite
+from kafka import Broker, Helper
+from sites import App
+
+# Without the first line, a broker that is killed brings deleted records back.
+QUICK = """\
+log.flush.start.offset.checkpoint.interval.ms=500
+group.min.session.timeout.ms=1000
+group.consumer.session.timeout.ms=6000
+group.consumer.min.session.timeout.ms=6000
+group.consumer.heartbeat.interval.ms=500
+group.consumer.min.heartbeat.interval.ms=500
+"""
+
+
+@pytest.fixture(scope="module")
+def broker(tmp_path_factory):
+    with Broker(tmp_path_factory.mktemp("broker"), more=QUICK) as started:
+        with Helper(started.bootstrap, started.folder) as started.helper:
+            yield started
 
 
 @pytest.fixture(scope="session")
@@ -11,9 +30,37 @@ def servers():
         yield {server.dialect: server for server in (postgres, mariadb, sqlite)}
 
 
+@pytest.fixture(scope="session")
+def mysql8():
+    with MySQL() as started:
+        yield started
+
+
+@pytest.fixture(scope="session")
+def pgbouncer(servers):
+    with PgBouncer(servers["postgresql"]) as started:
+        yield started
+
+
 @pytest.fixture
-def databases(servers):
-    tables = "saved", "other", "krc_checkpoints", "krc_losses"
-    for server in servers.values():
+def empty(request, servers):
+    """Returns a server without tables, by its name.  MySQL and PgBouncer start when needed."""
+
+    def find(name):
+        server = servers.get(name) or request.getfixturevalue(name)
+        tables = "saved", "other", "krc_checkpoints", "krc_losses"
         server.query(*(f"DROP TABLE IF EXISTS {table}" for table in tables))
-    return servers
+        return server
+
+    return find
+
+
+@pytest.fixture
+def databases(servers, empty):
+    return {name: empty(name) for name in servers}
+
+
+@pytest.fixture
+def app(request, empty, tmp_path):
+    server, name = request.param.split(": ")
+    return App(empty(server), name, tmp_path)

@@ -1,10 +1,15 @@
-# What the scenario "sql" needs: the database drivers, the wheel, and the example that links libpq.
+# What the scenario "sql" needs: the database drivers, MySQL, the wheel, and the example that links libpq.
 
 DRIVERS := build/sql
 $(DRIVERS)/installed: tests/sql/requirements.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: \
+	    --no-binary mysqlclient -r $<
 	@touch $@
-downloads: $(DRIVERS)/installed
+
+export MYSQLD := $(abspath build/mysql/bin/mysqld)
+$(MYSQLD):
+	@scripts/setup mysql
+downloads: $(DRIVERS)/installed $(MYSQLD)
 
 LIBPQ_CFLAGS = $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags libpq))
 $(BUILD)/examples/member_postgres: examples/member_postgres.c $(wildcard examples/*.h) $(BUILD)/$(SHARED) | java
@@ -12,4 +17,4 @@ $(BUILD)/examples/member_postgres: examples/member_postgres.c $(wildcard example
 	$(Q)$(CC) $(ALL_CFLAGS) $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -lpq \
 	    -Wl,-rpath,'$(ORIGIN)/..'
 
-check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(BUILD)/examples/member_postgres)
+check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)

@@ -7,6 +7,7 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import MySQLdb.cursors
 import psycopg
 import psycopg2.extras
 import pymysql
@@ -19,12 +20,13 @@ from krc import errors
 
 DIALECTS = {"pysqlite": "sqlite", "psycopg": "postgresql", "psycopg2": "postgresql"}
 DIALECTS["pymysql"] = "mariadb"
-DRIVERS = [*DIALECTS, *(f"{name} in SQLAlchemy" for name in DIALECTS)]
+DRIVERS = [*DIALECTS, *(f"{name} in SQLAlchemy" for name in DIALECTS), "mysqldb"]
+DIALECTS["mysqldb"] = "mysql8"
 GROUP = "it's 100%s :x \\ é🙂"
 
 
-def only(word):
-    chosen = [name for name in DRIVERS if word in DIALECTS[name.split()[0]]]
+def only(*dialects):
+    chosen = [name for name in DRIVERS if DIALECTS[name.split()[0]] in dialects]
     return pytest.mark.parametrize("site", chosen, indirect=True)
 
 
@@ -58,9 +60,9 @@ def first_time(fault):
 
 
 class Site:
-    def __init__(self, name, databases, folder):
+    def __init__(self, name, empty, folder):
         self.driver, self.is_wrapped = name.split()[0], " " in name
-        self.server, self.folder = databases[DIALECTS[self.driver]], folder
+        self.server, self.folder = empty(DIALECTS[self.driver]), folder
         self.dialect, self.query = self.server.dialect, self.server.query
         self.options, self.engine_options, self.setup = {}, {}, None
         self.query("CREATE TABLE saved (n INTEGER)")
@@ -70,6 +72,9 @@ class Site:
     def connect_raw(self):
         if self.driver == "psycopg2":
             db = psycopg2.connect(self.server.url, **self.options)
+        elif self.driver == "mysqldb":
+            where = {"host": "127.0.0.1", "port": self.server.address, "database": "test"}
+            db = MySQLdb.connect(**where, **{"user": "root"} | self.options)
         else:
             db = self.server.connect(**self.options)
         if self.setup:
@@ -97,7 +102,7 @@ class Site:
         assert self.saved() == [*range(30)]
 
     def end_session(self, db):
-        if self.dialect == "mariadb":
+        if self.dialect != "postgresql":
             self.query(f"KILL {execute(db, 'SELECT connection_id()').fetchone()[0]}")
         else:
             (pid,) = execute(db, "SELECT pg_backend_pid()").fetchone()
@@ -105,8 +110,8 @@ class Site:
 
 
 @pytest.fixture(params=DRIVERS)
-def site(request, databases, tmp_path):
-    return Site(request.param, databases, tmp_path)
+def site(request, empty, tmp_path):
+    return Site(request.param, empty, tmp_path)
 
 
 def test_names_are_exact_and_losses_are_recorded(site):
@@ -124,9 +129,9 @@ def test_autocommit_and_rows_as_dicts(site):
     def setup(db):
         if site.driver == "pysqlite":
             db.isolation_level, db.row_factory, db.text_factory = None, sqlite3.Row, bytes
-        elif site.driver == "pymysql":
+        elif site.driver in ("pymysql", "mysqldb"):
             db.autocommit(True)
-            db.cursorclass = pymysql.cursors.DictCursor
+            db.cursorclass = (pymysql if site.driver == "pymysql" else MySQLdb).cursors.DictCursor
         elif site.driver == "psycopg":
             db.autocommit, db.row_factory = True, psycopg.rows.dict_row
             db.cursor_factory = psycopg.RawCursor
@@ -267,7 +272,7 @@ def test_each_missing_right_is_named(site):
     site.saves_each_once()
 
 
-@only("mariadb")
+@only("mariadb", "mysql8")
 def test_tables_without_transactions(site):
     site.query("CREATE TABLE other (n INTEGER) ENGINE=MyISAM")
     with pytest.raises(errors.StateError, match="will repeat.*other"):
@@ -287,10 +292,11 @@ def test_the_handler_has_no_limit_of_idle_time(site):
 
     show = {"postgresql": "SHOW idle_in_transaction_session_timeout"}
     show["mariadb"] = "SELECT @@idle_write_transaction_timeout"
+    show["mysql8"] = "SELECT @@wait_timeout <> @@global.wait_timeout"
     site.saves_each_once(handler)
 
 
-@only("mariadb")
+@only("mariadb", "mysql8")
 def test_statements_do_not_grow_with_partitions(site):
     def count(db, _):
         counts.append(int(execute(db, "SHOW SESSION STATUS LIKE 'Questions'").fetchone()[1]))

@@ -12,34 +12,18 @@ from pathlib import Path
 
 import pytest
 from common import java_read
-from kafka import CLUSTER, Broker, Helper
+from kafka import CLUSTER, Broker
 from logs import BUILD, KRC, krc
 from processes import PATIENCE, start, wait_until
 
 from krc import PRESENT_END, errors, sql
 
-# Without the first line, a broker that is killed brings deleted records back.
-QUICK = """\
-log.flush.start.offset.checkpoint.interval.ms=500
-group.min.session.timeout.ms=1000
-group.consumer.session.timeout.ms=6000
-group.consumer.min.session.timeout.ms=6000
-group.consumer.heartbeat.interval.ms=500
-group.consumer.min.heartbeat.interval.ms=500
-"""
 CLASSIC = {"group.protocol": "classic", "session.timeout.ms": 6000, "heartbeat.interval.ms": 500}
 PROTOCOLS = {
     "postgresql": {"group.protocol": "consumer"},
     "mariadb": CLASSIC | {"partition.assignment.strategy": "range"},
     "sqlite": CLASSIC | {"partition.assignment.strategy": "cooperative-sticky"},
 }
-
-
-@pytest.fixture(scope="module")
-def broker(tmp_path_factory):
-    with Broker(tmp_path_factory.mktemp("broker"), more=QUICK) as started:
-        with Helper(started.bootstrap, started.folder) as started.helper:
-            yield started
 
 
 class Story:

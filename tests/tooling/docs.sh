@@ -14,6 +14,7 @@ for page in docs/*/*.md; do
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
     [ "$page" != docs/consume/confluent.md ] || continue # make check-confluent runs it
     [ "$page" != docs/consume/database.md ] || continue # the scenario sql runs it
+    [ "$page" != docs/consume/recipes.md ] || continue # and this one
     ! grep -q "\"$page\"" tests/kafka/pages.py || continue # it needs a cluster
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?

@@ -1,4 +1,4 @@
-"""Saves each record once in the application's own database: SQLite, PostgreSQL or MariaDB.
+"""Saves each record once in the application's own database: SQLite, PostgreSQL, MariaDB or MySQL.
 
     def save(db, batches):
         rows = [(value,) for batch in batches for value in batch.value_bytes()]

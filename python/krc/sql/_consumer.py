@@ -1,8 +1,10 @@
 """The class that applications use."""
 
+import functools
+import inspect
 import threading
-from collections.abc import Callable, Iterable
-from typing import Generic, TypeVar
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from typing import TYPE_CHECKING, Generic, TypeVar, cast, overload
 
 from .. import (
     LATEST,
@@ -18,8 +20,13 @@ from .. import (
 )
 from .. import Consumer as KafkaConsumer
 from ._progress import Progress
-from ._run import Run
+from ._run import Handler, Run, Settings
 from ._source import Path, Source
+from ._start import Starts
+from .stacks import is_scoped_session, open_async_stack, open_stack
+
+if TYPE_CHECKING:
+    from ._bridge import Bridge
 
 Connection = TypeVar("Connection")
 
@@ -27,14 +34,30 @@ Connection = TypeVar("Connection")
 class Consumer(Generic[Connection]):
     """A consumer whose offsets are in the database that it writes to.
 
-    `connect` returns a new connection of sqlite3, psycopg, psycopg2 or PyMySQL, or SQLAlchemy's
-    Connection.  run() calls it, again after a failure, and closes the connection when it returns.
-    The other arguments are those of krc.Consumer.
+    `connect` returns what the handler writes through.  For run(), that is a new connection of
+    sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, SQLAlchemy's Session or Connection, or
+    Django's connection.  For run_async(), it is a connection of asyncpg or psycopg, or an
+    AsyncSession.  A run calls `connect`, again after a failure, and closes the connection at its
+    end.  The other arguments are those of krc.Consumer.
     """
 
+    @overload
     def __init__(
         self,
-        properties: Properties,
+        properties: Mapping[str, object],
+        connect: Callable[[], Awaitable[Connection]],
+        *,
+        config_file: Path | None = None,
+        on_event: Callable[[Event], object] | None = None,
+        stats: Stats | None = None,
+        token: TokenSource | None = None,
+        findings: Findings | None = None,
+    ) -> None: ...
+
+    @overload
+    def __init__(
+        self,
+        properties: Mapping[str, object],
         connect: Callable[[], Connection],
         *,
         config_file: Path | None = None,
@@ -42,14 +65,28 @@ class Consumer(Generic[Connection]):
         stats: Stats | None = None,
         token: TokenSource | None = None,
         findings: Findings | None = None,
+    ) -> None: ...
+
+    def __init__(
+        self,
+        properties: Mapping[str, object],
+        connect: Callable[[], object],
+        *,
+        config_file: Path | None = None,
+        on_event: Callable[[Event], object] | None = None,
+        stats: Stats | None = None,
+        token: TokenSource | None = None,
+        findings: Findings | None = None,
     ) -> None:
-        if not callable(connect) or hasattr(connect, "commit"):
+        if not callable(connect) or (hasattr(connect, "commit") and not is_scoped_session(connect)):
             raise TypeError(
                 "connect must be a function that returns a new connection, such as "
-                "lambda: psycopg.connect(DSN), or an SQLAlchemy engine's connect"
+                "lambda: psycopg.connect(DSN), lambda: django.db.connection, or a sessionmaker"
             )
-        self.__connect, self.__on_event = connect, on_event
-        self.__source = Source(properties, config_file, token)
+        self.__connect, self.__on_event, self.__stats = connect, on_event, stats
+        self.__bridge: Bridge | None = None  # during run_async()
+        # mypy infers `object` for a dict with texts and numbers.  The values are checked anyway.
+        self.__source = Source(cast(Properties, properties), config_file, token)
         self.__is_member: bool | None = None  # None: there are no topics yet
         self.__is_stopped = self.__is_closed = False
         self.__running = threading.Lock()
@@ -67,6 +104,18 @@ class Consumer(Generic[Connection]):
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    async def __aenter__(self) -> "Consumer[Connection]":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        """Also waits for the end of a run_async() in another task."""
+        import asyncio
+
+        self.__is_stopped = self.__is_closed = True
+        if bridge := self.__bridge:
+            await bridge.ended()
+        await asyncio.to_thread(self.close)
 
     def join(self, *names: str | Iterable[str]) -> None:
         """Shares these topics with the other members of "group.id".  A leading ^ makes a name a
@@ -86,42 +135,62 @@ class Consumer(Generic[Connection]):
         records: int = 500,
         *,
         retry_seconds: float = 60,
+        interval_seconds: float = 0.1,
     ) -> None:
         """Calls handler(db, batches) until stop() or the end, each time in a transaction that also
         moves the checkpoints.  The batches have about that many records, and never twice as many.
+        A transaction with fewer begins no sooner than `interval_seconds` after the last one, except
+        in a backlog and at the end.  Only what the handler writes through `db` counts once.
 
         If the handler raises an exception, run() rolls back and raises it; the next run delivers
-        the records again.  After a lost connection, a deadlock or a serialization failure, it
+        the records again.  After a lost connection, a deadlock or a timeout, it
         tries again for `retry_seconds`, and then raises StoreError.  So the handler may see a
         record several times, but only one of its transactions commits.
         """
+        self.__run(handler, Settings(records, retry_seconds, interval_seconds), None)
+
+    async def run_async(
+        self,
+        handler: Callable[[Connection, list[Batch]], Awaitable[object]],
+        records: int = 500,
+        *,
+        retry_seconds: float = 60,
+        interval_seconds: float = 0.1,
+    ) -> None:
+        """run() for a coroutine function.  The handler, `connect` and `on_event` run in the
+        caller's event loop.  If this is cancelled, it ends the present transaction first."""
+        from ._bridge import Bridge  # here, because asyncio is slow to import
+
+        settings = Settings(records, retry_seconds, interval_seconds)
+        await Bridge(lambda bridge: self.__run(handler, settings, bridge)).result()
+
+    def __run(self, handler: Handler, settings: Settings, bridge: "Bridge | None") -> None:
         if not callable(handler):
             raise TypeError("the handler must be a function of a connection and a list of batches")
-        if isinstance(records, bool) or not hasattr(records, "__index__"):
-            raise TypeError(f"records must be an int, not {records!r}")
-        if records < 1 or not retry_seconds >= 0:
-            raise errors.InvalidError(
-                "records must be 1 or greater, and retry_seconds 0 or greater"
-            )
         if self.__is_member is None:
             raise errors.StateError("there is nothing to read: call join() or subscribe() first")
         if not self.__running.acquire(blocking=False):
             raise errors.StateError("run() is in progress: give each thread a consumer of its own")
         try:
-            consumer, source = self.__consumer, self.__source
-            consumer.set_max_poll_records(min(records, source.max_poll_records))
-            self.__progress = Progress(consumer, source, self.__is_member)
+            self.__bridge = bridge
+            if bridge and self.__is_closed:  # `async with` has ended before the task began
+                return
+            consumer, source, connect = self.__consumer, self.__source, self.__connect
+            consumer.set_max_poll_records(min(settings.records, source.max_poll_records))
+            starts = Starts(source, self.__is_member)
+            self.__progress = Progress(consumer, source, starts, self.__stats)
             Run(
                 consumer,
                 self.__progress,
-                self.__connect,
+                lambda: open_async_stack(connect, bridge.wait) if bridge else open_stack(connect),
                 source.group,
-                handler,
-                records,
-                retry_seconds,
-                is_stopped=lambda: self.__is_stopped,
+                awaited(handler, bridge) if bridge else handler,
+                settings,
+                self.__stats,
+                is_stopped=lambda: self.__is_stopped or bool(bridge and bridge.is_cancelled),
             ).until_the_end()
         finally:
+            self.__bridge = None
             self.__running.release()
             if self.__is_closed:
                 self.close()
@@ -140,10 +209,22 @@ class Consumer(Generic[Connection]):
     def __take_event(self, event: Event) -> object:
         self.__progress.take_event(event)
         is_placed = (event.topic, event.partition) in self.__progress.rows
-        if self.__on_event is None or (event.type is EventType.CAUGHT_UP and not is_placed):
+        on_event, bridge = self.__on_event, self.__bridge
+        if on_event is None or (event.type is EventType.CAUGHT_UP and not is_placed):
             return None
         try:
-            return self.__on_event(event)
+            return bridge.wait(functools.partial(on_event, event)) if bridge else on_event(event)
         except BaseException:
             self.__progress.drop_all()  # the events after this one may report losses
             raise
+
+
+def awaited(handler: Handler, bridge: "Bridge") -> Handler:
+    def start(db: object, batches: list[Batch]) -> object:
+        if not inspect.isawaitable(result := handler(db, batches)):
+            raise TypeError(
+                "run_async() needs a coroutine function: use `async def` and no `yield`"
+            )
+        return result
+
+    return lambda db, batches: bridge.wait(lambda: start(db, batches))

@@ -6,42 +6,30 @@ placed again is dropped.
 """
 
 import contextlib
-from collections.abc import Callable, Iterable, Iterator
-from typing import Any
+from collections.abc import Callable, Iterable
 
-from .. import Batch, Checkpoint, Consumer, Event, EventType, Rebalance, errors
+from .. import Batch, Consumer, Event, EventType, Rebalance, Stats, errors
+from ._database import Database
+from ._failures import log
+from ._losses import UNREAD, losses_of, vanished_rows
 from ._source import MARK, Source, in_one_thread
-from ._tables import Doubt, Loss, Place, Row, Tables, log
+from ._start import Starts
+from ._tables import Loss, Place, Row, Tables
 
-Handler = Callable[[Any, list[Batch]], object]
+Call = Callable[[Database, list[Batch]], None]
 
 OF_GROUP = EventType.ASSIGNED, EventType.REVOKED, EventType.FENCED
-UNREAD = Checkpoint(0)  # the row of a partition that a recreated topic does not have
-
-
-def losses_of(event: Event, place: Place) -> Iterator[Loss]:
-    start, end = event.from_offset, event.to_offset
-    if start is None or end is None:
-        return
-    match event.type:
-        case EventType.RESET:
-            yield Loss(*place, start, end, "deleted", event.message)
-        case EventType.LOST | EventType.SKIPPED | EventType.MISJUDGED if start < end:
-            yield Loss(*place, start, end, event.type.name.lower(), event.message)
-        case EventType.TRUNCATED:
-            yield Loss(*place, end, None, "truncated", event.message)
-        case EventType.RECREATED:
-            yield Loss(*place, start, None, "recreated", event.message)
-            if end > 0:
-                yield Loss(*place, 0, end, "deleted", "the new topic's first records are deleted")
 
 
 class Progress:
-    def __init__(self, consumer: Consumer, source: Source, is_member: bool) -> None:
-        self._consumer, self._source, self._is_member = consumer, source, is_member
+    def __init__(
+        self, consumer: Consumer, source: Source, starts: Starts, stats: Stats | None
+    ) -> None:
+        self._consumer, self._source, self.starts, self._stats = consumer, source, starts, stats
         self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
         self.batches: list[Batch] = []
         self.losses: list[Loss] = []
+        self.moving: dict[Place, Row] = {}  # the rows of a transaction that has not committed
         self.must_place = True
         self._has_saved = False  # since the last copy to the group
         self._copy_failures = 0  # in a row
@@ -78,14 +66,30 @@ class Progress:
     def drop_all(self) -> None:
         self._forget(list(self.rows))
 
-    def drop_unsaved(self) -> None:
-        self._forget(self._unsaved())
+    def drop_unsaved(self) -> dict[Place, Row]:
+        """Returns the rows that a failed transaction was to move."""
+        failed, self.moving = self.moving, {}
+        self._forget(self._unsaved() | failed.keys())
         self.must_place = True
+        return failed
+
+    def is_stuck(self, place: Place, row: Row) -> bool:
+        """Whether this member still has to move that row."""
+        if self.rows.get(place) != row:
+            return False
+        now = self._consumer.position(*place)
+        return now.lag != 0 or now.position != row.checkpoint.next_offset
 
     # ---- The database
 
-    def save(self, tables: Tables, handler: Handler, with_markers: bool) -> None:
-        """`with_markers`: also move the rows of partitions that have delivered no record."""
+    def _set_row(self, place: Place, row: Row) -> None:
+        self.rows[place] = row
+        if self._stats is not None:
+            self._stats.set_saved(*place, row.checkpoint.next_offset)
+
+    def save(self, tables: Tables, call: Call, with_markers: bool) -> bool:
+        """Returns whether it has committed a transaction.  `with_markers`: also move the rows of
+        partitions that have delivered no record."""
         moves = {p: (self.rows[p], self._consumer.checkpoint(*p)) for p in self._unsaved()}
         for place in self._consumer.assignment() if with_markers else ():
             if place not in moves and (row := self.rows.get(place)):
@@ -93,44 +97,27 @@ class Progress:
                 if at != row.checkpoint and (at.next_offset or row.checkpoint != UNREAD):
                     moves[place] = row, at
         if not moves:
-            return
+            return False
+        self.moving = {place: row for place, (row, _) in moves.items()}
         losses = list(self.losses)
-        vanished = self._vanished(tables) if losses else {}
+        vanished = vanished_rows(losses, self._source, tables) if losses else {}
         for place, row in vanished.items():
             end = moves[place][1] if place in moves else row.checkpoint
             moves[place] = self.rows.get(place, row), UNREAD
             losses.append(Loss(*place, end.next_offset, None, "recreated", "the partition is gone"))
         batches = list(self.batches)  # the handler may change its list
-        work = (lambda db: handler(db, batches)) if batches else None
-        try:
-            token = tables.save(work, moves, losses)
-        except Doubt:
-            self._forget(moves)
-            raise
+        work = (lambda: call(tables.database, batches)) if batches else None
+        token = tables.save(work, moves, losses)
         for place, (_, at) in moves.items():
-            self.rows[place] = Row(at, token)
-        self.batches, self.losses, self._has_saved = [], [], True
+            self._set_row(place, Row(at, token))
+        self.batches, self.losses, self.moving, self._has_saved = [], [], {}, True
         if vanished:
             self._forget(vanished)
-
-    def _vanished(self, tables: Tables) -> dict[Place, Row]:
-        """Nobody reads the partitions that a recreated topic lacks, so the member that has
-        partition 0 accounts for them."""
-        found: dict[Place, Row] = {}
-        for topic in {x.topic for x in self.losses if (x.partition, x.reason) == (0, "recreated")}:
-            rows = tables.read()
-            if count := self._source.count_partitions(topic):
-                found |= {p: row for p, row in rows.items() if p[0] == topic and p[1] >= count}
-        return {place: row for place, row in found.items() if row.checkpoint != UNREAD}
+        return True
 
     def place(self, tables: Tables) -> bool:
         """Reads the rows, and seeks to those that are new to this member.  True: it has sought."""
-        assigned, rows = self._consumer.assignment(), tables.read()
-        for topic in sorted({place[0] for place in assigned if place not in rows}):
-            if starts := self._source.find_starts(topic, tables.read, self._is_member):
-                tables.insert(starts)
-            rows = tables.read()
-        rows = {place: rows[place] for place in assigned if place in rows}
+        rows = self.starts.rows_of(self._consumer.assignment(), tables)
         self._forget([place for place, row in self.rows.items() if rows.get(place) != row])
         if new := {place: row for place, row in rows.items() if place not in self.rows}:
             in_one_thread(lambda: self._continue_at(new))
@@ -141,7 +128,7 @@ class Progress:
         for place, row in rows.items():
             self._consumer.seek_checkpoint(*place, row.checkpoint)
             self._consumer.resume(*place)
-            self.rows[place] = row
+            self._set_row(place, row)
 
     # ---- The group
 

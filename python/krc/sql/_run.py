@@ -1,142 +1,213 @@
-"""The loop of one call of run(): gather records, save them, and try again after any doubt."""
+"""The loop of run() and run_async(): gather records, save them, and try again after any doubt."""
 
 import contextlib
-import logging
-import os
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
+from typing import Any
 
-from .. import Consumer, errors
-from ._drivers import Cause
-from ._progress import Handler, Progress
-from ._tables import SAFE, Doubt, Overtaken, Tables, log
+from .. import Batch, Consumer, Stats, errors
+from ._database import Database
+from ._failures import Cause, Doubt, Overtaken
+from ._handler import Probation
+from ._progress import Progress
+from ._retries import Retries
+from ._tables import Tables
+from ._watchdog import Watchdog
+from .stacks.base import Stack
+
+Handler = Callable[[Any, list[Batch]], object]
 
 REVIEW_SECONDS = 3.0  # between two comparisons of positions, rows and the group
 WAIT_SECONDS = 0.1  # until a waiting member notices stop(), or a new partition
-PAUSE_SECONDS_MAX = 2.0
+NAP_SECONDS = 0.02  # between polls while a transaction fills, so that a fetch gets several records
+
+
+@dataclass
+class Settings:
+    records: int
+    retry_seconds: float
+    interval_seconds: float
+
+    def __post_init__(self) -> None:
+        if isinstance(self.records, bool) or not hasattr(self.records, "__index__"):
+            raise TypeError(f"records must be an int, not {self.records!r}")
+        if self.records < 1 or not self.retry_seconds >= 0:
+            raise errors.InvalidError(
+                "records must be 1 or greater, and retry_seconds 0 or greater"
+            )
+        if not self.interval_seconds >= 0:
+            raise errors.InvalidError("interval_seconds must be 0 or greater")
 
 
 @dataclass
 class Run:
     consumer: Consumer
     progress: Progress
-    connect: Callable[[], object]
+    open_stack: Callable[[], Stack]
     group: str
     handler: Handler
-    records: int
-    retry_seconds: float
+    settings: Settings
+    stats: Stats | None
     is_stopped: Callable[[], bool]
 
-    _tables: Tables | None = None
-    _has_connected = False
-    _review_at = _calm_at = 0.0
-    _failing_since: float | None = None
+    def __post_init__(self) -> None:
+        self._retries = Retries(self.settings.retry_seconds)
+        self._watchdog = Watchdog(self.is_stopped)
+        self._tables: Tables | None = None
+        self._probation: Probation | None = None
+        self._has_connected = False
+        self._review_at = self._save_at = 0.0
 
     def until_the_end(self) -> None:
-        try:
-            while not self._attempt():
-                pass
-        except (Exception, KeyboardInterrupt):
-            with contextlib.suppress(Exception):  # the first exception is the one to raise
-                if self._tables is not None:
-                    rows = self._tables.read()
-                    self.progress.copy_to_group({p: rows[p] for p in self.progress.rows})
-            raise
-        finally:
-            self._disconnect()
+        with self._watchdog:
+            try:
+                while not self._attempt():
+                    pass
+            except (Exception, KeyboardInterrupt):
+                with contextlib.suppress(Exception):  # the first exception is the one to raise
+                    if self._tables is not None:
+                        rows = self._tables.read()
+                        self.progress.copy_to_group({p: rows[p] for p in self.progress.rows})
+                raise
+            finally:
+                self._disconnect(is_reusable=True)
 
     def _attempt(self) -> bool:
+        """Returns whether the run is over."""
         try:
-            return self._round(self._tables or self._open())
+            is_over = self._round(self._tables or self._open())
         except Doubt as doubt:
-            self.progress.drop_unsaved()
-            if doubt.cause is Cause.CONNECTION:
-                self._disconnect()
-            self._back_off(doubt)
+            self._recover(doubt)
             return self.is_stopped()
+        except Exception:
+            if self.progress.moving:
+                self._count_commit(succeeded=False)
+            raise
+        self._retries.succeed(self.progress.is_stuck)
+        return is_over
 
     def _round(self, tables: Tables) -> bool:
-        """Returns whether the run is over."""
         progress = self.progress
         failure = self._gather()
-        has_records = bool(progress.batches)
         is_stopped = self.is_stopped()
-        has_ended = not has_records and self.consumer.ended
+        has_ended = not progress.batches and self.consumer.ended
         is_due = is_stopped or has_ended or time.monotonic() >= self._review_at
-        progress.save(tables, self.handler, with_markers=is_due)
+        if progress.save(tables, self._call_handler, with_markers=is_due):
+            self._count_commit(succeeded=True)
+            tables.database.stack.after_commit()
         if failure is not None:
             raise failure
-        has_sought = False
         if is_due or progress.must_place:
             has_sought = progress.place(tables)
-            progress.copy_to_group(progress.rows, is_stopped or (has_ended and not has_sought))
+            if has_ended and progress.starts.is_waiting:
+                self._sleep(WAIT_SECONDS)  # polls return at once
+            has_ended = has_ended and not has_sought and not progress.starts.is_waiting
+            progress.copy_to_group(progress.rows, is_stopped or has_ended)
         if is_due:
             self._review_at = time.monotonic() + REVIEW_SECONDS
-        if has_records or (is_due and not has_sought and time.monotonic() >= self._calm_at):
-            self._failing_since = None
-        return is_stopped or (has_ended and not has_sought)
+        return is_stopped or has_ended
+
+    def _call_handler(self, database: Database, batches: list[Batch]) -> None:
+        def work(db: object) -> object:
+            self._save_at = time.monotonic() + self.settings.interval_seconds
+            return self.handler(db, batches)
+
+        assert self._probation is not None
+        self._probation.call(database, work)
+
+    def _count_commit(self, succeeded: bool) -> None:
+        if self.stats is not None:
+            self.stats.count_commit(succeeded)
+
+    # ---- Gathering
 
     def _gather(self) -> errors.Error | None:
-        """Takes the batches that are ready.  Returns a poll's error, which must wait until they
+        """Takes the batches of one transaction.  Returns a poll's error, which must wait until they
         are saved.  Each poll ends with all its events handled, so no position has passed a loss
         that is not known."""
         progress, count = self.progress, 0
         timeout = 0 if progress.must_place else WAIT_SECONDS
         try:
-            while count < self.records and not self.is_stopped():
-                batch = self.consumer.poll(timeout)
-                if batch is None or not progress.is_placed((batch.topic, batch.partition)):
+            while count < self.settings.records and not self.is_stopped():
+                if (batch := self.consumer.poll(timeout)) is None:
+                    if not self._wait_for_more():
+                        break
+                elif progress.is_placed((batch.topic, batch.partition)):
+                    progress.batches.append(batch)
+                    count, timeout = count + len(batch), 0
+                else:
                     break
-                progress.batches.append(batch)
-                count, timeout = count + len(batch), 0
         except errors.Error as error:
             topic, partition = error.topic, error.partition
             if topic is None or partition is None or progress.is_placed((topic, partition)):
                 return error
-        if not progress.rows and not count:  # a subscription's first partitions raise no event
+        if not progress.rows and not count and not progress.starts.is_waiting:
+            # A subscription's first partitions raise no event.
             progress.must_place |= bool(self.consumer.assignment())
         return None
 
-    # ---- Failures
+    def _wait_for_more(self) -> bool:
+        """Returns False if the transaction is to begin now, although it is not full."""
+        progress, left = self.progress, self._save_at - time.monotonic()
+        if left <= 0 or not progress.batches or progress.must_place or self.consumer.ended:
+            return False
+        last = progress.batches[-1]
+        if self.consumer.position(last.topic, last.partition).lag:  # a backlog
+            return False
+        time.sleep(min(left, NAP_SECONDS))
+        return True
+
+    # ---- Connections and failures
 
     def _open(self) -> Tables:
         try:
-            connection = self.connect()
+            with self._watchdog.watching(None, "connect() has not returned"):
+                stack = self.open_stack()
         except Exception as error:
             if not self._has_connected:  # the address or the password may be wrong
                 raise
             raise Doubt(error, Cause.CONNECTION) from error
         self._has_connected = True
-        tables = Tables(connection, self.group)
+        tables = Tables(Database(stack, self._watchdog), self.group)
         try:
             tables.prepare()
+            self._probation = self._probation or Probation(is_first_run=not tables.read())
         except BaseException:
-            tables.close()
+            tables.database.close(is_reusable=False)
             raise
         self._tables = tables
         return tables
 
-    def _disconnect(self) -> None:
+    def _disconnect(self, is_reusable: bool) -> None:
         if self._tables is not None:
-            self._tables.close()
+            self._tables.database.close(is_reusable)
         self._tables = None
 
-    def _back_off(self, doubt: Doubt) -> None:
-        now = time.monotonic()
-        if self._failing_since is None or isinstance(doubt, Overtaken):
-            self._failing_since = now
-        elif now - self._failing_since >= self.retry_seconds:
-            raise errors.StoreError(
-                f"cannot save records for {self.retry_seconds:g} s (retry_seconds): {doubt}; "
-                f"{SAFE}, and the next run continues"
-            ) from doubt.__cause__
-        elapsed = now - self._failing_since
-        is_routine = doubt.cause is not Cause.CONNECTION and elapsed < REVIEW_SECONDS
-        log.log(logging.INFO if is_routine else logging.WARNING, "%s; trying again", doubt)
-        jitter = 0.5 + os.urandom(1)[0] / 512  # two members must not collide again
-        resume_at = now + min(elapsed, PAUSE_SECONDS_MAX) * jitter
+    def _recover(self, doubt: Doubt) -> None:
+        if not isinstance(doubt, Overtaken):
+            self._count_commit(succeeded=False)
+        if doubt.cause is Cause.CONNECTION or (self._tables and self._tables.database.is_closed):
+            self._disconnect(is_reusable=False)
+        self._save_at = 0
+        pause = self._retries.fail(doubt, self.progress.drop_unsaved(), time.monotonic())
+        self._sleep(pause)
+        if pause and self._tables is None:
+            self._follow_the_ends()
+
+    def _follow_the_ends(self) -> None:
+        """Only polls update the lag, so they go on without a database.  Their records are dropped,
+        and read again when the partitions are placed."""
+        self.progress.drop_all()
+        deadline = time.monotonic() + WAIT_SECONDS
+        try:
+            while time.monotonic() < deadline and self.consumer.poll(NAP_SECONDS):
+                pass
+        except errors.Error as error:
+            if error.partition is None:
+                raise
+
+    def _sleep(self, seconds: float) -> None:
+        resume_at = time.monotonic() + seconds
         while not self.is_stopped() and (left := resume_at - time.monotonic()) > 0:
             time.sleep(min(left, WAIT_SECONDS))
-        # A review ends the streak of failures, so the same records must get their turn first.
-        self._calm_at = time.monotonic() + REVIEW_SECONDS

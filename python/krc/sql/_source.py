@@ -1,4 +1,4 @@
-"""Opens the consumers of Kafka, and finds where partitions without a row start."""
+"""Opens the consumers of Kafka: the one that reads, and scouts that look offsets up."""
 
 import contextlib
 import os
@@ -7,19 +7,9 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import TypeVar
 
-from .. import (
-    EARLIEST,
-    NO_END,
-    STORED,
-    Checkpoint,
-    CommittedOffset,
-    Consumer,
-    Properties,
-    TokenSource,
-    errors,
-    resolve_properties,
-)
-from ._tables import Doubt, Place, Row
+from .. import Consumer, Properties, TokenSource, errors, resolve_properties
+from ._failures import Doubt
+from ._tables import Place
 
 Path = str | os.PathLike[str]
 Result = TypeVar("Result")
@@ -73,7 +63,7 @@ class Source:
         }
 
     @contextlib.contextmanager
-    def _scout(self) -> Iterator[Consumer]:
+    def scout(self) -> Iterator[Consumer]:
         """A consumer that is no member, and so may look at all partitions."""
         with contextlib.ExitStack() as stack:
             properties = dict(self._properties)
@@ -94,49 +84,8 @@ class Source:
         """Returns 0 if it is unknown: a log directory need not have all partitions."""
         if not self.is_cluster:
             return 0
-        with self._scout() as scout:
+        with self.scout() as scout:
             return len(partitions_of(scout, topic))
-
-    def find_starts(
-        self, topic: str, read_rows: Callable[[], dict[Place, Row]], is_member: bool
-    ) -> dict[Place, Checkpoint]:
-        """Returns a checkpoint for each partition of the topic that has no row."""
-        with self._scout() as scout:
-            places = partitions_of(scout, topic)
-            offsets = scout.committed(places)
-            rows = read_rows()  # after the offsets, because members write them in the other order
-            known = [place for place in places if place in rows]
-            if known:
-                scout.assign(*known[0], start=0)
-                scout.seek_checkpoint(*known[0], rows[known[0]].checkpoint)  # is it this cluster?
-                scout.unassign(*known[0])
-            elif any(offset and MARK in offset.metadata for offset in offsets.values()):
-                raise self._lost_rows(topic)
-            # Like krc.Consumer, a member reads log directories from their start.
-            start = 0 if known else EARLIEST if is_member and not self.is_cluster else STORED
-            new = {place: offsets[place] for place in places if place not in rows}
-            return in_one_thread(lambda: self._locate(scout, new, start), scout.close)
-
-    def _locate(
-        self, scout: Consumer, offsets: dict[Place, CommittedOffset | None], start: int
-    ) -> dict[Place, Checkpoint]:
-        """A poll looks up many starts with one request, and `until` keeps it from reading.  It must
-        not check a group's offsets, because the losses that it found would not be recorded."""
-        polls = self.is_cluster and start == STORED and not any(offsets.values())
-        for place in offsets:
-            scout.assign(*place, start=start, until=0 if polls else NO_END)
-        if polls and offsets:
-            scout.poll(GROUP_TIMEOUT_MS / 1000)
-        return {place: scout.checkpoint(*place) for place in offsets}
-
-    def _lost_rows(self, topic: str) -> errors.Error:
-        return errors.MismatchError(
-            f'group "{self.group}" has saved records of "{topic}" with krc.sql, but the database '
-            "has lost the topic's rows in krc_checkpoints, so any start could skip or repeat "
-            "records: connect to the right database, or restore the rows; to start anew, stop all "
-            f"members, and run krc offsets delete -g {self.group} -t {topic} --execute, "
-            "after which krc offsets reset or auto.offset.reset chooses the start"
-        )
 
 
 def in_one_thread(

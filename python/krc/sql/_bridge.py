@@ -1,0 +1,77 @@
+"""Runs the loop in a thread, while the handler and all SQL run in one task of the event loop."""
+
+import asyncio
+import contextlib
+import inspect
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import Any
+
+Job = tuple[Callable[[], Any], "Future[Any]"]
+
+
+class Bridge:
+    def __init__(self, run: Callable[["Bridge"], None]) -> None:
+        self.is_cancelled = False
+        self._loop = asyncio.get_running_loop()
+        self._jobs: asyncio.Queue[Job | None] = asyncio.Queue()  # None: the thread has ended
+        self._error: BaseException | None = None
+        self._task = asyncio.create_task(self._serve(run), name="krc.sql")
+
+    # ---- In the thread
+
+    def wait(self, work: Callable[[], Any]) -> Any:
+        """Calls `work` in the event loop, and awaits its result if that is awaitable."""
+        outcome: Future[Any] = Future()
+        self._loop.call_soon_threadsafe(self._jobs.put_nowait, (work, outcome))
+        return outcome.result()
+
+    def _run(self, run: Callable[["Bridge"], None]) -> None:
+        try:
+            run(self)
+        except BaseException as error:
+            self._error = error
+        with contextlib.suppress(RuntimeError):  # the event loop was closed without waiting
+            self._loop.call_soon_threadsafe(self._jobs.put_nowait, None)
+
+    # ---- In the event loop
+
+    async def _serve(self, run: Callable[["Bridge"], None]) -> None:
+        threading.Thread(target=self._run, args=[run], name="krc.sql", daemon=True).start()
+        while job := await self._next_job():
+            work, outcome = job
+            try:
+                result = work()
+                outcome.set_result(await result if inspect.isawaitable(result) else result)
+            except GeneratorExit:
+                raise
+            except BaseException as error:
+                self.is_cancelled |= isinstance(error, asyncio.CancelledError)
+                outcome.set_exception(error)
+
+    async def _next_job(self) -> Job | None:
+        """asyncio.run() ends by cancelling all tasks, but the thread needs this one to clean up."""
+        while True:
+            try:
+                return await self._jobs.get()
+            except asyncio.CancelledError:
+                self.is_cancelled = True
+
+    async def ended(self) -> None:
+        if asyncio.current_task() is not self._task and not self._task.done():
+            await asyncio.wait([self._task])
+
+    async def result(self) -> None:
+        """If this is cancelled, it stops the loop, and still waits for its end."""
+        cancellation = None
+        while not self._task.done():
+            try:
+                await self.ended()
+            except asyncio.CancelledError as error:
+                self.is_cancelled, cancellation = True, error
+        self._task.result()
+        if self._error is not None:
+            raise self._error
+        if self.is_cancelled:
+            raise cancellation or asyncio.CancelledError

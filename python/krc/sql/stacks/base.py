@@ -1,0 +1,89 @@
+"""The seam between krc's loop and the application's way to reach its database."""
+
+import abc
+import sys
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+Values = tuple[object, ...]
+Wait = Callable[[Callable[[], Any]], Any]  # calls a function in the event loop, and awaits it
+
+
+class Result(NamedTuple):
+    rows: Sequence[Any]
+    changed: int
+
+
+class Stack(abc.ABC):
+    """One connection.  It supplies transactions and runs krc's statements, but decides nothing."""
+
+    family: str  # "sqlite", "postgresql" or "mysql"
+    placeholder = "%s"  # braces in it stand for the parameter's number
+
+    def __init__(self, db: Any) -> None:
+        self.db = db  # the handler's argument
+
+    @abc.abstractmethod
+    def prepare(self) -> None:
+        """Commits what connect() has set up, and makes the connection fit for begin()."""
+
+    @abc.abstractmethod
+    def execute(self, statement: str, values: Values = ()) -> Result:
+        """Leaves no prepared statement behind, because a pooler may change the server's session."""
+
+    def begin(self) -> None:
+        return  # in the DB-API, the first statement begins a transaction
+
+    def commit(self) -> None:
+        self.db.commit()
+
+    def rollback(self) -> None:
+        self.db.rollback()
+
+    def close(self, is_reusable: bool) -> None:
+        """Unless `is_reusable`, no pool may hand this connection out again."""
+        self.db.close()
+
+    @abc.abstractmethod
+    def is_lost(self) -> bool:
+        """Whether the connection has broken, which is not so if the program has closed it."""
+
+    def fileno(self) -> int:
+        """Returns the socket, or raises an exception.  Another thread calls it."""
+        return int(self.db.fileno())
+
+    # ---- For frameworks, which keep state of their own in a transaction
+
+    def after_handler(self) -> None:
+        """Writes what the handler has left pending, or raises an exception if that is lost."""
+        return
+
+    def after_commit(self) -> None:
+        """Runs the application's hooks, whose failure is no failure of the commit."""
+        return
+
+    def seen_errors(self) -> Sequence[BaseException]:
+        """Returns this transaction's errors, also those that the handler has swallowed."""
+        return ()
+
+    def has_committed(self) -> bool | None:
+        """Whether a transaction that ended in the handler was committed.  None: it is unknown."""
+        return None
+
+
+def result_of(cursor: Any) -> Result:
+    return Result(cursor.fetchall() if cursor.description else (), cursor.rowcount)
+
+
+def is_a(thing: object, module: str, name: str = "Connection") -> bool:
+    """isinstance() without an import: if `thing` is of that class, its module is loaded."""
+    return isinstance(thing, getattr(sys.modules.get(module), name, ()))
+
+
+def unsupported(db: object) -> TypeError:
+    return TypeError(
+        f"connect() has returned a {type(db).__module__}.{type(db).__name__}: run() needs a "
+        "connection of sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, or Django's connection "
+        "or SQLAlchemy's Session or Connection on one of these; run_async() needs a connection of "
+        "asyncpg, psycopg's AsyncConnection, or SQLAlchemy's AsyncSession"
+    )

@@ -1,0 +1,141 @@
+"""run_async(): the caller's event loop, cancellation, pools and timeouts."""
+
+import asyncio
+import contextlib
+import json
+
+import asyncpg
+import psycopg_pool
+import pytest
+from sites import on
+
+ASYNCPG, PSYCOPG = "postgresql: asyncpg", "postgresql: async psycopg"
+SESSIONS = "postgresql: asyncpg in AsyncSession", "postgresql: psycopg in AsyncSession"
+
+
+@on(ASYNCPG, PSYCOPG, *SESSIONS)
+def test_cancelling_ends_the_present_transaction_first(app):
+    async def main():
+        async def note_loop(_):
+            loops.append(asyncio.get_running_loop())
+
+        async def handler(db, batches):
+            await note_loop(db)
+            for _ in range(2):
+                task.cancel()
+                await asyncio.sleep(0.01)
+            await app.save(db, batches)
+
+        async with app.join(on_event=note_loop) as consumer:
+            task, loops = asyncio.create_task(consumer.run_async(handler, 7)), []
+            with pytest.raises(asyncio.CancelledError):
+                await task
+            assert len(app.saved()) == app.position() == 7
+            await consumer.run_async(app.save)
+        assert len(loops) > 1 and set(loops) == {asyncio.get_running_loop()}
+
+    asyncio.run(main())
+    assert app.saved() == [*range(30)]
+
+
+@on(ASYNCPG, PSYCOPG, *SESSIONS)
+def test_the_end_of_the_event_loop_rolls_back(app):
+    async def handler(db, batches):
+        await app.save(db, batches)
+        has_saved.set()
+        await asyncio.Event().wait()
+
+    async def main():
+        task = asyncio.create_task(consumer.run_async(handler))
+        await has_saved.wait()
+        return task
+
+    has_saved = asyncio.Event()
+    with app.join() as consumer:
+        assert asyncio.run(main()).cancelled() and app.saved() == []
+    app.saves_each_once()
+
+
+@on(ASYNCPG)
+def test_async_with_waits_for_a_run_in_another_task(app):
+    async def handler(db, batches):
+        has_begun.set()
+        await asyncio.sleep(0.05)
+        await app.save(db, batches)
+
+    async def main():
+        async with app.join() as consumer:
+            task = asyncio.create_task(consumer.run_async(handler, 7))
+            await has_begun.wait()
+        assert app.position() == 7
+        await task
+
+    has_begun = asyncio.Event()
+    asyncio.run(main())
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("fault", ["40P01", "lost"])
+def test_a_swallowed_failure_repeats_the_transaction(app, fault):
+    async def handler(db, batches):
+        with contextlib.suppress(Exception):
+            await app.save(db, batches)
+        await db.rollback()
+
+    app.fail_inserts_once(fault)
+    app.saves_each_once(handler)
+
+
+@on(ASYNCPG, PSYCOPG)
+def test_a_pool_of_one_and_transactions_inside_the_handler(app):
+    async def handler(db, batches):
+        async with db.transaction():
+            await app.save(db, batches)
+
+    async def add_codec(db):
+        await db.set_type_codec(
+            "jsonb", encoder=json.dumps, decoder=json.loads, schema="pg_catalog"
+        )
+
+    async def main():
+        if app.name == "asyncpg":
+            pool = asyncpg.create_pool(app.server.url, min_size=1, max_size=1, init=add_codec)
+            app.connect, give_back = pool.acquire, pool.release
+        else:
+            pool = psycopg_pool.AsyncConnectionPool(app.server.url, min_size=1, open=False)
+            app.connect, give_back = pool.getconn, pool.putconn
+        async with pool, app.join() as consumer:
+            await consumer.run_async(handler, 7)
+            await give_back(await app.connect(timeout=60))
+
+    app.fail_inserts_once("lost")
+    asyncio.run(main())
+    assert app.saved() == [*range(30)]
+
+
+@on(ASYNCPG)
+def test_only_a_timeout_of_the_database_is_retried(app):
+    async def handler(db, batches):
+        await app.save(db, batches)
+        if timeouts:
+            await db.execute("SELECT pg_sleep(60)", timeout=timeouts.pop())
+
+    with pytest.raises(asyncio.TimeoutError):
+        app.run(lambda *_: asyncio.wait_for(asyncio.Event().wait(), 0.01))
+    timeouts = [0.01]
+    app.saves_each_once(handler)
+
+
+@on(ASYNCPG, PSYCOPG, SESSIONS[0], "postgresql: psycopg")
+def test_a_mixture_of_plain_and_asynchronous_parts_loses_nothing(app):
+    async def forget_await(db, batches):
+        return app.save(db, batches)
+
+    for handler in (forget_await, lambda *_: None) if app.stack.is_async else ():
+        with pytest.raises(TypeError, match="run_async"):
+            app.run(handler)
+    app.stack.is_async = not app.stack.is_async
+    with pytest.raises(TypeError, match="run_async"):
+        app.run()
+    app.configure()
+    app.saves_each_once()
