@@ -52,7 +52,7 @@ def test_structs_and_constants():
 def size_of(declaration):
     if "*" in declaration or "size_t" in declaration:
         return ctypes.sizeof(ctypes.c_void_p)
-    return 8 if "int64_t" in declaration else 4
+    return 8 if "int64_t" in declaration else 1 if "bool " in declaration else 4
 
 
 def test_parameters():
