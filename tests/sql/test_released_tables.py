@@ -25,5 +25,5 @@ def test_its_tables_go_on(databases, path, dialect):
             consumer.subscribe("txns")
             consumer.run(lambda _, batches: saved.extend(places(batches)))
     with krc.Consumer(FIXTURES) as reader:
-        reader.subscribe("txns")
+        reader.subscribe("txns", start=krc.EARLIEST)
         assert sorted(saved) == sorted(place for place in places(reader) if place[1] >= 100) != []
