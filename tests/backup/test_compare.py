@@ -52,3 +52,16 @@ def test_a_key_that_is_too_young_to_have_expired_is_named(s: Scene) -> None:
     assert "too young to have expired" in krc(*words, status=0).stderr
     s.cluster.configure("b", "retention.ms", 1)
     assert "too young" not in krc(*words, status=0).stderr
+
+
+def test_a_copy_that_will_delete_what_the_source_keeps_is_a_warning(s: Scene) -> None:
+    s.back_up()
+    s.target.tell("identify other")
+    s.restore(status=0)
+    sides = "-b", s.source.address, "--to-bootstrap-server", s.target.address, "-ta", "-tb"
+    s.target.tell("set a retention.ms 1000")
+    for policy, ms, warnings in ("compact", 1000, 0), ("delete", -1, 0), ("delete", 1000, 1):
+        s.target.tell("set b cleanup.policy", policy)
+        s.target.tell("set b retention.ms", ms)
+        said = krc("compare", "--allow-cleanup", "-q", *sides, status=0).stderr
+        assert said.count("set cleanup.policy=compact") == warnings

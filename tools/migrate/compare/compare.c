@@ -200,6 +200,9 @@ static int compare_next_set(struct krc_comparing *c, struct krc_cleanup_policy *
     for (size_t i = 0; i < count; i++) {
         if (c->allows_cleanup)
             KRC_TRY(krc_excuse_cleanup(c, &list[i], policy));
+        if (c->allows_cleanup && (c->done == 0 || strcmp(c->result->list[c->done - 1].row.topic,
+                                                         list[i].row.topic) != 0))
+            KRC_TRY(krc_warn_if_copy_expires(c, &list[i].row));
         c->done++;
         krc_compare_report(c, &list[i].row);
     }

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "migrate/compare/counts.h"
 #include "migrate/compare/key_table.h"
 #include "migrate/compare/retention.h"
 
@@ -35,7 +36,7 @@ struct key_review {
     int64_t prefix_keys[KRC_SIDES]; /* keys that end in a prefix that only this side has */
     int64_t overdue_to;             /* the source must be overdue up to this offset; -1: none */
 
-    int64_t young_from_ms; /* the source's settings keep later records; INT64_MAX: unknown */
+    int64_t now_ms;
     int64_t last_young;    /* the last young record of the copy's prefix; -1: none */
     bool has_same_offsets; /* the first common record has one offset on both sides */
 };
@@ -77,7 +78,8 @@ static int take_copied_key(void *arg, const struct krc_reviewed_record *record, 
     entry->copy_has_value = entry->is_keyless || record->digest.value != 0;
     entry->ends_alike = entry->record == (identity & UINT64_MAX >> KRC_KEY_FLAG_BITS);
     entry->is_copied |= entry->ends_alike;
-    entry->is_copy_young = record->timestamp_ms >= k->young_from_ms;
+    entry->is_copy_young = krc_retention_judge(&k->review->policy->retention, record->timestamp_ms,
+                                               krc_bytes_at_least(0), k->now_ms) == KRC_OVERDUE_NO;
     if (identity == k->ends.first)
         k->ends.first_in_copy = record->digest.offset;
     k->ends.is_last_copied |= identity == k->ends.last;
@@ -270,6 +272,25 @@ static int check_expired_keys(struct key_review *k)
     return KRC_OK;
 }
 
+/* Compaction leaves gaps.  But an archive also has records that were compacted before a copier came. */
+static int check_copy_without_gaps(struct key_review *k)
+{
+    const struct krc_comparison *row = k->row;
+    struct krc_review *review = k->review;
+    if (row->is_behind || review->logs[KRC_COPY].has_gaps || has_copy_expired(review) ||
+        !krc_admin_has_cluster(review->c->admins[KRC_ORIGINAL]))
+        return KRC_OK;
+    bool has_start = krc_review_start(review, KRC_COPY) == 0 && !review->policy->retention.deletes;
+    bool knows_origins = row->extra <= KRC_LONE_COPIES_MAX &&
+                         row->missing + row->before_start + row->not_copied < KRC_LONE_RANGES_MAX;
+    int64_t misaligned = knows_origins ? row->reordered + row->changed : row->extra;
+    int64_t lacking = row->missing + (has_start ? row->before_start : 0) - misaligned;
+    if (lacking <= 0 || (!has_start && row->extra > 0))
+        return KRC_OK;
+    return krc_review_refuse(review, "the copy lacks records, but has no gaps in its offsets, so "
+                                     "compaction has not removed them");
+}
+
 static void count_excused(const struct key_review *k)
 {
     struct krc_comparison *row = k->row;
@@ -296,16 +317,10 @@ static int judge_all_keys(struct key_review *k)
         KRC_TRY(krc_review_overdue(k->review, k->overdue_to));
     if (k->row->not_excused == NULL)
         KRC_TRY(check_expired_keys(k));
+    KRC_TRY(check_copy_without_gaps(k));
     if (k->row->not_excused == NULL)
         count_excused(k);
     return KRC_OK;
-}
-
-static int64_t young_from_ms(const struct krc_cleanup_policy *p)
-{
-    if (p->origin != KRC_SETTINGS_OF_SOURCE || p->retention.bytes >= 0)
-        return INT64_MAX;
-    return p->retention.ms < 0 ? 0 : krc_now_ms() - p->retention.ms;
 }
 
 int krc_review_keys(struct krc_review *review)
@@ -315,7 +330,7 @@ int krc_review_keys(struct krc_review *review)
                            .table = krc_key_table_of(review->c->keys_max),
                            .copied_to = -1,
                            .overdue_to = -1,
-                           .young_from_ms = young_from_ms(review->policy),
+                           .now_ms = krc_now_ms(),
                            .last_young = -1};
     int rc = judge_all_keys(&k);
     krc_key_table_free(&k.table);

@@ -10,6 +10,7 @@
  *   them, they must fit below its log start.
  * - A record without a key is from before the topic became compacted, and the cleaner discards it.
  *   So a side with gaps may lack the first such records.
+ * - A copy without gaps was never compacted, so it has all records of a cluster.
  * - The copy has the source's last record, unless cleanup has removed it.  Otherwise the copy is
  *   behind, and the keys that the copier has yet to reach are not judged.
  */

@@ -17,6 +17,7 @@ static void take_cleanup_settings(struct krc_cleanup_policy *policy,
         return;
     policy->origin = KRC_SETTINGS_OF_SOURCE;
     policy->retention = krc_retention_of(settings);
+    policy->retention.is_known = true; /* a limit that the source does not name excuses nothing */
 }
 
 /* ---- A cluster ------------------------------------------------------------------------------- */
@@ -92,6 +93,7 @@ static int infer_policy(struct krc_cleanup_policy *policy, struct krc_comparing 
 {
     enum krc_stored_policy traces = policy_by_traces(compared_place(c, row, KRC_ORIGINAL));
     KRC_TRY(load_policy_of_side(policy, c, row, KRC_COPY));
+    policy->retention.is_known = false;
     policy->retention.ms = policy->retention.bytes = -1;
     policy->retention.deletes |= traces == KRC_POLICY_DELETE;
     if (traces == KRC_POLICY_DELETE || traces == KRC_POLICY_COMPACT)
@@ -120,4 +122,23 @@ int krc_cleanup_policy_load(struct krc_cleanup_policy *policy, struct krc_compar
         KRC_TRY(infer_policy(policy, c, row));
     policy->topic = row->topic;
     return KRC_OK;
+}
+
+/* A failure to read either side's settings does not affect the comparison. */
+int krc_warn_if_copy_expires(struct krc_comparing *c, const struct krc_comparison *row)
+{
+    struct krc_cleanup_policy source = {0}, copy = {0};
+    if (!row->is_in_source || !row->is_in_target || !krc_admin_has_cluster(c->admins[KRC_COPY]))
+        return KRC_OK;
+    int rc = load_policy_of_side(&source, c, row, KRC_ORIGINAL);
+    if (rc >= 0 && source.retention.compacts && !source.retention.deletes)
+        rc = load_policy_of_side(&copy, c, row, KRC_COPY);
+    if (copy.retention.deletes && (copy.retention.ms >= 0 || copy.retention.bytes >= 0))
+        krc_admin_report(c->admins[KRC_ORIGINAL]->config, KRC_FOUND_TARGET_DIFFERS,
+                         KRC_IN_TOPIC(row->topic),
+                         "topic %s keeps each key's last value, but the retention of its copy %s "
+                         "deletes old keys; "
+                         "set cleanup.policy=compact on the copy",
+                         row->topic, row->to_topic);
+    return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
 }

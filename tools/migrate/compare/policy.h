@@ -24,4 +24,8 @@ struct krc_cleanup_policy {
 int krc_cleanup_policy_load(struct krc_cleanup_policy *policy, struct krc_comparing *c,
                             const struct krc_comparison *row) KRC_MUST_USE;
 
+/* Warns if the row's topic is only compacted, and its copy in a cluster has a retention. */
+int krc_warn_if_copy_expires(struct krc_comparing *c,
+                             const struct krc_comparison *row) KRC_MUST_USE;
+
 #endif

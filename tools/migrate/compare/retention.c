@@ -82,6 +82,43 @@ int krc_review_overdue(struct krc_review *review, int64_t last_offset)
                              last_offset, s.young, p->retention.ms, p->retention.bytes);
 }
 
+/* ---- Repeated records ------------------------------------------------------------------------ */
+
+enum { REPEAT_SAMPLES = 1 << 16 };
+
+/* Two tables take turns, so that a repeat is found within at least REPEAT_SAMPLES records. */
+struct repeat_search {
+    struct krc_tally newer, older;
+    int64_t records_left, repeats_left;
+};
+
+static int look_for_repeat(void *arg, const struct krc_reviewed_record *record, krc_error *error)
+{
+    struct repeat_search *s = arg;
+    uint64_t identity = krc_digest_identity(&record->digest, KRC_BY_ALL);
+    int64_t *times;
+    if (s->newer.count == REPEAT_SAMPLES) {
+        krc_tally_clear(&s->older);
+        s->older = s->newer;
+        s->newer = (struct krc_tally){0};
+    }
+    KRC_TRY(krc_tally_add(&s->newer, identity, &times, error));
+    s->repeats_left -= ++*times > 1 || krc_tally_find(&s->older, identity) != NULL;
+    return --s->records_left == 0 || s->repeats_left == 0;
+}
+
+/* Returns 1 if at least `repeats` of a side's first `records` are identical to an earlier record. */
+static int has_repeats(struct krc_review *review, enum krc_side side, int64_t records,
+                       int64_t repeats)
+{
+    struct repeat_search s = {.records_left = records, .repeats_left = repeats};
+    int rc =
+        krc_review_read(review, &(struct krc_review_reading){side, look_for_repeat, .arg = &s});
+    krc_tally_clear(&s.newer);
+    krc_tally_clear(&s.older);
+    return rc < 0 ? rc : s.repeats_left == 0;
+}
+
 /* ---- Either prefix --------------------------------------------------------------------------- */
 
 struct lone_prefix {
@@ -103,7 +140,12 @@ static int excuse_prefix(struct krc_review *review, struct lone_prefix prefix)
     }
     if (!review->policy->retention.deletes)
         return krc_review_refuse(review, "the source's cleanup.policy has no \"delete\"");
-    if (prefix.records > deleted)
+    /* A copier's duplicates have taken no offsets in the source. */
+    int fits = prefix.records <= deleted;
+    if (!fits && prefix.records == row->earlier)
+        fits = has_repeats(review, KRC_COPY, prefix.records, prefix.records - deleted);
+    KRC_TRY(fits);
+    if (!fits)
         return krc_review_refuse(review,
                                  "the copy begins %" PRId64
                                  " records earlier, but the source has deleted at most %" PRId64,
@@ -113,33 +155,6 @@ static int excuse_prefix(struct krc_review *review, struct lone_prefix prefix)
 }
 
 /* ---- Identical records ----------------------------------------------------------------------- */
-
-enum { REPEAT_SAMPLES = 1 << 16 };
-
-struct repeat_search {
-    struct krc_tally seen;
-    bool has_repeat;
-};
-
-static int look_for_repeat(void *arg, const struct krc_reviewed_record *record, krc_error *error)
-{
-    struct repeat_search *s = arg;
-    int64_t *times;
-    KRC_TRY(
-        krc_tally_add(&s->seen, krc_digest_identity(&record->digest, KRC_BY_ALL), &times, error));
-    s->has_repeat = ++*times > 1;
-    return s->has_repeat || s->seen.count == REPEAT_SAMPLES;
-}
-
-/* Returns 1 if some of the source's first records are identical. */
-static int source_has_repeats(struct krc_review *review)
-{
-    struct repeat_search s = {0};
-    int rc = krc_review_read(
-        review, &(struct krc_review_reading){KRC_ORIGINAL, look_for_repeat, .arg = &s});
-    krc_tally_clear(&s.seen);
-    return rc < 0 ? rc : s.has_repeat;
-}
 
 struct suffix_hash {
     int64_t to_skip, last_skipped;
@@ -169,7 +184,8 @@ static int find_prefix_from_end(struct krc_review *review, struct lone_prefix *p
     if (surplus == 0 || krc_review_start(review, !longer) == 0)
         return 0;
     /* A copier that has started over also leaves a copy that ends with the whole source. */
-    int may_be_prefix = longer == KRC_COPY ? source_has_repeats(review) : 1;
+    int may_be_prefix =
+        longer == KRC_COPY ? has_repeats(review, KRC_ORIGINAL, REPEAT_SAMPLES, 1) : 1;
     if (may_be_prefix <= 0)
         return may_be_prefix;
     suffixes[longer].to_skip = imaxabs(surplus);

@@ -57,6 +57,8 @@ static const struct {
     {"delete", "A1 B1 C1", "A1 C1", .result = "only the first records"},
     {"delete", "b1", "a1 b1", .result = "only the first records"},
     {"delete", "a1 | b1", "x1 y1 a1 b1", .result = "deleted at most 1"},
+    {"delete", "a1 b1 | c1", "a1 b1 a1 b1 c1", .result = "sound 4 0 0"},
+    {"delete", "a1 b1 | c1", "x1 a1 b1 b1 c1", .result = "deleted at most 2"},
     {"delete", "b1 a1 a2", "b1 . a2", .result = "not compacted"},
     {"delete", "x1 y1 a1 | b1 c1 d1", "a1 b1 c1 b1 c1 d1", .result = "has duplicates"},
     {"delete", "a1 a2 | b1! c1", "a2 b1 c1", .result = "aborted"},
@@ -80,6 +82,9 @@ static const struct {
     {"compact", ". . b1", "a1 b1", .result = "none in the source"},
     {"compact", "a1 | b1", "a1 b1", .result = "none in the source"},
     {"compact", "A1 b1", "A1 | b1", .result = "lacks the record at offset 0"},
+    {"compact", "a1 b1 a2 b2", "a2 b2", .result = "no gaps"},
+    {"compact", "c1 a1 b1 a2", "c1 b1 a2", .result = "no gaps"},
+    {"compact", "a1 b1 a2 b2", "a1 b1 | a2 b2", .result = "sound 0 0 2"},
     {"compact", "a1 b1 c1", "b1 a1 c1", .result = "out of order"},
     {"compact", "a1 b1", "a1' b1'", .result = "does not change"},
     {"compact", "a1 a2", "a1' a2", .result = "does not change"},
@@ -194,7 +199,7 @@ START_TEST(compaction_in_favour_of_a_record_beyond_the_end)
 {
     create("compact", -1, -1);
     write_log(SOURCE, "b1 a1 b2");
-    write_log(COPY, "a1 b2");
+    write_log(COPY, ". a1 b2");
     tell_ports = world.edit;
     world.edit = replace_in_time;
     compare(16);

@@ -184,7 +184,19 @@ static enum answer judge_sequence(void)
     for (int at = copy->start; at <= there; at++)
         if (has(source, copy->slots[at].origin))
             return FAULTY;
-    return there + 1 - copy->start <= source->start ? SOUND : FAULTY;
+    return SOUND;
+}
+
+/* A copy without gaps was never compacted.  With "delete", its first records may have expired. */
+static enum answer judge_uncompacted_copy(void)
+{
+    for (int at = copy->start; at < copy->end; at++)
+        if (copy->slots[at].kind == GONE)
+            return SOUND;
+    for (int at = source->start; at < source->end; at++)
+        if (source->slots[at].kind == DATA && !has(copy, at) && m.has_fault)
+            return m.deletes ? EITHER : FAULTY;
+    return SOUND;
 }
 
 /* Whether a prefix ends at a shared record that a later one replaces is left open. */
@@ -241,7 +253,7 @@ static enum answer oracle(size_t keys_max)
     enum answer worst = values_are_in_order() ? SOUND : keys_max > KEYS_MAX ? FAULTY : EITHER;
     for (int key = 1; key <= m.keys; key++)
         worst = judge_key(key) < worst ? judge_key(key) : worst;
-    return worst;
+    return judge_uncompacted_copy() < worst ? judge_uncompacted_copy() : worst;
 }
 
 /* ---- The test -------------------------------------------------------------------------------- */
