@@ -308,6 +308,19 @@ def test_a_size_limit_is_lifted_only_while_it_would_delete_unread_records(s, see
         assert "yet to read" in said if lag > 4 else said == ""
 
 
+@pytest.mark.parametrize("log_start", [4, 6, 8, 10])
+def test_a_group_skips_what_the_original_has_deleted(s, log_start):
+    s.cluster.commit(A0, 1)
+    s.cluster.produce(A0, "klmn")
+    update(s, "--as-it-was")
+    s.cluster.produce(A0, "klmn")
+    s.back_up()
+    s.cluster.trim(A0, log_start)
+    for _ in range(2):
+        assert update(s, "--as-it-was", "--strict", "-q") == ""
+        assert s.target.dump()["a"][1][0][1] == s.cluster.log(A0).records(log_start)
+
+
 def test_a_partition_that_the_standby_has_emptied(s):
     begin(s)
     s.target.tell("trim", *A0, 2)

@@ -95,14 +95,15 @@ static int add_offset(krc_restore *r, const struct krc_restore_topic *t,
     KRC_TRY(check_first_unread(r, t, p->part, row));
     KRC_TRY(KRC_GROW(p->stops, p->stop_count, r->error));
     KRC_TRY(KRC_GROW(r->groups, r->group_count, r->error));
-    p->stops[p->stop_count++] = (struct krc_group_stop){source, -1};
+    int64_t next = krc_greatest(source, p->part->deleted_until);
+    p->stops[p->stop_count++] = (struct krc_group_stop){next, -1};
     r->groups[r->group_count++] =
         (struct krc_restore_group){{row->group, t->to_name, row->partition, KRC_CHANGE_PLANNED,
                                     .old_offset = -1, .new_offset = -1, .wanted_offset = -1},
                                    row,
                                    t,
                                    p,
-                                   .source = source};
+                                   .source = next};
     return source == row->offset
                ? KRC_OK
                : KRC_REPORT(r, GROUP_OFFSET,
@@ -214,7 +215,7 @@ static int64_t offset_to_commit(const krc_restore *r, const struct krc_restore_g
 static int report_deleted_unread(krc_restore *r, const struct krc_restore_group *g)
 {
     const struct krc_point_log *log = g->partition->part->in_point;
-    if (g->next_offset == translate(g) || (log != NULL && g->source < log->start))
+    if (g->next_offset == translate(g) || (log != NULL && g->saved->offset < log->start))
         return KRC_OK;
     return KRC_REPORT(
         r, GROUP_OFFSET, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),

@@ -57,6 +57,8 @@ struct krc_input_part {
     int64_t saved_from;
     /* All pruned offsets are below this offset. */
     int64_t expired_until;
+    /* With as-it-was, no group continues below this offset, although a standby has earlier records. */
+    int64_t deleted_until;
     /* From this offset on, a later history has different records. */
     int64_t current_until;
     /* The partition's entry in the restore point, or NULL if the point does not cover it. */
