@@ -41,6 +41,7 @@ TESTS_output/parquet           := cli/replay cli/releases
 TESTS_output/schema            := cli/replay cli/releases
 TESTS_python                   := python
 TESTS_replay/journal           := backup/runs backup/page
+TESTS_window                   := python
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.
 $(foreach m,archive/s3 kafka/security/aws output/journal replay/journal,$(eval MORE_$m := check-s3))

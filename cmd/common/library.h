@@ -29,8 +29,8 @@
 #include "output/formats.h"
 #include "output/record_text.h"
 #include "output/selection.h"
-#include "replay/window.h"
 #include "store/store.h"
 #include "store/survey.h"
+#include "window/window.h"
 
 #endif

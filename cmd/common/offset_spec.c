@@ -134,6 +134,15 @@ static void warn_of_finer_unit(int64_t number, int64_t per_ms, const char *unit)
                 number, unit, number / per_ms);
 }
 
+static void warn_of_compact_date(int64_t number)
+{
+    int64_t year = number / 10000, month = number / 100 % 100, day = number % 100;
+    if (year >= 2000 && year < 2100 && month >= 1 && month <= 12 && day >= 1 && day <= 31)
+        cmd_say("warning: @%" PRId64
+                " is in milliseconds, which is on 1970-01-01; for a date, use @%d-%02d-%02d",
+                number, (int)year, (int)month, (int)day);
+}
+
 void cmd_warn_of_time_unit(const struct cmd_offset_spec *where)
 {
     char text[40];
@@ -141,6 +150,7 @@ void cmd_warn_of_time_unit(const struct cmd_offset_spec *where)
         return;
     warn_of_finer_unit(where->unclamped, 1000, "microseconds");
     warn_of_finer_unit(where->unclamped, 1000000, "nanoseconds");
+    warn_of_compact_date(where->number);
     if (where->number < 100000000 || where->number > 9999999999)
         return;
     cmd_format_datetime(where->number, text);

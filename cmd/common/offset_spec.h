@@ -37,7 +37,7 @@ int cmd_refuse_from(const char *typed, const char *text);
 /* Parses @TIME, or a date or an ISO time without the @. */
 bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
 
-/* Warns of a time that looks like seconds, microseconds or nanoseconds since 1970. */
+/* Warns of a time that looks like YYYYMMDD, or like seconds, microseconds or nanoseconds since 1970. */
 void cmd_warn_of_time_unit(const struct cmd_offset_spec *time);
 
 /* Prints a hint if the range is empty because it ends where it starts. */

@@ -85,6 +85,8 @@ static int ask_window(const struct listing *listing, struct krc_offset_query *qu
     int64_t until = source->until.kind == CMD_TIME     ? KRC_UNTIL_TIME(source->until.number)
                     : source->until.kind == CMD_OFFSET ? source->until.number
                                                        : KRC_NO_END;
+    if (source->from.is_relative || source->until.is_relative)
+        return krc_list_relative_window_starts(listing->handle, queries, count, until, error);
     return krc_list_window_starts(listing->handle, queries, count, until, error);
 }
 

@@ -164,5 +164,5 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
     }
     free(c.queries);
     free(c.topics);
-    return krc_return(rc, &c.failure, error);
+    return rc < 0 ? krc_return(rc, &c.failure, error) : (int)c.count;
 }

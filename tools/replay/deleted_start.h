@@ -9,13 +9,15 @@ struct krc_window_start {
     struct krc_topic *topic;
     int32_t partition;
     int64_t time_ms, offset; /* the start of the window, and the offset that was found for it */
+    void *owner;
     /* The check uses the remaining fields. */
     int64_t log_start;
     struct krc_retention retention;
 };
 
 /* Checks the partitions together, and overwrites the list.  `report` gets a note for each doubt.
- * It fails only if it is interrupted or lacks memory. */
+ * Returns the number of doubtful starts, which are then the first of the list.  It fails only if it is
+ * interrupted or lacks memory. */
 int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start *starts,
                              size_t count, void (*report)(void *arg, const struct krc_event *note),
                              void *arg, krc_error *error) KRC_MUST_USE;

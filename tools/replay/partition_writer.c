@@ -6,10 +6,10 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/source/store_trace.h"
-#include "replay/added.h"
 #include "replay/anchor_check.h"
 #include "replay/move.h"
 #include "replay/policy.h"
+#include "replay/starts.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -177,8 +177,8 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
                                                        : krc_writer_new_policy(w),
                                          .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
-        commits[i].point.metadata = w->anchor != NULL ? krc_writer_print_anchors(w)
-                                                      : krc_run_metadata_of(w->run, w->place.topic);
+        commits[i].point.metadata =
+            w->anchor != NULL ? krc_writer_print_anchors(w) : krc_writer_start_metadata(w);
         krc_durability_submit(w, commits[i].point.offset);
         w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
@@ -478,6 +478,7 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     krc_trace_loaded(out->config, place, has_offset, start, error);
     KRC_TRY(has_offset);
     KRC_TRY(krc_writer_load_anchors(writer, error));
+    KRC_TRY(krc_writer_load_deleted_start(writer, error));
     if (has_moved && start->found)
         krc_writer_move(writer, start);
     start->is_of_other_log |= krc_writer_is_renewed(writer);

@@ -153,6 +153,22 @@ def check_exports(site):
     compare(f"{EXPORTS} consecutive exports", site.judge("busy"), records_of(lines))
 
 
+def check_local_window(store, broker, helper):
+    """The check for deleted records looks up the first record, which is remote."""
+    store.behave()
+    helper("create", "sized", 1, "retention.bytes=1000000")
+    helper("send", "sized", 0, 0, 5, 10)
+    helper("trim", "sized", 0, 1)
+    tier(helper, broker.logs, "sized")
+    helper("config", "sized", "local.retention.ms", -2)
+    start = now_ms()
+    helper("send", "sized", 0, 5, 3, 10)
+    store.behave(0, 1)
+    done = run("read", "-qb", broker.bootstrap, "-tsized", f"-o@{start}", "-ef%o ", "--strict")
+    store.behave()
+    same("local records, without a warning", (b"5 6 7 ", b""), (done.expect(0).out, done.err))
+
+
 def check_tiered():
     with tempfile.TemporaryDirectory() as folder:
         store = Store(f"{folder}/remote")
@@ -166,4 +182,5 @@ def check_tiered():
             attempt("a flaky store", check_results, site, "flaky", 25, 0.15, 0.05)
             attempt("a store beyond the deadline", check_outage, site, "late", 700)
             attempt("a store that is down", check_outage, site, "down", 0, 1)
+            attempt("a window of local records", check_local_window, store, broker, helper)
             attempt("consecutive exports", check_exports, site)

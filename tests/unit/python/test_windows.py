@@ -259,3 +259,41 @@ def test_without_a_stored_count_a_missing_partition_keeps_the_start(
     t.tell("produce t 2 0", T0, "k v")
     assert not command(*replay).stderr
     assert (offsets_in(out, 1), offsets_in(out, 2)) == ([], [0])
+
+
+@pytest.mark.parametrize("way", ["replay", "krc.replay"])
+@pytest.mark.parametrize("log_start", [2, 4])
+def test_a_second_try_repeats_the_finding_of_a_deleted_start(t, way, log_start, tmp_path):
+    for ms in range(4):
+        t.produce(T0 + ms)
+    t.tell("trim t 0", log_start)
+    for until, warns in (9, True), (9, True), (9, True), (20, False):
+        assert t.export(way, T0, T0 + until, to=tmp_path / "out") == ([*range(log_start, 4)], warns)
+
+
+@pytest.mark.parametrize("way", ["read", "replay"])
+def test_a_backup_has_only_the_windows_before_its_last_run_and_in_its_history(t, way, tmp_path):
+    def export(start, until, *more, status=0):
+        words = way, "-d", tmp_path / "backup", "--strict", f"-o@{start}", f"--until=@{until}"
+        output = ["--to", next(t.outputs)] * (way == "replay")
+        return command(*words, *more, *output, status=status, text=True).stderr
+
+    back_up = "backup", "-b", t.address, "--to", tmp_path / "backup"
+    t.produce(T0)
+    command(*back_up)
+    later = int(time.time() * 1000) + 1
+    assert "last complete run" in export(T0, later, "-q", status=3)
+    assert "last complete run" in export(T0, "now") and not export(T0, "now", "-q")
+    command(*back_up)
+    assert not export(T0, later, "-q")
+    t.tell("delete t")
+    t.tell("create t 1")
+    t.produce(T0 + 10)
+    command(*back_up, status=None)
+    assert "reaches into" not in export(T0, T0 + 10)
+    assert "archive.history=2" in export(T0 + 10, T0 + 20, "-q", status=3)
+    assert not export(T0 + 10, T0 + 20, "-q", "-Xarchive.history=2")
+
+
+def test_a_date_without_hyphens_is_a_warning(t):
+    assert b"use @2026-12-31" in command("read", "-qett", "-b", t.address, "-o@20261231").stderr

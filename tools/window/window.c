@@ -1,7 +1,7 @@
 /*
  * krc_list_window_starts: finds where a window of time starts, so that it fits the window before it.
  */
-#include "replay/window.h"
+#include "window/window.h"
 
 #include <stdlib.h>
 
@@ -11,6 +11,7 @@
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 #include "replay/deleted_start.h"
+#include "window/backups.h"
 
 static bool has_found_time(const struct krc_offset_query *q)
 {
@@ -170,7 +171,7 @@ static int check_cluster_starts(krc *handle, const struct krc_offset_query *quer
     }
     int rc = krc_check_deleted_starts(handle->client, starts, found, tell_of_window, handle, error);
     free(starts);
-    return rc;
+    return rc < 0 ? rc : KRC_OK;
 }
 
 /* ---- Log directories and archives ------------------------------------------------------------ */
@@ -189,8 +190,9 @@ static int find_start_in_archive(krc *handle, const struct krc_log_place *place,
 
 /* Files do not have the topic's settings, so deleted records get only a note, and only the first one. */
 static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, size_t count,
-                                 int64_t until, krc_error *error)
+                                 int64_t until, enum krc_kind doubt, krc_error *error)
 {
+    struct krc_backup_window window = {until, doubt, tell_of_window, .arg = handle};
     bool is_noted = false;
     for (struct krc_offset_query *q = queries; q < queries + count; q++) {
         if (!has_found_time(q))
@@ -200,6 +202,8 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
         if (place->provider != NULL &&
             krc_beginning_of(krc_archived(place)->history) == KRC_BEGAN_AS_FULL_COPY)
             KRC_TRY(find_start_in_archive(handle, place, q, until, error));
+        if (place->provider != NULL)
+            KRC_TRY(krc_check_backup_window(&window, krc_archived(place), q->timestamp_ms, error));
         if (is_noted || q->offset == 0 || q->offset != place->log_start_offset)
             continue;
         const struct krc_event note =
@@ -212,14 +216,14 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
 }
 
 static int list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
-                              int64_t until, krc_error *error)
+                              int64_t until, enum krc_kind doubt, krc_error *error)
 {
     const krc_config *config = handle->config;
     bool waits = handle->client != NULL && krc_until_is_time(until) && config->window_wait_ms > 0 &&
                  !config->read_uncommitted;
     KRC_TRY((waits ? list_settled_starts : krc_list_offsets)(handle, queries, count, error));
     if (handle->client == NULL)
-        return check_starts_in_files(handle, queries, count, until, error);
+        return check_starts_in_files(handle, queries, count, until, doubt, error);
     return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
                                        : KRC_OK;
 }
@@ -229,5 +233,13 @@ int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t
 {
     KRC_HOLD(handle);
     krc_error why = {0};
-    return krc_return(list_window_starts(handle, queries, count, until, &why), &why, error);
+    enum krc_kind doubt = krc_until_is_time(until) ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_OTHER;
+    return krc_return(list_window_starts(handle, queries, count, until, doubt, &why), &why, error);
+}
+
+int krc_list_relative_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                                    int64_t until, krc_error *error)
+{
+    KRC_HOLD(handle);
+    return list_window_starts(handle, queries, count, until, KRC_KIND_OTHER, error);
 }
