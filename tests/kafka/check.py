@@ -73,12 +73,12 @@ def check_standby():
     check("standby", standby.wait() or None)
 
 
-def check_frameworks():
-    """librdkafka is its judge."""
+def check_with_package(name):
+    """Runs NAME/scenario.py, which needs librdkafka and krc's package."""
     environment = {**os.environ, "PYTHONPATH": f"tests/kafka:{os.path.dirname(KRC)}/python"}
-    scenario = "tests/kafka/frameworks/scenario.py"
-    frameworks = start("build/judges/bin/python", "-B", scenario, env=environment)
-    check("frameworks", frameworks.wait() or None)
+    scenario = f"tests/kafka/{name}/scenario.py"
+    process = start("build/judges/bin/python", "-B", scenario, env=environment)
+    check(name, process.wait() or None)
 
 
 SCENARIOS = {
@@ -120,7 +120,8 @@ SCENARIOS = {
     "years": check_years,
     "python": check_python,
     "sql": check_sql,
-    "frameworks": check_frameworks,
+    "frameworks": lambda: check_with_package("frameworks"),
+    "sound": lambda: check_with_package("sound"),
     "ledger": check_ledger,
     "versions": check_versions,
     "mirror": check_mirror,
