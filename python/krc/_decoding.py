@@ -30,6 +30,7 @@ DECODING_ERRORS = ERRORS | {
     errors.TimedOutError.code: errors.RegistryDownError,
     errors.InvalidError.code: errors.StateError,
 }
+REGISTRY_FAILURES = errors.RegistryDownError.code, errors.RefusedError.code
 
 
 def duration_of(data: bytes) -> datetime.timedelta:
@@ -63,7 +64,7 @@ class Decoder(DecoderBase):
     """A krc_decoder for the keys or the values of one consumer, which it may outlive."""
 
     def __init__(self, config: Config, field: str, type: str) -> None:
-        self.field, self.pid = field, os.getpid()
+        self.config, self.field, self.pid = config, field, os.getpid()
         self.interrupt = ctypes.create_string_buffer(2)  # as Config.flag, which close() sets
         self.fetching = threading.Lock()
         self.last_fetch = 0, ""  # its error code and its message
@@ -71,6 +72,8 @@ class Decoder(DecoderBase):
         used = config, self.interrupt
         weakref.finalize(self, free_decoder, pointer, self.pid, *used).atexit = False
         settings = {"decode.key": "bytes", "decode.value": "bytes", f"decode.{field}": type}
+        if config.is_registry_guarded:
+            settings["default.api.timeout.ms"] = "0"
         own = self._copy_config(config.pointer)
         try:
             for name, value in settings.items():
@@ -117,6 +120,8 @@ class Decoder(DecoderBase):
         """python/decoder.c calls this after a failure, and tries again if it returns."""
         if code == errors.BusyError.code:
             code, why = self.fetch(topic, batch[index])
+        if code in REGISTRY_FAILURES:  # a raised exception would keep the batch alive
+            self.config.registry_failure = self.error_for(batch[index], code, why)
         if code < 0:
             raise self.error_for(batch[index], code, why)
 

@@ -74,7 +74,10 @@ def examine(database: Database, *raised: BaseException) -> Doubt | None:
     if has_committed:
         log.error("%s", ENDED)
         return None
-    return database.doubt_about(*raised)
+    doubt = database.doubt_about(*raised)
+    if doubt is None and isinstance(raised[0], errors.RegistryDownError):
+        return Doubt(raised[0])
+    return doubt
 
 
 def seems_committed(database: Database, *raised: BaseException) -> bool:

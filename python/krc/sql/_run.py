@@ -11,6 +11,7 @@ from ._database import Database
 from ._failures import Cause, Doubt, Overtaken
 from ._handler import Probation
 from ._progress import Progress
+from ._registry import RegistryGuard
 from ._retries import Retries
 from ._tables import Tables
 from ._watchdog import Watchdog
@@ -54,6 +55,7 @@ class Run:
     def __post_init__(self) -> None:
         self._retries = Retries(self.settings.retry_seconds)
         self._watchdog = Watchdog(self.is_stopped)
+        self._registry_guard = RegistryGuard(self.consumer)
         self._tables: Tables | None = None
         self._probation: Probation | None = None
         self._has_connected = False
@@ -111,7 +113,8 @@ class Run:
     def _call_handler(self, database: Database, batches: list[Batch]) -> None:
         def work(db: object) -> object:
             self._save_at = time.monotonic() + self.settings.interval_seconds
-            return self.handler(db, batches)
+            with self._registry_guard:
+                return self.handler(db, batches)
 
         assert self._probation is not None
         self._probation.call(database, work)
