@@ -31,7 +31,7 @@ from nights import check_nights
 from offsets import check_offsets
 from pool import check_pool
 from processes import end_all, start
-from python import check_python, check_sql
+from python import check_python, check_registry, check_sql
 from refused import check_refused
 from restore import check_restore
 from restore_kills import check_restore_kills
@@ -85,6 +85,7 @@ SCENARIOS = {
     "segments": lambda: check_segments(sorted(glob.glob("tests/data/fixtures/kafka-*"))),
     "online": check_broker,
     "decode": check_decode,
+    "registry": check_registry,
     "stress": check_stress,
     "cluster": check_cluster,
     "elections": check_elections,

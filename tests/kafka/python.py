@@ -38,6 +38,14 @@ def check_sql():
         run_pytest(folder, folder, *python, "pytest", "tests/sql", f"--basetemp={folder}/tmp")
 
 
+def check_registry():
+    """Runs the tests of decoded values that need a broker and a real registry."""
+    package = os.path.abspath(f"{os.environ.get('BUILD', 'build/release')}/python")
+    with tempfile.TemporaryDirectory() as folder:
+        run_pytest(folder, package, "build/judges/bin/python", "-B", "-m", "pytest",
+                   "tests/decoding/real_registry.py", f"--basetemp={folder}/tmp")
+
+
 def run_pytest(folder, path, *command):
     environment = os.environ | {"PYTHONPATH": path}
     status = start(*command, f"--junitxml={folder}/results", env=environment).wait()

@@ -3,14 +3,13 @@ the contexts and GUIDs that it lacks."""
 
 import json
 import uuid
-from contextlib import contextmanager
 from urllib.request import Request, urlopen
 
 import pytest
+from apicurio import apicurio
 from confluent_kafka import Producer
-from kafka import Server, free_ports
 from logs import KRC, Record, krc, write_log
-from processes import BROKERS, start, wait_until
+from processes import start, wait_until
 from servers import NOBODY, Mock
 
 CITY = {"type": "record", "name": "City", "fields": [{"name": "name", "type": "string"}]}
@@ -27,20 +26,6 @@ def framed(number, data=OSLO):
 def decoded(archive, *flags, kind="avro"):
     done = krc("read", "-d", archive, "--decode", f"value={kind}", "-f", r"%s\n", *flags)
     return [json.loads(line) for line in done.stdout.splitlines()]
-
-
-@contextmanager
-def apicurio(folder):
-    (port,) = free_ports(1)
-    java = "env ENABLE_SENTRY=false java -Xmx400m -XX:+UseSerialGC -XX:TieredStopAtLevel=1".split()
-    where = "-Dquarkus.http.host=127.0.0.1", f"-Dquarkus.http.port={port}"
-    server = Server(folder, port, [*java, *where, "-jar", f"{BROKERS}/apicurio/runner.jar"])
-    server.begin()
-    try:
-        server.ready()
-        yield f"http://127.0.0.1:{port}/apis/ccompat/v6"
-    finally:
-        server.kill()
 
 
 def register(url, subject, schema, **more):
