@@ -174,8 +174,7 @@ class Config:
         self.is_closing = self._has_noted_policy = False
         self.is_busy = ctypes.c_bool()  # its handle is in a call; python/reader.c sets it, too
         self.worker: Worker | None = None  # of the long call in progress
-        self.is_registry_guarded = False  # krc.sql retries an outage, so decoders do not
-        self.registry_failure: errors.Error | None = None  # the last one, for that guard
+        self.on_registry_failure: Callable[[errors.Error], object] | None = None
         self.partner: Config | None = None  # of the other handle in a call that uses two
         lib.krc_config_set_interrupt(self.pointer, lib.strlen, self.flag)
         self.findings = findings._pointer if findings is not None else None  # must outlive it, too

@@ -56,7 +56,8 @@ class Consumer(Handle):
     Polls call `on_event` with resets, losses and changes of the assignment, before they return
     later records; with poll_async(), it may be a coroutine function.  Other threads may use the
     consumer meanwhile.  `token` returns a token for OAUTHBEARER, alone or with the time.time() at
-    which it expires; it is called in another thread.
+    which it expires; it is called in another thread.  With `on_registry_failure`, decoding leaves
+    retries to the program, and passes that function each outage or refusal before it raises it.
 
     Any thread may call any method; a signal handler only stop() and close().  A forked process
     needs a consumer of its own.
@@ -66,7 +67,8 @@ class Consumer(Handle):
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
                  on_event: Callable[[Event], object] | None = None,
                  stats: Stats | None = None, token: TokenSource | None = None,
-                 findings: Findings | None = None) -> None:
+                 findings: Findings | None = None,
+                 on_registry_failure: Callable[[errors.Error], object] | None = None) -> None:
         self._on_event = on_event
         self._event = _native.Event()
         self.__reader, self.__turns = Reader(on_event is not None), Turns()
@@ -75,6 +77,7 @@ class Consumer(Handle):
         if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
             call(lib.krc_config_set, config.pointer, b"heartbeat.thread", b"true")
         call(lib.krc_config_set, config.pointer, b"garbage.collected", b"true")
+        config.on_registry_failure = on_registry_failure
         if token is not None:
             config.set_token(token)
         super().__init__(config, lib.krc_open, lib.krc_close)

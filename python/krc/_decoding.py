@@ -64,7 +64,7 @@ class Decoder(DecoderBase):
     """A krc_decoder for the keys or the values of one consumer, which it may outlive."""
 
     def __init__(self, config: Config, field: str, type: str) -> None:
-        self.config, self.field, self.pid = config, field, os.getpid()
+        self.field, self.pid, self.on_failure = field, os.getpid(), config.on_registry_failure
         self.interrupt = ctypes.create_string_buffer(2)  # as Config.flag, which close() sets
         self.fetching = threading.Lock()
         self.last_fetch = 0, ""  # its error code and its message
@@ -72,7 +72,7 @@ class Decoder(DecoderBase):
         used = config, self.interrupt
         weakref.finalize(self, free_decoder, pointer, self.pid, *used).atexit = False
         settings = {"decode.key": "bytes", "decode.value": "bytes", f"decode.{field}": type}
-        if config.is_registry_guarded:
+        if self.on_failure is not None:
             settings["default.api.timeout.ms"] = "0"
         own = self._copy_config(config.pointer)
         try:
@@ -120,8 +120,9 @@ class Decoder(DecoderBase):
         """python/decoder.c calls this after a failure, and tries again if it returns."""
         if code == errors.BusyError.code:
             code, why = self.fetch(topic, batch[index])
-        if code in REGISTRY_FAILURES:  # a raised exception would keep the batch alive
-            self.config.registry_failure = self.error_for(batch[index], code, why)
+        if code in REGISTRY_FAILURES and self.on_failure is not None:
+            # It gets an exception of its own, because a traceback would keep the batch alive.
+            self.on_failure(self.error_for(batch[index], code, why))
         if code < 0:
             raise self.error_for(batch[index], code, why)
 

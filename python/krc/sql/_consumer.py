@@ -20,6 +20,7 @@ from .. import (
 )
 from .. import Consumer as KafkaConsumer
 from ._progress import Progress
+from ._registry import RegistryGuard
 from ._run import Handler, Run, Settings
 from ._source import Path, Source
 from ._start import Starts
@@ -90,6 +91,7 @@ class Consumer(Generic[Connection]):
         self.__is_member: bool | None = None  # None: there are no topics yet
         self.__is_stopped = self.__is_closed = False
         self.__running = threading.Lock()
+        self.__registry_guard = RegistryGuard()
         self.__consumer = KafkaConsumer(
             self.__source.properties_for_reading(),
             config_file=config_file,
@@ -97,6 +99,7 @@ class Consumer(Generic[Connection]):
             stats=stats,
             token=token,
             findings=findings,
+            on_registry_failure=self.__registry_guard.take_failure,
         )
 
     def __enter__(self) -> "Consumer[Connection]":
@@ -187,6 +190,7 @@ class Consumer(Generic[Connection]):
                 awaited(handler, bridge) if bridge else handler,
                 settings,
                 self.__stats,
+                self.__registry_guard,
                 is_stopped=lambda: self.__is_stopped or bool(bridge and bridge.is_cancelled),
             ).until_the_end()
         finally:

@@ -50,12 +50,12 @@ class Run:
     handler: Handler
     settings: Settings
     stats: Stats | None
+    registry_guard: RegistryGuard
     is_stopped: Callable[[], bool]
 
     def __post_init__(self) -> None:
         self._retries = Retries(self.settings.retry_seconds)
         self._watchdog = Watchdog(self.is_stopped)
-        self._registry_guard = RegistryGuard(self.consumer)
         self._tables: Tables | None = None
         self._probation: Probation | None = None
         self._has_connected = False
@@ -113,7 +113,7 @@ class Run:
     def _call_handler(self, database: Database, batches: list[Batch]) -> None:
         def work(db: object) -> object:
             self._save_at = time.monotonic() + self.settings.interval_seconds
-            with self._registry_guard:
+            with self.registry_guard:
                 return self.handler(db, batches)
 
         assert self._probation is not None
