@@ -69,7 +69,7 @@ static int drop_proven(struct start_check *c, int64_t timestamp, start_proof_fn 
 static int take_retention(void *arg, struct krc_description *described, krc_error *error)
 {
     const struct start_check *c = arg;
-    const struct krc_retention retention = krc_retention_of(&described->settings);
+    const struct krc_topic_retention retention = krc_retention_of(&described->settings);
     const struct krc_topic *topic =
         krc_topic_find(&c->client->cluster.metadata, krc_bytes_of(described->name));
     (void)error;

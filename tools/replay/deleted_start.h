@@ -12,7 +12,7 @@ struct krc_window_start {
     void *owner;
     /* The check uses the remaining fields. */
     int64_t log_start;
-    struct krc_retention retention;
+    struct krc_topic_retention retention;
 };
 
 /* Checks the partitions together, and overwrites the list.  `report` gets a note for each doubt.

@@ -1,11 +1,11 @@
 /* Applies Kafka's rule of retention to what a client can know. */
 #include "admin/settings/retention.h"
 
-struct krc_retention krc_retention_of(const struct krc_topic_settings *s)
+struct krc_topic_retention krc_retention_of(const struct krc_topic_settings *s)
 {
     bool deletes = krc_settings_find(s, "cleanup.policy") == NULL ||
                    krc_settings_contain(s, "cleanup.policy", "delete");
-    return (struct krc_retention){
+    return (struct krc_topic_retention){
         .is_known = !deletes || (krc_settings_find(s, "retention.ms") != NULL &&
                                  krc_settings_find(s, "retention.bytes") != NULL),
         .deletes = deletes,
@@ -17,7 +17,7 @@ struct krc_retention krc_retention_of(const struct krc_topic_settings *s)
 }
 
 /* Each batch takes at least one offset.  But the cleaner rewrites batches, and may enlarge them. */
-struct krc_later_bytes krc_bytes_of_offsets(const struct krc_retention *r, int64_t offsets)
+struct krc_later_bytes krc_bytes_of_offsets(const struct krc_topic_retention *r, int64_t offsets)
 {
     if (offsets <= 0)
         return (struct krc_later_bytes){0, 0};
@@ -27,7 +27,7 @@ struct krc_later_bytes krc_bytes_of_offsets(const struct krc_retention *r, int64
 }
 
 /* Without timestamps, a broker goes by the time of the segment's file. */
-enum krc_overdue krc_retention_judge(const struct krc_retention *r, int64_t timestamp_ms,
+enum krc_overdue krc_retention_judge(const struct krc_topic_retention *r, int64_t timestamp_ms,
                                      struct krc_later_bytes later, int64_t now_ms)
 {
     if ((r->ms >= 0 && timestamp_ms >= 0 && now_ms - timestamp_ms > r->ms) ||

@@ -10,7 +10,7 @@
 
 #include "admin/settings/topic_settings.h"
 
-struct krc_retention {
+struct krc_topic_retention {
     bool is_known; /* the settings name every limit that applies */
     bool deletes, compacts;
     int64_t ms, bytes; /* negative: no such limit applies, or none is known */
@@ -18,7 +18,7 @@ struct krc_retention {
 };
 
 /* Without a cleanup.policy, it assumes Kafka's default, which is "delete". */
-struct krc_retention krc_retention_of(const struct krc_topic_settings *settings);
+struct krc_topic_retention krc_retention_of(const struct krc_topic_settings *settings);
 
 /* Bounds on the bytes that follow a record's batch in its log. */
 struct krc_later_bytes {
@@ -31,16 +31,18 @@ static inline struct krc_later_bytes krc_bytes_at_least(int64_t bytes)
 }
 
 /* Returns the bounds if only the number of later offsets is known. */
-struct krc_later_bytes krc_bytes_of_offsets(const struct krc_retention *retention, int64_t offsets);
+struct krc_later_bytes krc_bytes_of_offsets(const struct krc_topic_retention *retention,
+                                            int64_t offsets);
 
 enum krc_overdue { KRC_OVERDUE_NO, KRC_OVERDUE_YES, KRC_OVERDUE_UNKNOWN };
 
 /* Judges a record at the time `now_ms`.  Its timestamp is negative if it has none. */
-enum krc_overdue krc_retention_judge(const struct krc_retention *retention, int64_t timestamp_ms,
-                                     struct krc_later_bytes later, int64_t now_ms);
+enum krc_overdue krc_retention_judge(const struct krc_topic_retention *retention,
+                                     int64_t timestamp_ms, struct krc_later_bytes later,
+                                     int64_t now_ms);
 
 /* Whether the record is certainly overdue, if at least `later_bytes` follow it. */
-static inline bool krc_is_overdue(const struct krc_retention *retention, int64_t timestamp_ms,
+static inline bool krc_is_overdue(const struct krc_topic_retention *retention, int64_t timestamp_ms,
                                   int64_t later_bytes, int64_t now_ms)
 {
     return krc_retention_judge(retention, timestamp_ms, krc_bytes_at_least(later_bytes), now_ms) ==

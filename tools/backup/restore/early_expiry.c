@@ -13,7 +13,7 @@ enum { EXPIRY_CLOCK_SKEW_MS = 60 * 1000 };
 
 struct kept_search {
     const struct krc_point_log *restored;
-    struct krc_retention retention;
+    struct krc_topic_retention retention;
     int64_t now_ms, offset;
 };
 
@@ -40,7 +40,7 @@ static int is_before_standby_start(krc_restore *r, const struct krc_restore_part
 
 /* Returns 1 if the standby has deleted the first record from the offset `from` on that is not overdue. */
 static int lacks_kept_record(krc_restore *r, const struct krc_restore_partition *p, int64_t from,
-                             struct krc_retention retention)
+                             struct krc_topic_retention retention)
 {
     const struct krc_restore_checkpoint *c = &p->part->checkpoint;
     struct kept_search s = {&c->log, retention, krc_now_ms() + EXPIRY_CLOCK_SKEW_MS,
@@ -56,7 +56,7 @@ static int lacks_kept_record(krc_restore *r, const struct krc_restore_partition 
 /* Sizes differ between the clusters, so a limit in bytes explains any deletion unless it was raised. */
 int krc_restore_check_early_expiry(krc_restore *r, const struct krc_restore_topic *t)
 {
-    struct krc_retention saved = krc_retention_of(&t->saved.settings);
+    struct krc_topic_retention saved = krc_retention_of(&t->saved.settings);
     saved.is_known = true; /* a restore sets no limit that the backup does not name */
     if (!krc_restore_follows_settings(r, t) || r->backup.is_interim)
         return KRC_OK;

@@ -12,7 +12,7 @@ enum { OVERDUE_GRACE_MS = 24 * 60 * 60 * 1000 };
 struct overdue_search {
     struct krc_restore_topic *topic;
     struct krc_restore_partition *partition;
-    struct krc_retention retention;
+    struct krc_topic_retention retention;
     int64_t now_ms, point_ms;
     int64_t first_unread;
     int64_t measured_from; /* the sizes of the batches from this offset on are known */

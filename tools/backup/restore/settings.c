@@ -54,7 +54,7 @@ static bool exceeds(int64_t number, const struct krc_topic_settings *settings, c
 bool krc_retention_would_delete(const struct krc_restore_topic *t,
                                 const struct krc_topic_settings *settings, const char *name)
 {
-    struct krc_retention retention = krc_retention_of(settings);
+    struct krc_topic_retention retention = krc_retention_of(settings);
     const struct krc_input_part all = extremes_of(t);
     retention.ms = strcmp(name, "retention.ms") == 0 ? retention.ms : -1;
     retention.bytes = strcmp(name, "retention.bytes") == 0 ? retention.bytes : -1;

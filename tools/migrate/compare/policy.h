@@ -17,7 +17,7 @@ struct krc_cleanup_policy {
         KRC_SETTINGS_OF_SOURCE,
         KRC_SETTINGS_INFERRED, /* for a directory: only `deletes` and `compacts` are set */
     } origin;
-    struct krc_retention retention;
+    struct krc_topic_retention retention;
 };
 
 /* Loads the policy of the row's topic, unless `policy` has it already.  It starts zeroed. */

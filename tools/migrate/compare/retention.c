@@ -15,7 +15,7 @@
 /* ---- A prefix that only the source has ------------------------------------------------------- */
 
 struct overdue_search {
-    const struct krc_retention *retention;
+    const struct krc_topic_retention *retention;
     int64_t last_offset, now_ms;
     int64_t young;     /* the last offset of the prefix that its age does not excuse; -1: none */
     int64_t young_end; /* the position of the record after `young`; -1: none was read */

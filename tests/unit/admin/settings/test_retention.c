@@ -5,7 +5,7 @@
 enum { NOW_MS = 5000, NO = KRC_OVERDUE_NO, YES = KRC_OVERDUE_YES, UNKNOWN = KRC_OVERDUE_UNKNOWN };
 
 /* NULL leaves a setting out. */
-static struct krc_retention retention(const char *policy, const char *ms, const char *bytes)
+static struct krc_topic_retention retention(const char *policy, const char *ms, const char *bytes)
 {
     const char *const all[][2] = {{"cleanup.policy", policy},
                                   {"retention.ms", ms},
@@ -43,7 +43,7 @@ START_TEST(verdicts)
         {NULL, NULL, "100", 0, {0, 0}, UNKNOWN},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
-        struct krc_retention r = retention(cases[i].policy, cases[i].ms, cases[i].bytes);
+        struct krc_topic_retention r = retention(cases[i].policy, cases[i].ms, cases[i].bytes);
         int verdict = krc_retention_judge(&r, cases[i].timestamp_ms, cases[i].later, NOW_MS);
         ck_assert_msg(verdict == cases[i].verdict, "case %zu has the verdict %d", i, verdict);
     }
@@ -52,8 +52,8 @@ END_TEST
 
 START_TEST(offsets_bound_the_size_of_a_log_that_is_not_compacted)
 {
-    struct krc_retention plain = retention("delete", "1", "1"),
-                         both = retention("compact,delete", "1", "1");
+    struct krc_topic_retention plain = retention("delete", "1", "1"),
+                               both = retention("compact,delete", "1", "1");
     ck_assert_int_eq(krc_bytes_of_offsets(&plain, 7).most, 70);
     ck_assert_int_eq(krc_bytes_of_offsets(&plain, INT64_MAX / 2).most, INT64_MAX);
     ck_assert_int_eq(krc_bytes_of_offsets(&both, 7).most, INT64_MAX);
