@@ -715,7 +715,8 @@ KRC_API const char *krc_translation_text(const krc_translation *translation);
  * These options work as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets,
  * no-json, ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are
  * selected, the offsets of other topics stay unchanged.  The progress count restarts when krc
- * translates the old batches of a Spark checkpoint.
+ * translates the old batches of a Spark checkpoint.  With allow-beyond-end, an offset beyond the end of the
+ * source stands for that end, and a warning names the records that only the consumer has.
  *
  * KRC_E_INVALID: the input is wrong, and the message says where; or `to` exists.  KRC_E_CORRUPT,
  * KRC_E_UNSUPPORTED: a checkpoint is damaged, or has an unknown version.  KRC_E_BUSY: the

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "store/dumped.h"
+#include "store/host.h"
 #include "store/private.h"
 #include "store/store.h"
 
@@ -137,6 +138,29 @@ int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *er
 
 /* ---- From outside the application ------------------------------------------------------------ */
 
+static int connect_as_guest(struct krc_store *store, krc_error *error)
+{
+    bool had_log = krc_store_has_wal(store->path);
+    int rc = krc_store_connect_to_read(store, error);
+    if (had_log && store->db != NULL)
+        sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+    return rc;
+}
+
+bool krc_file_has_checkpoints(const char *path)
+{
+    krc_error ignored;
+    struct krc_store *s = krc_store_is_foreign(path) ? calloc(1, sizeof *s) : NULL;
+    if (s == NULL)
+        return false;
+    s->attached = true;
+    bool has_table =
+        (s->path = strdup(path)) != NULL && connect_as_guest(s, &ignored) >= 0 &&
+        sqlite3_exec(s->db, "SELECT 1 FROM krc_checkpoints LIMIT 0", NULL, NULL, NULL) == SQLITE_OK;
+    krc_store_close(s);
+    return has_table;
+}
+
 /*
  * Connects to an application's database, without changing its header or journal mode.  Returns 1,
  * or 0 if the database lacks krc's tables and `adds_tables` is false.
@@ -145,11 +169,7 @@ static int connect_application(struct krc_store *store, enum krc_store_mode mode
                                krc_error *error)
 {
     sqlite3_int64 version;
-    bool had_log = krc_store_has_wal(store->path);
-    int rc = krc_store_connect_to_read(store, error);
-    if (had_log && store->db != NULL)
-        sqlite3_db_config(store->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
-    KRC_TRY(rc);
+    KRC_TRY(connect_as_guest(store, error));
     KRC_TRY(read_version(store, &version, error));
     if (version == 0 && !adds_tables)
         return 0;

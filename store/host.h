@@ -22,4 +22,8 @@ bool krc_store_is_deferred(const struct krc_store *store);
 int krc_store_find_second_file(struct krc_store *store, char *name, size_t size,
                                krc_error *error) KRC_MUST_USE;
 
+/* Returns whether a file is an application's database that has the table of krc.sql; false also if it cannot
+ * be read. */
+bool krc_file_has_checkpoints(const char *path);
+
 #endif

@@ -18,6 +18,7 @@
 struct translate {
     struct migrate sides;
     const char *from_file, *to_file;
+    bool allows_beyond_end;
     krc_translation *translation;
     struct cmd_progress progress;
 };
@@ -139,7 +140,11 @@ static int translate(struct translate *t, krc_error *error)
     KRC_TRY(select_topics(t, error));
     KRC_TRY(migrate_open(&m->from, error));
     KRC_TRY(migrate_open(&m->to, error));
-    KRC_TRY(krc_options_set(m->options, "no-json", "true", error));
+    KRC_TRY(cmd_set_options(
+        &m->options,
+        CMD_OPTIONS({"no-json", "true", NULL},
+                    {"allow-beyond-end", CMD_IF(t->allows_beyond_end), "--allow-beyond-end"}),
+        error));
     krc_options_set_progress(m->options, show_progress, &t->progress);
     cmd_progress_begin(&t->progress, !m->from.source.messages.quiet);
     int rc = krc_admin_translate(m->from.admin, m->to.admin, t->translation, t->to_file, m->options,
@@ -221,6 +226,8 @@ static const struct cmd_flag file_flags[] = {
 };
 
 static const struct cmd_flag flags[] = {
+    {0, "allow-beyond-end", NULL, "take an offset beyond the source's end for that end",
+     .set = cmd_set_true, .at = AT(allows_beyond_end), .yields_abbreviations = true},
     {'J', "json", NULL, "print the verdicts as JSON lines", .set = cmd_set_true,
      .at = AT(sides.json)},
     {'q', "quiet", NULL, "print no table, notes or progress", .set = cmd_set_true,

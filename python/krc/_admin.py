@@ -287,10 +287,12 @@ class Admin(Handle):
                           ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                           ignore_headers: bool = False, window_ms: int | None = None,
                           unread_max: int | None = None, safe_offsets: bool = False,
+                          allow_beyond_end: bool = False,
                           on_progress: OnProgress | None = None) -> Translation:
         """Writes a file, a checkpoint directory of Spark, or a `text` again, with the offsets and
         topic names of the copies in `target`.  `to_file` must not exist; a directory needs it.
-        With `topics`, the others stay as they are.  The other keywords are those of
+        With `topics`, the others stay as they are.  With `allow_beyond_end`, an offset beyond the
+        end of the source stands for that end.  The other keywords are those of
         plan_migration.  An offset that is not found does not fail the call, but leaves no output:
         check Translation.is_complete."""
         check_target(target)
@@ -300,7 +302,7 @@ class Admin(Handle):
             map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, same_offsets=same_offsets,
             ignore_timestamps=ignore_timestamps, ignore_header=names_of(ignore_header),
             ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max,
-            safe_offsets=safe_offsets)
+            safe_offsets=safe_offsets, allow_beyond_end=allow_beyond_end)
         options.select(topics)
         data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
         function = lib.krc_admin_translate_file if data is None else lib.krc_admin_translate_text

@@ -110,6 +110,7 @@ static const struct row {
     ROW(REPORT, "report", TEXT),
     ROW(SAME_OFFSETS, "same-offsets", SWITCH),
     ROW(SAFE_OFFSETS, "safe-offsets", SWITCH),
+    ROW(ALLOW_BEYOND_END, "allow-beyond-end", SWITCH),
     ROW(NO_JSON, "no-json", SWITCH),
     ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),
     ROW(IGNORE_HEADER, "ignore-header", REPEATABLE),

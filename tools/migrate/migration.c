@@ -16,6 +16,7 @@
 #include "base/topic_partition.h"
 #include "migrate/applying.h"
 #include "migrate/other_histories.h"
+#include "migrate/services.h"
 #include "migrate/skipped_work.h"
 
 /* ---- Names in the target --------------------------------------------------------------------- */
@@ -75,8 +76,6 @@ static int add_change(struct planning *p, const struct krc_committed *row,
     KRC_TRY(krc_partition_map_add(names, name, 0, p->plan->count, p->error));
     there.group = to_group != NULL ? to_group : row->group;
     there.topic = name;
-    if (krc_option_number(p->options, KRC_OPTION_DROP_METADATA))
-        there.metadata = "";
     KRC_TRY(krc_plan_add(p->plan, &there, &added, p->error));
     *found = (struct krc_migration){.topic = row->topic,
                                     .to_topic = added->change.topic,
@@ -190,6 +189,24 @@ static int take_result(void *arg, const struct krc_migration *found, krc_error *
                : krc_check_interrupt(&p->source->config->interrupt, "migrating", error);
 }
 
+static void warn_beyond_end(void *arg, const struct krc_migration *found, int64_t end)
+{
+    const struct planning *p = arg;
+    if (krc_option_number(p->options, KRC_OPTION_ALLOW_BEYOND_END))
+        krc_admin_warn(
+            p->source,
+            "%s-%d: only the consumer has the records at offsets %lld to %lld, because the "
+            "source ends before them; if they are produced again, it reads them as new records",
+            found->topic, (int)found->partition, (long long)end, (long long)found->committed - 1);
+    else if (p->m->is_of_file)
+        krc_admin_warn(
+            p->source,
+            "%s-%d: offset %lld is beyond the end of the source: check that this is the log "
+            "which the consumer has read; if its end is lost, %s continues after what is left",
+            found->topic, (int)found->partition, (long long)found->committed,
+            krc_option_label(p->options, KRC_OPTION_ALLOW_BEYOND_END));
+}
+
 static struct krc_migrate_options search_options(struct planning *p)
 {
     const krc_options *o = p->options;
@@ -202,6 +219,7 @@ static struct krc_migrate_options search_options(struct planning *p)
         .foreign = krc_option_number(o, KRC_OPTION_SAFE_OFFSETS) ? KRC_FOREIGN_READ
                    : p->is_history                               ? KRC_FOREIGN_UNCHECKED
                                                                  : KRC_FOREIGN_PASSED,
+        .allows_beyond_end = krc_option_number(o, KRC_OPTION_ALLOW_BEYOND_END),
         .texts = &p->plan->arena,
         .labels = {.map_topic = krc_option_label(o, KRC_OPTION_MAP_TOPIC),
                    .unread_max = krc_option_label(o, KRC_OPTION_UNREAD_MAX),
@@ -210,6 +228,7 @@ static struct krc_migrate_options search_options(struct planning *p)
                    .ignore_headers = krc_option_label(o, KRC_OPTION_IGNORE_HEADERS),
                    .safe_offsets = krc_option_label(o, KRC_OPTION_SAFE_OFFSETS)},
         .done = take_result,
+        .beyond_end = p->is_history ? NULL : warn_beyond_end,
         .open_uncommitted = open_uncommitted,
         .arg = p};
     options.ignored_headers =
@@ -465,6 +484,7 @@ static int plan_migration(struct planning *p)
         p->only_group = NULL;
     }
     KRC_TRY(search(p));
+    KRC_TRY(krc_migration_set_metadata(p->source, p->target, p->plan, p->error));
     KRC_TRY(krc_migration_read_target(p->target, p->plan, p->error));
     KRC_TRY(krc_check_rehearsal(p->source, p->target, p->plan, p->error));
     KRC_TRY(krc_check_offset_maps(p->source, p->target, p->plan, p->error));

@@ -136,6 +136,7 @@ int krc_search_other_histories(krc *from, krc *to, const struct krc_migrate_opti
     s.options.unread_max = 1;
     s.options.foreign = KRC_FOREIGN_UNCHECKED;
     s.options.done = NULL;
+    s.options.beyond_end = NULL;
     if (!options->same_offsets)
         KRC_TRY(search_histories_of_side(&s));
     s.is_of_target = true;

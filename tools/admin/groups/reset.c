@@ -8,7 +8,7 @@
 #include "admin/histories.h"
 #include "admin/lag/lag_api.h"
 #include "admin/options.h"
-#include "admin/groups/plan.h"
+#include "admin/groups/service_mark.h"
 
 /* ---- Applying a reset ------------------------------------------------------------------------ */
 
@@ -289,6 +289,8 @@ int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_tar
     int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
     if (rc >= 0)
         rc = plan_reset(&r, group, krc_options_selection(options), plan);
+    if (rc >= 0)
+        krc_plan_unmark_services(admin, *plan);
     return krc_plan_return(rc, plan, &why, error);
 }
 
@@ -352,5 +354,7 @@ int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
         rc = krc_fail(&why, KRC_E_INVALID, "nothing to import: the list is empty");
     if (rc >= 0)
         rc = plan_import(admin, offsets, krc_option_number(options, KRC_OPTION_RESET), plan, &why);
+    if (rc >= 0)
+        krc_plan_unmark_services(admin, *plan);
     return krc_plan_return(rc, plan, &why, error);
 }

@@ -9,6 +9,7 @@
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/offset_map.h"
 #include "backup/restore/moved_groups.h"
+#include "backup/restore/services.h"
 #include "backup/restore/standby.h"
 #include "base/commit_metadata.h"
 #include "base/vec.h"
@@ -167,7 +168,7 @@ static int read_group(struct group_set *w, struct target_group *g)
         return 0;
     KRC_TRY(krc_return(group->error.code, &group->error, w->r->error));
     KRC_TRY(krc_group_check_offsets(group, w->r->error));
-    g->rows->is_in_use = group->member_count > 0;
+    g->rows->is_in_use = g->rows->has_members = group->member_count > 0;
     return (int)group->member_count;
 }
 
@@ -276,6 +277,7 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
             : krc_committed_find(w->offsets, c->group, c->topic, c->partition);
     struct krc_commit_entry *entry = &commit->entries[commit->count++];
     const char *metadata = r->drops_metadata ? "" : (same != NULL ? same : g->saved)->metadata;
+    KRC_TRY(krc_restore_mark_service(r, g, translate(g), &w->arena, &metadata));
     *entry = (struct krc_commit_entry){
         krc_topic_with_partition(&r->client->cluster.metadata, c->topic, c->partition),
         c->partition, c->new_offset, .epoch = same != NULL ? same->leader_epoch : -1};

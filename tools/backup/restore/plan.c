@@ -13,6 +13,7 @@
 #include "backup/restore/stuck_topics.h"
 #include "backup/restore/survey.h"
 #include "backup/restore/transaction.h"
+#include "backup/restore/services.h"
 #include "base/names.h"
 
 static int join(krc_restore *r, const char *prefix, const char *name, const char **joined)
@@ -403,5 +404,6 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_restore_compare_topics(r));
     KRC_TRY(krc_restore_report_side_effects(r));
     KRC_TRY(krc_restore_check_groups_ahead(r));
+    KRC_TRY(krc_restore_name_services(r));
     return krc_restore_check_offset_maps(r);
 }

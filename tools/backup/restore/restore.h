@@ -420,6 +420,7 @@ struct krc_restore_group {
     int64_t own_offset, next_offset;
     /* The group has members in the target, or somebody has moved it there in any partition. */
     bool is_in_use;
+    bool has_members; /* in the target; it is set only in the first row of a group */
 };
 
 /* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */

@@ -34,6 +34,7 @@ struct krc_migrate_options {
     int64_t
         unread_max; /* unread records of a partition to compare, up to INT32_MAX; 0: 1,000,000 */
     enum krc_foreign_policy foreign;
+    bool allows_beyond_end; /* an offset beyond the end of the source stands for that end */
 
     struct krc_arena *texts; /* owns the texts that explain the verdicts */
 
@@ -46,6 +47,8 @@ struct krc_migrate_options {
     /* If not NULL, called for each migration in their order, when it has its results.  A negative
      * code ends krc_migrate. */
     int (*done)(void *arg, const struct krc_migration *migration, krc_error *error);
+    /* If not NULL, called for each offset that is beyond the end of the source. */
+    void (*beyond_end)(void *arg, const struct krc_migration *migration, int64_t end);
     /* Returns a read_uncommitted consumer of the original log; for KRC_FOREIGN_PASSED and _READ. */
     int (*open_uncommitted)(void *arg, krc **from, krc_error *error);
     void *arg;

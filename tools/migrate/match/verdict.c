@@ -383,17 +383,21 @@ static int take_twin(struct migrating *g, struct krc_search *s)
 
 static int find_offset(struct migrating *g)
 {
+    int64_t committed = g->m->committed, end = krc_migrate_log_end(g->from);
     struct krc_search s = {.from = g->from,
                            .to = g->to,
-                           .committed = g->m->committed,
+                           .committed = krc_least(committed, end),
                            .slack_ms = g->options->window_ms,
                            .timed = !g->options->timeless};
-    int64_t end = krc_migrate_log_end(g->from);
-    if (g->m->committed > end)
+    if (committed > end && g->options->beyond_end != NULL)
+        g->options->beyond_end(g->options->arg, g->m, end);
+    if (committed > end && !g->options->allows_beyond_end)
         return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                             "the committed offset is beyond the end of the log, offset %" PRId64,
                             end);
+    g->m->committed = s.committed;
     int rc = krc_twins_match(&s) ? take_twin(g, &s) : search_and_check(g, &s);
+    g->m->committed = committed;
     krc_search_free(&s);
     return rc;
 }

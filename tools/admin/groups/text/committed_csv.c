@@ -152,6 +152,7 @@ static int take_header(struct table *t)
     forget_columns(t);
     KRC_TRY(name_columns(t, krc_field_named));
     KRC_TRY(name_columns(t, krc_field_prefixed));
+    KRC_TRY(name_columns(t, krc_field_of_checkpoint));
     for (enum krc_file_field field = KRC_FIELD_TOPIC; field <= KRC_FIELD_OFFSET; field++)
         if (t->columns[field] == NONE)
             return krc_fail(t->in->error, KRC_E_INVALID,

@@ -67,6 +67,11 @@ enum krc_file_field krc_field_prefixed(const char *name)
     return field >= KRC_FIELD_TOPIC && field <= KRC_FIELD_OFFSET ? field : KRC_FIELD_OTHER;
 }
 
+enum krc_file_field krc_field_of_checkpoint(const char *name)
+{
+    return strcasecmp(name, "next_offset") == 0 ? KRC_FIELD_OFFSET : KRC_FIELD_OTHER;
+}
+
 /* ---- Numbers ------------------------------------------------------------------------------- */
 
 /* The length of a separator of thousands at `p`; 0: there is none. */

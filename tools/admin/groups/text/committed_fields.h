@@ -26,6 +26,9 @@ enum krc_file_field krc_field_named(const char *name);
  * name is used only if no other column or member supplies the field. */
 enum krc_file_field krc_field_prefixed(const char *name);
 
+/* The same for the offset's name in krc_checkpoints, which is the last resort. */
+enum krc_file_field krc_field_of_checkpoint(const char *name);
+
 /* Whether spreadsheets give this name to a row of totals. */
 bool krc_is_total_label(const char *text);
 

@@ -59,7 +59,11 @@ static int find_field(const struct entry *e, enum krc_file_field field,
         KRC_TRY(find_named(e, field, krc_field_named, member));
     if (*member == NULL && is_inherited && e->outer != NULL)
         KRC_TRY(find_field(e->outer, field, member));
-    return *member == NULL ? find_named(e, field, krc_field_prefixed, member) : KRC_OK;
+    if (*member == NULL)
+        KRC_TRY(find_named(e, field, krc_field_prefixed, member));
+    if (*member == NULL)
+        KRC_TRY(find_named(e, field, krc_field_of_checkpoint, member));
+    return KRC_OK;
 }
 
 static int text_of(const struct entry *e, const struct krc_json *member, const char *name,

@@ -1,0 +1,78 @@
+/*
+ * Writes the marks of a service's offsets, and says what a command means for the service.
+ */
+#include "admin/groups/service_mark.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/uuid.h"
+#include "store/host.h"
+
+#define SERVICE_MARK "krc.sql"
+#define RESET_MARK "krc-reset"
+#define TABLE_DECIDES                                                                            \
+    "so the table krc_checkpoints decides where the service continues, and these offsets count " \
+    "only for a topic without rows: to move the service, update next_offset there"
+
+bool krc_is_service_mark(const char *metadata)
+{
+    return metadata != NULL &&
+           (strstr(metadata, SERVICE_MARK) != NULL || strstr(metadata, RESET_MARK) != NULL);
+}
+
+const char *krc_format_service_move(struct krc_arena *texts, const struct krc_service_move *move)
+{
+    char from[KRC_UUID_LETTERS + 1], to[KRC_UUID_LETTERS + 1], text[400];
+    krc_uuid_format(&move->from_id, from);
+    krc_uuid_format(&move->to_id, to);
+    snprintf(text, sizeof text, SERVICE_MARK " moved topic=%s from=%s@%lld to=%s@%lld exact=%d",
+             move->from_topic, from, (long long)move->from_offset, to, (long long)move->to_offset,
+             move->is_exact);
+    return krc_arena_text(texts, krc_bytes_of(text));
+}
+
+const char *krc_service_outcome_text(enum krc_service_outcome outcome)
+{
+    static const char *const texts[] = {
+        [KRC_SERVICE_FOLLOWS] =
+            "and takes the new offsets over at its next start if its rows equal the old ones: keep "
+            "it stopped until the offsets are committed",
+        [KRC_SERVICE_REFUSES] = "and may refuse to start, because not all of its new offsets are "
+                                "proven to repeat and skip "
+                                "nothing: translate its rows with krc offsets translate then",
+        [KRC_SERVICE_UNMARKED] =
+            "and may save its records again, because its metadata is dropped: run this again for "
+            "that group, and keep the metadata",
+    };
+    return texts[outcome];
+}
+
+void krc_warn_of_service_store(const krc_admin *admin)
+{
+    if (admin->store != NULL && krc_file_has_checkpoints(admin->store))
+        krc_admin_warn(admin,
+                       "%s has the table krc_checkpoints, which decides where a service on krc.sql "
+                       "continues, and which this does not change: to move the service, update "
+                       "next_offset there",
+                       admin->store);
+}
+
+void krc_plan_unmark_services(const krc_admin *admin, krc_plan *plan)
+{
+    const char *named = NULL;
+    krc_warn_of_service_store(admin);
+    for (size_t i = 0; admin->store == NULL && i < plan->count; i++) {
+        const struct krc_change *c = &plan->list[i].change;
+        const struct krc_committed *old =
+            krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
+        if (!krc_is_service_mark(plan->list[i].metadata) &&
+            (old == NULL || !krc_is_service_mark(old->metadata)))
+            continue;
+        plan->list[i].metadata = RESET_MARK;
+        if (named == NULL || strcmp(named, c->group) != 0)
+            krc_admin_warn(admin, KRC_SERVICE_MESSAGE, c->group, TABLE_DECIDES);
+        named = c->group;
+    }
+}

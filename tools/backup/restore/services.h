@@ -1,0 +1,16 @@
+/* Tells services on krc.sql where a restore has moved their groups. */
+#ifndef KRC_BACKUP_RESTORE_SERVICES_H
+#define KRC_BACKUP_RESTORE_SERVICES_H
+
+#include "backup/restore/restore.h"
+
+/* Names each service's group.  The input must have been surveyed. */
+int krc_restore_name_services(krc_restore *r) KRC_MUST_USE;
+
+/* Replaces `*metadata` by a move if the offset is a service's.  `translated` is where its next record
+ * was restored. */
+int krc_restore_mark_service(const krc_restore *r, const struct krc_restore_group *g,
+                             int64_t translated, struct krc_arena *texts,
+                             const char **metadata) KRC_MUST_USE;
+
+#endif
