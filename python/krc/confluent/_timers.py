@@ -91,7 +91,7 @@ def keep_time(reference: "weakref.ref[Timers]", alarm: "queue.SimpleQueue[Alarm]
             return timers.client.close()
         try:
             seconds = timers.run()
-        except SystemExit:  # the exit has shut this thread out, which threading.excepthook must not see
+        except SystemExit:  # the exit has shut it out, which threading.excepthook must not see
             return
         if timers.awaits_responses or timers.watches_brokers:
             seconds = min(tick, seconds)

@@ -2,6 +2,7 @@
 
 import functools
 import inspect
+import os
 import threading
 from collections.abc import Awaitable, Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Generic, TypeVar, cast, overload
@@ -19,6 +20,7 @@ from .. import (
     errors,
 )
 from .. import Consumer as KafkaConsumer
+from ._placing import GroupOffsets
 from ._progress import Progress
 from ._registry import RegistryGuard
 from ._run import Handler, Run, Settings
@@ -39,7 +41,11 @@ class Consumer(Generic[Connection]):
     sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, SQLAlchemy's Session or Connection, or
     Django's connection.  For run_async(), it is a connection of asyncpg or psycopg, or an
     AsyncSession.  A run calls `connect`, again after a failure, and closes the connection at its
-    end.  The other arguments are those of krc.Consumer.
+    end.
+
+    If another client has moved the group beyond the database's rows, a member refuses to go on.
+    With group_offsets="follow" it continues at the group's offsets, which a rolling deploy needs,
+    and with "ignore" at the rows.  The other arguments are those of krc.Consumer.
     """
 
     @overload
@@ -53,6 +59,7 @@ class Consumer(Generic[Connection]):
         stats: Stats | None = None,
         token: TokenSource | None = None,
         findings: Findings | None = None,
+        group_offsets: GroupOffsets = None,
     ) -> None: ...
 
     @overload
@@ -66,6 +73,7 @@ class Consumer(Generic[Connection]):
         stats: Stats | None = None,
         token: TokenSource | None = None,
         findings: Findings | None = None,
+        group_offsets: GroupOffsets = None,
     ) -> None: ...
 
     def __init__(
@@ -78,12 +86,18 @@ class Consumer(Generic[Connection]):
         stats: Stats | None = None,
         token: TokenSource | None = None,
         findings: Findings | None = None,
+        group_offsets: GroupOffsets = None,
     ) -> None:
         if not callable(connect) or (hasattr(connect, "commit") and not is_scoped_session(connect)):
             raise TypeError(
                 "connect must be a function that returns a new connection, such as "
                 "lambda: psycopg.connect(DSN), lambda: django.db.connection, or a sessionmaker"
             )
+        if group_offsets not in (None, "follow", "ignore"):
+            raise errors.InvalidError(
+                f'group_offsets must be "follow" or "ignore", not {group_offsets!r}'
+            )
+        self.__group_offsets = group_offsets
         self.__connect, self.__on_event, self.__stats = connect, on_event, stats
         self.__bridge: Bridge | None = None  # during run_async()
         # mypy infers `object` for a dict with texts and numbers.  The values are checked anyway.
@@ -123,13 +137,16 @@ class Consumer(Generic[Connection]):
     def join(self, *names: str | Iterable[str]) -> None:
         """Shares these topics with the other members of "group.id".  A leading ^ makes a name a
         regular expression."""
-        self.__consumer.join(*names)
+        self.__consumer.join(topics := flattened(names))
+        self.__source.names += topics
         self.__is_member = True
 
     def subscribe(self, *names: str | Iterable[str], until: int = NO_END) -> None:
         """Reads all partitions without joining the group.  With until=krc.PRESENT_END, run() ends
         when it has caught up."""
-        self.__consumer.subscribe(*names, start=LATEST, until=until)  # until it has read the rows
+        topics = flattened(names)
+        self.__consumer.subscribe(topics, start=LATEST, until=until)  # until it has read the rows
+        self.__source.names += topics
         self.__is_member = False
 
     def run(
@@ -181,7 +198,8 @@ class Consumer(Generic[Connection]):
             consumer, source, connect = self.__consumer, self.__source, self.__connect
             consumer.set_max_poll_records(min(settings.records, source.max_poll_records))
             starts = Starts(source, self.__is_member)
-            self.__progress = Progress(consumer, source, starts, self.__stats)
+            choice: GroupOffsets = self.__group_offsets or (None if self.__is_member else "ignore")
+            self.__progress = Progress(consumer, source, starts, self.__stats, choice)
             Run(
                 consumer,
                 self.__progress,
@@ -221,6 +239,18 @@ class Consumer(Generic[Connection]):
         except BaseException:
             self.__progress.drop_all()  # the events after this one may report losses
             raise
+
+
+def flattened(names: Iterable[object]) -> list[str]:
+    found = []
+    for name in names:
+        if isinstance(name, str | bytes | os.PathLike):
+            found.append(os.fsdecode(name))
+        elif isinstance(name, Iterable):
+            found += flattened(name)
+        else:
+            raise TypeError(f"a topic must be a str, not {name!r}")
+    return found
 
 
 def awaited(handler: Handler, bridge: "Bridge") -> Handler:

@@ -65,6 +65,9 @@ RECORD = """INSERT INTO {krc_losses}
 (group_id, topic, partition_id, from_offset, to_offset, reason, message)
 SELECT {group}, topic, partition_id, from_offset, to_offset, tag, detail FROM {given}"""
 
+RENAME = """UPDATE {krc_checkpoints} SET topic = {new_name}
+WHERE group_id = {group} AND topic = {old_name} AND token = {token}"""
+
 MOVE = "SET next_offset = to_offset, checkpoint = detail, token = {token}"
 FENCE = """WHERE group_id = {group} AND c.topic = given.topic
 AND c.partition_id = given.partition_id AND next_offset = from_offset AND token = tag"""

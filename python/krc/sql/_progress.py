@@ -10,9 +10,11 @@ from collections.abc import Callable, Iterable
 
 from .. import Batch, Consumer, Event, EventType, Rebalance, Stats, errors
 from ._database import Database
-from ._failures import log
+from ._deletions import Deletions
+from ._group import Group
 from ._losses import UNREAD, losses_of, vanished_rows
-from ._source import MARK, Source, in_one_thread
+from ._placing import GroupOffsets, Placing
+from ._source import Source, in_one_thread
 from ._start import Starts
 from ._tables import Loss, Place, Row, Tables
 
@@ -23,7 +25,12 @@ OF_GROUP = EventType.ASSIGNED, EventType.REVOKED, EventType.FENCED
 
 class Progress:
     def __init__(
-        self, consumer: Consumer, source: Source, starts: Starts, stats: Stats | None
+        self,
+        consumer: Consumer,
+        source: Source,
+        starts: Starts,
+        stats: Stats | None,
+        group_offsets: GroupOffsets,
     ) -> None:
         self._consumer, self._source, self.starts, self._stats = consumer, source, starts, stats
         self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
@@ -32,7 +39,9 @@ class Progress:
         self.moving: dict[Place, Row] = {}  # the rows of a transaction that has not committed
         self.must_place = True
         self._has_saved = False  # since the last copy to the group
-        self._copy_failures = 0  # in a row
+        self._group = Group(consumer)
+        self._placing = Placing(source, self._group, starts, group_offsets)
+        self._deletions = Deletions(consumer, source, self._group)
 
     # ---- What the consumer delivers
 
@@ -49,6 +58,7 @@ class Progress:
             self._forget(places)
             for place in places if event.type is EventType.ASSIGNED else ():
                 self.must_place = True
+                self.starts.note_assignment(place[0])
                 with contextlib.suppress(errors.NotFoundError):  # it is lost already
                     self._consumer.pause(*place)  # or it would start at the group's offset
         elif places and self.is_placed(places[0]):
@@ -117,9 +127,15 @@ class Progress:
 
     def place(self, tables: Tables) -> bool:
         """Reads the rows, and seeks to those that are new to this member.  True: it has sought."""
-        rows = self.starts.rows_of(self._consumer.assignment(), tables)
+        rows, assigned = tables.read(), self._consumer.assignment()
         self._forget([place for place, row in self.rows.items() if rows.get(place) != row])
-        if new := {place: row for place, row in rows.items() if place not in self.rows}:
+        self._forget(self.rows.keys() - assigned)
+        places = [place for place in assigned if place not in self.rows]
+        places = self.starts.those_due(places, has_others=any(map(rows.get, assigned)))
+        if not places and self._source.is_cluster:
+            changed = self._deletions.review(rows, tables)
+            self.rows |= {place: row for place, row in changed.items() if place in self.rows}
+        if new := self._placing.rows_of(places, tables) if places else {}:
             in_one_thread(lambda: self._continue_at(new))
         self.must_place = False
         return bool(new)
@@ -133,22 +149,6 @@ class Progress:
     # ---- The group
 
     def copy_to_group(self, rows: dict[Place, Row], is_last: bool = False) -> None:
-        """Only tools read these offsets, so a failure is no reason to stop saving."""
-        self._has_saved = False
-        if not self._source.is_cluster:
-            return
-        try:
-            places = [place for place in self._consumer.assignment() if place in rows]
-            offsets = {
-                place: (rows[place].checkpoint.next_offset, MARK)
-                for place, now in self._consumer.committed(places).items()
-                if not now or now.offset != rows[place].checkpoint[0] or MARK not in now.metadata
-                if now or rows[place].checkpoint != UNREAD
-            }
-            if offsets:
-                self._consumer.commit_exactly(offsets)
-            self._copy_failures = 0
-        except errors.Error as error:
-            self._copy_failures += 1  # a rebalance or a recreated topic explains one or two
-            report = log.warning if self._copy_failures % 20 == 3 or is_last else log.debug
-            report("records are saved, but the group's offsets do not follow: %s", error)
+        if self._source.is_cluster:
+            rows = {p: row for p, row in rows.items() if not self._deletions.is_gone(p, row)}
+            self._has_saved &= not self._group.copy(rows, is_last)

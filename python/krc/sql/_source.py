@@ -3,18 +3,27 @@
 import contextlib
 import os
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import TypeVar
 
-from .. import Consumer, Properties, TokenSource, errors, resolve_properties
+from .. import (
+    STORED,
+    Checkpoint,
+    Consumer,
+    Properties,
+    TokenSource,
+    errors,
+    resolve_properties,
+)
 from ._failures import Doubt
+from ._marks import Identity, identity_of
 from ._tables import Place
 
 Path = str | os.PathLike[str]
 Result = TypeVar("Result")
 
-MARK = "krc.sql"  # in the metadata of the offsets that the group gets
+TEMPORARY_ERRORS = errors.TimedOutError, errors.InputOutputError
 GROUP_LENGTH_MAX = 255
 GROUP_TIMEOUT_MS = 5000  # saving pauses while a copy to the group waits
 SETTINGS = (
@@ -36,6 +45,8 @@ class Source:
         self._file, self._token = file, token
         self.is_cluster = "bootstrap.servers" in settings
         self.group = settings.get("group.id", "" if self.is_cluster else "default")
+        self.names: list[str] = []  # the subscribed topics and patterns
+        self.cluster_id: str | None = None  # as a checkpoint has shown it
         self.max_poll_records = int(settings["max.poll.records"])
         self._properties = dict(properties)
         self._properties["group.id"] = self.group
@@ -63,10 +74,10 @@ class Source:
         }
 
     @contextlib.contextmanager
-    def scout(self) -> Iterator[Consumer]:
+    def scout(self, more: Properties | None = None) -> Iterator[Consumer]:
         """A consumer that is no member, and so may look at all partitions."""
         with contextlib.ExitStack() as stack:
-            properties = dict(self._properties)
+            properties = {**self._properties, **(more or {})}
             if not self.is_cluster:  # a start by auto.offset.reset needs a group or a store
                 import tempfile
 
@@ -75,10 +86,28 @@ class Source:
             with Consumer(properties, config_file=self._file, token=self._token) as scout:
                 try:
                     yield scout
-                except (errors.TimedOutError, errors.InputOutputError) as error:
+                except TEMPORARY_ERRORS as error:
                     if not self.is_cluster:
                         raise
                     raise Doubt(error) from error
+
+    def find_truncated(self, places: Iterable[Place]) -> set[Place]:
+        """Returns the partitions whose logs were truncated below the group's offsets."""
+        found: set[Place] = set()
+        with self.scout({"auto.offset.reset": "none", "max.partition.fetch.bytes": 1}) as scout:
+            for place in places:
+                scout.assign(*place, start=STORED, until=0)
+            while True:
+                try:
+                    scout.poll(GROUP_TIMEOUT_MS / 1000)
+                    return found
+                except errors.Error as error:
+                    if error.topic is None or error.partition is None:
+                        return found
+                    end = scout.position(error.topic, error.partition).high_watermark
+                    is_beyond = end is not None and (error.offset or 0) > end
+                    if isinstance(error, errors.TruncatedError) or is_beyond:
+                        found.add((error.topic, error.partition))
 
     def count_partitions(self, topic: str) -> int:
         """Returns 0 if it is unknown: a log directory need not have all partitions."""
@@ -113,3 +142,29 @@ def partitions_of(consumer: Consumer, topic: str) -> list[Place]:
         return consumer.partitions(topic)
     except errors.NotFoundError:  # it was deleted a moment ago
         return []
+
+
+def checkpoints_at(scout: Consumer, starts: Mapping[Place, int]) -> dict[Place, Checkpoint]:
+    """No poll may check these offsets, because the losses that it found would go unrecorded."""
+
+    def look_up() -> dict[Place, Checkpoint]:
+        for place, start in starts.items():
+            scout.assign(*place, start=start)
+        found = {place: scout.checkpoint(*place) for place in starts}
+        for place in starts:
+            scout.unassign(*place)
+        return found
+
+    return in_one_thread(look_up, scout.close)
+
+
+def identify(scout: Consumer, topic: str) -> Identity:
+    """Both ids are unknown if the topic does not exist."""
+    try:
+        scout.assign(topic, 0, start=0)
+        return identity_of(scout.checkpoint(topic, 0))
+    except errors.NotFoundError:
+        return Identity()
+    finally:
+        with contextlib.suppress(errors.NotFoundError):
+            scout.unassign(topic, 0)

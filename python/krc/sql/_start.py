@@ -1,12 +1,13 @@
-"""Decides where each assigned partition continues, and gives it a row if it has none."""
+"""Gives a partition its first row."""
 
-import shlex
 import time
+from collections.abc import Mapping
 
-from .. import EARLIEST, STORED, Checkpoint, CommittedOffset, Consumer, errors
+from .. import EARLIEST, STORED, Checkpoint, Consumer
 from ._failures import log
+from ._group import Offsets
 from ._retries import names_of
-from ._source import GROUP_TIMEOUT_MS, MARK, Source, in_one_thread, partitions_of
+from ._source import GROUP_TIMEOUT_MS, Source, checkpoints_at, in_one_thread
 from ._tables import Place, Row, Tables
 
 LEADER_SECONDS = GROUP_TIMEOUT_MS / 1000  # how long one attempt waits for the partitions' leaders
@@ -18,48 +19,47 @@ class Starts:
         self._source, self._is_member = source, is_member
         self._retry_at: dict[str, float] = {}  # for topics whose first start waits for a leader
         self._chosen: dict[Place, Checkpoint] = {}  # meanwhile, "latest" must not move on
+        self._late_topics: set[str] = set()  # these are read from their start under any policy
 
     @property
     def is_waiting(self) -> bool:
         return bool(self._retry_at)
 
-    def rows_of(self, assigned: list[Place], tables: Tables) -> dict[Place, Row]:
-        """Returns the rows at which these partitions continue.  Those that must wait have none."""
-        rows = tables.read()
-        topics = {place[0] for place in assigned if place not in rows}
-        has_others = any(place in rows for place in assigned)
-        self._retry_at = {topic: at for topic, at in self._retry_at.items() if topic in topics}
-        self._chosen = {place: at for place, at in self._chosen.items() if place[0] in topics}
-        for topic in sorted(topics):
-            if has_others and time.monotonic() < self._retry_at.get(topic, 0):
-                continue
-            self._retry_at.pop(topic, None)
-            if starts := self._find(topic, tables):
-                tables.insert(starts)
-            rows = tables.read()
-        return {place: rows[place] for place in assigned if place in rows}
+    def note_assignment(self, topic: str) -> None:
+        """Outside a group, only partitions that appear later are announced."""
+        if not self._is_member:
+            self._late_topics.add(topic)
 
-    def _find(self, topic: str, tables: Tables) -> dict[Place, Checkpoint]:
-        """Returns a checkpoint for each partition of the topic that has no row, or for none: a
-        partition that was left out would later count as a new one, and start at 0."""
-        source = self._source
-        with source.scout() as scout:
-            places = partitions_of(scout, topic)
-            offsets = scout.committed(places)
-            rows = tables.read()  # after the offsets, because members write them in the other order
-            known = [place for place in places if place in rows]
-            if known:
-                scout.assign(*known[0], start=0)
-                scout.seek_checkpoint(*known[0], rows[known[0]].checkpoint)  # is it this cluster?
-                scout.unassign(*known[0])
-            elif any(offset and MARK in offset.metadata for offset in offsets.values()):
-                raise lost_rows(source.group, topic)
-            # Like krc.Consumer, a member reads log directories from their start.
-            start = (
-                0 if known else EARLIEST if self._is_member and not source.is_cluster else STORED
-            )
-            new = {place: offsets[place] for place in places if place not in rows}
-            starts = in_one_thread(lambda: self._locate(scout, new, start), scout.close)
+    def those_due(self, places: list[Place], has_others: bool) -> list[Place]:
+        """Takes the partitions that are not placed, and leaves out the topics that must wait."""
+        topics, now = {topic for topic, _ in places}, time.monotonic()
+        self._chosen = {place: at for place, at in self._chosen.items() if place[0] in topics}
+        self._retry_at = {
+            topic: at
+            for topic, at in self._retry_at.items()
+            if topic in topics and has_others and now < at
+        }
+        return [place for place in places if place[0] not in self._retry_at]
+
+    def insert(
+        self,
+        topic: str,
+        offsets: Offsets,
+        rows: Mapping[Place, Row],
+        tables: Tables,
+        scout: Consumer,
+    ) -> dict[Place, Row]:
+        """Inserts a row for each partition of the topic that lacks one, or for none: a partition
+        that was left out would later count as a new one, and start at 0."""
+        new = {p: offset for p, offset in offsets.items() if p[0] == topic and p not in rows}
+        if known := next((p for p in offsets if p[0] == topic and p in rows), None):
+            scout.assign(*known, start=0)
+            scout.seek_checkpoint(*known, rows[known].checkpoint)  # is it this cluster?
+            scout.unassign(*known)
+        if known or (topic in self._late_topics and not any(new.values())):
+            starts = checkpoints_at(scout, dict.fromkeys(new, 0 if known else EARLIEST))
+        else:
+            starts = in_one_thread(lambda: self._locate(scout, new), scout.close)
         if missing := [place for place in new if place not in starts]:
             self._retry_at[topic] = time.monotonic() + SAVING_SECONDS
             log.warning(
@@ -68,20 +68,16 @@ class Starts:
                 topic,
             )
             return {}
-        return starts
+        return tables.insert(starts)
 
-    def _locate(
-        self, scout: Consumer, offsets: dict[Place, CommittedOffset | None], start: int
-    ) -> dict[Place, Checkpoint]:
-        needs_leaders = self._source.is_cluster and start == STORED
-        by_policy = {place for place, offset in offsets.items() if needs_leaders and not offset}
+    def _locate(self, scout: Consumer, offsets: Offsets) -> dict[Place, Checkpoint]:
+        is_cluster = self._source.is_cluster
+        by_policy = {place for place, offset in offsets.items() if is_cluster and not offset}
         self._choose(scout, sorted(by_policy - self._chosen.keys()))
         starts = {place: at for place, at in self._chosen.items() if place in by_policy}
-        # No poll may check a group's offsets, because the losses that it found would go unrecorded.
-        others = [place for place in offsets if place not in by_policy]
-        for place in others:
-            scout.assign(*place, start=start)
-        return starts | {place: scout.checkpoint(*place) for place in others}
+        # Like krc.Consumer, a member reads log directories from their start.
+        start = EARLIEST if self._is_member and not is_cluster else STORED
+        return starts | checkpoints_at(scout, dict.fromkeys(offsets.keys() - by_policy, start))
 
     def _choose(self, scout: Consumer, places: list[Place]) -> None:
         """A poll applies auto.offset.reset with one request, and `until` keeps it from reading."""
@@ -92,18 +88,5 @@ class Starts:
         for place in places:
             if scout.ended or scout.position(*place).position is not None:
                 self._chosen[place] = scout.checkpoint(*place)
-
-
-def lost_rows(group: str, topic: str) -> errors.Error:
-    which = f"-g {shlex.quote(group)} -t {topic}"
-    return errors.MismatchError(
-        f'group "{group}" has saved records of "{topic}" with krc.sql, but the database has lost '
-        "the topic's rows in krc_checkpoints: connect to the right database, or restore the rows. "
-        "If only these rows are gone, stop all members, and continue at the group's offsets, which "
-        f"these commands free of their mark: krc offsets export {which} > offsets.csv && "
-        f"krc offsets delete {which} --execute && "
-        f"krc offsets import {which} --execute offsets.csv; "
-        "the records that were saved since the last copy to the group then repeat: none after a "
-        "clean stop, and otherwise usually those of three seconds. Only if the results are gone, "
-        f"too, run krc offsets delete {which} --execute, and auto.offset.reset chooses the start"
-    )
+        for place in places:
+            scout.unassign(*place)

@@ -7,7 +7,17 @@ from typing import NamedTuple
 
 from .. import Checkpoint, errors
 from ._database import Action, Database, string
-from ._dialects import FORMAT_VERSION, GIVEN, INSERT, MOVE_ONE, RECORD, SELECT, SQLITE, TABLES
+from ._dialects import (
+    FORMAT_VERSION,
+    GIVEN,
+    INSERT,
+    MOVE_ONE,
+    RECORD,
+    RENAME,
+    SELECT,
+    SQLITE,
+    TABLES,
+)
 from ._failures import Cause, Doubt, Overtaken, has_cause
 from ._handler import refuse_lasting_changes
 
@@ -103,15 +113,24 @@ class Tables:
             rows[string(topic), partition] = Row(Checkpoint(offset, string(text)), string(token))
         return rows
 
-    def insert(self, starts: Mapping[Place, Checkpoint]) -> None:
+    def insert(self, starts: Mapping[Place, Checkpoint]) -> dict[Place, Row]:
         rows = [(*place, 0, at.next_offset, "", at.text) for place, at in sorted(starts.items())]
         with self.database.transaction():
             self._move({}, "")  # only for its limit of idle time
-            self._write(INSERTING, INSERT, rows, new_token())
+            self._write(INSERTING, INSERT, rows, token := new_token())
+        return {place: Row(at, token) for place, at in starts.items()}
 
-    def save(self, work: Callable[[], None] | None, moves: Moves, losses: list[Loss]) -> str:
-        """Does all three in one transaction, if the rows are unchanged.  Returns their token."""
-        database, token = self.database, new_token()
+    def save(
+        self,
+        work: Callable[[], None] | None,
+        moves: Moves,
+        losses: list[Loss],
+        *,
+        token: str | None = None,
+        new_name: str | None = None,
+    ) -> str:
+        """Does all this in one transaction, if the rows are unchanged.  Returns their token."""
+        database, token = self.database, token or new_token()
         try:
             with database.transaction():
                 if self._expects_conflict and database.dialect.take_write_lock:
@@ -123,6 +142,9 @@ class Tables:
                 if losses:
                     self._write(RECORDING, RECORD, losses)
                 self._move(moves, token)
+                if new_name:
+                    names = {"old_name": min(moves)[0], "new_name": new_name}
+                    database.execute(UPDATING, RENAME, group=self._group, token=token, **names)
         except Exception as error:
             self._expects_conflict |= has_cause(error, Cause.CONFLICT)
             # A unique key of the application stops a member that is late before the fence does.

@@ -1,0 +1,77 @@
+"""Finds subscribed topics that were deleted, whose unread records no consumer can report."""
+
+import contextlib
+import re
+from collections.abc import Collection, Mapping
+
+from .. import Consumer, errors
+from ._failures import Doubt, log
+from ._group import Group
+from ._losses import UNREAD
+from ._marks import identity_of
+from ._source import Source, identify, partitions_of
+from ._tables import Loss, Place, Row, Tables, new_token
+
+# The rows keep their offsets, because the topic may be restored.  A token that begins like this
+# shows every member that the loss is recorded.
+RECORDED = "deleted-"
+MESSAGE = "the topic was deleted, with any records from this offset on"
+
+
+def is_subscribed(topic: str, names: Collection[str]) -> bool:
+    for name in names:
+        with contextlib.suppress(re.error):  # libkrc has accepted the pattern
+            if topic == name or (name.startswith("^") and re.search(name, topic)):
+                return True
+    return False
+
+
+class Deletions:
+    def __init__(self, consumer: Consumer, source: Source, group: Group) -> None:
+        self._consumer, self._source, self._group = consumer, source, group
+        self._missed: dict[Place, Row] = {}  # the last review has not found these rows' topics
+        self._foreign: dict[Place, Row] = {}  # these topics may never have been in this cluster
+
+    def is_gone(self, place: Place, row: Row) -> bool:
+        return row.token.startswith(RECORDED) or place in self._missed
+
+    def review(self, rows: Mapping[Place, Row], tables: Tables) -> dict[Place, Row]:
+        """Returns the rows that it has changed.  A member may still save what it has fetched, so a
+        loss is recorded when a second review finds the same row."""
+        before, self._missed = self._missed, {}
+        try:
+            self._missed = self._without_topics(rows)
+            lost = {place: row for place, row in self._missed.items() if before.get(place) == row}
+            lost = self._of_this_cluster(lost) if lost else {}
+        except (errors.Error, Doubt):  # the next review asks again
+            return {}
+        if not lost:
+            return {}
+        moves = {place: (row, row.checkpoint) for place, row in lost.items()}
+        losses = [Loss(*p, row.checkpoint[0], None, "deleted", MESSAGE) for p, row in lost.items()]
+        token = tables.save(None, moves, losses, token=RECORDED + new_token()[len(RECORDED) :])
+        for topic in sorted({topic for topic, _ in lost}):
+            log.error('the topic "%s" was deleted; krc_losses says where saving has ended', topic)
+        return {place: Row(row.checkpoint, token) for place, row in lost.items()}
+
+    def _without_topics(self, rows: Mapping[Place, Row]) -> dict[Place, Row]:
+        """Kafka deletes a group's offsets with their topic, so few topics must be looked up."""
+        ours = {
+            place: row
+            for place, row in rows.items()
+            if not row.token.startswith(RECORDED) and row.checkpoint != UNREAD
+            if self._foreign.get(place) != row
+        }
+        samples = [x for x in dict(ours.keys()).items() if is_subscribed(x[0], self._source.names)]
+        suspects = [topic for (topic, _), at in self._group.offsets(samples).items() if not at]
+        gone = {topic for topic in suspects if not partitions_of(self._consumer, topic)}
+        return {place: row for place, row in ours.items() if place[0] in gone}
+
+    def _of_this_cluster(self, rows: dict[Place, Row]) -> dict[Place, Row]:
+        """A service may wait in a new cluster for a restore.  Any topic shows where it is."""
+        with self._source.scout() as scout:
+            ids = [identify(scout, topic).cluster_id for topic, _ in scout.partitions()[:1]]
+        for place, row in rows.items():
+            if identity_of(row.checkpoint).cluster_id not in (*ids, self._source.cluster_id):
+                self._foreign[place] = row
+        return {place: row for place, row in rows.items() if self._foreign.get(place) != row}

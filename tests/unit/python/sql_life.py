@@ -1,0 +1,156 @@
+"""A service on krc.sql and sqlite3, with the scripted clusters and the commands of its life."""
+
+import contextlib
+import itertools
+import re
+import shlex
+import sqlite3
+
+import logs
+import pytest
+from brokers import Cluster
+
+import krc.sql
+
+PARTITIONS = range(2)
+
+
+def command(*words):
+    """It must succeed.  Returns its messages."""
+    return logs.krc(*words, text=True).stderr
+
+
+class Life(contextlib.ExitStack):
+    def __init__(self, folder):
+        super().__init__()
+        self.folder, self.path = folder, folder / "db"
+        self.numbers, self.values = itertools.count(100), itertools.count()
+        self.cluster, self.topic = self.new_cluster("sales"), "sales"
+        self.logs = [[] for _ in PARTITIONS]  # the committed values
+        self.query("CREATE TABLE saved (value)")
+
+    # ---- Clusters
+
+    def new_cluster(self, topic=None):
+        cluster = self.enter_context(Cluster())
+        cluster.tell("identify", f"cluster-{(number := next(self.numbers))}")
+        for _ in range(3 * (number - 100)):  # each process counts its topic ids from the same start
+            cluster.tell("create x 1")
+            cluster.tell("delete x")
+        if topic:
+            cluster.tell("create", topic, len(PARTITIONS))
+        return cluster
+
+    def append(self, cluster, topic, partition, values, commits=None):
+        for value in values:
+            writer = int(commits is not None)
+            cluster.tell("produce", topic, partition, writer, logs.TIME + value, "k", value)
+        if commits is not None:
+            cluster.tell("mark", topic, partition, 1, int(commits))
+
+    def produce(self, count=3, commits=True, partitions=PARTITIONS):
+        for partition in partitions:
+            values = list(itertools.islice(self.values, count))
+            self.append(self.cluster, self.topic, partition, values, commits)
+            self.logs[partition] += values if commits is not False else []
+
+    def mirror(self, name):
+        """Makes a copy without markers the present topic."""
+        self.origin = "-b", self.cluster.address
+        self.old_name, self.topic, self.cluster = self.topic, name, self.new_cluster(name)
+        for partition, values in enumerate(self.logs):
+            self.append(self.cluster, name, partition, values)
+
+    # ---- Commands
+
+    def sides(self):
+        rename = "--map-topic", f"{self.old_name}={self.topic}"
+        to = "--to-bootstrap-server", self.cluster.address
+        return *self.origin, *to, *(rename if self.old_name != self.topic else ())
+
+    def migrate(self, *more):
+        return command("offsets", "migrate", "-gg", *self.sides(), "--execute", *more)
+
+    def offsets(self, *words):
+        return command("offsets", *words, "-b", self.cluster.address)
+
+    def back_up(self):
+        self.backup, self.saved_logs = self.folder / str(next(self.numbers)), [*map(list, self.logs)]
+        command("backup", "-b", self.cluster.address, "-t", self.topic, "--to", self.backup)
+
+    def restore(self, is_in_place):
+        self.origin, self.old_name, self.logs = ("-d", self.backup), self.topic, self.saved_logs
+        if is_in_place:
+            self.cluster.tell("delete", self.topic)
+        else:
+            self.cluster = self.new_cluster()
+        command("restore", *self.origin, "-b", self.cluster.address, "--execute")
+
+    def translate(self, *more):
+        """Follows the advice of a refusal."""
+        old, new = (self.folder / f"{next(self.numbers)}.csv" for _ in range(2))
+        columns = "topic,partition_id,next_offset"
+        rows = self.query(f"SELECT {columns} FROM krc_checkpoints")
+        old.write_text("\n".join([columns, *(",".join(map(str, row)) for row in rows)]))
+        files = "--from-file", old, "--to-file", new
+        said = command("offsets", "translate", *files, *self.sides(), *more)
+        for topic, number, offset in (line.split(",") for line in new.read_text().split()[1:]):
+            self.query(
+                f"UPDATE krc_checkpoints SET topic = '{topic}', next_offset = {offset}, "
+                f"checkpoint = NULL WHERE partition_id = {number}"
+            )
+        return said
+
+    # ---- The service
+
+    def connect(self):
+        db = sqlite3.connect(self.path, timeout=60)
+        db.execute("PRAGMA synchronous = OFF")
+        return db
+
+    def query(self, statement):
+        with contextlib.closing(self.connect()) as db, db:
+            return db.execute(statement).fetchall()
+
+    def saved(self):
+        return sorted(value for (value,) in self.query("SELECT * FROM saved"))
+
+    def is_complete(self):
+        return self.saved() == sorted(itertools.chain(*self.logs))
+
+    def group(self):
+        with krc.Consumer(self.cluster.properties) as consumer:
+            return consumer.committed((self.topic, number) for number in PARTITIONS)
+
+    def run(self, properties=None, **options):
+        with krc.sql.Consumer(properties or self.cluster.properties, self.connect, **options) as it:
+            it.subscribe(self.topic, until=krc.PRESENT_END)
+            it.run(save)
+
+    def refuses(self, words, run=None):
+        """Returns the commands that the refusal names.  It must have changed nothing."""
+        before = self.group(), self.query("SELECT * FROM krc_checkpoints"), self.saved()
+        with pytest.raises(krc.errors.MismatchError, match=words) as refusal:
+            (run or self.run)()
+        assert (self.group(), self.query("SELECT * FROM krc_checkpoints"), self.saved()) == before
+        commands = re.findall(r"krc offsets (.*? --execute)", str(refusal.value))
+        return [shlex.split(line) for line in commands]
+
+    def run_other_client(self):
+        with krc.Consumer(self.cluster.properties) as other, contextlib.closing(self.connect()) as db:
+            other.subscribe(self.topic, until=krc.PRESENT_END)
+            for batch in other:
+                save(db, [batch])
+                db.commit()
+                other.commit(batch)
+
+    @contextlib.contextmanager
+    def undoing_the_database(self):
+        before = self.path.read_bytes()
+        yield
+        self.path.write_bytes(before)
+
+
+def save(db, batches):
+    rows = [(int(value),) for batch in batches for value in batch.value_bytes()]
+    db.executemany("INSERT INTO saved VALUES (?)", rows)

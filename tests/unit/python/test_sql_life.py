@@ -1,0 +1,302 @@
+"""Where a service continues after deploys, cutovers and restores.  Each advice is followed."""
+
+import contextlib
+import logging
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from brokers import until
+from sql_life import Life, command, save
+
+import krc.sql
+
+
+@pytest.fixture
+def life(tmp_path):
+    """The service has saved half of the records."""
+    with Life(tmp_path) as started:
+        started.produce()
+        started.run()
+        started.produce()
+        yield started
+
+
+def completes(life, **options):
+    life.run(**options)
+    return life.is_complete() and not life.query("SELECT * FROM krc_losses")
+
+
+def warnings(caplog):
+    return [one.getMessage() for one in caplog.records if one.levelno >= logging.WARNING]
+
+
+@contextlib.contextmanager
+def running(life, how, *topics, more=None, **options):
+    properties = life.cluster.properties | (more or {})
+    with ThreadPoolExecutor() as pool, krc.sql.Consumer(properties, life.connect, **options) as it:
+        getattr(it, how)(*topics)
+        yield (run := pool.submit(it.run, save))
+    run.result()
+
+
+def join(life, **options):
+    with running(life, "join", life.topic, **options) as run:
+        last = {log[-1] for log in life.logs}
+        until(lambda: run.done() or last <= set(life.saved()))
+
+
+# ---- Other clients and commands
+
+
+def test_a_member_follows_another_client_only_if_it_is_told_to(life):
+    life.run_other_client()
+    life.produce()
+    life.refuses('group_offsets="follow"', lambda: join(life))
+    join(life, group_offsets="follow")
+    assert life.is_complete()
+
+
+@pytest.mark.parametrize("run", [Life.run, lambda life: join(life, group_offsets="ignore")])
+def test_a_client_that_has_only_read_is_ignored(life, run):
+    with life.undoing_the_database():
+        life.run_other_client()
+    run(life)
+    assert life.is_complete()
+
+
+def test_a_row_without_a_text_is_the_operators_choice(life):
+    life.cluster.tell("commit sales 0 8")
+    life.query("UPDATE krc_checkpoints SET checkpoint = NULL")
+    assert completes(life, group_offsets="follow")
+
+
+def test_a_reset_is_not_followed(life, caplog):
+    for to in "--to-earliest", "--to-latest":
+        assert "krc_checkpoints decides" in life.offsets("reset", "-gg", "-tsales", to, "--execute")
+    assert completes(life, group_offsets="follow") and not warnings(caplog)
+
+
+@pytest.mark.parametrize("has_store", [False, True])
+def test_an_import_warns_that_the_table_decides(life, has_store):
+    (file := life.folder / "offsets.csv").write_text("g,sales,0,8")
+    more = ["--store", life.path, "--add-tables"] if has_store else ["--execute"]
+    assert "update next_offset" in life.offsets("import", file, *more)
+    assert completes(life, group_offsets="follow")
+
+
+def test_only_follow_needs_the_group(life):
+    life.cluster.tell("no-coordinators")
+    properties = life.cluster.properties | {"default.api.timeout.ms": 1000}
+    with krc.sql.Consumer(properties, life.connect, group_offsets="follow") as consumer:
+        consumer.subscribe("sales")
+        with pytest.raises(krc.errors.StoreError, match="retry_seconds"):
+            consumer.run(save, retry_seconds=0)
+    assert len(life.saved()) == 6 and completes(life, properties=properties)
+
+
+def test_an_older_database_gets_one_warning(life, caplog):
+    with life.undoing_the_database():
+        life.run()
+    assert completes(life)
+    (warning,) = warnings(caplog)
+    assert "was rewound or restored, or is a copy" in warning
+
+
+@pytest.mark.parametrize("later", [0, 9])
+def test_a_truncation_explains_a_group_that_is_ahead(life, caplog, later):
+    with life.undoing_the_database():
+        life.run()
+    for partition, log in enumerate(life.logs):
+        life.cluster.tell("truncate sales", partition, 4)
+        del log[3:]
+    life.produce(later, commits=None)
+    assert completes(life) and not warnings(caplog)
+
+
+def test_lost_rows_continue_at_the_group(life):
+    life.query("DELETE FROM krc_checkpoints")
+    life.offsets(*life.refuses("has lost the topic's rows")[0])
+    assert completes(life)
+
+
+# ---- Cutovers
+
+
+@pytest.mark.parametrize("name", ["sales", "old.sales"])
+def test_a_cutover_and_its_way_back_need_no_sql(life, name, caplog):
+    old = life.cluster
+    life.mirror(name)
+    life.migrate()
+    assert completes(life)
+    life.origin, life.old_name = ("-b", life.cluster.address), name
+    life.cluster, life.topic = old, "sales"
+    life.refuses("cluster")
+    life.migrate()
+    life.produce()
+    assert completes(life) and not warnings(caplog)
+    assert life.query("SELECT DISTINCT topic FROM krc_checkpoints") == [("sales",)]
+
+
+@pytest.mark.parametrize("is_synced", [False, True])
+def test_a_copy_under_a_prefix_waits_for_its_migration(life, is_synced):
+    life.mirror("old.sales")
+    if is_synced:
+        life.cluster.tell("commit old.sales 0 1 krc.sql")
+    migrate, _ = life.refuses("for a cutover")
+    command("offsets", *migrate, *life.sides()[:4])
+    assert completes(life)
+
+
+def test_a_topic_that_only_looks_like_a_copy(life):
+    life.cluster, life.topic = life.new_cluster("eu.sales"), "eu.sales"
+    life.logs = [log[:3] for log in life.logs]
+    life.produce()
+    life.offsets(*life.refuses("for a cutover")[1])
+    assert completes(life)
+
+
+@pytest.mark.parametrize("flaw", ["stale", "partial", "copied"])
+def test_an_unproven_move_is_refused(life, flaw):
+    if flaw == "stale":  # the service was killed before its last copy to the group
+        life.cluster.tell("commit sales 1 2 krc.sql")
+    life.mirror("old.sales")
+    life.migrate(*["-tsales:0"] * (flaw == "partial"))
+    if flaw == "copied":
+        life.cluster.tell("commit old.sales 1 2", life.group()["old.sales", 1].metadata)
+    life.refuses("the row of sales-1 .* krc offsets translate")
+    life.translate()
+    assert completes(life)
+
+
+def test_a_copy_with_duplicates_is_refused(life):
+    life.logs[0] += life.logs[0]
+    life.mirror("sales")
+    assert "may refuse to start" in life.migrate()
+    life.refuses("neither repeats nor skips")
+
+
+def test_rows_stay_with_an_original_in_the_same_cluster(life):
+    life.back_up()
+    to = "-b", life.cluster.address, "--map-topic", "sales=again"
+    command("restore", "-d", life.backup, *to, "--execute")
+    life.topic = "again"
+    life.refuses("rows")
+
+
+# ---- Disasters
+
+
+@pytest.mark.parametrize("is_in_place", [False, True])
+def test_a_restore_needs_no_sql(life, is_in_place):
+    life.back_up()
+    life.restore(is_in_place)
+    assert completes(life)
+
+
+def test_dry_runs_name_the_service(life):
+    life.back_up()
+    life.mirror("old.sales")
+    restore = "restore", "-d", life.backup, "-b", life.cluster.address
+    for words in ("offsets", "migrate", "-gg", *life.sides()), restore:
+        assert command(*words).count("group g keeps its positions in a database") == 1
+        assert "its metadata is dropped" in command(*words, "--drop-metadata")
+    assert "krc.sql" not in command(*restore, "-q")
+
+
+def switch_to(life, standby):
+    life.back_up()
+    for _ in range(2):
+        life.run()
+        life.produce(commits=False)  # only the original's offsets move
+        command("backup", "-b", life.cluster.address, "-tsales", "--to", life.backup)
+        store = "--standby", "--store", life.backup.with_suffix(".db")
+        command("restore", "-d", life.backup, "-b", standby.address, *store, "--execute")
+    life.cluster = standby
+    life.produce()
+    assert completes(life)
+
+
+def test_to_a_standby_and_back(life):
+    original = life.cluster
+    switch_to(life, life.new_cluster())
+    original.tell("delete sales")
+    switch_to(life, original)
+
+
+def test_a_restore_that_lacks_unread_records_is_refused(life):
+    life.cluster.tell("trim sales 0 6")
+    life.back_up()
+    life.restore(is_in_place=True)
+    life.refuses("neither repeats nor skips")
+
+
+def test_a_database_behind_the_backup(life):
+    with life.undoing_the_database():
+        life.run()
+    life.back_up()
+    life.restore(is_in_place=True)
+    life.refuses("krc offsets translate")
+    life.translate()
+    assert completes(life)
+
+
+def test_a_database_ahead_of_the_backup(life):
+    life.back_up()
+    life.produce(partitions=[0])
+    life.run()
+    only_saved = life.logs[0][-3:]
+    life.restore(is_in_place=False)
+    life.logs[0] += only_saved
+    life.produce()
+    life.refuses("krc offsets translate")
+    assert "the records at offsets 8 to 11" in life.translate("--allow-beyond-end", "-q")
+    assert completes(life)
+
+
+def test_a_table_that_was_rebuilt_from_a_backup(tmp_path):
+    with Life(tmp_path) as life:
+        life.produce()
+        life.back_up()
+        life.run({"log.dirs": life.backup, "group.id": "g"})
+        life.restore(is_in_place=False)
+        life.produce()
+        life.refuses("name no cluster")
+        life.translate()
+        assert completes(life)
+
+
+# ---- Topics that come and go
+
+
+@pytest.mark.parametrize("how", ["join", "subscribe"])
+@pytest.mark.parametrize("is_running", [False, True])
+def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_running):
+    monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0.05)
+    query = "SELECT topic, partition_id, from_offset, to_offset, reason FROM krc_losses"
+    if not is_running:
+        life.cluster.tell("delete sales")
+    with running(life, how, "sales", "t"):
+        if is_running:
+            until(lambda: {at.offset for at in life.group().values()} == {8})
+            life.cluster.tell("delete sales")
+        until(lambda: life.query(query))
+    with running(life, how, "sales", "t"), krc.Consumer(life.cluster.properties) as judge:
+        for end in range(1, 5):
+            life.append(life.cluster, "t", 0, [end])
+            until(lambda e=end: getattr(judge.committed([("t", 0)])["t", 0], "offset", 0) == e)
+    end = 8 if is_running else 4
+    assert sorted(life.query(query)) == [("sales", p, end, None, "deleted") for p in (0, 1)]
+    assert "do not follow" not in "".join(warnings(caplog))
+
+
+def test_latest_reads_a_topic_that_appears_later(life):
+    life.cluster.tell("delete t")
+    more = {"auto.offset.reset": "latest", "metadata.max.age.ms": 50}
+    with running(life, "subscribe", "^.*sales", more=more):
+        until(life.is_complete)
+        with contextlib.closing(life.connect()) as lock:
+            lock.execute("BEGIN EXCLUSIVE")  # the records come before the first row
+            life.cluster.tell("create presales 2")
+            life.topic = "presales"
+            life.produce()
+        until(life.is_complete)
