@@ -14,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from databases import Sqlite
+from logs import BUILD
 from processes import PATIENCE, start, wait_until
 from relay import Relay
 from stacks import url_of
@@ -33,6 +34,8 @@ COMMANDS = {
     for server, names in IN_PYTHON.items()
     for name in names
 }
+for server in "postgresql", "pgbouncer", "sqlite":
+    COMMANDS[server, "C"] = [BUILD / f"tests/sql/{'SQLITE' if server == 'sqlite' else 'POSTGRES'}"]
 FAULTS = "cuts_during_commit", "deadlock", "kills", "failing_handler", "frozen_member", "sigterm"
 WITHOUT_SERVER = "kill_at_work", "failing_handler", "sigterm"  # SQLite has no socket, and one lock
 PARTITIONS = 3
