@@ -48,15 +48,20 @@ def check_several_groups(folder, cluster):
         krc("offsets", "delete", "-b", cluster, "-g", group, "--execute")
 
 
-def check_pages(folder, old, new, helper):
-    mirror_orders(folder, old, new, helper)
-    check_several_groups(folder, old)
+def with_pkg_config(folder):
+    """Returns the environment in which pkg-config finds this build."""
     Path(folder, "krc.pc").write_text(
         f"Name: krc\nDescription: this build\nVersion: 0\nCflags: -I{os.getcwd()}/include\n"
         f"Libs: -L{BUILD} -lkrc -Wl,-rpath,{BUILD}\n"
     )
+    return {"PKG_CONFIG_PATH": str(folder)}
+
+
+def check_pages(folder, old, new, helper):
+    mirror_orders(folder, old, new, helper)
+    check_several_groups(folder, old)
     variables = {"OLD": old, "NEW": new, "KAFKA": old}
-    variables |= {"PKG_CONFIG_PATH": folder, "PYTHONPATH": f"{BUILD}/python"}
+    variables |= with_pkg_config(folder) | {"PYTHONPATH": f"{BUILD}/python"}
     for page in PAGES:
         command = sys.executable, "-B", "tests/tooling/docs.py", KRC, page
         done = subprocess.run(

@@ -12,7 +12,8 @@ from xml.etree import ElementTree
 from common import check
 from processes import start
 
-SCRIPTED = "all_groups", "starts", "times"  # they mostly test the command
+# They mostly test the command.
+SCRIPTED = "all_groups", "saver", "sql_life", "sql_life_model", "starts", "times"
 
 
 def check_python():

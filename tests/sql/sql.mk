@@ -9,12 +9,20 @@ $(DRIVERS)/installed: tests/sql/requirements.txt | java
 export MYSQLD := $(abspath build/mysql/bin/mysqld)
 $(MYSQLD):
 	@scripts/setup mysql
-downloads: $(DRIVERS)/installed $(MYSQLD)
+downloads: $(BROKERS)/mirror/libs $(DRIVERS)/installed $(MYSQLD)
 
 LIBPQ_CFLAGS = $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags libpq))
-$(BUILD)/examples/member_postgres: examples/member_postgres.c $(wildcard examples/*.h) $(BUILD)/$(SHARED) | java
+$(BUILD)/examples/member_postgres: examples/member_postgres.c $(wildcard examples/*.h examples/saver/*) $(BUILD)/$(SHARED) | java
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(ALL_CFLAGS) $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -lpq \
 	    -Wl,-rpath,'$(ORIGIN)/..'
+
+# The member in C, for each database.
+SAVERS := $(BUILD)/tests/sql/POSTGRES $(BUILD)/tests/sql/SQLITE
+$(SAVERS): tests/sql/member.c $(wildcard examples/saver/*) $(BUILD)/$(SHARED) | java
+	@mkdir -p $(@D)
+	$(Q)$(CC) $(ALL_CFLAGS) $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) -DSAVER_$(@F) $(filter %.c,$^) -o $@ \
+	    -fsanitize=address,undefined -fno-sanitize-recover=all -L$(BUILD) -lkrc -lpq -lsqlite3 -Wl,-rpath,$(abspath $(BUILD))
+check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(BROKERS)/mirror/libs)
 
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)

@@ -15,6 +15,7 @@ for page in docs/*/*.md; do
     [ "$page" != docs/consume/confluent.md ] || continue # make check-confluent runs it
     [ "$page" != docs/consume/database.md ] || continue # the scenario sql runs it
     [ "$page" != docs/consume/recipes.md ] || continue # and this one
+    [ "$page" != docs/consume/saver.md ] || continue   # and this one
     ! grep -q "\"$page\"" tests/kafka/pages.py || continue # it needs a cluster
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
