@@ -84,7 +84,7 @@ class Consumer(Handle):
         self._builder = Builder(self._config)
         self.__reader.bind(self, self._event, self._builder)
         if lib.krc_config_get(config.pointer, b"work.between.polls").lower() == b"true":
-            closed_at_exit.add(self)
+            closed_at_exit[id(self)] = self
         self._config.check_archives()
 
     def close(self) -> None:
@@ -232,7 +232,7 @@ class Consumer(Handle):
         acknowledged or done by the end of that event is committed.  Over "log.dirs", it is the
         only member."""
         topics = topic_names(names)
-        closed_at_exit.add(self)
+        closed_at_exit[id(self)] = self
         self._long_call(lib.krc_join, texts(topics), len(topics))
 
     @exclusive

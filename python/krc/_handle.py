@@ -66,7 +66,7 @@ class Handle:
                 self._close()
                 # The collector's callbacks would drop the exception of a signal handler.
                 self.__finalizer.detach()
-                closed_at_exit.discard(self)
+                closed_at_exit.pop(id(self), None)
 
     def __reduce__(self) -> NoReturn:
         raise TypeError(f"cannot pickle the {self._noun}: create one in each process")
@@ -88,11 +88,12 @@ class Handle:
         return self._handle
 
 
-closed_at_exit: "weakref.WeakSet[Handle]" = weakref.WeakSet()
+# By identity, because a subclass need not be hashable.
+closed_at_exit: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDictionary()
 
 
 @atexit.register  # at the import, so it runs after the application's own functions
 def close_members() -> None:
     """A heartbeat thread must not use OpenSSL while that cleans up."""
-    for handle in list(closed_at_exit):
+    for handle in list(closed_at_exit.values()):
         handle.close()
