@@ -1090,7 +1090,7 @@ struct sqlite3;
  * waits for a broker inside a transaction.
  *
  * Keep your results in the main database.  In WAL mode, SQLite commits a file from ATTACH by
- * itself, so a crash can separate it from the offsets; krc warns of that once.
+ * itself, so a crash can separate it from the offsets.  krc cannot always see that, and warn.
  *
  * Missing tables (krc_offsets, krc_histories, krc_resets, krc_schema; docs/reference/store.md) are created in
  * a transaction of their own.  `db` must belong to the SQLite library that krc is linked to; its
@@ -1120,8 +1120,8 @@ KRC_API int krc_store_sqlite_attach(krc *krc, struct sqlite3 *db, krc_error *err
  * the database were rolled back are reported and recorded again.
  *
  * A seek is undone, with all later ones, if records below its target were finished and that work is
- * not durable.  Every other seek stays; if it passes records that were delivered but not finished,
- * the next poll warns of them.  To skip a record for good, finish it without saving it.
+ * not durable; every other seek stays.  The next poll warns of an undone seek, and of one that
+ * passes delivered but unfinished records.  To skip a record for good, finish it without saving it.
  *
  * Release the batches that you still hold, and do not save their records.  For these batches, krc_done
  * and krc_retry only release, and krc_ack_batch returns 1 and acknowledges nothing.
@@ -1302,8 +1302,8 @@ KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
 KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
 /* Gets the next event.  Returns 1, or 0 if there are no more.  krc_poll raises events, so read
- * them after each poll.  Of unread events, krc keeps up to 1,024 of NOTE and CAUGHT_UP, and at
- * least four others for each partition; a NOTE says how many it has dropped. */
+ * them after each poll.  Of unread events, krc keeps for each partition two of NOTE and CAUGHT_UP
+ * (at least 1,024 in all), and four or more others; a NOTE says how many it has dropped. */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */
