@@ -218,7 +218,8 @@ enum krc_level {
     X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
     X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
     X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \
-    X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_WARNING, "a range of time may lack records")
+    X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_WARNING, "a range of time may lack records")           \
+    X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -512,17 +513,6 @@ KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_
  * finished work is not committed. */
 KRC_API void krc_close(krc *krc);
 
-/* Makes a consumer record its metrics in `stats` (NULL: nowhere), and returns its former
- * krc_stats.  The consumer must have no assigned partitions. */
-KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
-
-/* Replaces "default.api.timeout.ms" of a consumer, and returns the former value.  That timeout limits
- * a whole call, however many requests the call makes. */
-KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
-
-/* Replaces "max.poll.records" of a consumer, from its next batch on.  Less than 1 counts as 1. */
-KRC_API void krc_set_max_poll_records(krc *krc, int32_t records);
-
 /* Makes a waiting krc_poll return 0.  May be called from any thread, and from a signal handler. */
 KRC_API void krc_wakeup(krc *krc);
 
@@ -530,6 +520,8 @@ KRC_API void krc_wakeup(krc *krc);
  * embedded consumer calls `ended`.  Batches can still be finished and committed, and a member stays in
  * its group until krc_leave.  May be called from any thread, and from a signal handler. */
 KRC_API void krc_stop(krc *krc);
+
+/* ---- Topics, brokers and offsets ----------------------------------------------------------- */
 
 /*
  * Requests metadata of these topics from the cluster, or of all topics if `count` is 0, and waits
@@ -635,6 +627,8 @@ KRC_API int krc_offset_for_time(krc *krc, const char *topic, int32_t partition,
                                 int64_t timestamp_ms, int64_t *offset,
                                 krc_error *error) KRC_MUST_USE;
 
+/* ---- Choosing what to read ----------------------------------------------------------------- */
+
 /* For `start`, instead of an offset. */
 enum {
     KRC_LATEST = -1,   /* the end that is visible at the isolation level */
@@ -685,6 +679,50 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
 KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t until,
                           krc_error *error) KRC_MUST_USE;
 
+/* Writes up to `capacity` of the assigned partitions, and returns how many there are. */
+struct krc_assignment_entry {
+    const char *topic; /* valid until krc_close */
+    int32_t partition;
+    bool is_paused;
+    bool is_revoked; /* it stays until its batches are released, and its offset is committed */
+};
+KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *entries,
+                                   size_t capacity);
+
+/* Stops reading a partition.  Uncommitted offsets of it can no longer be committed; its batches
+ * stay valid.  A subscription does not assign it again, unless its topic is recreated.
+ * KRC_E_NOT_FOUND: it is not assigned.  KRC_E_STATE: the group has assigned it; use krc_pause. */
+KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
+
+/*
+ * Continues at an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED; `until` stays.  Fetches and resets
+ * in progress have no effect any more, and the account starts again.
+ *
+ * A seek acknowledges nothing.  krc_commit stores the new position, and waits for it if it is an
+ * end of the log; but a rebalance, a timed commit and krc_leave do so only once a later batch is
+ * finished.
+ *
+ * If you seek past a batch that you still hold, commits stop before that batch until you finish or
+ * release it.  All other records below the new position are skipped.  As an exception, a batch that
+ * you release while its partition is revoked is left for the next owner.
+ *
+ * If an offset store has no offset for the partition yet, a seek to KRC_STORED returns to the offset
+ * that "auto.offset.reset" chose at first.  With an attached database, it returns to where reading began.
+ *
+ * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid offset, or KRC_STORED without an offset
+ * store and without "group.id" in a cluster.
+ */
+KRC_API int krc_seek(krc *krc, const char *topic, int32_t partition, int64_t offset,
+                     krc_error *error) KRC_MUST_USE;
+
+/* Pause and resume a partition.  While it is paused, krc neither fetches nor returns records of
+ * it.  What was fetched is kept, unless other partitions need the memory.  A revoked partition
+ * stays paused.  KRC_E_NOT_FOUND: not assigned. */
+KRC_API int krc_pause(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
+KRC_API int krc_resume(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
+
+/* ---- Groups -------------------------------------------------------------------------------- */
+
 /*
  * Joins the group "group.id" as a member ("group.protocol", "group.instance.id" and others apply).
  * The group assigns partitions of these topics (a leading ^ as in krc_subscribe), and revokes them
@@ -721,16 +759,6 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
                      krc_error *error) KRC_MUST_USE;
 
 /*
- * Makes the consumer the only member of a group that has no coordinator, so that it gets all
- * partitions of these topics.  All events and calls of a member apply.  It commits to the offset
- * store; log directories without one get a store in memory.  Their partitions begin at the log
- * start if nothing is committed, and end as usual.  KRC_E_STATE: a cluster without an offset store.
- * KRC_E_NOT_FOUND: the log directories have none of the topics.
- */
-KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
-                           krc_error *error) KRC_MUST_USE;
-
-/*
  * Ends the membership, but not the consumer.  The next poll revokes all partitions, as a rebalance does,
  * and the polls after it commit and leave the group; krc_leave does that at once.  krc_join may follow
  * immediately, and krc_assign once krc_is_member is false.  KRC_E_STATE: not a member.
@@ -763,28 +791,6 @@ struct krc_group_metadata {
 KRC_API int krc_group_metadata(krc *krc, struct krc_group_metadata *metadata,
                                krc_error *error) KRC_MUST_USE;
 
-/* Writes up to `capacity` of the assigned partitions, and returns how many there are. */
-struct krc_assignment_entry {
-    const char *topic; /* valid until krc_close */
-    int32_t partition;
-    bool is_paused;
-    bool is_revoked; /* it stays until its batches are released, and its offset is committed */
-};
-KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *entries,
-                                   size_t capacity);
-
-/*
- * Lists the partitions of the last KRC_EVENT_ASSIGNED, _REVOKED or _FENCED, as krc_list_assignment
- * does.  It is for "rebalance.sets", with which a poll raises at most one such event, without topic
- * and partition.
- *
- * A rebalance first revokes, and ends with an assigned set, which may be empty.  An eager rebalance
- * revokes all partitions, and raises that event even if the member has none.  Other rebalances name
- * only the partitions that move.
- */
-KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *entries,
-                                  size_t capacity);
-
 /* Commits acknowledged offsets, leaves the group, and waits for the coordinator's answer.  A static
  * member ("group.instance.id") can return for its partitions.  krc_close leaves the group, too, but
  * commits nothing, and waits for at most a second.  Afterwards krc_ended is true.
@@ -793,37 +799,7 @@ KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *e
  * KRC_E_STATE: no group was joined, or the consumer is embedded.  Other errors as krc_commit. */
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 
-/* Stops reading a partition.  Uncommitted offsets of it can no longer be committed; its batches
- * stay valid.  A subscription does not assign it again, unless its topic is recreated.
- * KRC_E_NOT_FOUND: it is not assigned.  KRC_E_STATE: the group has assigned it; use krc_pause. */
-KRC_API int krc_unassign(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
-
-/*
- * Continues at an offset, KRC_EARLIEST, KRC_LATEST or KRC_STORED; `until` stays.  Fetches and resets
- * in progress have no effect any more, and the account starts again.
- *
- * A seek acknowledges nothing.  krc_commit stores the new position, and waits for it if it is an
- * end of the log; but a rebalance, a timed commit and krc_leave do so only once a later batch is
- * finished.
- *
- * If you seek past a batch that you still hold, commits stop before that batch until you finish or
- * release it.  All other records below the new position are skipped.  As an exception, a batch that
- * you release while its partition is revoked is left for the next owner.
- *
- * If an offset store has no offset for the partition yet, a seek to KRC_STORED returns to the offset
- * that "auto.offset.reset" chose at first.  With an attached database, it returns to where reading began.
- *
- * KRC_E_NOT_FOUND: not assigned.  KRC_E_INVALID: not a valid offset, or KRC_STORED without an offset
- * store and without "group.id" in a cluster.
- */
-KRC_API int krc_seek(krc *krc, const char *topic, int32_t partition, int64_t offset,
-                     krc_error *error) KRC_MUST_USE;
-
-/* Pause and resume a partition.  While it is paused, krc neither fetches nor returns records of
- * it.  What was fetched is kept, unless other partitions need the memory.  A revoked partition
- * stays paused.  KRC_E_NOT_FOUND: not assigned. */
-KRC_API int krc_pause(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
-KRC_API int krc_resume(krc *krc, const char *topic, int32_t partition) KRC_MUST_USE;
+/* ---- Polls and batches --------------------------------------------------------------------- */
 
 /* Records of one partition, valid until released. */
 typedef struct krc_batch krc_batch;
@@ -855,46 +831,6 @@ KRC_API int krc_poll_events(krc *krc) KRC_MUST_USE;
  * krc_leave. */
 KRC_API bool krc_ended(const krc *krc);
 
-/* Writes the last error of each broker to `text`, to explain why no records arrive.  Without
- * errors, the text is empty. */
-KRC_API void krc_describe_brokers(const krc *krc, char *text, size_t size);
-
-enum krc_broker_state {
-    KRC_BROKER_UNUSED, /* it has no connection, and none has failed */
-    KRC_BROKER_CONNECTING,
-    KRC_BROKER_DOWN, /* a connection has failed, and no other one works */
-    KRC_BROKER_UP,
-};
-
-/* The traffic with a broker or a bootstrap server, since krc has learned of it. */
-struct krc_broker_traffic {
-    int32_t id; /* -1: a bootstrap server */
-    enum krc_broker_state state;
-    char address[272]; /* HOST:PORT */
-    char error[400];   /* why a connection has failed; "": each has had a response since */
-    int64_t connects, failures;
-    int64_t requests, responses, in_flight;
-    int64_t sent_bytes, received_bytes;
-    int64_t response_ms;            /* the sum of the times from a request to its response */
-    int64_t throttles, throttle_ms; /* how often, and how long in all, a quota has delayed krc */
-};
-
-/* Describes the traffic with each broker.  It fills in at most `capacity` entries,
- * and returns how many there are. */
-KRC_API size_t krc_list_traffic(const krc *krc, struct krc_broker_traffic *entries,
-                                size_t capacity);
-
-/* krc_describe_fetched says what krc has fetched of an assigned partition that no poll has returned
- * yet.  It returns false if the partition is not being read from a cluster. */
-struct krc_fetched {
-    int32_t broker;      /* that it is fetched from; -1: none */
-    int64_t next_offset; /* where the next fetch begins; -1: not known yet */
-    int64_t bytes;
-    int64_t log_start_offset; /* of the newest response; -1: not known yet */
-};
-KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
-                                  struct krc_fetched *fetched);
-
 /* Returns the error of the last krc_poll, which is valid until the next call with this handle. */
 KRC_API const krc_error *krc_last_error(const krc *krc);
 
@@ -919,23 +855,6 @@ KRC_API void krc_batch_info(const krc_batch *batch, struct krc_batch_info *info)
  * id. */
 KRC_API const struct krc_uuid *krc_batch_topic_id(const krc_batch *batch);
 
-/* A record as positions in the bytes of its batch: [start, end).  Both -1: null. */
-struct krc_span {
-    int64_t start, end;
-};
-struct krc_record_spans {
-    int64_t offset, timestamp_ms;
-    struct krc_span key, value, headers;
-};
-
-/*
- * Describes many records at once, for languages in which a call for each record is slow.  It covers
- * all records that krc_next has not returned yet, and returns the bytes that they are in, valid
- * until the batch is released.  `spans` needs room for krc_batch_info.records.  krc_next still
- * returns these records.
- */
-KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans);
-
 /* Frees a batch and its records, without marking them as finished.  Batches may be released in
  * any order. */
 KRC_API void krc_release(krc_batch *batch);
@@ -956,10 +875,7 @@ KRC_API void krc_release(krc_batch *batch);
 KRC_API void krc_done(krc_batch *batch);
 KRC_API void krc_retry(krc_batch *batch);
 
-/* Frees the records, for applications that have copied them.  You still hold the batch, and can
- * pass it to krc_done or krc_retry, but it no longer counts for "buffered.max.bytes".  It uses
- * the handle, as krc_release. */
-KRC_API void krc_drop_records(krc_batch *batch);
+/* ---- Acknowledging and committing ---------------------------------------------------------- */
 
 /*
  * Marks all records of a partition below `next_offset` as finished, so that the next commit stores
@@ -993,22 +909,6 @@ KRC_API int krc_ack_checked(krc *krc, const char *topic, int32_t partition, int6
  * at its end.  It checks the log as krc_ack_checked does.  If a krc_retry has gone back since
  * this batch was delivered, the records that are delivered again stay unfinished. */
 KRC_API int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error) KRC_MUST_USE;
-
-/*
- * Makes `offset` the one that the next commit stores for an assigned partition, for applications
- * that track offsets themselves.
- *
- *   - Before the partition's first batch it may be any offset, and reading begins there.  This may
- *     wait for a cluster's metadata, as krc_load_topics does.
- *   - Afterwards it acknowledges as krc_ack does.  With an offset store, it returns 1 if the records
- *     before the offset can no longer be counted: inside a released batch that compaction has left gaps
- *     in, or after 65,536 released batches, shared among the partitions, without an acknowledgement.
- *
- * KRC_E_INVALID: it is below an acknowledged offset, or beyond the position; call krc_seek first.
- * KRC_E_NOT_FOUND: not assigned, or the cluster has no such partition.
- */
-KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition, int64_t offset,
-                                  krc_error *error) KRC_MUST_USE;
 
 /*
  * Commits the acknowledged offsets of all partitions.  A partition that krc_poll has not begun to
@@ -1064,6 +964,30 @@ struct krc_committed_query {
 };
 KRC_API int krc_list_committed(krc *krc, struct krc_committed_query *queries, size_t count,
                                krc_error *error) KRC_MUST_USE;
+
+/*
+ * Commits without waiting for the disk or the group coordinator.  A later krc_poll, or the
+ * application's loop, calls `done` with KRC_OK or an error of krc_commit.  Offsets that are
+ * acknowledged meanwhile belong to the next commit.  If `done` calls krc_close, krc_poll returns
+ * KRC_E_STATE, and krc_close has to be called again.  Calls that wait for earlier commits, such as
+ * krc_commit and krc_list_committed, may call `done`, too.
+ *
+ * The commit is sent at once, or after one that krc has begun by itself.  KRC_E_BUSY: the application's
+ * own commit is in progress; with "commit.async.queue", the call waits for that one, too.
+ * KRC_E_STATE: neither an offset store nor "group.id", a store in the application's own database,
+ * or log directories (but there a member commits at once).
+ */
+typedef void krc_committed_fn(void *arg, const krc_error *error);
+KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
+                             krc_error *error) KRC_MUST_USE;
+
+/* Stops reading, commits and leaves the group, as krc_stop and krc_leave do, but without waiting.
+ * A later krc_poll, or the application's loop, calls `done` with its result.  KRC_E_STATE: no
+ * group was joined.  KRC_E_BUSY: it is in progress already. */
+KRC_API int krc_leave_async(krc *krc, krc_committed_fn *done, void *arg,
+                            krc_error *error) KRC_MUST_USE;
+
+/* ---- Offsets in your SQLite database ------------------------------------------------------- */
 
 struct sqlite3;
 
@@ -1131,62 +1055,7 @@ KRC_API int krc_store_sqlite_attach(krc *krc, struct sqlite3 *db, krc_error *err
  */
 KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 
-/*
- * Commits without waiting for the disk or the group coordinator.  A later krc_poll, or the
- * application's loop, calls `done` with KRC_OK or an error of krc_commit.  Offsets that are
- * acknowledged meanwhile belong to the next commit.  If `done` calls krc_close, krc_poll returns
- * KRC_E_STATE, and krc_close has to be called again.  Calls that wait for earlier commits, such as
- * krc_commit and krc_list_committed, may call `done`, too.
- *
- * The commit is sent at once, or after one that krc has begun by itself.  KRC_E_BUSY: the application's
- * own commit is in progress; with "commit.async.queue", the call waits for that one, too.
- * KRC_E_STATE: neither an offset store nor "group.id", a store in the application's own database,
- * or log directories (but there a member commits at once).
- */
-typedef void krc_committed_fn(void *arg, const krc_error *error);
-KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
-                             krc_error *error) KRC_MUST_USE;
-
-/*
- * Starts timed commits of offsets that you name, like librdkafka's stored offsets.  After this
- * call, each staged offset that is beyond the committed one goes to the group every `interval_ms`.  Polls
- * make these commits, and so does the thread of "work.between.polls".
- * KRC_E_STATE: there is no group, or there is an offset store or "enable.auto.commit".
- */
-enum krc_staging_mode {
-    KRC_STAGE_EXACTLY,
-    KRC_STAGE_PAST_MARKERS, /* an acknowledged offset also passes the markers that were read after it */
-};
-KRC_API int krc_begin_staging(krc *krc, int interval_ms, enum krc_staging_mode mode,
-                              krc_error *error) KRC_MUST_USE;
-
-/* Replaces the staged offset of an assigned partition; a negative offset removes it.  It is also removed,
- * without a commit, when the partition is revoked, truncated or recreated.  The metadata is copied. */
-KRC_API int krc_stage_offset(krc *krc, const struct krc_exact_offset *offset,
-                             krc_error *error) KRC_MUST_USE;
-
-/* Takes the oldest result of those commits, which is valid until the next one is taken; false: there is
- * none.  The newest 64 are kept.  If `commit` is NULL, it only says whether there is a result. */
-struct krc_staged_commit {
-    const krc_error *error; /* its code is 0 after a success */
-    const struct krc_committed_query *offsets;
-    size_t count;
-};
-KRC_API bool krc_next_staged_commit(krc *krc, struct krc_staged_commit *commit);
-
-/* Commits these offsets to the group, as krc_commit_exactly does, but in the background.  It
- * waits only for the metadata of a topic that is not known yet.  The offsets are copied, and
- * `done` is as in krc_commit_async.  KRC_E_BUSY: a commit is in progress.  KRC_E_STATE: there is
- * an offset store. */
-KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *offsets, size_t count,
-                                     krc_committed_fn *done, void *arg,
-                                     krc_error *error) KRC_MUST_USE;
-
-/* Stops reading, commits and leaves the group, as krc_stop and krc_leave do, but without waiting.
- * A later krc_poll, or the application's loop, calls `done` with its result.  KRC_E_STATE: no
- * group was joined.  KRC_E_BUSY: it is in progress already. */
-KRC_API int krc_leave_async(krc *krc, krc_committed_fn *done, void *arg,
-                            krc_error *error) KRC_MUST_USE;
+/* ---- Positions and checkpoints ------------------------------------------------------------- */
 
 /* For `committed`: krc has not asked the offset store or the group.  It asks a cluster's group only
  * for a partition that starts at KRC_STORED, and reads the store once the cluster is known; both
@@ -1257,6 +1126,8 @@ KRC_API int krc_seek_checkpoint(krc *krc, const char *topic, int32_t partition,
                                 const struct krc_checkpoint *checkpoint,
                                 krc_error *error) KRC_MUST_USE;
 
+/* ---- Events -------------------------------------------------------------------------------- */
+
 /* Events, and the meaning of their offsets. */
 #define KRC_EVENTS(X)                                                                           \
     X(KRC_EVENT_CAUGHT_UP, "caught up") /* at the end, or at `until`: at `from` */              \
@@ -1305,6 +1176,154 @@ KRC_API enum krc_level krc_event_level(const struct krc_event *event);
  * them after each poll.  Of unread events, krc keeps for each partition two of NOTE and CAUGHT_UP
  * (at least 1,024 in all), and four or more others; a NOTE says how many it has dropped. */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
+
+/* Writes the last error of each broker to `text`, to explain why no records arrive.  Without
+ * errors, the text is empty. */
+KRC_API void krc_describe_brokers(const krc *krc, char *text, size_t size);
+
+/* ---- For bindings to other languages ------------------------------------------------------- */
+
+/* Makes a consumer record its metrics in `stats` (NULL: nowhere), and returns its former
+ * krc_stats.  The consumer must have no assigned partitions. */
+KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
+
+/* Replaces "default.api.timeout.ms" of a consumer, and returns the former value.  That timeout limits
+ * a whole call, however many requests the call makes. */
+KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
+
+/* Replaces "max.poll.records" of a consumer, from its next batch on.  Less than 1 counts as 1. */
+KRC_API void krc_set_max_poll_records(krc *krc, int32_t records);
+
+/*
+ * Makes the consumer the only member of a group that has no coordinator, so that it gets all
+ * partitions of these topics.  All events and calls of a member apply.  It commits to the offset
+ * store; log directories without one get a store in memory.  Their partitions begin at the log
+ * start if nothing is committed, and end as usual.  KRC_E_STATE: a cluster without an offset store.
+ * KRC_E_NOT_FOUND: the log directories have none of the topics.
+ */
+KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
+                           krc_error *error) KRC_MUST_USE;
+
+/*
+ * Lists the partitions of the last KRC_EVENT_ASSIGNED, _REVOKED or _FENCED, as krc_list_assignment
+ * does.  It is for "rebalance.sets", with which a poll raises at most one such event, without topic
+ * and partition.
+ *
+ * A rebalance first revokes, and ends with an assigned set, which may be empty.  An eager rebalance
+ * revokes all partitions, and raises that event even if the member has none.  Other rebalances name
+ * only the partitions that move.
+ */
+KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *entries,
+                                  size_t capacity);
+
+enum krc_broker_state {
+    KRC_BROKER_UNUSED, /* it has no connection, and none has failed */
+    KRC_BROKER_CONNECTING,
+    KRC_BROKER_DOWN, /* a connection has failed, and no other one works */
+    KRC_BROKER_UP,
+};
+
+/* The traffic with a broker or a bootstrap server, since krc has learned of it. */
+struct krc_broker_traffic {
+    int32_t id; /* -1: a bootstrap server */
+    enum krc_broker_state state;
+    char address[272]; /* HOST:PORT */
+    char error[400];   /* why a connection has failed; "": each has had a response since */
+    int64_t connects, failures;
+    int64_t requests, responses, in_flight;
+    int64_t sent_bytes, received_bytes;
+    int64_t response_ms;            /* the sum of the times from a request to its response */
+    int64_t throttles, throttle_ms; /* how often, and how long in all, a quota has delayed krc */
+};
+
+/* Describes the traffic with each broker.  It fills in at most `capacity` entries,
+ * and returns how many there are. */
+KRC_API size_t krc_list_traffic(const krc *krc, struct krc_broker_traffic *entries,
+                                size_t capacity);
+
+/* krc_describe_fetched says what krc has fetched of an assigned partition that no poll has returned
+ * yet.  It returns false if the partition is not being read from a cluster. */
+struct krc_fetched {
+    int32_t broker;      /* that it is fetched from; -1: none */
+    int64_t next_offset; /* where the next fetch begins; -1: not known yet */
+    int64_t bytes;
+    int64_t log_start_offset; /* of the newest response; -1: not known yet */
+};
+KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
+                                  struct krc_fetched *fetched);
+
+/* A record as positions in the bytes of its batch: [start, end).  Both -1: null. */
+struct krc_span {
+    int64_t start, end;
+};
+struct krc_record_spans {
+    int64_t offset, timestamp_ms;
+    struct krc_span key, value, headers;
+};
+
+/*
+ * Describes many records at once, for languages in which a call for each record is slow.  It covers
+ * all records that krc_next has not returned yet, and returns the bytes that they are in, valid
+ * until the batch is released.  `spans` needs room for krc_batch_info.records.  krc_next still
+ * returns these records.
+ */
+KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans);
+
+/* Frees the records, for applications that have copied them.  You still hold the batch, and can
+ * pass it to krc_done or krc_retry, but it no longer counts for "buffered.max.bytes".  It uses
+ * the handle, as krc_release. */
+KRC_API void krc_drop_records(krc_batch *batch);
+
+/*
+ * Makes `offset` the one that the next commit stores for an assigned partition, for applications
+ * that track offsets themselves.
+ *
+ *   - Before the partition's first batch it may be any offset, and reading begins there.  This may
+ *     wait for a cluster's metadata, as krc_load_topics does.
+ *   - Afterwards it acknowledges as krc_ack does.  With an offset store, it returns 1 if the records
+ *     before the offset can no longer be counted: inside a released batch that compaction has left gaps
+ *     in, or after 65,536 released batches, shared among the partitions, without an acknowledgement.
+ *
+ * KRC_E_INVALID: it is below an acknowledged offset, or beyond the position; call krc_seek first.
+ * KRC_E_NOT_FOUND: not assigned, or the cluster has no such partition.
+ */
+KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition, int64_t offset,
+                                  krc_error *error) KRC_MUST_USE;
+
+/*
+ * Starts timed commits of offsets that you name, like librdkafka's stored offsets.  After this
+ * call, each staged offset that is beyond the committed one goes to the group every `interval_ms`.  Polls
+ * make these commits, and so does the thread of "work.between.polls".
+ * KRC_E_STATE: there is no group, or there is an offset store or "enable.auto.commit".
+ */
+enum krc_staging_mode {
+    KRC_STAGE_EXACTLY,
+    KRC_STAGE_PAST_MARKERS, /* an acknowledged offset also passes the markers that were read after it */
+};
+KRC_API int krc_begin_staging(krc *krc, int interval_ms, enum krc_staging_mode mode,
+                              krc_error *error) KRC_MUST_USE;
+
+/* Replaces the staged offset of an assigned partition; a negative offset removes it.  It is also removed,
+ * without a commit, when the partition is revoked, truncated or recreated.  The metadata is copied. */
+KRC_API int krc_stage_offset(krc *krc, const struct krc_exact_offset *offset,
+                             krc_error *error) KRC_MUST_USE;
+
+/* Takes the oldest result of those commits, which is valid until the next one is taken; false: there is
+ * none.  The newest 64 are kept.  If `commit` is NULL, it only says whether there is a result. */
+struct krc_staged_commit {
+    const krc_error *error; /* its code is 0 after a success */
+    const struct krc_committed_query *offsets;
+    size_t count;
+};
+KRC_API bool krc_next_staged_commit(krc *krc, struct krc_staged_commit *commit);
+
+/* Commits these offsets to the group, as krc_commit_exactly does, but in the background.  It
+ * waits only for the metadata of a topic that is not known yet.  The offsets are copied, and
+ * `done` is as in krc_commit_async.  KRC_E_BUSY: a commit is in progress.  KRC_E_STATE: there is
+ * an offset store. */
+KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *offsets, size_t count,
+                                     krc_committed_fn *done, void *arg,
+                                     krc_error *error) KRC_MUST_USE;
 
 /* ---- In an event loop ---------------------------------------------------------------------- */
 

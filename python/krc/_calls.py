@@ -133,7 +133,7 @@ def event_of(struct: _native.Event) -> Event:
 def logged_event(struct: _native.Event) -> Event:
     event = event_of(struct)
     # Other notes of the level INFO, such as those on values that cannot be decoded, must be seen.
-    level = event.level if "an open transaction has blocked" in event.message else logging.WARNING
+    level = event.level if event.kind == Kind.OPEN_TRANSACTION else logging.WARNING
     log.log(logging.DEBUG if event.type in ROUTINE else level, "%s", event)
     return event
 

@@ -107,6 +107,7 @@ class Kind(enum.Enum):
     OTHER_CLUSTER = 30
     IDLE = 31
     WINDOW_UNPROVEN = 32
+    OPEN_TRANSACTION = 33
 
 
 @dataclass(frozen=True)

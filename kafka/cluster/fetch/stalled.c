@@ -164,7 +164,7 @@ static const struct patience {
     enum krc_kind kind;
     const char *text;
 } patiences[] = {
-    {30 * 1000, KRC_KIND_OTHER, "half a minute"},
+    {30 * 1000, KRC_KIND_OPEN_TRANSACTION, "half a minute"},
     {16 * 60 * 1000, KRC_KIND_IDLE, "longer than Kafka's default transaction.max.timeout.ms"},
 };
 

@@ -75,7 +75,7 @@ START_TEST(an_open_transaction_gets_a_note_and_much_later_a_warning)
     sim_run(100000);
     ck_assert_int_eq(said("note of"), 1);
     ck_assert_ptr_nonnull(strstr(sim.noted, "an open transaction has blocked offsets 11 to 15"));
-    ck_assert_int_eq(sim.noted_kind, KRC_KIND_OTHER);
+    ck_assert_int_eq(sim.noted_kind, KRC_KIND_OPEN_TRANSACTION);
     sim.is_quiet = true;
     sim_run(15 * 60000L);
     ck_assert_int_eq(sim.noted_kind, KRC_KIND_IDLE);
