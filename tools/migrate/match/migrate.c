@@ -92,12 +92,20 @@ static int run_search(struct job *job, krc_error *error)
     return find_verdict(job, m, error);
 }
 
+static void report_beyond_end(const struct krc_migrate_log *from, const struct krc_migration *m)
+{
+    if (from->options->beyond_end != NULL && from->has_offsets && m->verdict != KRC_VERDICT_SAME &&
+        m->committed > krc_migrate_log_end(from))
+        from->options->beyond_end(from->options->arg, m, krc_migrate_log_end(from));
+}
+
 static int run_job(struct job *job, krc_error *error)
 {
     for (; job->done < job->count; job->done++) {
         int rc = run_search(job, error);
         if (rc < 0)
             return rc == KRC_MIGRATE_WAITS ? KRC_OK : rc;
+        report_beyond_end(&job->from, job->migrations[job->done]);
         krc_migrate_log_hand_over(&job->from);
         krc_migrate_log_hand_over(&job->to);
         job->is_direct = false;

@@ -389,8 +389,6 @@ static int find_offset(struct migrating *g)
                            .committed = krc_least(committed, end),
                            .slack_ms = g->options->window_ms,
                            .timed = !g->options->timeless};
-    if (committed > end && g->options->beyond_end != NULL)
-        g->options->beyond_end(g->options->arg, g->m, end);
     if (committed > end && !g->options->allows_beyond_end)
         return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
                             "the committed offset is beyond the end of the log, offset %" PRId64,
