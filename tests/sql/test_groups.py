@@ -86,14 +86,14 @@ class Story:
     def judge_group(self, what, name):
         def has_no_lag():
             offsets = [self.java("committed", "t", n, name) for n in range(self.partitions)]
-            rows = "SELECT next_offset FROM krc_checkpoints ORDER BY partition_id"
+            rows = f"SELECT next_offset FROM krc_checkpoints {ours} ORDER BY partition_id"
             is_copied = [text.split()[0] for text in offsets] == [*map(str, self.ends)]
             return is_copied and query(rows) == [(end,) for end in self.ends]
 
-        query = self.databases[name].query
+        query, ours = self.databases[name].query, f"WHERE group_id = '{name}'"
         wait_until(f"no lag of {name} after {what}", has_no_lag, 2 * PATIENCE)
         assert sorted(query("SELECT * FROM saved")) == sorted(self.truth), (what, name)
-        losses = query("SELECT reason, partition_id, from_offset, to_offset FROM krc_losses")
+        losses = query(f"SELECT reason,partition_id,from_offset,to_offset FROM krc_losses {ours}")
         assert sorted(losses) == sorted(self.losses), (what, name)
 
     # ---- The chapters
