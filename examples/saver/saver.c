@@ -345,23 +345,20 @@ static void create_tables(saver *s)
     begin(s);
     saver_execute(s, BEFORE_CREATE, NULL);
     if (saver_execute(s, FIND_TABLE, SAVER_VALUES(saver_string("krc_checkpoints"))) == 0)
-        saver_execute(
-            s,
-            "CREATE TABLE IF NOT EXISTS krc_checkpoints (group_id TEXT NOT NULL, topic TEXT NOT "
-            "NULL, "
-            "partition_id INTEGER NOT NULL, next_offset BIGINT NOT NULL, checkpoint TEXT, "
-            "token VARCHAR(32) NOT NULL DEFAULT '', format_version INTEGER NOT NULL DEFAULT 1, "
-            "PRIMARY KEY (group_id, topic, partition_id))",
-            NULL);
+        saver_execute(s,
+                      "CREATE TABLE IF NOT EXISTS krc_checkpoints (group_id TEXT NOT NULL, topic "
+                      "TEXT NOT NULL, partition_id INTEGER NOT NULL, next_offset BIGINT NOT NULL, "
+                      "checkpoint TEXT, token VARCHAR(32) NOT NULL DEFAULT '', format_version "
+                      "INTEGER NOT NULL DEFAULT 1, PRIMARY KEY (group_id, topic, partition_id))",
+                      NULL);
     if (saver_execute(s, FIND_TABLE, SAVER_VALUES(saver_string("krc_losses"))) == 0)
-        saver_execute(
-            s,
-            "CREATE TABLE IF NOT EXISTS krc_losses (id " SERIAL
-            " PRIMARY KEY, group_id TEXT NOT NULL, "
-            "topic TEXT NOT NULL, partition_id INTEGER NOT NULL, from_offset BIGINT NOT NULL, "
-            "to_offset BIGINT, reason TEXT NOT NULL, message TEXT NOT NULL, recorded_at " TIME
-            " NOT NULL DEFAULT CURRENT_TIMESTAMP)",
-            NULL);
+        saver_execute(s,
+                      "CREATE TABLE IF NOT EXISTS krc_losses (id " SERIAL
+                      " PRIMARY KEY, group_id TEXT NOT NULL, topic TEXT NOT NULL, partition_id "
+                      "INTEGER NOT NULL, from_offset BIGINT NOT NULL, to_offset BIGINT, reason "
+                      "TEXT NOT NULL, message TEXT NOT NULL, recorded_at " TIME
+                      " NOT NULL DEFAULT CURRENT_TIMESTAMP)",
+                      NULL);
 }
 
 static void prepare_tables(saver *s)
@@ -410,8 +407,8 @@ static void read_rows(saver *s)
 {
     s->row_count = 0;
     saver_query(s,
-                "SELECT topic, partition_id, next_offset, checkpoint, token, format_version "
-                "FROM krc_checkpoints WHERE group_id = $1",
+                "SELECT topic, partition_id, next_offset, checkpoint, token, format_version FROM "
+                "krc_checkpoints WHERE group_id = $1",
                 SAVER_VALUES(saver_string(s->group)), take_row, NULL);
 }
 
@@ -455,13 +452,12 @@ static void write_row(saver *s, struct row *row, const struct row *seen)
             "token) VALUES ($1, $2, $3, $4, $5, $6) ON CONFLICT DO NOTHING",
             SAVER_VALUES(NEW_VALUES));
     else
-        count = saver_execute(
-            s,
-            "UPDATE krc_checkpoints SET next_offset = $4, checkpoint = $5, token = $6 WHERE "
-            "group_id = $1 AND topic = $2 AND partition_id = $3 AND next_offset = $7 AND token = "
-            "$8",
-            SAVER_VALUES(NEW_VALUES, saver_integer(seen->at.next_offset),
-                         saver_string(seen->token)));
+        count = saver_execute(s,
+                              "UPDATE krc_checkpoints SET next_offset = $4, checkpoint = $5, token "
+                              "= $6 WHERE group_id = $1 AND topic = $2 AND partition_id = $3 AND "
+                              "next_offset = $7 AND token = $8",
+                              SAVER_VALUES(NEW_VALUES, saver_integer(seen->at.next_offset),
+                                           saver_string(seen->token)));
     if (count != 1)
         saver_retry(s, "somebody else has moved the checkpoint");
     else if (s->options.moved != NULL)
@@ -542,21 +538,25 @@ static void check_topic(saver *s, const struct topic *t)
     if (is_copy)
         set_failure(s, FINAL,
                     "\"%s\" is a copy, and the rows in krc_checkpoints belong to its original: "
-                    "stop all members, "
-                    "find the new offsets with krc offsets translate, and write them into the "
-                    "rows, with this topic's "
-                    "name and NULL in the column checkpoint; or move the group, and start a member "
-                    "on krc.sql first",
+                    "stop all members, find the new offsets with krc offsets translate, and write "
+                    "them into the rows, with this topic's name and NULL in the column checkpoint; "
+                    "or move the group, and start a member on krc.sql first",
                     t->name);
     if (!has_rows && any_has_mark(t, MARK))
         set_failure(s, FINAL,
                     "the group has saved records of \"%s\", but the database has lost their rows "
-                    "in krc_checkpoints: "
-                    "connect to the right database; or stop all members, and continue at the "
-                    "group's offsets, which may "
-                    "repeat the last three seconds, after krc offsets reset -g '%s' -t %s "
-                    "--to-current --execute",
+                    "in krc_checkpoints: connect to the right database; or stop all members, and "
+                    "continue at the group's offsets, which may repeat the last three seconds, "
+                    "after krc offsets reset -g '%s' -t %s --to-current --execute",
                     t->name, s->group, t->name);
+}
+
+/* Returns whether an operator has changed the offset, or cleared the text. */
+static bool is_edited(const struct row *row)
+{
+    const char *offset;
+    return find_id(&row->at, " offset=", &offset) == 0 ||
+           strtoll(offset, NULL, 10) != row->at.next_offset;
 }
 
 static void check_partition(saver *s, const struct topic *t, const struct row *row)
@@ -567,19 +567,19 @@ static void check_partition(saver *s, const struct topic *t, const struct row *r
     if (group == t->offsets + t->count || group->offset <= row->at.next_offset ||
         differs(" topic=", row, t) || differs(" cluster=", row, t) || has_mark(group, "krc-reset"))
         return;
-    if (!has_mark(group, MARK) && row->at.text[0] != '\0')
+    if (!has_mark(group, MARK) && !is_edited(row))
         set_failure(s, FINAL,
                     "%s-%d: another client has committed offset %lld, but the row in "
-                    "krc_checkpoints is at %lld: "
-                    "if it has saved the records in between, set next_offset to its offset; if "
-                    "not, set checkpoint to NULL",
+                    "krc_checkpoints is at %lld: if it has saved the records in between, set "
+                    "next_offset to its offset; if not, set checkpoint to NULL",
                     row->topic, (int)row->partition, (long long)group->offset,
                     (long long)row->at.next_offset);
+    if (has_mark(group, MARK " moved") && is_edited(row))
+        return; /* an operator has translated the row */
     if (has_mark(group, MARK) && !s->has_warned)
         fprintf(stderr,
                 "%s-%d: the group is ahead of krc_checkpoints; unless the log was truncated, this "
-                "database was "
-                "rewound or restored, or is a copy that needs a group.id of its own\n",
+                "database was rewound or restored, or is a copy that needs a group.id of its own\n",
                 row->topic, (int)row->partition);
     s->has_warned |= has_mark(group, MARK);
 }
@@ -734,8 +734,7 @@ static void insert_loss(saver *s, const struct krc_event *e, const char *reason,
 {
     saver_execute(s,
                   "INSERT INTO krc_losses (group_id, topic, partition_id, from_offset, to_offset, "
-                  "reason, message) "
-                  "VALUES ($1, $2, $3, $4, $5, $6, $7)",
+                  "reason, message) VALUES ($1, $2, $3, $4, $5, $6, $7)",
                   SAVER_VALUES(KEY_OF(e), saver_integer(from),
                                to < 0 ? saver_string(NULL) : saver_integer(to),
                                saver_string(reason), saver_string(e->message)));
@@ -783,6 +782,15 @@ static void wait_until(saver *s, int64_t end_ms)
     }
 }
 
+static void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info *info)
+{
+    s->options.handle(s, batch, s->options.arg);
+    size_t len = strlen(s->why);
+    if (s->failure == FINAL)
+        snprintf(s->why + len, sizeof s->why - len, " (in the batch at offset %lld of %s-%d)",
+                 (long long)info->base_offset, info->topic, (int)info->partition);
+}
+
 /* Passes batches to the handler until the transaction is full, or no more are there.  Returns the
  * result of the last poll. */
 static int gather(saver *s)
@@ -799,7 +807,7 @@ static int gather(saver *s)
         krc_batch_info(batch, &info);
         count += info.records;
         if (admit(s, info.topic, info.partition))
-            s->options.handle(s, batch, s->options.arg);
+            handle_batch(s, batch, &info);
         krc_release(batch);
         if (krc_position(s->member, info.topic, info.partition, &position) < 0)
             position.lag = 0;
@@ -892,7 +900,8 @@ static void recover(saver *s)
     }
     if (now_ms - since_ms > (int64_t)s->options.retry_seconds * 1000)
         return;
-    fprintf(stderr, "%s; trying again\n", s->why);
+    if (now_ms == since_ms || now_ms - since_ms >= PAUSE_MAX_MS)
+        fprintf(stderr, "%s; trying again\n", s->why);
     s->failure = NO_FAILURE;
     s->must_review = true;
     s->begin_at_ms = now_ms + (now_ms - since_ms < PAUSE_MAX_MS ? now_ms - since_ms : PAUSE_MAX_MS);

@@ -146,7 +146,14 @@ def deploy(service):
 def cut_over_and_back(service, old, new):
     def migrate(source, target, topic, *rename):
         wait_until("the copy", lambda: krc(*compare, status=None).returncode == 0, 3 * PATIENCE)
-        sides = "-b", source.bootstrap, "-t", service.topic, "--to-bootstrap-server", target.bootstrap
+        sides = (
+            "-b",
+            source.bootstrap,
+            "-t",
+            service.topic,
+            "--to-bootstrap-server",
+            target.bootstrap,
+        )
         krc("offsets", "migrate", "--all-groups", *sides, *rename, "--execute")
         service.broker, service.topic = target, topic
         service.goes_on()
@@ -181,7 +188,9 @@ def restore(service, broker):
 
 @pytest.fixture
 def url(request, servers):
-    (postgres := servers["postgresql"]).query(f"CREATE DATABASE {request.node.name}", autocommit=True)
+    (postgres := servers["postgresql"]).query(
+        f"CREATE DATABASE {request.node.name}", autocommit=True
+    )
     return url_of(postgres, request.node.name)
 
 

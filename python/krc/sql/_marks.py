@@ -43,6 +43,11 @@ def identity_of(checkpoint: Checkpoint) -> Identity:
     return Identity()
 
 
+def is_edited(checkpoint: Checkpoint) -> bool:
+    """Whether an operator has changed the offset, or cleared the text."""
+    return not checkpoint.text.startswith(f"krc1 offset={checkpoint.next_offset} ")
+
+
 def is_marked(offset: CommittedOffset | None) -> bool:
     return offset is not None and MARK in offset.metadata
 

@@ -55,13 +55,15 @@ class Placing:
         found: dict[Verdict, list[Place]] = {verdict: [] for verdict in Verdict}
         for topic, number in sorted(places):
             found[decide(topics[topic], number)].append((topic, number))
-        if moved := found[Verdict.TAKE_OVER]:
-            take_over(topics[moved[0][0]], rows, tables, scout())
-            return None
+        moved = [topics[topic] for topic, _ in found[Verdict.TAKE_OVER]]
         ahead = found.pop(Verdict.OTHER_CLIENT) if self._choice else []
         for verdict in REASONS:
             for topic, number in found.get(verdict, ()):
-                raise refusal(verdict, topics[topic], number, self._source.group)
+                if all(topic != facts.old_name for facts in moved):
+                    raise refusal(verdict, topics[topic], number, self._source.group)
+        if moved:
+            take_over(moved[0], rows, tables, scout())
+            return None
         if ahead and self._choice == "follow":
             rows |= follow({place: rows[place] for place in ahead}, tables, scout())
         if found[Verdict.REWOUND] and not self._has_warned:

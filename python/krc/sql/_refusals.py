@@ -10,7 +10,7 @@ from ._rules import Facts, Verdict
 def translation(facts: Facts, old_name: str) -> str:
     rename = f" --map-topic {old_name}={facts.topic}" if old_name != facts.topic else ""
     return (
-        "export the columns topic, partition_id and next_offset of these rows as CSV, run "
+        f'export only the rows of "{old_name}" as CSV (topic, partition_id and next_offset), run '
         f"krc offsets translate{rename} from the old cluster or the backup to this cluster, and "
         "write the new topic and offsets into the rows, with NULL in the column checkpoint"
     )
@@ -74,15 +74,27 @@ def other_client(facts: Facts, partition: int, _group: str) -> str:
     )
 
 
+def left_behind(facts: Facts, partition: int, _group: str) -> str:
+    return (
+        f"the checkpoint is from cluster {facts.stranded[partition].cluster_id}, and the group's "
+        "offsets in this cluster are not from krc.sql; if another client has saved all records up "
+        "to these offsets, delete this topic's rows in krc_checkpoints, and the service starts "
+        f"there. Otherwise {translation(facts, facts.old_name)}"
+    )
+
+
 REASONS: dict[Verdict, Callable[[Facts, int, str], str]] = {
     Verdict.MOVED_INEXACTLY: moved_inexactly,
     Verdict.UNKNOWN_CLUSTER: unknown_cluster,
     Verdict.NOT_MOVED: not_moved,
     Verdict.ROWS_LOST: rows_lost,
     Verdict.OTHER_CLIENT: other_client,
+    Verdict.LEFT_BEHIND: left_behind,
 }
 
 
 def refusal(verdict: Verdict, facts: Facts, partition: int, group: str) -> errors.Error:
     reason = REASONS[verdict](facts, partition, shlex.quote(group))
+    if "--execute" in reason:
+        reason += ". Add the brokers' addresses to each command"
     return errors.MismatchError(f'group "{group}" cannot continue in "{facts.topic}": {reason}')

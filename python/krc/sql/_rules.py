@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from .. import Checkpoint, CommittedOffset
-from ._marks import Identity, Move, identity_of, is_marked, is_of_other_client, move_of
+from ._marks import Identity, Move, identity_of, is_edited, is_marked, is_of_other_client, move_of
 
 Rows = Mapping[int, Checkpoint]  # of one topic, by partition
 
@@ -19,6 +19,7 @@ class Verdict(enum.Enum):
     ROWS_LOST = enum.auto()
     OTHER_CLIENT = enum.auto()
     REWOUND = enum.auto()
+    LEFT_BEHIND = enum.auto()
     CONTINUE = enum.auto()
 
 
@@ -93,6 +94,16 @@ class Facts:
                 return name
         return None
 
+    def edited(self, number: int) -> bool:
+        return is_edited(self.rows[number])
+
+    def is_left_behind(self, number: int) -> bool:
+        """Whether the row is of another cluster, and another client has the group in this one."""
+        row, offset = self.stranded.get(number), self.offsets.get(number)
+        return bool(
+            row and offset and row.is_other_cluster(self.here) and is_of_other_client(offset)
+        )
+
     def is_ahead(self, number: int, is_by: Callable[[CommittedOffset], bool]) -> bool:
         """Whether such an offset of the group is beyond a row of this topic."""
         row, offset = self.rows.get(number), self.offsets.get(number)
@@ -112,8 +123,9 @@ TABLE: list[tuple[Verdict, Callable[[Facts, int], object]]] = [
     (Verdict.UNKNOWN_CLUSTER, lambda f, n: f.lacks_cluster),
     (Verdict.NOT_MOVED, lambda f, n: not f.rows and f.original and (f.has_marks or not f.offsets)),
     (Verdict.ROWS_LOST, lambda f, n: not f.rows and f.has_marks),
-    (Verdict.OTHER_CLIENT, lambda f, n: f.is_ahead(n, is_of_other_client) and f.rows[n].text),
-    (Verdict.REWOUND, lambda f, n: f.is_ahead(n, is_marked)),
+    (Verdict.OTHER_CLIENT, lambda f, n: f.is_ahead(n, is_of_other_client) and not f.edited(n)),
+    (Verdict.REWOUND, lambda f, n: f.is_ahead(n, is_marked) and not (f.moves and f.edited(n))),
+    (Verdict.LEFT_BEHIND, lambda f, n: f.is_left_behind(n)),
 ]
 
 

@@ -75,7 +75,10 @@ class Life(contextlib.ExitStack):
         return command("offsets", *words, "-b", self.cluster.address)
 
     def back_up(self):
-        self.backup, self.saved_logs = self.folder / str(next(self.numbers)), [*map(list, self.logs)]
+        self.backup, self.saved_logs = (
+            self.folder / str(next(self.numbers)),
+            [*map(list, self.logs)],
+        )
         command("backup", "-b", self.cluster.address, "-t", self.topic, "--to", self.backup)
 
     def restore(self, is_in_place):
@@ -137,7 +140,10 @@ class Life(contextlib.ExitStack):
         return [shlex.split(line) for line in commands]
 
     def run_other_client(self):
-        with krc.Consumer(self.cluster.properties) as other, contextlib.closing(self.connect()) as db:
+        with (
+            krc.Consumer(self.cluster.properties) as other,
+            contextlib.closing(self.connect()) as db,
+        ):
             other.subscribe(self.topic, until=krc.PRESENT_END)
             for batch in other:
                 save(db, [batch])

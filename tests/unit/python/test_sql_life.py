@@ -70,6 +70,31 @@ def test_a_row_without_a_text_is_the_operators_choice(life):
     assert completes(life, group_offsets="follow")
 
 
+def test_a_rewind_outranks_another_client(life):
+    life.run_other_client()
+    life.query("DELETE FROM saved")
+    life.query("UPDATE krc_checkpoints SET next_offset = 0")
+    assert completes(life, group_offsets="follow")
+
+
+def test_a_cutover_while_the_other_client_has_the_group(life):
+    life.run_other_client()
+    life.mirror("sales")
+    life.migrate()
+    life.produce()
+    life.refuses("delete this topic's rows")
+    life.query("DELETE FROM krc_checkpoints")
+    assert completes(life)
+
+
+def test_a_reset_warns_that_it_erases_a_move(life):
+    life.back_up()
+    life.restore(is_in_place=True)
+    assert "translate" in life.offsets("reset", "-gg", "-tsales", "--to-latest", "--execute")
+    life.translate()
+    assert completes(life)
+
+
 def test_a_reset_is_not_followed(life, caplog):
     for to in "--to-earliest", "--to-latest":
         assert "krc_checkpoints decides" in life.offsets("reset", "-gg", "-tsales", to, "--execute")
@@ -230,14 +255,31 @@ def test_a_restore_that_lacks_unread_records_is_refused(life):
     life.refuses("neither repeats nor skips")
 
 
-def test_a_database_behind_the_backup(life):
+def test_a_database_behind_the_backup(life, caplog):
     with life.undoing_the_database():
         life.run()
     life.back_up()
     life.restore(is_in_place=True)
     life.refuses("krc offsets translate")
     life.translate()
-    assert completes(life)
+    assert completes(life) and not warnings(caplog)
+
+
+def test_a_refusal_of_one_topic_leaves_the_rows_of_the_others(life):
+    def run():
+        with krc.sql.Consumer(life.cluster.properties, life.connect) as consumer:
+            consumer.subscribe("sales", "tips", until=krc.PRESENT_END)
+            consumer.run(save)
+
+    life.cluster.tell("create tips 1")
+    life.append(life.cluster, "tips", 0, [98, 99])
+    run()
+    life.cluster.tell("commit tips 0 1 krc.sql")
+    backup = life.folder / "backup"
+    command("backup", "-b", life.cluster.address, "-tsales", "-ttips", "--to", backup)
+    life.cluster = life.new_cluster()
+    command("restore", "-d", backup, "-b", life.cluster.address, "--no-transactions", "--execute")
+    life.refuses('only the rows of "tips"', run)
 
 
 def test_a_database_ahead_of_the_backup(life):
@@ -249,7 +291,7 @@ def test_a_database_ahead_of_the_backup(life):
     life.logs[0] += only_saved
     life.produce()
     life.refuses("krc offsets translate")
-    assert "the records at offsets 8 to 11" in life.translate("--allow-beyond-end", "-q")
+    assert life.translate("--allow-beyond-end", "-q").count("the records at offsets 8 to 11") == 1
     assert completes(life)
 
 

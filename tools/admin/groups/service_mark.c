@@ -15,6 +15,10 @@
 #define TABLE_DECIDES                                                                            \
     "so the table krc_checkpoints decides where the service continues, and these offsets count " \
     "only for a topic without rows: to move the service, update next_offset there"
+#define MOVE_ERASED                                                                                \
+    ". This also erases what a restore or a migration has left for the service, so unless it has " \
+    "run since, translate its rows first (krc offsets translate), or it may save its records "     \
+    "again"
 
 bool krc_is_service_mark(const char *metadata)
 {
@@ -70,9 +74,12 @@ void krc_plan_unmark_services(const krc_admin *admin, krc_plan *plan)
         if (!krc_is_service_mark(plan->list[i].metadata) &&
             (old == NULL || !krc_is_service_mark(old->metadata)))
             continue;
+        bool was_moved = old != NULL && old->metadata != NULL &&
+                         strstr(old->metadata, SERVICE_MARK " moved") != NULL;
         plan->list[i].metadata = RESET_MARK;
         if (named == NULL || strcmp(named, c->group) != 0)
-            krc_admin_warn(admin, KRC_SERVICE_MESSAGE, c->group, TABLE_DECIDES);
+            krc_admin_warn(admin, KRC_SERVICE_MESSAGE, c->group,
+                           was_moved ? TABLE_DECIDES MOVE_ERASED : TABLE_DECIDES);
         named = c->group;
     }
 }
