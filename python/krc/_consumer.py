@@ -57,7 +57,8 @@ class Consumer(Handle):
     later records; with poll_async(), it may be a coroutine function.  Other threads may use the
     consumer meanwhile.  `token` returns a token for OAUTHBEARER, alone or with the time.time() at
     which it expires; it is called in another thread.  With `on_registry_failure`, decoding leaves
-    retries to the program, and passes that function each outage or refusal before it raises it.
+    retries to the program, and passes that function each outage, refusal or wrong setting before
+    it raises it.
 
     Any thread may call any method; a signal handler only stop() and close().  A forked process
     needs a consumer of its own.

@@ -144,6 +144,15 @@ def open_decoder(config: Config | None, field: str, type: object) -> Decoder:
                 'it, or pass a type that needs no registry, such as "json" or "avro:FILE"'
             )
         config = Config({}, None, None)
+    try:
+        return Decoder(config, field, chosen_type(config, field, type))
+    except errors.StateError as error:
+        if config.on_registry_failure is not None:
+            config.on_registry_failure(errors.StateError(str(error)))
+        raise
+
+
+def chosen_type(config: Config, field: str, type: object) -> str:
     if type is None:
         type = os.fsdecode(lib.krc_config_get(config.pointer, text(f"decode.{field}")))
     if not isinstance(type, str):
@@ -153,4 +162,4 @@ def open_decoder(config: Config | None, field: str, type: object) -> Decoder:
             f'the {field}s have no type to decode: set the property "decode.{field}", or pass a '
             f'type such as "avro", "json" or "string"; for bytes, use {field}_bytes()'
         )
-    return Decoder(config, field, type)
+    return type

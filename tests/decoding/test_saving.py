@@ -9,13 +9,13 @@ from krc import errors
 from test_outages import DOWN, PATIENT, UNKNOWN
 
 
-def run(topic, caught, wraps=False, **options):
+def run(topic, caught, wraps=False, type=None, **options):
     """Returns the saved values."""
 
     def save(db, batches):
         for record in (record for batch in batches for record in batch):
             try:
-                value = record.decoded_value()
+                value = record.decoded_value(type)
             except caught as error:
                 if wraps and not isinstance(error, ValueError):
                     raise RuntimeError("the framework's own") from None
@@ -57,6 +57,13 @@ def test_the_next_run_continues(topic, fault, caught, raised):
         run(topic, caught, retry_seconds=0)
     topic.registry.faults = []
     assert run(topic, caught) == [1, "set aside", 2, 3]
+
+
+@pytest.mark.parametrize("type", ["avr", "bytes"])
+def test_a_wrong_setting_sets_no_record_aside(topic, type):
+    with pytest.raises(errors.StateError):
+        run(topic, Exception, type=type)
+    assert run(topic, Exception) == [1, "set aside", 2, 3]
 
 
 def test_a_handler_may_choose_to_set_unknown_ids_aside(topic):
