@@ -179,7 +179,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_findings_add_absent": (None, P, P, Wants, P, c_int64),
     "krc_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_findings_count_of": (c_int64, P, c_char_p),
-    "krc_findings_verdict": (c_int, P, c_int),
+    "krc_findings_verdict": (c_int, P, c_bool),
     "krc_stats_set_findings": (None, P, P),
     "krc_stats_new": (P,),
     "krc_stats_free": (None, P),
