@@ -19,6 +19,7 @@ class Relay(socketserver.ThreadingTCPServer):
     def __init__(self, target_port):
         super().__init__(("127.0.0.1", 0), None)
         self.target_port, self.port, self.traps = target_port, self.server_address[1], []
+        self.connections = 0
         self.is_frozen = False  # like a server that accepts bytes, and never responds
         threading.Thread(target=self.serve_forever, args=[0.1], daemon=True).start()
 
@@ -27,6 +28,7 @@ class Relay(socketserver.ThreadingTCPServer):
         self.server_close()
 
     def finish_request(self, client, _):
+        self.connections += 1
         target = "127.0.0.1", self.target_port
         with contextlib.suppress(OSError), socket.create_connection(target) as server:
             for end in client, server:

@@ -125,7 +125,7 @@ def test_a_frozen_server_is_logged_and_does_not_outlast_stop(app, monkeypatch, c
     with Relay(app.server.address) as relay:
         app.configure(relay.port)
         app.run(app.stack.handler(statements))
-    assert "the database has not responded" in caplog.text
+    assert "the database has not responded" in caplog.text and relay.connections == 1
     app.configure()
     app.saves_each_once()
 

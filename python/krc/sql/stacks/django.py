@@ -62,6 +62,9 @@ class Django(Stack):
             )
 
     def commit(self) -> None:
+        """The driver ends each transaction first.  After a failure inside `atomic`, Django would
+        reconnect at once, and so keep stop() waiting for a frozen server."""
+        self._driver.commit()
         self._hooks, self.db.run_on_commit = self.db.run_on_commit, []
         self._block.close()
 
@@ -70,16 +73,16 @@ class Django(Stack):
         self.db.run_and_clear_commit_hooks()
 
     def rollback(self) -> None:
-        if self.db.in_atomic_block:
+        if self.db.in_atomic_block and not self.db.closed_in_transaction:
             self.db.set_rollback(True)
+            self._driver.rollback()
         self._block.close()
 
     def close(self, is_reusable: bool) -> None:
-        try:
-            if not is_reusable and self.family != "sqlite" and not self.is_lost():
+        with self._block, contextlib.closing(self.db):  # the block is open if a rollback has failed
+            is_ours = self.db.connection is self._driver.db
+            if not is_reusable and is_ours and self.family == "postgresql":
                 self._driver.db.close()  # or Django's pool would keep it
-        finally:
-            self.db.close()
 
     def is_lost(self) -> bool:
         if self.db.closed_in_transaction:
