@@ -11,6 +11,7 @@ import signal
 import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from databases import Sqlite
@@ -81,7 +82,9 @@ class Trial:
         properties = f"""bootstrap.servers={self.broker.bootstrap} group.id={self.name}
             group.instance.id=m{len(self.members)} group.protocol=classic session.timeout.ms=6000
             heartbeat.interval.ms=1000 auto.offset.reset=earliest"""
-        self.members.append(start(*self.command, self.url, self.name, *properties.split()))
+        command = *self.command, self.url, self.name, *properties.split()
+        with open(f"{self.broker.folder}/{self.name}.log", "a") as log:
+            self.members.append(start(*command, stderr=log))
         self.cleanup.callback(self.members[-1].kill)
 
     def replace_member(self):
@@ -217,7 +220,8 @@ def trials(request, servers, broker):
         for number, (row, faults) in enumerate(chosen.items()):
             server, passed = servers.get(row[0]) or request.getfixturevalue(row[0]), []
             arguments = f"trial{number}", COMMANDS[row], server, broker
-            started[row] = passed, pool.submit(go_through, faults, passed, *arguments)
+            (log := Path(broker.folder, f"trial{number}.log")).touch()
+            started[row] = passed, log, pool.submit(go_through, faults, passed, *arguments)
         yield started
 
 
@@ -226,7 +230,7 @@ def trials(request, servers, broker):
     [(*row, it) for row in COMMANDS for it in (WITHOUT_SERVER if row[0] == "sqlite" else FAULTS)],
 )
 def test_each_record_is_saved_once(trials, server, stack, fault):
-    passed, outcome = trials[server, stack]
+    passed, log, outcome = trials[server, stack]
     error = outcome.exception()
     if fault not in passed:
-        raise AssertionError(f"this row has passed only {passed}") from error
+        raise AssertionError(f"this row has passed only {passed}:\n{log.read_text()}") from error
