@@ -34,8 +34,8 @@ from ._partitions import (ExactOffsets, commit_offsets, committed_offsets, exact
                           offsets_of, with_its_set)
 from ._reader import Reader, wait_until_readable
 from ._stats import Stats
-from ._types import (EARLIEST, NO_END, STORED, CommittedOffset, Event, GroupMetadata, LogOffsets,
-                     Position)
+from ._types import (EARLIEST, NO_END, STORED, CommittedOffset, Event, EventType, GroupMetadata,
+                     LogOffsets, Position)
 
 if TYPE_CHECKING:
     import asyncio
@@ -59,6 +59,8 @@ class Consumer(Handle):
     which it expires; it is called in another thread.  With `on_registry_failure`, decoding leaves
     retries to the program, and passes that function each outage, refusal or wrong setting before
     it raises it.
+    In live traffic, the event CAUGHT_UP follows almost every batch; `caught_up_events=False` leaves
+    those events out, which saves CPU time.
 
     Any thread may call any method; a signal handler only stop() and close().  A forked process
     needs a consumer of its own.
@@ -68,11 +70,12 @@ class Consumer(Handle):
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
                  on_event: Callable[[Event], object] | None = None,
                  stats: Stats | None = None, token: TokenSource | None = None,
-                 findings: Findings | None = None,
+                 findings: Findings | None = None, caught_up_events: bool = True,
                  on_registry_failure: Callable[[errors.Error], object] | None = None) -> None:
         self._on_event = on_event
         self._event = _native.Event()
-        self.__reader, self.__turns = Reader(on_event is not None), Turns()
+        self.__reader, self.__turns = Reader(on_event is not None and caught_up_events), Turns()
+        self.__caught_up_events = caught_up_events
         self._handling: asyncio.Future[object] | None = None  # its coroutine
         config = Config(properties, config_file, stats._pointer if stats else None, findings)
         if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
@@ -414,6 +417,8 @@ class Consumer(Handle):
                 self.__reader._handler = None
 
     def _handle_event(self, event: Event) -> object:
+        if event.type is EventType.CAUGHT_UP and not self.__caught_up_events:
+            return None
         return None if self._on_event is None else self._on_event(event)
 
     @exclusive

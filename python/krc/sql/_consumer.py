@@ -114,6 +114,7 @@ class Consumer(Generic[Connection]):
             token=token,
             findings=findings,
             on_registry_failure=self.__registry_guard.take_failure,
+            caught_up_events=on_event is not None,
         )
 
     def __enter__(self) -> "Consumer[Connection]":

@@ -95,6 +95,12 @@ class Database:
         except Exception as error:
             self._fail(action, error)
 
+    def command(self, action: Action, statement: str) -> None:
+        try:
+            self.stack.command(statement)
+        except Exception as error:
+            self._fail(action, error)
+
     def before_update(self) -> None:
         """Gives the rest of this transaction the settings that an UPDATE of checkpoints needs."""
         if self.dialect.before_update and not self._has_changed_settings:

@@ -26,7 +26,7 @@ INCOMPLETE_ROLLBACK = 1196  # the warning ER_WARNING_NOT_COMPLETE_ROLLBACK
 
 def call_handler(database: Database, work: Work) -> None:
     stack = database.stack
-    database.execute(BEGIN, "SAVEPOINT krc_handler")
+    database.command(BEGIN, "SAVEPOINT krc_handler")
     try:
         with database.watchdog.watching(
             None, "a transaction is open: the handler has not returned"
@@ -99,7 +99,7 @@ def seems_committed(database: Database, *raised: BaseException) -> bool:
 
 def release_savepoint(database: Database) -> None:
     try:
-        database.stack.execute("RELEASE SAVEPOINT krc_handler")
+        database.stack.command("RELEASE SAVEPOINT krc_handler")
     except Exception as error:
         database.raise_if_temporary(error)
         if not succeeds(database, ROLL_BACK):
@@ -125,7 +125,7 @@ class Probation:
     """In a group's first run, it warns of a handler that seems to write on another connection."""
 
     EMPTY_MAX = 3  # transactions in a row
-    PROOFS = 100  # after this many that have written, the question is not worth its round trips
+    PROOFS = 20  # after this many that have written, the question is not worth its round trips
 
     def __init__(self, is_first_run: bool) -> None:
         self._proofs_left, self._empty = self.PROOFS if is_first_run else 0, 0

@@ -21,7 +21,7 @@ Handler = Callable[[Any, list[Batch]], object]
 
 REVIEW_SECONDS = 3.0  # between two comparisons of positions, rows and the group
 WAIT_SECONDS = 0.1  # until a waiting member notices stop(), or a new partition
-NAP_SECONDS = 0.02  # between polls while a transaction fills, so that a fetch gets several records
+NAP_SECONDS = 0.05  # between polls while a transaction fills, so that each fetch gets more
 
 
 @dataclass
@@ -129,13 +129,16 @@ class Run:
         """Takes the batches of one transaction.  Returns a poll's error, which must wait until they
         are saved.  Each poll ends with all its events handled, so no position has passed a loss
         that is not known."""
-        progress, count = self.progress, 0
+        progress, count, has_napped = self.progress, 0, False
         timeout = 0 if progress.must_place else WAIT_SECONDS
         try:
             while count < self.settings.records and not self.is_stopped():
                 if (batch := self.consumer.poll(timeout)) is None:
-                    if not self._wait_for_more():
+                    left = self._seconds_to_fill()
+                    if left <= 0 or (not has_napped and self._has_backlog()):
                         break
+                    time.sleep(min(left, NAP_SECONDS))
+                    has_napped = True
                 elif progress.is_placed((batch.topic, batch.partition)):
                     progress.batches.append(batch)
                     count, timeout = count + len(batch), 0
@@ -150,16 +153,15 @@ class Run:
             progress.must_place |= bool(self.consumer.assignment())
         return None
 
-    def _wait_for_more(self) -> bool:
-        """Returns False if the transaction is to begin now, although it is not full."""
+    def _seconds_to_fill(self) -> float:
         progress, left = self.progress, self._save_at - time.monotonic()
         if left <= 0 or not progress.batches or progress.must_place or self.consumer.ended:
-            return False
-        last = progress.batches[-1]
-        if self.consumer.position(last.topic, last.partition).lag:  # a backlog
-            return False
-        time.sleep(min(left, NAP_SECONDS))
-        return True
+            return 0
+        return left
+
+    def _has_backlog(self) -> bool:
+        last = self.progress.batches[-1]
+        return bool(self.consumer.position(last.topic, last.partition).lag)
 
     # ---- Connections and failures
 

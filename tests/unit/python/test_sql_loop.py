@@ -98,6 +98,18 @@ def test_a_backlog_and_the_end_do_not_wait(site):
             site.catch_up(interval_seconds=wrong)
 
 
+@pytest.mark.parametrize("is_wanted", [False, True])
+def test_a_consumer_can_do_without_caught_up_events(site, is_wanted):
+    events = []
+    with krc.Consumer(site.properties, on_event=events.append, caught_up_events=is_wanted) as plain:
+        plain.join("t")
+        for _ in range(3):
+            until(lambda: (batch := plain.poll(0.1)) and batch.next_offset == site.end)
+            plain.poll(0.02)
+            site.produce()
+    assert {it.type.name for it in events} == {"ASSIGNED", *["CAUGHT_UP"] * is_wanted}
+
+
 def test_other_partitions_do_not_hide_one_that_is_stuck(site, serve, monkeypatch, caplog):
     def handler(db, batches):
         if batches[0].partition == 0:

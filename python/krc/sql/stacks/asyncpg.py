@@ -18,18 +18,19 @@ class Asyncpg(Stack):
 
     def prepare(self) -> None:
         if self.db.is_in_transaction():
-            self.execute("COMMIT")
+            self.command("COMMIT")
 
     def execute(self, statement: str, values: Values = ()) -> Result:
         async def run() -> Result:
-            if not values and not statement.startswith("SELECT"):
-                await self.db.execute(statement)  # in one round trip
-                return Result((), 0)
             unnamed = await self.db.prepare(statement, name="")
             rows = await unnamed.fetch(*values)
-            return Result(rows, int(unnamed.get_statusmsg().split()[-1]))
+            count = unnamed.get_statusmsg().split()[-1]
+            return Result(rows, int(count) if count.isdigit() else 0)
 
         return Result(*self._wait(run))
+
+    def command(self, statement: str) -> None:
+        self._wait(lambda: self.db.execute(statement))  # in one round trip
 
     def begin(self) -> None:
         """After a plain BEGIN, asyncpg would refuse the handler's own transaction()."""

@@ -29,7 +29,11 @@ class Stack(abc.ABC):
 
     @abc.abstractmethod
     def execute(self, statement: str, values: Values = ()) -> Result:
-        """Leaves no prepared statement behind, because a pooler may change the server's session."""
+        """Behind a pooler, it must leave no prepared statement in the server's session."""
+
+    def command(self, statement: str) -> None:
+        """Runs a statement that has neither parameters nor rows."""
+        self.execute(statement)
 
     def begin(self) -> None:
         return  # in the DB-API, the first statement begins a transaction

@@ -5,6 +5,8 @@ from typing import Any
 
 from .base import Result, Stack, Values, Wait
 
+IDLE, IN_TRANSACTION = 0, 2  # libpq's PQTRANS_IDLE and PQTRANS_INTRANS
+
 
 class Psycopg(Stack):
     family = "postgresql"
@@ -13,6 +15,7 @@ class Psycopg(Stack):
         super().__init__(db)
         self._had_autocommit = db.autocommit
         self._cursor: Any = None
+        self._prepares: bool | None = False  # None: as the connection's settings say
 
     def _plain_cursor(self, prefix: str = "") -> Any:
         """Returns a cursor with tuples and %s, whatever the application has chosen."""
@@ -31,13 +34,29 @@ class Psycopg(Stack):
         method(*arguments)
 
     def prepare(self) -> None:
+        # A pooler announces a process id of its own.  Without one, the server may keep its plans.
+        [(pid,)] = self.execute("SELECT pg_backend_pid()").rows
+        self._prepares = None if pid == self.db.pgconn.backend_pid else False
         self.commit()
         self._set_autocommit(False)
 
     def execute(self, statement: str, values: Values = ()) -> Result:
         cursor = self._plain_cursor()
-        cursor.execute(statement, values or None, prepare=False)
+        cursor.execute(statement, values or None, prepare=self._prepares)
         return Result(cursor.fetchall() if cursor.pgresult.nfields else (), cursor.rowcount)
+
+    def command(self, statement: str) -> None:
+        """A cursor would cost more CPU time, and a round trip for BEGIN."""
+        api, connection = sys.modules["psycopg"], self.db.pgconn
+        status = connection.transaction_status
+        if status == IDLE and self.db.isolation_level is None and self.db.read_only is None:
+            statement = f"BEGIN; {statement}"
+        elif status != IN_TRANSACTION:
+            return super().command(statement)
+        connection.send_query(statement.encode())
+        result = self.db.wait(api.generators.execute(connection))[-1]  # signal handlers can run
+        if result.status != api.pq.ExecStatus.COMMAND_OK:
+            raise api.errors.error_from_result(result, self.db.info.encoding)
 
     def commit(self) -> None:
         self._call(self.db.commit)
@@ -75,7 +94,10 @@ class AsyncPsycopg(Psycopg):
     def execute(self, statement: str, values: Values = ()) -> Result:
         async def run() -> Result:
             cursor = self._plain_cursor("Async")
-            await cursor.execute(statement, values or None, prepare=False)
+            await cursor.execute(statement, values or None, prepare=self._prepares)
             return Result(await cursor.fetchall() if cursor.description else (), cursor.rowcount)
 
         return Result(*self._wait(run))
+
+    def command(self, statement: str) -> None:
+        self.execute(statement)
