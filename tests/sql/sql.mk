@@ -2,8 +2,7 @@
 
 DRIVERS := build/sql
 $(DRIVERS)/installed: tests/sql/requirements.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: \
-	    --no-binary mysqlclient -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --prefer-binary -r $<
 	@touch $@
 
 export MYSQLD := $(abspath build/mysql/bin/mysqld)
