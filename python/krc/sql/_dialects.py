@@ -61,9 +61,10 @@ INSERT = """INSERT INTO {krc_checkpoints}
 (group_id, topic, partition_id, next_offset, checkpoint, token)
 SELECT {group}, topic, partition_id, to_offset, detail, {token} FROM {given}"""
 
+# Early versions of MySQL 8 refuse a null in JSON_TABLE, so -1 stands for it.
 RECORD = """INSERT INTO {krc_losses}
 (group_id, topic, partition_id, from_offset, to_offset, reason, message)
-SELECT {group}, topic, partition_id, from_offset, to_offset, tag, detail FROM {given}"""
+SELECT {group}, topic, partition_id, from_offset, NULLIF(to_offset, -1), tag, detail FROM {given}"""
 
 RENAME = """UPDATE {krc_checkpoints} SET topic = {new_name}
 WHERE group_id = {group} AND topic = {old_name} AND token = {token}"""

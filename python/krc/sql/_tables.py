@@ -140,7 +140,8 @@ class Tables:
                     if self._without_transactions:
                         refuse_lasting_changes(database, self._without_transactions)
                 if losses:
-                    self._write(RECORDING, RECORD, losses)
+                    rows = [[-1 if value is None else value for value in loss] for loss in losses]
+                    self._write(RECORDING, RECORD, rows)
                 self._move(moves, token)
                 if new_name:
                     names = {"old_name": min(moves)[0], "new_name": new_name}
