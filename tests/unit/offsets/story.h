@@ -320,6 +320,18 @@ static void do_hold(void)
         SAY(" %d%s", (int)hold.offset, krc_work_is_waiting(&work, hold) ? " waiting" : "");
 }
 
+/* What was finished in order, ahead of that, and after a seek had passed it. */
+static void do_finished(void)
+{
+    const struct krc_interval all[] = {work.finished.in_order, work.finished.ahead,
+                                       work.finished.late};
+    for (size_t i = 0; i < COUNT(all); i++)
+        if (all[i].from < all[i].to)
+            SAY("%s%d..%d", i > 0 ? " " : "", (int)all[i].from, (int)all[i].to);
+        else
+            SAY("%s-", i > 0 ? " " : "");
+}
+
 /* The batches that are out and still have a delivery. */
 static void do_known(void)
 {
@@ -341,7 +353,7 @@ static void take_step(const char *text)
                  VERB(cut),       VERB(recreate), VERB(collected), VERB(release), VERB(revoke),
                  VERB(ack),       VERB(set),      VERB(done),      VERB(retry),   VERB(choose),
                  VERB(commit),    VERB(name),     VERB(late),      VERB(foreign), VERB(at),
-                 VERB(committed), VERB(settled),  VERB(hold),      VERB(known)};
+                 VERB(committed), VERB(settled),  VERB(hold),      VERB(known),   VERB(finished)};
     char verb[16];
     size_t i = 0;
     argument[0] = answer[0] = '\0';

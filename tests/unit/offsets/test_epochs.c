@@ -85,13 +85,29 @@ START_TEST(the_shortest_epoch_is_merged)
 }
 END_TEST
 
+/* The odd epochs have ten offsets each.  In a full list, an even one may hide in the next entry. */
+START_TEST(where_later_epochs_certainly_begin)
+{
+    struct krc_epochs epochs = {0};
+    ck_assert_int_eq(krc_epochs_start_after(&epochs, 3, 999), 999);
+    for (int32_t count = 1; count <= KRC_EPOCHS_MAX; count++) {
+        krc_epochs_add(&epochs, 2 * count - 1, epochs.end, epochs.end + 10);
+        for (int32_t i = 0; i < count; i++) {
+            bool is_last = i == count - 1, may_hide = count == KRC_EPOCHS_MAX && !is_last;
+            ck_assert_int_eq(krc_epochs_start_after(&epochs, 2 * i, 999), 10 * (i + may_hide));
+            ck_assert_int_eq(krc_epochs_start_after(&epochs, 2 * i + 1, 999),
+                             is_last ? 999 : 10 * i + 10);
+        }
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
-        too_many_epochs_are_merged_safely,
-        the_epoch_of_a_committed_offset,
-        one_entry_for_each_epoch,
-        the_shortest_epoch_is_merged,
+        too_many_epochs_are_merged_safely,  the_epoch_of_a_committed_offset,
+        one_entry_for_each_epoch,           the_shortest_epoch_is_merged,
+        where_later_epochs_certainly_begin,
     };
     return run_tests("offsets: epochs", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

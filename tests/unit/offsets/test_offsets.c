@@ -511,6 +511,13 @@ START_TEST(an_epoch_that_the_log_does_not_have)
     check_event(krc_offset_event_for_next_batch(&o, KRC_RESET_NEAREST, 199), KRC_ON_RESET_HERE,
                 KRC_CAUSE_TRUNCATED, 10, 1);
     ck_assert_int_eq(krc_offset_event_for_next_batch(&o, KRC_RESET_NONE, 200).type, KRC_ON_VALID);
+    ck_assert_int_eq(krc_offset_event_for_epoch_end(&o, KRC_RESET_NONE, 3, 50).type,
+                     krc_offset_event_for_epoch_end(&o, KRC_RESET_NONE, 1, 90).type);
+    /* nothing was read of the missing epoch */
+    struct krc_offsets resumed = o;
+    resumed.epochs = krc_epochs_of_offset(o.asked_epoch, 100);
+    ck_assert_int_eq(krc_offset_event_for_epoch_end(&resumed, KRC_RESET_NONE, 1, 100).type,
+                     KRC_ON_VALID);
     /* no records of e3 were read, so e2 decides */
     check_event(krc_offset_event_for_epoch_end(&o, KRC_RESET_NEAREST, 3, 50), KRC_ON_DIVERGED,
                 KRC_CAUSE_TRUNCATED, 20, 2);

@@ -53,6 +53,32 @@ START_TEST(workers_finish_in_any_order)
 }
 END_TEST
 
+START_TEST(finished_offsets_are_remembered)
+{
+    PLAY("stored 0, read ab, ack 15, finished = 0..15 - -",
+         ("stored 0, read abc, done c, finished = - 20..30 -, done a, finished = 0..10 20..30 -, "
+          "done b, finished = 0..30 - -"),
+         "stored 0, read ab, retry a = 0, done b, seek 10, read c, done c, finished = 10..20 - -",
+         ("stored 0, read ab, retry a = 0, done b, seek 20, read c, done c, "
+          "finished = 20..30 10..20 -"),
+         "stored 0, read a, seek 30, done a, finished = - - 0..10",
+         "stored 0, read ab, name 15, finished = 0..15 - -, name 25, finished = 0..20 - -",
+         "stored 0, read ab, seek 30, name 15, finished = - - 0..15, name 25, finished = - - 0..20");
+}
+END_TEST
+
+START_TEST(an_acknowledgement_finishes_only_the_overtaken_batches_that_it_means)
+{
+    PLAY("stored 0, read a, seek 30, ack 5, ack 5 = invalid, ack 3 = invalid",
+         "stored 0, cut 1, read ab, seek 30, hold = overtaken 0",
+         ("stored 0, read abc, retry c = 20, release a, read d, ack 30, known = b, "
+          "finished = 20..30 0..10 -"));
+    begin_story("stored 0, read a, seek 0, cut 5, read b, seek 30");
+    go_on(story);
+    EXPECT(work.overtaken == batches[0] && work.overtaken->next == batches[1]);
+}
+END_TEST
+
 START_TEST(accounts_of_named_offsets)
 {
     PLAY(("stored 0, read ab, at 0 = 0..0*, at 5 = 0..5, at 20 = 0..20, at 21 = 21..21*, ack 20, "
@@ -370,6 +396,7 @@ START_TEST(each_broken_invariant_is_named)
     }
     BREAKS(batches[1]->state = KRC_DELIVERY_OUT, "are not current");
     BREAKS(batches[1]->from = -1, "are sorted");
+    BREAKS((batches[1]->from = -1, work.abandoned++), "are sorted");
     BREAKS(work.abandoned++, "abandoned deliveries are counted");
     BREAKS(batches[2]->state = KRC_DELIVERY_SOUGHT, "follow each other");
     BREAKS(batches[2]->to++, "follow each other");
@@ -414,6 +441,8 @@ int main(void)
         acknowledgements,
         acknowledgements_in_a_released_batch,
         workers_finish_in_any_order,
+        finished_offsets_are_remembered,
+        an_acknowledgement_finishes_only_the_overtaken_batches_that_it_means,
         accounts_of_named_offsets,
         without_finished_work_only_a_start_or_passed_offsets_are_committed,
         a_named_commit_is_not_undone,
