@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/system.h"
 #include "store/private.h"
 
@@ -387,8 +388,10 @@ int krc_store_commit(struct krc_store *store, krc_error *error)
     if (sqlite3_get_autocommit(store->db))
         return krc_fail(error, KRC_E_STATE, "the offset store %s has no open transaction",
                         store->path);
+    KRC_ASSERT(!store->nested || store->is_borrowed);
     int rc =
         krc_store_execute(store, store->nested ? "RELEASE krc_store" : "COMMIT", "commit", error);
+    KRC_ASSERT(rc < 0 || krc_store_in_transaction(store) == store->nested);
     store->is_in_doubt |= rc < 0;
     return rc;
 }

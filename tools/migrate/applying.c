@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "admin/groups/groups.h"
+#include "base/check.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
 
@@ -62,9 +63,12 @@ static int prepare(krc_admin *target, krc_plan *plan, struct krc_committed_place
     struct krc_migration_state *m = plan->state;
     KRC_TRY(krc_migration_read_target(target, plan, error));
     for (size_t i = 0; i < plan->count; i++)
-        if (plan->list[i].change.status == KRC_CHANGE_PLANNED)
+        if (plan->list[i].change.status == KRC_CHANGE_PLANNED) {
+            KRC_ASSERT(plan->list[i].change.new_offset >= 0); /* or the plan would delete it */
+            KRC_ASSERT(m->entries[i].found.verdict != KRC_VERDICT_NOT_FOUND);
             KRC_TRY(krc_migration_note_context(plan, i, m->entries[i].context->topic_id,
                                                &m->entries[i].at_commit, error));
+        }
     how->before = plan->old_offsets;
     how->replaces = m->stays_in_store;
     return krc_groups_first_error(plan->groups, error);

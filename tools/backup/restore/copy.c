@@ -9,6 +9,7 @@
 #include "backup/restore/packing.h"
 #include "backup/restore/producer.h"
 #include "backup/restore/settings.h"
+#include "base/check.h"
 #include "consumer/private.h"
 #include "kafka/records/builder.h"
 
@@ -312,8 +313,10 @@ static int await_set(struct topic_set *set, krc_error *error)
 static int commit_set(struct topic_set *set)
 {
     for (struct copy *c = set->first; c < set->end; c++)
-        if (c->producer.queue_count > 0)
+        if (c->producer.queue_count > 0) {
+            KRC_ASSERT(c->producer.queued_count == 0); /* the brokers have confirmed each batch */
             krc_restore_txn_commit(&c->txn);
+        }
     KRC_TRY(await_set(set, set->r->error));
     set->setbacks = set->fencings = 0;
     set->round_bytes = krc_least(4 * set->round_bytes, ROUND_BYTES_MAX);

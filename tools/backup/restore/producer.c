@@ -10,6 +10,7 @@
 #include "backup/restore/producer.h"
 
 #include "admin/calls.h"
+#include "base/check.h"
 #include "base/list.h"
 #include "kafka/records/builder.h"
 
@@ -415,6 +416,9 @@ int krc_producer_send(struct krc_producer *p, struct krc_queue *queue, struct kr
                                           p->txn->id != NULL};
     if (queue->state == KRC_QUEUE_ENDED)
         return KRC_OK;
+    KRC_ASSERT(count > 0 && queue->sequence >= 0);
+    KRC_ASSERT(queue->first == NULL ||
+               queue->last->offset + queue->last->count == queue->end_offset);
     struct krc_queued_batch *batch = malloc(sizeof *batch + bytes.len);
     if (batch == NULL)
         return krc_fail_nomem(error, bytes.len);

@@ -3,6 +3,8 @@
  */
 #include "backup/restore/transaction.h"
 
+#include "base/check.h"
+
 /* The error of the partition that has made the others fail. */
 static int16_t error_of_partitions(const struct krc_add_partitions_to_txn_response *r)
 {
@@ -87,6 +89,8 @@ static void start_txn_call(struct krc_restore_txn *txn, const struct krc_api *ap
 {
     struct krc_cluster *cluster = &txn->client->cluster;
     bool needs_coordinator = txn->id != NULL && taker != take_probed;
+    KRC_ASSERT(txn->call.state !=
+               KRC_REQUEST_SENT); /* its response would be taken for this call's */
     txn->call = (struct krc_request){
         .node_id = -1, .api = api, .body = &txn->body, .take = taker, .arg = txn};
     if (needs_coordinator && (txn->call.coordinator = krc_coordinator_of(
