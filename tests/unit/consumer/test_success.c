@@ -163,6 +163,9 @@ static void call_with_cluster(void)
     static const char properties[] = "group.id=g\nvalue.deserializer=ignored\n";
     tempdir_write("properties", properties, strlen(properties));
     SUCCEEDS(krc_config_load, config, tempdir_path("properties"), NULL, NULL);
+    krc_stats *stats = krc_stats_new();
+    SUCCEEDS(krc_stats_set_saved, stats, "t", 0, 5);
+    krc_stats_free(stats);
     put_plain(p0, 5);
     serve_lose(KRC_API_LIST_OFFSETS, 1);
     SUCCEEDS(krc_open, &handle, config);

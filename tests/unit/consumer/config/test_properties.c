@@ -191,6 +191,7 @@ START_TEST(all_properties)
         {"ssl.truststore.type", ""},
         {"strict", "false"},
         {"trace", ""},
+        {"truncation.reset", "policy"},
         {"value.subject.name.strategy", ""},
         {"window.wait.ms", "-1"},
         {"work.between.polls", "false"},

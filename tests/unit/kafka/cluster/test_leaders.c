@@ -200,6 +200,7 @@ START_TEST(an_unnoticed_election)
     put_plain(p, 1);
     sim_run(200);
     check_trace("OffsetForLeaderEpoch n1 t-0 e3\n"
+                "Fetch n1 t-0@5\n" /* it shows that epoch 3 was replaced, and not compacted away */
                 "OffsetForLeaderEpoch n1 t-0 e0\n"
                 "truncated 20 5\n"
                 "Fetch n1 t-0@5\n"
