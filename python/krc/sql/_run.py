@@ -33,6 +33,9 @@ class Settings:
     def __post_init__(self) -> None:
         if isinstance(self.records, bool) or not hasattr(self.records, "__index__"):
             raise TypeError(f"records must be an int, not {self.records!r}")
+        for name in "retry_seconds", "interval_seconds":
+            if not hasattr(value := getattr(self, name), "__float__"):
+                raise TypeError(f"{name} must be a number, not {value!r}")
         if self.records < 1 or not self.retry_seconds >= 0:
             raise errors.InvalidError(
                 "records must be 1 or greater, and retry_seconds 0 or greater"
