@@ -39,9 +39,9 @@ class Placing:
         """Returns the rows at which these partitions continue.  Those that must wait have none."""
         with contextlib.ExitStack() as stack:
             scout = functools.cache(lambda: stack.enter_context(self._source.scout()))
-            while True:
-                if (rows := self._apply_table(places, tables, scout)) is not None:
-                    return {place: rows[place] for place in places if place in rows}
+            while (rows := self._apply_table(places, tables, scout)) is None:
+                pass
+        return {place: rows[place] for place in places if place in rows}
 
     def _apply_table(
         self, places: list[Place], tables: Tables, scout: Scout
