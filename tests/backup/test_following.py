@@ -417,6 +417,15 @@ def test_somebody_elses_topic_gets_no_partitions(s):
     assert_equal(s, "b")
 
 
+def test_a_namesake_of_a_restored_topic_is_somebody_elses(s):
+    begin(s)
+    s.target.tell("delete a")
+    s.target.tell("create a 1")
+    for _ in range(2):
+        assert "too few partitions" in update(s, status=3)
+        assert s.target.dump()["a"] == ({}, [([], None)])
+
+
 def test_a_deleted_topic_stays_even_if_it_is_named(s):
     begin(s)
     before = s.target.dump()["a"]

@@ -262,6 +262,34 @@ BOTH(committed_before_it_was_fenced)
     (void)is_classic;
 }
 
+/* The queued commit finds no offsets any more, but it must not report that as a success. */
+BOTH(fenced_while_a_commit_is_queued)
+{
+    put_plain(&p[0], 8);
+    set("commit.async.queue", "true");
+    join();
+    krc_release(next_batch(0, 0));
+    commits = 0;
+    serve_hold(KRC_API_OFFSET_COMMIT);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 5, &error), 0);
+    ck_assert_int_eq(krc_commit_async(handle, NULL, NULL, &error), 0);
+    poll_until(is_committed);
+    ck_assert_int_eq(krc_ack(handle, "t", 0, 8, &error), 0);
+    ck_assert_int_eq(krc_commit_async(handle, note_commit, NULL, &error), 0);
+    serve_lock();
+    group_remove(1);
+    serve_unlock();
+    wait_for(KRC_EVENT_FENCED, 0);
+    poll_until(we_are_there);
+    give(1, "t-1");
+    wait_for(KRC_EVENT_ASSIGNED, 1);
+    serve_hold(KRC_API_COUNT);
+    poll_until(is_told);
+    ck_assert_int_eq(commit_error.code, KRC_E_FENCED);
+    ck_assert_int_eq(committed(0), 5);
+    (void)is_classic;
+}
+
 /* A closed consumer leaves the group, so that others get its partitions at once. */
 BOTH(closed)
 {
@@ -552,6 +580,7 @@ int main(void)
                                   commits_in_the_background,
                                   a_store_with_commits_to_the_group,
                                   committed_before_it_was_fenced,
+                                  fenced_while_a_commit_is_queued,
                                   a_commit_without_a_coordinator_does_not_count,
                                   closed,
                                   closed_without_an_answer,
