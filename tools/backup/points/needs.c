@@ -65,8 +65,7 @@ bool krc_point_outlives(const struct krc_saved_point *point, const struct krc_ma
         krc_manifest_find(h->manifest, h->topic, 0, INT32_MAX);
     if (was_replaced(point, h))
         return true;
-    if (krc_uuid_is_zero(&h->topic_id) ||
-        (log != NULL && krc_same_or_unknown(&log->topic_id, &h->topic_id)))
+    if (log != NULL && krc_same_or_unknown(&log->topic_id, &h->topic_id))
         return false;
     if (deleted != NULL && krc_is_same_topic(&deleted->id, &h->topic_id))
         return true;

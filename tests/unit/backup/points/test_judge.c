@@ -378,6 +378,33 @@ START_TEST(a_manifest_shows_absent_files_and_recorded_losses)
 }
 END_TEST
 
+static int parse_damage(const char *text)
+{
+    struct krc_json *list;
+    SUCCEEDS(krc_json_parse(&list, krc_bytes_of(text), &error));
+    int rc = krc_damage_parse(&damage, list, &error);
+    krc_json_free(list);
+    return rc;
+}
+
+START_TEST(stored_damage_keeps_its_cause)
+{
+    const char *stored =
+        "[{\"topic\":\"t\",\"partition\":0,\"history\":1,\"from\":2,\"to\":3,\"file\":\"f\"},"
+        "{\"topic\":\"t\",\"partition\":0,\"history\":1,\"from\":12,\"to\":14}]";
+    struct krc_strbuf again = {0};
+    ck_assert_int_eq(parse_damage(stored), 1);
+    FINDS("file loss");
+    krc_build(&again, "[");
+    for (size_t i = 0; i < damage.count; i++)
+        krc_damage_print(&damage.ranges[i], &again);
+    krc_build(&again, "]");
+    ck_assert_str_eq(krc_built(&again), stored);
+    krc_strbuf_free(&again);
+    ck_assert_int_eq(parse_damage("[{\"partition\":0}]"), 0);
+}
+END_TEST
+
 START_TEST(a_point_supersedes_one_that_has_nothing_more_and_is_no_better)
 {
     ck_assert(!krc_point_supersedes(&later, &point));
@@ -415,6 +442,7 @@ int main(void)
                                   a_file_counts_below_the_log_start_and_a_loss_does_not,
                                   only_a_manifest_shows_damage_in_earlier_histories,
                                   a_manifest_shows_absent_files_and_recorded_losses,
+                                  stored_damage_keeps_its_cause,
                                   a_point_supersedes_one_that_has_nothing_more_and_is_no_better};
     return run_tests("judge", tests, sizeof tests / sizeof *tests, set_up, tear_down);
 }
