@@ -156,6 +156,11 @@ static int64_t until_in(const void *bound, const struct krc_manifest_history *h)
     return *(const int64_t *)bound;
 }
 
+static int64_t from_in(void *start, const struct krc_manifest_history *h)
+{
+    return until_in(start, h);
+}
+
 START_TEST(only_the_offsets_of_the_scope_are_looked_up)
 {
     LISTS("");
@@ -179,6 +184,11 @@ START_TEST(only_the_offsets_of_the_scope_are_looked_up)
     LISTS(UP_TO_40);
     scope.selection = &(int32_t){1};
     LISTS("[0-80] 80");
+
+    scope = KRC_ALL_FILES;
+    scope.from_in = from_in;
+    scope.starts = &(int64_t){30};
+    LISTS("[0-20] [20-30] 30 40 50 60 70 80");
 }
 END_TEST
 
