@@ -3,22 +3,33 @@
 WHOLE_MODULES   := offsets txnfilter kafka/records
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
-# Of the last three, only the files below.  FILE chooses any other one.
-MUTATED_MODULES := $(WHOLE_MODULES) $(addprefix tools/,archive backup/points backup/prune)
+# Of the other modules, only the files below.  FILE chooses any other one.
+MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/commit kafka/cluster/fetch \
+                   $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
+                   consumer/checkpoint_text.c consumer/commit/machine.c \
+                   kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
-# What judges such a file, besides the module's own unit tests.
+# A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
+OWN_JUDGES_consumer := tests/unit/consumer/test_checkpoint_text.c
+OWN_JUDGES_tools/migrate/compare := tests/unit/migrate/compare/test_cleanup.c
+# The further judges of a file that is not in the list.
+JUDGES_consumer      := tests/unit/consumer/test_checkpoint.c
+JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,commit_offset group online_commits store_commits)
+JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
 JUDGES_backup/points := $(patsubst %,tests/unit/backup/test_%.c,backups points)
 JUDGES_backup/prune  := tests/cli/prune.sh
 
 MUTATED         := $(BUILD)/mutated
 MUTATED_SRC     := $(addprefix $(MUTATED)/,$(sort $(MUTATED_FILES) $(FILE)))
-CHOSEN_MODULES  := $(or $(sort $(patsubst %/,%,$(dir $(FILE)))),$(if $(MODULE),$(wildcard tools/$(MODULE))),$(MODULE),$(MUTATED_MODULES))
-files_of         = $(filter $1/%,$(or $(FILE),$(MUTATED_FILES)))
-judges_of        = $(wildcard tests/unit/$(1:tools/%=%)/test_*.c) $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$(1:tools/%=%)))
+modules_of       = $(sort $(patsubst %/,%,$(dir $1)))
+CHOSEN_MODULES  := $(or $(call modules_of,$(FILE)),$(if $(MODULE),$(wildcard tools/$(MODULE))),$(MODULE),$(call modules_of,$(MUTATED_FILES)))
+files_of         = $(filter $(wildcard $1/*.c),$(or $(FILE),$(MUTATED_FILES)))
+judges_of        = $(or $(OWN_JUDGES_$1),$(wildcard tests/unit/$(1:tools/%=%)/test_*.c)) \
+                   $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$(1:tools/%=%)))
 CHOSEN_JUDGES   := $(foreach module,$(CHOSEN_MODULES),$(call judges_of,$(module)))
 MUTATED_TESTS   := $(patsubst %.c,$(MUTATED)/%,$(filter %.c,$(CHOSEN_JUDGES)))
 # What is not mutated comes from the release build.

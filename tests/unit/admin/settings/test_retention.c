@@ -35,6 +35,8 @@ START_TEST(verdicts)
         {"delete", "-1", "100", 0, {99, 100}, UNKNOWN},
         {"delete", "-1", "100", 0, {100, 100}, YES},
         {"delete", "-1", "0", 0, {0, 0}, YES},
+        {"delete", "0", "-1", -1, {0, 0}, UNKNOWN},
+        {"delete", "9000", "-1", 0, {0, 0}, NO},
         {"compact,delete", "0", "-1", 0, {0, 0}, YES},
         {"compact", "0", "0", 0, {1, 1}, NO},
         {"", NULL, NULL, 0, {1, 1}, NO},
@@ -58,6 +60,14 @@ START_TEST(offsets_bound_the_size_of_a_log_that_is_not_compacted)
     ck_assert_int_eq(krc_bytes_of_offsets(&plain, INT64_MAX / 2).most, INT64_MAX);
     ck_assert_int_eq(krc_bytes_of_offsets(&both, 7).most, INT64_MAX);
     ck_assert_int_eq(krc_bytes_of_offsets(&both, 0).most, 0);
+    ck_assert_int_eq(krc_bytes_of_offsets(&plain, 1).most, 10);
+    ck_assert_int_eq(krc_bytes_of_offsets(&plain, INT64_MAX / 10).most, INT64_MAX / 10 * 10);
+    for (int offsets = 0; offsets < 2; offsets++) {
+        ck_assert_int_eq(krc_bytes_of_offsets(&plain, offsets).least, 0);
+        ck_assert_int_eq(krc_bytes_of_offsets(&both, offsets).least, 0);
+    }
+    for (plain.batch_max = -1; plain.batch_max <= 1; plain.batch_max++)
+        ck_assert_int_eq(krc_bytes_of_offsets(&plain, 7).most, plain.batch_max > 0 ? 7 : INT64_MAX);
 }
 END_TEST
 
