@@ -98,6 +98,77 @@ START_TEST(it_stays_the_same_and_can_be_committed)
 }
 END_TEST
 
+START_TEST(the_epoch_of_a_groups_offset_is_an_incomplete_list)
+{
+    set("group.id", "g");
+    read_ten();
+    check_says(saved.text, "epoch=1 epochs=0@0,1@5, end=10 incomplete=0 compacted=0;");
+    for (int epoch = -1; epoch <= 0; epoch++) {
+        krc_close(handle);
+        handle = NULL;
+        CHANGE(p0->committed = 1, p0->committed_epoch = epoch);
+        start_at(KRC_STORED);
+        ck_assert_int_eq(save(), 1);
+        check_says(saved.text, epoch < 0 ? "epoch=-1 epochs= end=0 incomplete=0"
+                                         : "epoch=0 epochs=0@0, end=1 incomplete=1");
+    }
+    start_at(0);
+    ck_assert_int_eq(save(), 0);
+    restart();
+    take_batch(0, 0, 4);
+    save();
+    check_says(saved.text, "epochs=0@0, end=5 incomplete=0");
+}
+END_TEST
+
+START_TEST(compaction_is_remembered_until_the_topic_is_recreated)
+{
+    CHANGE(topic->cleanup = "compact", put_plain(p0, 2), put_hole(p0, 1), put_plain(p0, 2),
+           put_plain(p0, 2));
+    start_at(KRC_EARLIEST);
+    take_batch(0, 0, 1);
+    take_batch(0, 3, 4);
+    save();
+    restart();
+    take_batch(0, 5, 6);
+    save();
+    check_says(saved.text, "compacted=1");
+    CHANGE(world_recreate(topic), put_plain(p0, 9));
+    restart();
+    take_batch(0, 0, 8);
+    save();
+    check_says(saved.text, "compacted=0");
+}
+END_TEST
+
+START_TEST(unknown_ids_fit_any_cluster_and_topic)
+{
+    read_ten();
+    krc_checkpoint_format(&(struct krc_checkpoint_facts){.start = {.offset = 5, .epoch = -1}},
+                          &saved);
+    ck_assert_int_eq(seek(), KRC_OK);
+    take_batch(0, 5, 9);
+    save();
+    CHANGE(world_recreate(topic), put_plain(p0, 12));
+    restart();
+    take_batch(0, 0, 11);
+}
+END_TEST
+
+START_TEST(an_unassigned_partition_has_no_checkpoint)
+{
+    CHANGE(put_plain(p0, 5));
+    start_at(KRC_EARLIEST);
+    krc_batch *batch = next_batch(0, 0, 4);
+    save();
+    ck_assert_int_eq(krc_unassign(handle, "t", 0), KRC_OK);
+    ck_assert_int_eq(seek(), KRC_E_NOT_FOUND);
+    consume_assign(handle, "t", 0, 5, KRC_NO_END);
+    ck_assert_int_eq(krc_checkpoint_before(batch, &saved, &error), KRC_E_NOT_FOUND);
+    krc_release(batch);
+}
+END_TEST
+
 START_TEST(deleted_records_are_reported)
 {
     read_ten();
@@ -248,8 +319,10 @@ START_TEST(version_1_is_read_and_damage_is_refused)
     }
     memset(saved.text, 'k', sizeof saved.text);
     ck_assert_int_eq(seek(), KRC_E_INVALID);
+    check_says(error.message, "is damaged");
     saved = (struct krc_checkpoint){70, "krc2 whatever"};
     ck_assert_int_eq(seek(), KRC_E_UNSUPPORTED);
+    check_says(error.message, "upgrade");
     saved = stored;
     saved.next_offset = -1;
     ck_assert_int_eq(seek(), KRC_E_INVALID);
@@ -261,6 +334,10 @@ int main(void)
     const TTest *const tests[] = {
         it_passes_markers_and_aborted_records_only,
         it_stays_the_same_and_can_be_committed,
+        the_epoch_of_a_groups_offset_is_an_incomplete_list,
+        compaction_is_remembered_until_the_topic_is_recreated,
+        unknown_ids_fit_any_cluster_and_topic,
+        an_unassigned_partition_has_no_checkpoint,
         deleted_records_are_reported,
         a_truncation_is_found_unless_the_offset_was_changed,
         a_recreation_is_found_after_each_seek,
