@@ -17,7 +17,7 @@ OWN_JUDGES_consumer := tests/unit/consumer/test_checkpoint_text.c
 OWN_JUDGES_tools/migrate/compare := tests/unit/migrate/compare/test_cleanup.c
 # The further judges of a file that is not in the list.
 JUDGES_consumer      := tests/unit/consumer/test_checkpoint.c
-JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,commit_offset group online_commits store_commits)
+JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,commit_offset group online_commits)
 JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
 JUDGES_backup/points := $(patsubst %,tests/unit/backup/test_%.c,backups points)
