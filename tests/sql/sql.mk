@@ -25,3 +25,9 @@ $(SAVERS): tests/sql/member.c $(wildcard examples/saver/*) $(BUILD)/$(SHARED) | 
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(BROKERS)/mirror/libs)
 
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)
+
+.PHONY: mutants-sql
+mutants: $(if $(MODULE)$(FILE)$(filter mutants,$(VARIANT)),,mutants-sql)
+mutants-sql: $(BUILD)/python/krc/_lists.abi3.so ## only the mutants of krc.sql
+	@PYTHONPATH=$(BUILD)/python PYTHONPYCACHEPREFIX=$(abspath $(BUILD))/pycache PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
+	    $(CLANG_PYTHON) tests/tooling/mutation/python.py
