@@ -362,6 +362,10 @@ check-slow: ## the rest; run it before a release, as root
 	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %") \
 	    "$(MAKE) --no-print-directory check-releases SUITES=all"
 
+.PHONY: slow-parts
+slow-parts: # for .github/workflows/slow.yml
+	@printf '%s\n' $(SLOW) 'check-releases SUITES=all'
+
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL linked
 	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 BUILD=build/plain
