@@ -85,12 +85,15 @@ int krc_client_load_topics(struct krc_client *client, const char *const *names, 
     }
     cluster->metadata.all_wanted |= count == 0;
     krc_metadata_want(&cluster->metadata);
-    for (;;) {
+    for (uint64_t seen = 0;;) {
         uint64_t answers = cluster->metadata.generation - before;
         bool is_answered = count > 0 ? answers > 0 : cluster->metadata.all_generation > before;
         int rc = is_answered ? check_topics(client, names, count, (unsigned)answers, error) : 0;
         if (rc != 0)
             return rc < 0 ? rc : KRC_OK;
+        if (is_answered && answers > seen) /* a caller cannot wait out the growing pauses */
+            krc_metadata_refresh(&cluster->metadata);
+        seen = answers;
         KRC_TRY(krc_client_wait(client, deadline_ms,
                                 answers == 0 ? "the cluster did not answer the metadata request"
                                              : "the cluster did not describe all topics",

@@ -20,8 +20,8 @@ struct krc_partition_info {
     uint32_t replicas;    /* index into the topic's replica lists */
     int16_t error_code;
     bool is_read; /* the partition is being read, so its leader must be known */
-    bool
-        was_added; /* earlier metadata had the topic without this partition, and nobody here has read it */
+    /* Earlier metadata had the topic without this partition, and nobody here has read it. */
+    bool was_added;
 };
 
 enum krc_cleanup {
@@ -86,9 +86,9 @@ struct krc_metadata {
     struct krc_backoff backoff; /* spaces out consecutive Metadata requests */
     int64_t asked_at_ms;        /* when the metadata in use was requested */
     int64_t fresh_to_ms;
-    int64_t
-        awaited_since_ms; /* since when a topic has been awaited after each response; 0: never */
-    uint64_t awaited_in;  /* the generation in which a topic was last awaited */
+    /* Since when a topic has been awaited after each response; 0: never. */
+    int64_t awaited_since_ms;
+    uint64_t awaited_in;         /* the generation in which a topic was last awaited */
     int64_t unanswered_since_ms; /* -1: the last request was answered */
     size_t missing;              /* topics with an error in the last response */
     size_t listed;               /* partitions in the last response */

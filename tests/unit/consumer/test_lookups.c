@@ -126,11 +126,24 @@ START_TEST(missing_partitions_share_their_requests)
 }
 END_TEST
 
+/* Between lists of all topics that lack a wanted one, the pauses double. */
+START_TEST(a_call_does_not_wait_out_the_pauses_for_a_missing_topic)
+{
+    set("retry.backoff.ms", "1");
+    set("retry.backoff.max.ms", "1");
+    open_watched();
+    for (int i = 0; i < 20; i++)
+        ck_assert_int_eq(krc_load_topics(handle, &(const char *){"missing"}, 1, &error),
+                         KRC_E_NOT_FOUND);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {only_a_large_batch_that_is_aborted_is_downloaded,
                                   the_timeout_limits_a_whole_search,
                                   a_failing_partition_does_not_use_up_the_time_of_others,
-                                  missing_partitions_share_their_requests};
+                                  missing_partitions_share_their_requests,
+                                  a_call_does_not_wait_out_the_pauses_for_a_missing_topic};
     return run_tests("consumer/lookups", tests, sizeof tests / sizeof *tests, begin, end);
 }
