@@ -149,6 +149,7 @@ shared-programs: all $(PYTHON_NEEDS) $(S3_CONSUMERS) $(filter $(BUILD)/%,$(S3_NE
 downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadParquet.class $(S3_SERVERS) \
            $(WHEEL_TOOLS)/bin/hatchling $(OLD_SQLITE)/alone/libsqlite3.so.0
 	@scripts/promtool --version >/dev/null
+	@scripts/format install && scripts/lint install && scripts/lint-new install
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \
          check-formats check-releases check-slow format lint docs bench help-all
