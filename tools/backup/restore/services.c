@@ -4,6 +4,7 @@
 #include "backup/restore/services.h"
 
 #include "admin/groups/service_mark.h"
+#include "archive/identity.h"
 
 /* A loss that the group had already passed does not matter to it. */
 static bool lacks_unread_records(const krc_restore *r, const struct krc_restore_group *g)
@@ -23,8 +24,7 @@ static enum krc_service_outcome outcome_for_service(const krc_restore *r,
                                                     const struct krc_restore_group *g)
 {
     const struct krc_uuid *id = &g->partition->part->topic_id;
-    if (!krc_is_service_mark(g->saved->metadata) ||
-        (!krc_uuid_is_zero(id) && krc_uuid_equal(id, &g->topic->facts.id)))
+    if (!krc_is_service_mark(g->saved->metadata) || krc_is_same_topic(id, &g->topic->facts.id))
         return KRC_SERVICE_NONE;
     if (r->drops_metadata)
         return KRC_SERVICE_UNMARKED;
