@@ -41,7 +41,8 @@ class Placing:
             scout = functools.cache(lambda: stack.enter_context(self._source.scout()))
             while (rows := self._apply_table(places, tables, scout)) is None:
                 pass
-        return {place: rows[place] for place in places if place in rows}
+            own = {place: rows[place] for place in places if place in rows}
+        return own
 
     def _apply_table(
         self, places: list[Place], tables: Tables, scout: Scout
