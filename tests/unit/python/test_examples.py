@@ -22,6 +22,7 @@ SAVING = {"daemon": "{db} {db}.properties t"}
 STATELESS = {"embedded": "{address} t", "raii": "{address} t", "read.py": "{address} t"}
 WITHOUT_A_LIVE_TOPIC = {"checksum", "to_csv", "move_group", "move_group.py"}
 IN_TESTS_OF_SQL = {"member_postgres"}
+IN_TESTS_OF_DECODING = {"json_database"}
 signals = pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGKILL], ids=["TERM", "KILL"])
 
 
@@ -71,7 +72,7 @@ def test_no_example_is_left_out():
     names = {path.name if path.suffix == ".py" else path.stem for path in Path("examples").iterdir()
              if path.suffix in (".c", ".cc", ".py")}
     assert names == {*PRINTING, *COUNTING, *SAVING, *STATELESS, *WITHOUT_A_LIVE_TOPIC,
-                     *IN_TESTS_OF_SQL}
+                     *IN_TESTS_OF_SQL, *IN_TESTS_OF_DECODING}
 
 
 @signals
