@@ -197,7 +197,9 @@ def offsets_in_a_database(case):
     wait_until("all records", lambda: total("next_offset") == 1204)
     other.terminate()
     case.expect(
-        "status, count and offset", (0, 1204, 0), (other.wait(), total("records"), case.committed())
+        "status, count and offset",
+        (0, 1204, 301),
+        (other.wait(), total("records"), case.committed()),
     )
     case.helper("delete", case.name)
     case.fill(450, partitions=4)
