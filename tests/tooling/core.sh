@@ -43,7 +43,7 @@ mkdir "$dir/examples"
 for source in examples/*.c examples/*.cc; do
     name=$(basename "${source%.*}")
     [ "$name" != member_postgres ] || continue # it needs libpq, and calls what member_database calls
-    if grep -q krc-admin.h "$source"; then
+    if grep -Eq 'krc-admin.h|krc_decoder_new' "$source"; then
         ln -s "$PWD/$BUILD/examples/$name" "$dir/examples"
     else
         succeeds ${CXX:-c++} $TEST_CFLAGS "$BUILD/examples/$name.o" "$core" -o "$dir/examples/$name" $libs
