@@ -41,7 +41,7 @@ def conditions_in(node):
 def changes_in(statement):
     """Yields each node with what replaces it."""
     nodes = list(ast.walk(statement))
-    for node in dict.fromkeys(found for node in nodes for found in conditions_in(node)):
+    for node in dict.fromkeys(found for outer in nodes for found in conditions_in(outer)):
         yield from ((node, ast.Constant(value)) for value in (True, False))
     for node in nodes:
         if isinstance(node, ast.Compare) and (other := BOUNDS.get(type(node.ops[0]))):
