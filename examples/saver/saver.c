@@ -119,12 +119,12 @@ static bool check_kafka(saver *s, int rc)
 /* Without memory the program ends, which is as safe as any other crash. */
 static void *resized(void *array, size_t count, size_t size)
 {
-    if ((array = realloc(array, count * size + 1)) ==
-        NULL) { /* NOLINT(bugprone-suspicious-realloc-usage) */
+    void *larger = realloc(array, count * size + 1);
+    if (larger == NULL) {
         fputs("out of memory\n", stderr);
         exit(1);
     }
-    return array;
+    return larger;
 }
 
 struct query {
