@@ -5,7 +5,7 @@ SANITIZED_PYTHON = PYTHONMALLOC=malloc \
     LD_PRELOAD="$$($(CC) -print-file-name=libasan.so) $$($(CC) -print-file-name=libstdc++.so)" \
     ASAN_OPTIONS=$$ASAN_OPTIONS:detect_leaks=0
 ifeq ($(VARIANT),asan)
-$(BUILD)/examples/json_database: private ALL_LDFLAGS += -Wl,--no-as-needed -lstdc++
+$(BUILD)/examples/json_database $(BUILD)/tests/fuzz/columns: private ALL_LDFLAGS += -Wl,--no-as-needed -lstdc++
 endif
 
 .PHONY: check-decoding
