@@ -60,25 +60,18 @@ def check_years():
     check("years", years.wait() or None)
 
 
-def check_truncations():
-    """librdkafka is its judge."""
-    environment = {**os.environ, "PYTHONPATH": f"{os.path.dirname(KRC)}/python"}
-    scenario = start("build/judges/bin/python", "-B", "tests/kafka/truncations.py", env=environment)
-    check("truncations", scenario.wait() or None)
-
-
 def check_standby():
     """librdkafka is its judge."""
     standby = start("build/judges/bin/python", "-B", "tests/kafka/standby.py")
     check("standby", standby.wait() or None)
 
 
-def check_with_package(name):
-    """Runs NAME/scenario.py, which needs librdkafka and krc's package."""
+def check_with_package(script):
+    """Runs a scenario that needs librdkafka and krc's package."""
     environment = {**os.environ, "PYTHONPATH": f"tests/kafka:{os.path.dirname(KRC)}/python"}
-    scenario = f"tests/kafka/{name}/scenario.py"
+    scenario = f"tests/kafka/{script}"
     process = start("build/judges/bin/python", "-B", scenario, env=environment)
-    check(name, process.wait() or None)
+    check(script, process.wait() or None)
 
 
 SCENARIOS = {
@@ -89,7 +82,7 @@ SCENARIOS = {
     "stress": check_stress,
     "cluster": check_cluster,
     "elections": check_elections,
-    "truncations": check_truncations,
+    "truncations": lambda: check_with_package("truncations.py"),
     "gaps": check_gaps,
     "lookups": check_lookups,
     "tiered": check_tiered,
@@ -121,8 +114,8 @@ SCENARIOS = {
     "years": check_years,
     "python": check_python,
     "sql": check_sql,
-    "frameworks": lambda: check_with_package("frameworks"),
-    "sound": lambda: check_with_package("sound"),
+    "frameworks": lambda: check_with_package("frameworks/scenario.py"),
+    "sound": lambda: check_with_package("sound/scenario.py"),
     "ledger": check_ledger,
     "versions": check_versions,
     "mirror": check_mirror,
