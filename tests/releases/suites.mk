@@ -41,7 +41,7 @@ TEST_OBJ := $(C_BIN:=.o) $(filter $(BUILD)/tests/%,$(OWN_OBJ))
 $(TEST_OBJ): GO_ON := -include $(HARNESS)/go_on.h
 $(TEST_OBJ): $(HARNESS)/go_on.h
 
-$(BUILD)/base/crc.o: $(BUILD)/crc32c_table.h
+$(OWN_OBJ): | $(BUILD)/crc32c_table.h
 $(BUILD)/crc32c_table.h:
 	@scripts/crc32c-table > $@
 
