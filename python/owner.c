@@ -119,6 +119,7 @@ static PyObject *new_owner(PyTypeObject *type, PyObject *arguments, PyObject *Py
 struct on_release {
     PyObject head;
     PyObject *function;
+    unsigned forks;
 };
 
 static PyObject *new_on_release(PyTypeObject *type, PyObject *arguments, PyObject *Py_UNUSED(named))
@@ -127,8 +128,10 @@ static PyObject *new_on_release(PyTypeObject *type, PyObject *arguments, PyObjec
     if (!PyArg_ParseTuple(arguments, "O", &function))
         return NULL;
     struct on_release *r = (struct on_release *)PyType_GenericAlloc(type, 0);
-    if (r != NULL)
-        r->function = Py_NewRef(function);
+    if (r == NULL)
+        return NULL;
+    r->function = Py_NewRef(function);
+    r->forks = forks;
     return (PyObject *)r;
 }
 
@@ -136,7 +139,8 @@ static void free_on_release(struct on_release *r)
 {
     PyObject *type, *value, *traceback;
     PyErr_Fetch(&type, &value, &traceback);
-    Py_XDECREF(PyObject_CallNoArgs(r->function));
+    if (r->forks == forks) /* a forked child shares its parent's connections */
+        Py_XDECREF(PyObject_CallNoArgs(r->function));
     PyErr_Restore(type, value, traceback);
     Py_DECREF(r->function);
     free_object(&r->head);

@@ -1,17 +1,12 @@
 """Records as columns, for any library that takes Arrow's __arrow_c_stream__."""
 import ctypes
 import threading
-import weakref
 from collections.abc import Callable
 
 from ._calls import Config, call
+from ._freeing import when_freed
 from ._lists import arrow_stream
 from ._native import lib
-
-
-def free_builder(pointer: ctypes.c_void_p, _config: Config) -> None:
-    """The builder uses memory of `_config`."""
-    lib.krc_arrow_free(pointer)
 
 
 class Builder:
@@ -25,7 +20,7 @@ class Builder:
         """Made at its first use, so that a plain consumer pays nothing.  Hold the lock."""
         if not self._pointer:
             call(lib.krc_arrow_new, self._pointer, self.config.pointer)
-            weakref.finalize(self, free_builder, self._pointer, self.config).atexit = False
+            when_freed(self, lib.krc_arrow_free, self._pointer, keeping=self.config)
         return self._pointer
 
     def stream(self, fill: Callable[[], bool | None]) -> object:

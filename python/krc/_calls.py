@@ -271,16 +271,9 @@ class Config:
         worker = Worker(lambda: self.call(function, *arguments))
         self.worker = (self.partner or self).worker = worker
         try:
-            worker.finish()
-        except BaseException:
-            self.interrupt()
-            worker.cancel()
-            self.end_interrupt()
-            raise
+            worker.finish(self.interrupt, self.end_interrupt)
         finally:
             self.worker = (self.partner or self).worker = None
-        if worker.errors:
-            raise worker.errors.pop()  # a cycle through its traceback would keep batches out
 
 
 class Worker(threading.Thread):
@@ -298,7 +291,20 @@ class Worker(threading.Thread):
             except Exception as error:
                 self.errors.append(error)
 
-    def finish(self) -> None:
+    def finish(self, interrupt: Callable[[], None],
+               end_interrupt: Callable[[], None] = lambda: None) -> None:
+        """Does the work, and raises its error.  A signal handler's exception interrupts it."""
+        try:
+            self.start_and_wait()
+        except BaseException:
+            interrupt()
+            self.cancel()
+            end_interrupt()
+            raise
+        if self.errors:
+            raise self.errors.pop()  # a cycle through its traceback would keep batches out
+
+    def start_and_wait(self) -> None:
         try:
             self.start()
         except RuntimeError as error:

@@ -11,12 +11,12 @@ import os
 import struct
 import threading
 import uuid
-import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from . import errors
 from ._calls import ERRORS, Config, Worker, call, text
+from ._freeing import when_freed
 from ._lists import DecoderBase, Record, prepare_decoding
 from ._native import lib
 
@@ -54,12 +54,6 @@ prepare_decoding(
 )
 
 
-def free_decoder(pointer: ctypes.c_void_p, pid: int, *_used: object) -> None:
-    """The decoder uses memory of `_used`.  A forked child shares its parent's connections."""
-    if os.getpid() == pid:
-        lib.krc_decoder_free(pointer)
-
-
 class Decoder(DecoderBase):
     """A krc_decoder for the keys or the values of one consumer, which it may outlive."""
 
@@ -69,8 +63,7 @@ class Decoder(DecoderBase):
         self.fetching = threading.Lock()
         self.last_fetch = 0, ""  # its error code and its message
         pointer = ctypes.c_void_p()
-        used = config, self.interrupt
-        weakref.finalize(self, free_decoder, pointer, self.pid, *used).atexit = False
+        when_freed(self, lib.krc_decoder_free, pointer, keeping=(config, self.interrupt))
         settings = {"decode.key": "bytes", "decode.value": "bytes", f"decode.{field}": type}
         if self.on_failure is not None:
             settings["default.api.timeout.ms"] = "0"
@@ -91,15 +84,7 @@ class Decoder(DecoderBase):
         self.interrupt.value = b""
         if threading.current_thread() is not threading.main_thread():
             return work()
-        worker = Worker(work)
-        try:
-            worker.finish()
-        except BaseException:
-            self.interrupt.value = b"!"
-            worker.cancel()
-            raise
-        if worker.errors:
-            raise worker.errors.pop()
+        Worker(work).finish(lambda: setattr(self.interrupt, "value", b"!"))
 
     def fetch(self, topic: str, record: Record) -> tuple[int, str]:
         """Returns the error code and the message.  Threads that have waited during an outage share

@@ -4,12 +4,15 @@ import json
 import os
 import signal
 import subprocess
+import sys
 import threading
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 
 import krc
 import pytest
 from krc import errors
+from krc._decoding import open_decoder
 from logs import sized
 from processes import wait_until
 from registry import SILENT, Registry
@@ -127,6 +130,16 @@ def test_other_threads_go_on_and_ctrl_c_works(topic):
         other = pool.submit(decode_and_interrupt)
         new.decoded_values()
     assert (other.result(), new.decoded_values()) == ([1], [2])
+
+
+def test_freeing_a_decoder_runs_no_python_that_could_drop_ctrl_c(topic):
+    batch, events = topic.batch([topic.avro("int")(1)]), []
+    decoder = open_decoder(batch._builder.config, "value", "avro")
+    interrupt = weakref.ref(decoder.interrupt)
+    sys.setprofile(lambda _frame, event, _argument: events.append(event))
+    del decoder
+    sys.setprofile(None)
+    assert interrupt() is None and "call" not in events
 
 
 def test_threads_that_wait_share_one_outage(topic):
