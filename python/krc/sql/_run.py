@@ -98,11 +98,7 @@ class Run:
         is_stopped = self.is_stopped()
         has_ended = not progress.batches and self.consumer.ended
         is_due = is_stopped or has_ended or time.monotonic() >= self._review_at
-        if progress.save(tables, self._call_handler, with_markers=is_due):
-            self._count_commit(succeeded=True)
-            tables.database.stack.after_commit()
-        if failure is not None:
-            raise failure
+        self._save(tables, is_due, failure)
         if is_due or progress.must_place:
             has_sought = progress.place(tables)
             if has_ended and progress.starts.is_waiting:
@@ -112,6 +108,21 @@ class Run:
         if is_due:
             self._review_at = time.monotonic() + REVIEW_SECONDS
         return is_stopped or has_ended
+
+    def _save(self, tables: Tables, with_markers: bool, failure: errors.Error | None) -> None:
+        """Raises a poll's `failure` afterwards.  Polls report it once, so no retry may drop it."""
+        try:
+            if self.progress.save(tables, self._call_handler, with_markers):
+                self._count_commit(succeeded=True)
+                tables.database.stack.after_commit()
+        except Doubt:
+            if failure is None:
+                raise
+            if failure.partition is not None:
+                self.progress.drop_all()  # after a seek, the partition fails again
+                raise
+        if failure is not None:
+            raise failure
 
     def _call_handler(self, database: Database, batches: list[Batch]) -> None:
         def work(db: object) -> object:

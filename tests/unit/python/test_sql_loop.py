@@ -74,6 +74,23 @@ def test_the_token_stops_a_late_member_if_its_offset_recurs(site):
     assert saved == [*range(20)] * 2
 
 
+def test_a_retry_does_not_swallow_the_error_of_another_partition(site, tmp_path):
+    def handler(db, batches):
+        if faults:
+            raise faults.pop()
+        save(db, batches)
+
+    for partition in range(3):
+        write_log(tmp_path / "logs", "t", ["value"], partition)
+    [log] = (tmp_path / "logs/t-1").glob("*.log")
+    log.write_bytes(log.read_bytes().replace(b"value", b"wrong"))
+    site.properties = {"log.dirs": tmp_path / "logs"}
+    faults = [sqlite3.OperationalError("database is locked")]
+    with pytest.raises(errors.CorruptError, match="t-1"):
+        site.catch_up(handler)
+    assert not faults
+
+
 def test_only_a_transaction_that_is_not_full_waits_and_stop_ends_that(site, serve):
     stats = krc.Stats()
     consumer, running = serve(stats=stats, records=30, interval_seconds=3600)
