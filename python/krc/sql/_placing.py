@@ -35,20 +35,23 @@ class Placing:
         self._identities: dict[str, Identity] = {}
         self._has_warned = False
 
-    def rows_of(self, places: list[Place], tables: Tables) -> dict[Place, Row]:
-        """Returns the rows at which these partitions continue.  Those that must wait have none."""
+    def rows_of(
+        self, places: list[Place], seen: Mapping[Place, Row], tables: Tables
+    ) -> dict[Place, Row]:
+        """Returns the rows at which these partitions continue.  Those that must wait have none.
+        `seen` are the rows that the caller has just read."""
         with contextlib.ExitStack() as stack:
             scout = functools.cache(lambda: stack.enter_context(self._source.scout()))
-            while (rows := self._apply_table(places, tables, scout)) is None:
-                pass
+            while (rows := self._apply_table(places, seen, tables, scout)) is None:
+                seen = tables.read()
             own = {place: rows[place] for place in places if place in rows}
         return own
 
     def _apply_table(
-        self, places: list[Place], tables: Tables, scout: Scout
+        self, places: list[Place], seen: Mapping[Place, Row], tables: Tables, scout: Scout
     ) -> dict[Place, Row] | None:
         """Returns None after a takeover, which changes the facts for a topic with the old name."""
-        offsets, failure = self._read_offsets(places, tables.read(), scout)
+        offsets, failure = self._read_offsets(places, seen, scout)
         rows = tables.read()  # after the offsets, because members write them in the other order
         topics = self._facts({topic for topic, _ in places}, offsets, rows, scout)
         if failure and (self._choice == "follow" or any(f.stranded for f in topics.values())):

@@ -135,7 +135,7 @@ class Progress:
         if not places and self._source.is_cluster:
             changed = self._deletions.review(rows, tables)
             self.rows |= {place: row for place, row in changed.items() if place in self.rows}
-        if new := self._placing.rows_of(places, tables) if places else {}:
+        if new := self._placing.rows_of(places, rows, tables) if places else {}:
             in_one_thread(lambda: self._continue_at(new))
         self.must_place = False
         return bool(new)
