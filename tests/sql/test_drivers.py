@@ -1,6 +1,7 @@
 """What krc.sql assumes of each driver and database.  The records come from a log directory."""
 
 import contextlib
+import re
 import shutil
 import sqlite3
 import threading
@@ -306,6 +307,31 @@ def test_statements_do_not_grow_with_partitions(site):
     counts = []
     site.run(count, records=50)
     assert min(b - a for a, b in zip(counts, counts[1:], strict=False)) <= 7
+
+
+@pytest.mark.parametrize("site", ["psycopg"], indirect=True)
+@pytest.mark.parametrize("records", [5, 15])
+def test_a_transaction_has_three_round_trips_beside_those_of_the_handler(site, records):
+    site.run()  # a first run also counts the handler's writes
+    site.query("UPDATE krc_checkpoints SET next_offset = 0")
+    with open(path := site.folder / "trace", "w") as trace:
+        site.options = {"prepare_threshold": None}
+        site.setup = lambda db: db.pgconn.trace(trace.fileno())
+        site.run(records=records)
+    transactions = re.findall(r"BEGIN; SAVEPOINT.*?COMMIT.*?ReadyForQuery", path.read_text(), re.S)
+    assert {it.count("ReadyForQuery") for it in transactions} == {3 + 1}
+
+
+@only("postgresql")
+def test_a_handler_may_reset_all_settings(site):
+    site.saves_each_once(lambda db, batches: (save(db, batches), execute(db, "RESET ALL")))
+
+
+@pytest.mark.parametrize("site", ["psycopg"], indirect=True)
+def test_a_connection_that_prepares_every_statement(site):
+    site.options = {"prepare_threshold": 0}
+    site.setup = lambda db: db.set_isolation_level(psycopg.IsolationLevel.SERIALIZABLE)
+    site.saves_each_once()
 
 
 @pytest.mark.parametrize("site", ["psycopg"], indirect=True)

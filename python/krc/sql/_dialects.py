@@ -79,6 +79,10 @@ SET next_offset = {to_offset}, checkpoint = {detail}, token = {token}
 WHERE group_id = {group} AND topic = {topic} AND partition_id = {partition_id}
 AND next_offset = {from_offset} AND token = {tag}{limit_idle_time}"""
 
+# In PostgreSQL, this label lasts as long as its transaction.  An UPDATE can end with the condition.
+SET_LABEL = "SET LOCAL krc.handler = 'called'"
+IF_LABELLED = " AND current_setting('krc.handler', true) = 'called'"
+
 
 def columns(define: Callable[[int, str, str], str]) -> str:
     return ", ".join(define(i, name, kind) for i, (name, kind) in enumerate(GIVEN.items()))

@@ -1,6 +1,7 @@
 """Calls the handler, and checks that its work is in krc's transaction.
 
 A savepoint ends with its transaction, so it shows whether the handler has left that intact.
+Releasing it costs a round trip, so where it can, the UPDATE of the rows checks a label instead.
 """
 
 import inspect
@@ -9,7 +10,7 @@ from typing import Any
 
 from .. import errors
 from ._database import BEGIN, CURES, Action, Database
-from ._dialects import POSTGRESQL
+from ._dialects import POSTGRESQL, SET_LABEL
 from ._failures import SAFE, Cause, Doubt, driver_errors, has_cause, log
 
 Work = Callable[[Any], object]
@@ -20,13 +21,14 @@ ENDED = (
     "connection, use it in a `with`, or ignore a deadlock (in MariaDB and MySQL, CREATE, ALTER and "
     "TRUNCATE commit, too); no record is lost, but those that the handler has committed will repeat"
 )
-ROLL_BACK = "ROLLBACK TO SAVEPOINT krc_handler"
+SAVEPOINT = "SAVEPOINT krc_handler"
+ROLL_BACK = f"ROLLBACK TO {SAVEPOINT}"
 INCOMPLETE_ROLLBACK = 1196  # the warning ER_WARNING_NOT_COMPLETE_ROLLBACK
 
 
 def call_handler(database: Database, work: Work) -> None:
     stack = database.stack
-    database.command(BEGIN, "SAVEPOINT krc_handler")
+    database.command(BEGIN, f"{SAVEPOINT}; {SET_LABEL}" if stack.takes_label else SAVEPOINT)
     try:
         with database.watchdog.watching(
             None, "a transaction is open: the handler has not returned"
@@ -44,7 +46,8 @@ def call_handler(database: Database, work: Work) -> None:
         raise errors.StateError(ENDED)
     if (swallowed := stack.seen_errors()) and database.doubt_about(*swallowed):
         raise examine(database, *swallowed) or errors.StateError(ENDED) from swallowed[0]
-    release_savepoint(database)
+    if not stack.can_check_label():
+        release_savepoint(database)
 
 
 def refuse_unfinished(result: object) -> None:
@@ -99,7 +102,7 @@ def seems_committed(database: Database, *raised: BaseException) -> bool:
 
 def release_savepoint(database: Database) -> None:
     try:
-        database.stack.command("RELEASE SAVEPOINT krc_handler")
+        database.stack.command(f"RELEASE {SAVEPOINT}")
     except Exception as error:
         database.raise_if_temporary(error)
         if not succeeds(database, ROLL_BACK):

@@ -10,6 +10,7 @@ from ._database import Action, Database, string
 from ._dialects import (
     FORMAT_VERSION,
     GIVEN,
+    IF_LABELLED,
     INSERT,
     MOVE_ONE,
     RECORD,
@@ -19,7 +20,7 @@ from ._dialects import (
     TABLES,
 )
 from ._failures import Cause, Doubt, Overtaken, has_cause
-from ._handler import refuse_lasting_changes
+from ._handler import refuse_lasting_changes, release_savepoint
 
 Place = tuple[str, int]
 
@@ -116,7 +117,7 @@ class Tables:
     def insert(self, starts: Mapping[Place, Checkpoint]) -> dict[Place, Row]:
         rows = [(*place, 0, at.next_offset, "", at.text) for place, at in sorted(starts.items())]
         with self.database.transaction():
-            self._move({}, "")  # only for its limit of idle time
+            self._update({}, "")  # only for its limit of idle time
             self._write(INSERTING, INSERT, rows, token := new_token())
         return {place: Row(at, token) for place, at in starts.items()}
 
@@ -142,7 +143,7 @@ class Tables:
                 if losses:
                     rows = [[-1 if value is None else value for value in loss] for loss in losses]
                     self._write(RECORDING, RECORD, rows)
-                self._move(moves, token)
+                self._move(moves, token, work is not None and database.stack.can_check_label())
                 if new_name:
                     names = {"old_name": min(moves)[0], "new_name": new_name}
                     database.execute(UPDATING, RENAME, group=self._group, token=token, **names)
@@ -155,7 +156,15 @@ class Tables:
             raise
         return token
 
-    def _move(self, moves: Moves, token: str) -> None:
+    def _move(self, moves: Moves, token: str, needs_label: bool) -> None:
+        count = self._update(moves, token, IF_LABELLED if needs_label else "")
+        if needs_label and not count:  # the savepoint decides: RESET ALL removes a label, too
+            release_savepoint(self.database)
+            count = self._update(moves, token)
+        if count != len(moves):
+            raise Doubt("the UPDATE of krc_checkpoints has left rows unchanged", Cause.DUPLICATE)
+
+    def _update(self, moves: Moves, token: str, condition: str = "") -> int:
         database = self.database
         rows = [
             (*place, seen.checkpoint.next_offset, to.next_offset, seen.token, to.text)
@@ -164,11 +173,8 @@ class Tables:
         database.before_update()
         if len(rows) == 1:
             values = dict(zip(GIVEN, rows[0], strict=True), group=self._group, token=token)
-            count = database.execute(UPDATING, MOVE_ONE, **values).changed
-        else:
-            count = self._write(UPDATING, database.dialect.update, rows, token)
-        if count != len(moves):
-            raise Doubt("the UPDATE of krc_checkpoints has left rows unchanged", Cause.DUPLICATE)
+            return database.execute(UPDATING, MOVE_ONE + condition, **values).changed
+        return self._write(UPDATING, database.dialect.update + condition, rows, token)
 
     def _have_changed(self, moves: Moves) -> bool:
         rows = self.read()

@@ -19,6 +19,7 @@ class Stack(abc.ABC):
 
     family: str  # "sqlite", "postgresql" or "mysql"
     placeholder = "%s"  # braces in it stand for the parameter's number
+    takes_label = False  # it reaches PostgreSQL, and command() accepts several statements
 
     def __init__(self, db: Any) -> None:
         self.db = db  # the handler's argument
@@ -34,6 +35,10 @@ class Stack(abc.ABC):
     def command(self, statement: str) -> None:
         """Runs a statement that has neither parameters nor rows."""
         self.execute(statement)
+
+    def can_check_label(self) -> bool:
+        """Whether it `takes_label`, and a transaction is open and has not failed."""
+        return False
 
     def begin(self) -> None:
         return  # in the DB-API, the first statement begins a transaction

@@ -9,7 +9,7 @@ IDLE, IN_TRANSACTION = 0, 2  # libpq's PQTRANS_IDLE and PQTRANS_INTRANS
 
 
 class Psycopg(Stack):
-    family = "postgresql"
+    family, takes_label = "postgresql", True
 
     def __init__(self, db: Any) -> None:
         super().__init__(db)
@@ -52,11 +52,15 @@ class Psycopg(Stack):
         if status == IDLE and self.db.isolation_level is None and self.db.read_only is None:
             statement = f"BEGIN; {statement}"
         elif status != IN_TRANSACTION:
-            return super().command(statement)
+            self._plain_cursor().execute(statement, prepare=False)
+            return
         connection.send_query(statement.encode())
         result = self.db.wait(api.generators.execute(connection))[-1]  # signal handlers can run
         if result.status != api.pq.ExecStatus.COMMAND_OK:
             raise api.errors.error_from_result(result, self.db.info.encoding)
+
+    def can_check_label(self) -> bool:
+        return self.takes_label and self.db.pgconn.transaction_status == IN_TRANSACTION
 
     def commit(self) -> None:
         self._call(self.db.commit)
@@ -81,6 +85,8 @@ class Psycopg(Stack):
 
 
 class AsyncPsycopg(Psycopg):
+    takes_label = False
+
     def __init__(self, db: Any, wait: Wait) -> None:
         super().__init__(db)
         self._wait = wait
