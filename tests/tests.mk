@@ -18,8 +18,10 @@ ifeq ($(CC) $(origin UNIT_LDFLAGS),cc undefined)
 UNIT_LDFLAGS := $(if $(shell command -v ld.gold),-fuse-ld=gold)
 endif
 $(UNIT_BIN): ALL_LDFLAGS += $(UNIT_LDFLAGS)
+# The functions that a test replaces: tests/support/fake.h.
+fakes_of = $$(sed -n 's/^FAKE[^,]*, \([a-z_]*\),.*/-Wl,--wrap=\1/p' $1)
 $(UNIT_BIN): $(BUILD)/tests/%: $(BUILD)/tests/%.o $(BUILD)/tests/support.a $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(CHECK_LIBS) $(LIBS)
+	$(Q)$(CC) $(ALL_LDFLAGS) $(call fakes_of,tests/$*.c) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(CHECK_LIBS) $(LIBS)
 
 # An archive, so that a test links only what it uses.
 $(BUILD)/tests/support.a: $(SUPPORT_OBJ)
