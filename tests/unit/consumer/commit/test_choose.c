@@ -1,0 +1,205 @@
+/*
+ * Which offsets a commit covers, how it finds the targets of seeks, and what it records.
+ */
+#include "tests/unit/consumer/bare.h"
+
+static struct krc_commit_job job;
+static struct krc_commit_rules rules;
+static int64_t finished = -1;
+static int lookups_left; /* until a seek's target is known */
+
+FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
+
+FAKE(struct krc_choice, krc_work_choose, const struct krc_work *work, struct krc_commit_rules given)
+{
+    rules = given;
+    return (struct krc_choice){.mark.offset = finished};
+}
+
+FAKE(bool, krc_work_committed, struct krc_work *work, int64_t offset, enum krc_commit_origin origin)
+{
+    step(NULL, origin == KRC_CHOSEN ? "chosen" : origin == KRC_NAMED ? "named" : "before a jump");
+    return origin == KRC_CHOSEN;
+}
+
+FAKE(int, krc_tracker_committed, struct krc_tracker *tracker, uint32_t generation, int64_t offset,
+     krc_error *why)
+{
+    return step(why, "committed %d", (int)offset);
+}
+
+FAKE(void, krc_tracker_pass_ahead, struct krc_tracker *tracker, bool tries_any)
+{
+    step(NULL, tries_any ? "pass all" : "pass markers");
+}
+
+FAKE(void, krc_note_mistake, struct krc_assigned_partition *assigned)
+{
+    step(NULL, "check holds");
+}
+
+FAKE(int, krc_assigned_open_or_end, struct krc_assigned_partition *assigned, krc_error *why)
+{
+    return step(why, "open");
+}
+
+FAKE(int, krc_tracker_locate, struct krc_tracker *tracker, krc_error *why)
+{
+    return lookups_left-- <= 0;
+}
+
+FAKE(int, krc_client_finish, struct krc_client *c, int64_t deadline_ms, const char *what,
+     krc_error *why)
+{
+    return step(why, "wait %d", (int)(deadline_ms - now_ms));
+}
+
+static void begin(void)
+{
+    begin_bare();
+    krc_assigned_changed(a);
+}
+
+static void end(void)
+{
+    free(job.offsets);
+}
+
+/* Returns the number of offsets. */
+static int choose(enum krc_commit_scope scope)
+{
+    free(job.offsets);
+    job = (struct krc_commit_job){.scope = scope};
+    KRC_TRY(krc_choose_offsets(&handle, &job, &error));
+    return (int)job.count;
+}
+
+static struct krc_commit_rules rules_with(enum krc_reset_policy policy)
+{
+    config.reset_policy = policy;
+    krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
+    return rules;
+}
+
+START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
+{
+    a->start = KRC_STORED;
+    ck_assert(rules_with(KRC_RESET_LATEST).keeps_start);
+    ck_assert(rules_with(KRC_RESET_BY_DURATION).keeps_start);
+    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
+    ck_assert(!rules.is_asked && !rules.needs_account && !rules.keeps_passed);
+    config.auto_commit = true;
+    use_store();
+    RETURNS(choose(KRC_COMMIT_ALL), 0, "check holds");
+    ck_assert(rules.is_asked && rules.needs_account && rules.keeps_passed);
+    a->start = KRC_LATEST;
+    ck_assert(!rules_with(KRC_RESET_LATEST).keeps_start && !rules.keeps_passed);
+}
+END_TEST
+
+START_TEST(a_partition_is_considered_until_all_is_committed)
+{
+    finished = 0;
+    RETURNS(choose(KRC_COMMIT_REVOKED), 0, "");
+    a->revocation = KRC_REVOKE_WILL_COMMIT;
+    RETURNS(choose(KRC_COMMIT_REVOKED), 1, "");
+    finished = -1;
+    a->tracker.offsets = (struct krc_offsets){.position = 5, .acknowledged = 5, .committed = 5};
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "");
+    ck_assert(handle.changed == NULL);
+}
+END_TEST
+
+START_TEST(markers_are_passed_only_right_after_finished_work)
+{
+    a->work.progress = KRC_PROGRESS_SINCE_SEEK;
+    a->tracker.offsets = (struct krc_offsets){.position = 5, .acknowledged = 4};
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "");
+    a->tracker.offsets.acknowledged = 5;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "pass all");
+    handle.client = NULL;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "pass markers");
+    a->state = KRC_ASSIGNED_DONE;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "");
+}
+END_TEST
+
+START_TEST(a_group_gets_no_offset_of_a_topic_that_is_gone)
+{
+    t.topic.partition_count = 1;
+    ck_assert(!krc_assigned_is_gone(&parts[1]));
+    parts[0].is_deleted = parts[1].is_deleted = true;
+    ck_assert(!krc_assigned_is_gone(&parts[0]) && krc_assigned_is_gone(&parts[1]));
+    t.topic.id.bytes[0] = 2;
+    finished = 5;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 0, "");
+    use_store();
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 1, "");
+    handle.store = NULL;
+    a->topic = NULL;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 1, "");
+    RETURNS(krc_commit_job_add(&job, (struct krc_chosen_offset){0}, &error), KRC_OK, "");
+    ck_assert(job.count == 2);
+}
+END_TEST
+
+START_TEST(a_late_result_does_not_apply_to_a_newer_position)
+{
+    finished = 5;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 1, "");
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_ALL, &error), KRC_OK, "chosen; committed 5");
+    ck_assert(!a->tracker.commits_later);
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_NAMED, &error), KRC_OK, "named");
+    ck_assert(a->tracker.commits_later);
+    if (_i == 0)
+        a->opening++;
+    else
+        a->tracker.offsets.seek_generation++;
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_ALL, &error), KRC_OK, "before a jump");
+    a->history.number++;
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_ALL, &error), KRC_OK, "");
+}
+END_TEST
+
+START_TEST(only_an_unknown_target_in_an_existing_partition_is_looked_up)
+{
+    lookups_left = 9;
+    RETURNS(krc_locate_seeks(&handle, &error), 1, "");
+    a->has_target = true;
+    RETURNS(krc_locate_seeks(&handle, &error), 0, "open");
+    t.topic.partition_count = 0;
+    RETURNS(krc_locate_seeks(&handle, &error), 1, "");
+    t.topic.error_code = KRC_TOPIC_UNANSWERED;
+    RETURNS(krc_locate_seeks(&handle, &error), 0, "");
+    a->topic = NULL;
+    a->state = KRC_ASSIGNED_DONE;
+    RETURNS(krc_locate_seeks(&handle, &error), 1, "open");
+    a->tracker.offsets.position = 0;
+    RETURNS(krc_locate_seeks(&handle, &error), 1, "");
+}
+END_TEST
+
+START_TEST(a_target_is_awaited_where_that_is_possible)
+{
+    a->has_target = true;
+    lookups_left = 2;
+    RETURNS(krc_await_seeks(&handle, &error), 1, "open; wait 300; open; wait 300; open");
+    *(_i == 0 ? &handle.is_embedded : &handle.in_callback) = true;
+    RETURNS(krc_await_seeks(&handle, &error), 1, "open");
+    lookups_left = 1;
+    RETURNS(krc_await_seeks(&handle, &error), KRC_OK, "open; note");
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tc = begin_tests("commit: choosing", begin, end);
+    tcase_add_test(tc, only_a_reader_that_resumes_commits_more_than_its_work);
+    tcase_add_test(tc, a_partition_is_considered_until_all_is_committed);
+    tcase_add_test(tc, markers_are_passed_only_right_after_finished_work);
+    tcase_add_test(tc, a_group_gets_no_offset_of_a_topic_that_is_gone);
+    tcase_add_loop_test(tc, a_late_result_does_not_apply_to_a_newer_position, 0, 2);
+    tcase_add_test(tc, only_an_unknown_target_in_an_existing_partition_is_looked_up);
+    tcase_add_loop_test(tc, a_target_is_awaited_where_that_is_possible, 0, 2);
+    return end_tests("commit: choosing", tc);
+}

@@ -1,0 +1,200 @@
+/*
+ * When timed commits begin, and when unfinished or uncommitted work gets a warning.
+ */
+#include "tests/unit/consumer/bare.h"
+
+enum { INTERVAL_MS = 3000 };
+
+static struct krc_commit_machine *const m = &handle.commits.machine;
+static struct krc_commit_job timed = {.scope = KRC_COMMIT_ACKNOWLEDGED}, asked;
+static struct krc_delivery delivery, *holder;
+static struct krc_choice choice = {.mark.offset = -1};
+static bool is_held, is_overdue;
+static int watches, collections;
+
+FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
+
+FAKE(bool, krc_loop_is_overdue, const struct krc_loop *loop)
+{
+    return is_overdue;
+}
+
+FAKE(void, krc_loop_iterate, struct krc_loop *loop, int64_t deadline_ms, bool for_records)
+{
+    step(NULL, "run until %d", (int)deadline_ms);
+}
+
+FAKE(int, krc_commit_now, krc *h, enum krc_commit_scope scope, krc_error *why)
+{
+    return step(why, "commit");
+}
+
+FAKE(int, krc_commit_begin, krc *h, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+     krc_error *why)
+{
+    return step(why, "begin");
+}
+
+FAKE(struct krc_choice, krc_committable, const struct krc_assigned_partition *assigned,
+     enum krc_commit_scope scope)
+{
+    return choice;
+}
+
+FAKE(bool, krc_watch_holds, krc *h, int64_t time_ms)
+{
+    watches++;
+    return is_held;
+}
+
+FAKE(void, krc_batches_take_back, krc *h)
+{
+    collections++;
+    member.polled_ms = now_ms;
+}
+
+static void advance(krc *h)
+{
+    ck_assert(h == &handle);
+    step(NULL, "advance");
+}
+
+static void begin(void)
+{
+    static const struct krc_commit_hooks ops = {.advance = advance};
+    begin_bare();
+    handle.commits.ops = &ops;
+    config.auto_commit = true;
+    config.commit_interval_ms = INTERVAL_MS;
+    krc_assigned_changed(a);
+}
+
+/* Returns the time until the alarm. */
+static int poll_after(int64_t ms)
+{
+    krc_commit_timer_start(&handle);
+    pass_time(ms);
+    handle.commits.timer.tick(&handle);
+    return (int)krc_least(client.cluster.alarm_ms - now_ms, INT32_MAX);
+}
+
+START_TEST(a_timed_commit_waits_for_its_time_and_for_all_others)
+{
+    RETURNS(poll_after(INTERVAL_MS - 1), 1, "");
+    RETURNS(poll_after(1), INTERVAL_MS, "begin");
+    *m = (struct krc_commit_machine){.writer = &timed};
+    DOES(poll_after(INTERVAL_MS), "");
+    *m = (struct krc_commit_machine){.queued = &asked};
+    DOES(poll_after(0), "");
+    *m = (struct krc_commit_machine){.reporting = &asked};
+    DOES(poll_after(0), "");
+    m->reporting = NULL;
+    handle.client = NULL;
+    fail_at("commit", KRC_E_IO);
+    DOES(poll_after(0), "commit; note");
+    handle.changed = NULL;
+    DOES(poll_after(INTERVAL_MS), "");
+}
+END_TEST
+
+START_TEST(without_timed_commits_it_only_watches_unfinished_work)
+{
+    static krc_batch batch;
+    config.auto_commit = false;
+    RETURNS(poll_after(INTERVAL_MS), INT32_MAX, "");
+    handle.out = &batch;
+    RETURNS(poll_after(999), 1, "");
+    handle.out = NULL;
+    is_held = true;
+    RETURNS(poll_after(1), 1000, "");
+    ck_assert(watches == 2);
+    a->work.current = &delivery;
+    choice.mark.offset = 5;
+    DOES(krc_note_unfinished(&handle), "");
+    DOES(handle.commits.timer.close(&handle), "");
+}
+END_TEST
+
+START_TEST(a_program_that_only_releases_gets_one_warning)
+{
+    DOES(poll_after(INTERVAL_MS), "begin");
+    a->work.current = &delivery;
+    delivery.holder = &holder;
+    DOES(poll_after(INTERVAL_MS), "begin");
+    delivery.holder = NULL;
+    DOES(poll_after(INTERVAL_MS), "begin");
+    delivery.holder = &holder;
+    DOES(poll_after(INTERVAL_MS), "note; begin");
+    delivery.holder = NULL;
+    DOES(poll_after(INTERVAL_MS), "begin");
+    DOES(krc_note_unfinished(&handle), "");
+}
+END_TEST
+
+START_TEST(closing_warns_of_finished_work_that_is_not_committed)
+{
+    krc_commits_expect_work(&handle);
+    a->work.current = &delivery;
+    DOES(handle.commits.timer.close(&handle), "");
+    choice.mark.offset = 0;
+    DOES(handle.commits.timer.close(&handle), "note");
+    SAYS(note.message, "1 partition will");
+    krc_assigned_changed(&parts[1]);
+    DOES(handle.commits.timer.close(&handle), "note");
+    SAYS(note.message, "2 partitions will");
+    choice.is_tentative = true;
+    DOES(handle.commits.timer.close(&handle), "");
+}
+END_TEST
+
+START_TEST(an_acknowledgement_catches_up_where_no_callback_can_run)
+{
+    bool *const obstacles[] = {&handle.is_embedded, &handle.in_callback, &handle.is_attached};
+    krc_commit_timer_start(&handle);
+    m->sender = &timed;
+    DOES(krc_commit_timer_catch_up(&handle), "");
+    pass_time(INTERVAL_MS);
+    for (int i = 0; i < COUNT(obstacles); i++) {
+        *obstacles[i] = true;
+        DOES(krc_commit_timer_catch_up(&handle), "");
+        *obstacles[i] = false;
+    }
+    DOES(krc_commit_timer_catch_up(&handle), "advance");
+    is_overdue = true;
+    DOES(krc_commit_timer_catch_up(&handle), "run until 0; advance");
+    m->sender = &asked;
+    DOES(krc_commit_timer_catch_up(&handle), "");
+    m->sender = NULL;
+    DOES(krc_commit_timer_catch_up(&handle), "begin");
+}
+END_TEST
+
+START_TEST(a_commit_between_polls_is_no_poll)
+{
+    config.group_id[0] = '\0';
+    krc_commit_timer_start(&handle);
+    DOES(krc_commit_between_polls(&handle), "");
+    use_store();
+    krc_commit_timer_start(&handle);
+    DOES(krc_commit_between_polls(&handle), "advance");
+    join_group();
+    member.polled_ms = 7;
+    pass_time(INTERVAL_MS);
+    DOES(krc_commit_between_polls(&handle), "advance; begin");
+    ck_assert(collections == 1 && member.polled_ms == 7);
+    handle.leaving = (void *)&handle;
+    DOES(krc_commit_between_polls(&handle), "");
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tc = begin_tests("commit: the timer", begin, NULL);
+    tcase_add_test(tc, a_timed_commit_waits_for_its_time_and_for_all_others);
+    tcase_add_test(tc, without_timed_commits_it_only_watches_unfinished_work);
+    tcase_add_test(tc, a_program_that_only_releases_gets_one_warning);
+    tcase_add_test(tc, closing_warns_of_finished_work_that_is_not_committed);
+    tcase_add_test(tc, an_acknowledgement_catches_up_where_no_callback_can_run);
+    tcase_add_test(tc, a_commit_between_polls_is_no_poll);
+    return end_tests("commit: the timer", tc);
+}
