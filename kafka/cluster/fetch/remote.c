@@ -137,7 +137,7 @@ void krc_remote_answered(struct krc_session *lane, const struct krc_response *an
     krc_remote_size_answered(&remote->size, &seen);
     remote->is_advancing = seen.filled > 0;
     /* Partitions that get nothing must not keep the others waiting. */
-    for (size_t i = 0; i < (seen.filled > 0 ? 1 : lane->count) && i < lane->count; i++)
+    for (size_t i = 0; i < (seen.filled > 0 ? 1 : lane->count); i++)
         if (lane->members[i] != NULL)
             lane->members[i]->queued_at = ++fetching->queue_end;
     /* A reader that seeks would discard large responses, and a quota may never admit them. */
