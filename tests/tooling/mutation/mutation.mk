@@ -4,34 +4,40 @@ WHOLE_MODULES   := offsets txnfilter kafka/records
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the other modules, only the files below.  FILE chooses any other one.
-MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/commit kafka/cluster/fetch \
+MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/commit consumer/source kafka/cluster/fetch \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
-                   consumer/checkpoint_text.c consumer/commit/machine.c \
-                   kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
+                   consumer/checkpoint.c consumer/checkpoint_text.c consumer/source/history_put.c \
+                   $(filter-out %/holds.c,$(wildcard consumer/commit/*.c)) \
+                   $(patsubst %,tools/migrate/compare/%.c,cleanup keys policy retention) \
+                   kafka/cluster/fetch/remote.c kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
-OWN_JUDGES_consumer := tests/unit/consumer/test_checkpoint_text.c
-OWN_JUDGES_tools/migrate/compare := tests/unit/migrate/compare/test_cleanup.c
+OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text)
+OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
+OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.
-JUDGES_consumer      := tests/unit/consumer/test_checkpoint.c
-JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,commit_offset group online_commits)
+JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,ack store_commits)
 JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c
+JUDGES_migrate/compare := tests/unit/migrate/compare/test_cleanup.c
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
 JUDGES_backup/points := $(patsubst %,tests/unit/backup/test_%.c,backups points)
 JUDGES_backup/prune  := tests/cli/prune.sh
 
 MUTATED         := $(BUILD)/mutated
-MUTATED_SRC     := $(addprefix $(MUTATED)/,$(sort $(MUTATED_FILES) $(FILE)))
 modules_of       = $(sort $(patsubst %/,%,$(dir $1)))
 CHOSEN_MODULES  := $(or $(call modules_of,$(FILE)),$(if $(MODULE),$(wildcard tools/$(MODULE))),$(MODULE),$(call modules_of,$(MUTATED_FILES)))
 files_of         = $(filter $(wildcard $1/*.c),$(or $(FILE),$(MUTATED_FILES)))
 judges_of        = $(or $(OWN_JUDGES_$1),$(wildcard tests/unit/$(1:tools/%=%)/test_*.c)) \
                    $(if $(filter-out $(MUTATED_FILES),$(FILE)),$(JUDGES_$(1:tools/%=%)))
 CHOSEN_JUDGES   := $(foreach module,$(CHOSEN_MODULES),$(call judges_of,$(module)))
-MUTATED_TESTS   := $(patsubst %.c,$(MUTATED)/%,$(filter %.c,$(CHOSEN_JUDGES)))
+programs_of      = $(patsubst %.c,$(MUTATED)/%,$(filter %.c,$1))
+MUTATED_TESTS   := $(sort $(call programs_of,$(CHOSEN_JUDGES)))
+# A judge has the sanitizers in all listed files of its module, so that FILE changes no result.
+copies_of        = $(addprefix $(MUTATED)/,$(filter $(MUTATED_FILES) $(FILE),$(wildcard $1/*.c)))
+MUTATED_SRC     := $(foreach module,$(CHOSEN_MODULES),$(call copies_of,$(module)))
 # What is not mutated comes from the release build.
 UNMUTATED       := build/release
 # The one for which python3-clang is installed.
@@ -45,7 +51,7 @@ mutants: all ## change each condition and constant, and expect a test to fail: M
 	+@$(MAKE) --no-print-directory mutants VARIANT=mutants
 else
 mutants: $(MUTATED_TESTS) $(if $(filter %.sh,$(CHOSEN_JUDGES)),$(MUTATED)/krc)
-	@scripts/tally mutants $(foreach module,$(CHOSEN_MODULES), \
+	@scripts/tally -t mutants $(foreach module,$(CHOSEN_MODULES), \
 	    "python3 -B tests/tooling/mutation/run.py $(BUILD) $(module) $(or $(SAMPLE),1) \
 	        $(call files_of,$(module)) $(call judges_of,$(module))")
 
@@ -59,13 +65,17 @@ $(MUTATED_SRC:.c=.o): %.o: %.c
 
 $(BUILD)/tests/%.o: ALL_CFLAGS += -fno-sanitize=address
 $(BUILD)/base/%.o $(BUILD)/tests/tooling/mutation/%.o: ALL_CFLAGS += -O1
+# Each survivor runs all seeds.
+$(BUILD)/tests/unit/backup/points/test_cut.o: ALL_CFLAGS += -DSEEDS=500
 
 $(MUTATED)/lib.a: $(filter $(BUILD)/base/%,$(LIB_OBJ)) $(SUPPORT_OBJ)
 	@mkdir -p $(@D) && rm -f $@
 	$(Q)$(AR) rcs $@ $^
 
 # FILE changes the list of objects.
-$(MUTATED)/krc $(MUTATED_TESTS): $(MUTATED_SRC:.c=.o) FORCE
+$(MUTATED)/krc: $(MUTATED_SRC:.c=.o) FORCE
+$(foreach module,$(CHOSEN_MODULES),$(eval \
+    $(call programs_of,$(call judges_of,$(module))): $(patsubst %.c,%.o,$(call copies_of,$(module))) FORCE))
 
 $(MUTATED)/krc: $(BUILD)/tests/tooling/mutation/chooser.o $(MUTATED)/lib.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $(CMD_SRC:%.c=$(UNMUTATED)/%.o) $(filter %.o,$^) \
@@ -75,7 +85,7 @@ OF_LIBCHECK := _mark_point _tcase_add_test tcase_add_checked_fixture _ck_assert_
                srunner_run_all
 $(MUTATED_TESTS): $(MUTATED)/%: $(BUILD)/%.o $(BUILD)/tests/tooling/mutation/runner.o $(MUTATED)/lib.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(ALL_LDFLAGS) $(OF_LIBCHECK:%=-Wl,--wrap=%) $(filter %.o,$^) \
+	$(Q)$(CC) $(ALL_LDFLAGS) $(OF_LIBCHECK:%=-Wl,--wrap=%) $(call fakes_of,$*.c) $(filter %.o,$^) \
 	    -Wl,--start-group $(MUTATED)/lib.a $(UNMUTATED)/libkrc.a -Wl,--end-group -o $@ $(CHECK_LIBS) $(LIBS)
 
 -include $(MUTATED_SRC:.c=.d)

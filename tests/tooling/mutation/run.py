@@ -3,14 +3,16 @@
     run.py BUILD ROOM STEP FILE... TEST...
 
 A test is a unit test's source, or a script of the command.  STEP: only every so many mutants.
+With AGAIN in the environment, the mutants that the last run has killed are not tried.
 """
+import atexit
 import json
 import os
 import resource
 import signal
 import subprocess
 import sys
-from collections import Counter, defaultdict, namedtuple
+from collections import Counter, defaultdict, deque, namedtuple
 from pathlib import Path
 
 Test = namedtuple("Test", "cpu_ms program index")
@@ -24,6 +26,7 @@ class Program:
     def __init__(self, path):
         self.process = subprocess.Popen([path], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         text=True, env={**os.environ, "ASAN_OPTIONS": SANITIZER})
+        atexit.register(self.process.communicate)  # so that its CPU time counts
         self.tests = self.read()
 
     def read(self):
@@ -79,10 +82,12 @@ def tests_by_mutant(build, sources):
     return sys.exit("\n".join(failed)) if failed else tests
 
 
-def survives(file, number, tests, slack):
-    """The limit ends endless loops."""
-    return all(test.program.run(test.index, slack * (5 * test.cpu_ms + 200), file, number)[0]
-               for test in sorted(tests, key=lambda test: test.cpu_ms))
+def find_killer(file, number, tests, slack, killers):
+    """The killers of a mutant's neighbours are likely to kill it.  The limit ends endless loops."""
+    for test in sorted(tests, key=lambda test: (test.cpu_ms + 1) / (8 if test in killers else 1)):
+        if not test.program.run(test.index, slack * (5 * test.cpu_ms + 200), file, number)[0]:
+            return test
+    return None
 
 
 def read_explained(path):
@@ -99,9 +104,15 @@ def read_explained(path):
 def check_file(build, file, tests, explained, step):
     """Yields the result of each mutant, and removes the survivors from `explained`."""
     mutants = json.loads(Path(build, "mutated", f"{file}.json").read_text())
+    record, killers = Path(build, "mutated", f"{file}.killed"), deque(maxlen=3)
+    killed = json.loads(record.read_text()) if os.getenv("AGAIN") and record.exists() else []
     for number, (line, change) in list(enumerate(mutants))[::step]:
         name, reaching = f"{Path(file).name} {change}", tests[file, number]
-        if not survives(file, number, reaching, slack=20 if name in explained else 1):
+        if name in killed:
+            yield "killed"
+        elif killer := find_killer(file, number, reaching, 20 if name in explained else 1, killers):
+            killers.append(killer)
+            killed.append(name)
             yield "killed"
         elif name in explained:
             explained.remove(name)
@@ -109,6 +120,11 @@ def check_file(build, file, tests, explained, step):
         else:
             print(f"{file}:{line}: survives {len(reaching)} tests:\n    {name}", flush=True)
             yield "left"
+    record.write_text(json.dumps(killed))
+
+
+def summary(n):
+    return f"{n.total()} mutants, {n['killed']} killed, {n['explained']} explained, {n['left']} left"
 
 
 def main(build, room, step, *names):
@@ -117,14 +133,15 @@ def main(build, room, step, *names):
     explained = {name for name in read_explained(path) if f"{room}/{name.split()[0]}" in files}
     tests, n = tests_by_mutant(build, [name for name in names if name not in files]), Counter()
     for file in sorted(files):
-        n.update(check_file(build, file, tests, explained, int(step)))
+        of_file = Counter(check_file(build, file, tests, explained, int(step)))
+        print(f"  {file}: {summary(of_file)}", flush=True)
+        n.update(of_file)
     if step != "1":
         explained.clear()  # they may not be in the sample
     for name in sorted(explained):
         print(f"{path}: killed, or no longer in the code:\n    {name}")
     failed = n["left"] + len(explained)
-    print(f"{room}: {n.total()} mutants, {n['killed']} killed, {n['explained']} explained, "
-          f"{n['left']} left")
+    print(f"{room}: {summary(n)}")
     print(f"{room}: {n['killed'] + n['explained']} passed, {failed} failed")
     return failed > 0 or n.total() == 0
 

@@ -19,9 +19,13 @@
 
 #include "tests/tooling/mutation/mutant.h"
 
-enum { TESTS_MAX = 256, LOOK_MS = 50, LOOKS_AT_DEADLOCK = 40 };
+enum { TESTS_MAX = 1024, LOOK_MS = 50, LOOKS_AT_DEADLOCK = 40 };
 
-static const TTest *tests[TESTS_MAX];
+/* Each round of a loop test is a test of its own. */
+static struct test {
+    const TTest *body;
+    int round;
+} tests[TESTS_MAX];
 static size_t test_count;
 static SFun set_up, tear_down;
 static char chosen_file[256];
@@ -47,9 +51,10 @@ bool mutant_is_chosen(const char *file, int number, _Atomic char *known)
 void __wrap__tcase_add_test(TCase *tc, const TTest *test, int signo, int status, int from, int to)
 {
     (void)tc;
-    if (test_count == TESTS_MAX || signo != 0 || status != 0 || to - from != 1)
+    if ((size_t)(to - from) > TESTS_MAX - test_count || signo != 0 || status != 0)
         abort(); /* not a test of tests/support/run.h */
-    tests[test_count++] = test;
+    for (int round = from; round < to; round++)
+        tests[test_count++] = (struct test){test, round};
 }
 
 void __wrap_tcase_add_checked_fixture(TCase *tc, SFun setup, SFun teardown)
@@ -66,7 +71,7 @@ void __wrap__ck_assert_failed(const char *file, int line, const char *what, cons
     _exit(EXIT_FAILURE);
 }
 
-static void run(const TTest *test, long cpu_ms)
+static void run(const struct test *test, long cpu_ms)
 {
     struct itimerval limit = {.it_value = {cpu_ms / 1000, cpu_ms % 1000 * 1000}};
     size_t allocated = __sanitizer_get_current_allocated_bytes();
@@ -75,7 +80,7 @@ static void run(const TTest *test, long cpu_ms)
     setitimer(ITIMER_PROF, &limit, NULL);
     if (set_up != NULL)
         set_up();
-    test->fn(0);
+    test->body->fn(test->round);
     if (tear_down != NULL)
         tear_down();
     if (__sanitizer_get_current_allocated_bytes() != allocated)
@@ -117,7 +122,7 @@ static void kill_at_deadlock(pid_t pid, int alive)
     }
 }
 
-static void answer(const TTest *test, long cpu_ms)
+static void answer(const struct test *test, long cpu_ms)
 {
     int alive[2], status;
     struct rusage used;
@@ -143,9 +148,9 @@ void __wrap_srunner_run_all(SRunner *runner, enum print_output mode)
     (void)runner, (void)mode;
     setlinebuf(stdout);
     for (size_t i = 0; i < test_count; i++)
-        printf("%s ", tests[i]->name);
+        printf("%s:%d ", tests[i].body->name, tests[i].round);
     printf("\n");
     while (scanf("%zu %ld %255s %d", &test, &cpu_ms, chosen_file, &chosen) == 4)
-        answer(tests[test], cpu_ms);
+        answer(&tests[test], cpu_ms);
     _exit(EXIT_SUCCESS);
 }

@@ -7,7 +7,11 @@
 #include "backup/points/cut.h"
 #include "tests/support/run.h"
 
-enum { DATA_LOGS = 3, GROUP_LOG = DATA_LOGS, LOGS, PRODUCERS = 4, MOST = 4000, SEEDS = 20000 };
+enum { DATA_LOGS = 3, GROUP_LOG = DATA_LOGS, LOGS, PRODUCERS = 4, MOST = 4000 };
+
+#ifndef SEEDS
+#define SEEDS 20000
+#endif
 
 /* Each log has a group that reads it, and that any producer may act for. */
 static struct model {
