@@ -9,7 +9,7 @@ struct krc_topic_retention krc_retention_of(const struct krc_topic_settings *s)
         .is_known = !deletes || (krc_settings_find(s, "retention.ms") != NULL &&
                                  krc_settings_find(s, "retention.bytes") != NULL),
         .deletes = deletes,
-        .compacts = krc_settings_contain(s, "cleanup.policy", "compact"),
+        .compacts = krc_settings_compact(s),
         .ms = deletes ? krc_settings_number(s, "retention.ms") : -1,
         .bytes = deletes ? krc_settings_number(s, "retention.bytes") : -1,
         .batch_max = krc_settings_number(s, "max.message.bytes"),

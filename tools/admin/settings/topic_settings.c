@@ -37,6 +37,11 @@ bool krc_settings_contain(const struct krc_topic_settings *s, const char *name, 
     return found != NULL && strstr(found->value, word) != NULL;
 }
 
+bool krc_settings_compact(const struct krc_topic_settings *s)
+{
+    return krc_settings_contain(s, "cleanup.policy", "compact");
+}
+
 int krc_settings_add_copy(struct krc_topic_settings *s, struct krc_bytes name,
                           struct krc_bytes value, bool is_override, struct krc_arena *texts,
                           krc_error *error)

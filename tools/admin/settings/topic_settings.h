@@ -30,6 +30,8 @@ const struct krc_topic_setting *krc_settings_find(const struct krc_topic_setting
 int64_t krc_settings_number(const struct krc_topic_settings *settings, const char *name);
 bool krc_settings_contain(const struct krc_topic_settings *settings, const char *name,
                           const char *word);
+/* Whether cleanup.policy is known, and has "compact". */
+bool krc_settings_compact(const struct krc_topic_settings *settings);
 
 /* Adds copies of all settings in `more`, each of which must have a value. */
 int krc_settings_add_all(struct krc_topic_settings *settings, const struct krc_topic_settings *more,

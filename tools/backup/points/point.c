@@ -37,7 +37,7 @@ const struct krc_topic_settings *krc_point_settings(const struct krc_saved_point
 bool krc_is_log_compacted(const struct krc_saved_point *point, const struct krc_point_log *log)
 {
     const struct krc_topic_settings *settings = krc_point_settings(point, log);
-    return settings != NULL && krc_settings_contain(settings, "cleanup.policy", "compact");
+    return settings != NULL && krc_settings_compact(settings);
 }
 
 int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,

@@ -373,11 +373,6 @@ int krc_input_apply_point(struct krc_restore_input *b, krc_error *error)
 
 /* ---- Settings -------------------------------------------------------------------------------- */
 
-static bool compacts(const struct krc_topic_settings *settings)
-{
-    return krc_settings_contain(settings, "cleanup.policy", "compact");
-}
-
 static int warn_of_later_compaction(struct krc_restore_input *b, const char *topic,
                                     const char *then, krc_error *error)
 {
@@ -417,11 +412,11 @@ int krc_input_adjust_settings(struct krc_restore_input *b, const struct krc_inpu
             "point %lld lacks the settings of topic %s, so check the settings of the restored "
             "topic; to save them, a backup needs DescribeConfigs on the topic",
             (long long)b->point.id, part->topic));
-    if (part->in_point == NULL || !compacts(&saved->settings))
+    if (part->in_point == NULL || !krc_settings_compact(&saved->settings))
         return KRC_OK;
     if (then == NULL)
         return b->keeps_to_point ? doubt_saved_settings(b, part->topic, error) : KRC_OK;
-    return compacts(then) || b->point.time_ms > b->range.until_ms
+    return krc_settings_compact(then) || b->point.time_ms > b->range.until_ms
                ? KRC_OK
                : warn_of_later_compaction(b, part->topic, "was not", error);
 }

@@ -19,14 +19,9 @@ struct comparison {
     } mismatch;                /* the last one */
 };
 
-static bool is_target_compacted(const struct comparison *c)
-{
-    return krc_settings_contain(&c->t->settings, "cleanup.policy", "compact");
-}
-
 static const char *explain_difference(const struct comparison *c)
 {
-    if (c->mismatch.there > c->mismatch.records && is_target_compacted(c))
+    if (c->mismatch.there > c->mismatch.records && krc_settings_compact(&c->t->settings))
         return "another producer has written to the partition, or an earlier restore was compacted "
                "(then delete the topic, and begin again)";
     return c->mismatch.records == 0
@@ -75,7 +70,8 @@ static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
     if (krc_restore_gives_up(c->t, p, wanted->offset + 1) && w->at.target <= p->log_start &&
         w->at.records < p->log_start)
         return krc_restore_walk_pass(w, wanted->offset, w->at.records, 1, error);
-    if (w->at.target >= c->mismatch.there || wanted->key.data == NULL || !is_target_compacted(c))
+    if (w->at.target >= c->mismatch.there || wanted->key.data == NULL ||
+        !krc_settings_compact(&c->t->settings))
         return fail_different(c, &w->partition->row);
     if (wanted->value.data == NULL && !p->has_earlier_copy)
         krc_index_remove(&c->unexplained, hash_of_key(wanted));

@@ -59,7 +59,7 @@ static bool deletes_more(const struct krc_restore_topic *t, const struct krc_top
     bool is_active = is_retention(now)
                          ? krc_retention_of(&t->wanted).deletes
                          : (is_compaction_lag(now) || is_setting(now, "delete.retention.ms")) &&
-                               krc_settings_contain(&t->wanted, "cleanup.policy", "compact");
+                               krc_settings_compact(&t->wanted);
     return is_active && limit_of(next) < limit_of(now);
 }
 

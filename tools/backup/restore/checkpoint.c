@@ -364,9 +364,7 @@ static int report_late_records(krc_restore *r, const struct krc_restore_topic *t
                                struct krc_restore_partition *p)
 {
     const struct krc_input_part *part = p->part;
-    int rc = krc_settings_contain(&t->saved.settings, "cleanup.policy", "compact")
-                 ? overtakes_a_key(r, part)
-                 : 0;
+    int rc = krc_settings_compact(&t->saved.settings) ? overtakes_a_key(r, part) : 0;
     KRC_TRY(rc);
     p->leaves_checkpoint = rc == 0;
     return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_TARGET_DIFFERS,

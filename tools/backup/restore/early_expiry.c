@@ -9,6 +9,7 @@
 #include "backup/restore/settings.h"
 #include "base/clock.h"
 
+/* The standby's brokers may be ahead of this machine, and so delete a record that seems to be kept. */
 enum { EXPIRY_CLOCK_SKEW_MS = 60 * 1000 };
 
 struct kept_search {

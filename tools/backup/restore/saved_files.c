@@ -59,7 +59,7 @@ int krc_input_seems_compacted(const struct krc_restore_input *b, const struct kr
     const struct krc_topic_settings *then = krc_point_settings(&b->point, part->in_point);
     char name[KRC_FILE_NAME_MAX];
     if (b->keeps_to_point && then != NULL)
-        return krc_settings_contain(then, "cleanup.policy", "compact");
+        return krc_settings_compact(then);
     snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
     const struct krc_buffer *text = krc_input_downloaded(b, name);
     if (text == NULL)
@@ -69,7 +69,7 @@ int krc_input_seems_compacted(const struct krc_restore_input *b, const struct kr
     int rc =
         krc_saved_topic_parse(&saved, (struct krc_bytes){text->data, text->len}, &arena, error);
     if (rc != KRC_E_NOMEM)
-        rc = krc_settings_contain(&saved.settings, "cleanup.policy", "compact");
+        rc = krc_settings_compact(&saved.settings);
     krc_saved_topic_free(&saved);
     krc_arena_free(&arena);
     return rc;

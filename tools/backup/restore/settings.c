@@ -76,11 +76,6 @@ bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t)
     return would_delete_needed(t, &t->settings, "retention.bytes");
 }
 
-static bool is_compacting(const struct krc_topic_settings *settings)
-{
-    return krc_settings_contain(settings, POLICY, "compact");
-}
-
 static bool is_limited(const struct krc_topic_settings *settings, const char *name)
 {
     return exceeds(INT64_MAX - 1, settings, name);
@@ -191,7 +186,7 @@ bool krc_restore_setting_needs(const struct krc_restore_topic *t, const char *na
                                const char *other)
 {
     if (stage_of(name) == STAGE_POLICY)
-        return stage_of(other) == STAGE_COMPACTION && is_compacting(&t->wanted);
+        return stage_of(other) == STAGE_COMPACTION && krc_settings_compact(&t->wanted);
     return stage_of(name) == STAGE_RETENTION && stage_of(other) == STAGE_POLICY &&
            !krc_retention_of(&t->wanted).deletes;
 }
@@ -204,7 +199,7 @@ static bool is_essential(const struct krc_topic_settings *settings, const char *
             return true;
     if (strcmp(name, MESSAGE_MAX) == 0)
         return message_max_of(settings) > USUAL_MESSAGE_MAX;
-    return stage_of(name) == STAGE_COMPACTION && is_compacting(settings);
+    return stage_of(name) == STAGE_COMPACTION && krc_settings_compact(settings);
 }
 
 bool krc_setting_is_restored(const struct krc_topic_settings *saved,
@@ -257,9 +252,9 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
                      struct krc_topic_settings *to)
 {
     const struct krc_input_part all = extremes_of(t);
-    if (holds == KRC_HOLDS_KEEPING || (t->lacks_keys && is_compacting(s))) {
+    if (holds == KRC_HOLDS_KEEPING || (t->lacks_keys && krc_settings_compact(s))) {
         KRC_TRY(propose_keeping(r, to));
-    } else if (holds == KRC_HOLDS_AMPLE && is_compacting(s)) {
+    } else if (holds == KRC_HOLDS_AMPLE && krc_settings_compact(s)) {
         KRC_TRY(propose(r, to, LAG_MIN, NO_LIMIT));
         if (is_limited(s, LAG_MAX))
             KRC_TRY(propose(r, to, LAG_MAX, NO_LIMIT));
@@ -402,7 +397,7 @@ static bool is_kept_from_compaction(const struct krc_restore_topic *t)
     for (int i = 0; i < KEEPING; i++)
         if (!has_setting(&t->settings, keeping[i][0], keeping[i][1]))
             return false;
-    return is_compacting(&t->wanted);
+    return krc_settings_compact(&t->wanted);
 }
 
 int krc_restore_recognise_settings(krc_restore *r, const struct krc_restore_topic *t)
@@ -500,7 +495,7 @@ bool krc_restore_contradicts_settings(const struct krc_restore_topic *t, int16_t
     if (code == KRC_KAFKA_MESSAGE_TOO_LARGE)
         return (int64_t)bytes <= krc_settings_number(s, MESSAGE_MAX);
     if (code == KRC_KAFKA_INVALID_RECORD)
-        return t->lacks_keys && s->count > 0 && !is_compacting(s);
+        return t->lacks_keys && s->count > 0 && !krc_settings_compact(s);
     const struct krc_input_part all = extremes_of(t);
     int64_t age = krc_now_ms() - all.oldest_ms, lead = all.newest_ms - krc_now_ms();
     return code == KRC_KAFKA_INVALID_TIMESTAMP && s->count > 0 && !exceeds(age, s, BEFORE_MAX) &&
@@ -565,9 +560,10 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (checks[i].does_harm)
             KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
-    if (!is_compacting(s) || has_setting(s, LAG_MIN, NO_LIMIT))
+    if (!krc_settings_compact(s) || has_setting(s, LAG_MIN, NO_LIMIT))
         return KRC_OK;
-    enum krc_found kind = is_compacting(&t->wanted) ? KRC_FOUND_NOTE : KRC_FOUND_TARGET_DIFFERS;
+    enum krc_found kind =
+        krc_settings_compact(&t->wanted) ? KRC_FOUND_NOTE : KRC_FOUND_TARGET_DIFFERS;
     return krc_report(&r->findings, kind, KRC_IN_TOPIC(t->name), r->error,
                       "topic %s is compacted: it rejects records without a key", t->to_name);
 }

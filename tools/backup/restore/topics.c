@@ -232,9 +232,8 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
  * it is compacted already, the run that did that has looked, unless it had other partitions. */
 static int look_for_keyless(krc_restore *r, struct krc_restore_topic *t)
 {
-    if (!krc_settings_contain(&t->wanted, "cleanup.policy", "compact") ||
-        (krc_settings_contain(&t->settings, "cleanup.policy", "compact") &&
-         krc_settings_contain(&t->saved.settings, "cleanup.policy", "compact") &&
+    if (!krc_settings_compact(&t->wanted) ||
+        (krc_settings_compact(&t->settings) && krc_settings_compact(&t->saved.settings) &&
          t->count >= (size_t)t->facts.partitions))
         return KRC_OK;
     for (size_t i = 0; i < t->count && !t->lacks_keys; i++) {

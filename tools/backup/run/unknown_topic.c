@@ -53,8 +53,8 @@ static int needs_whole_comparison(struct krc_restore_input *b, struct krc_input_
     if (has_point_with_records(part))
         return 0;
     int rc = krc_input_load_saved(b, part, 1, &saved, error);
-    bool only_deletes = rc >= 0 && saved.settings.count > 0 &&
-                        !krc_settings_contain(&saved.settings, "cleanup.policy", "compact");
+    bool only_deletes =
+        rc >= 0 && saved.settings.count > 0 && !krc_settings_compact(&saved.settings);
     krc_saved_topic_free(&saved);
     return rc == KRC_E_NOMEM ? rc : !only_deletes || part->saved_from > start;
 }
