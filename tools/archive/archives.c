@@ -160,8 +160,7 @@ static int index_names(struct krc_archives *a, krc_error *error)
             KRC_TRY(KRC_GROW(a->by_name, a->file_count, error));
             a->by_name[a->file_count++] = &a->manifests[i]->files[k];
         }
-    if (a->file_count > 0)
-        qsort(a->by_name, a->file_count, sizeof(struct krc_manifest_file *), by_last_part);
+    krc_sort(a->by_name, a->file_count, sizeof(struct krc_manifest_file *), by_last_part);
     return KRC_OK;
 }
 

@@ -288,8 +288,7 @@ int krc_manifest_take_files(struct krc_manifest *m, struct krc_store *store, krc
 
 int krc_manifest_order_files(struct krc_manifest *m, krc_error *error)
 {
-    if (m->file_count > 1)
-        qsort(m->files, m->file_count, sizeof *m->files, by_file_key);
+    krc_sort(m->files, m->file_count, sizeof *m->files, by_file_key);
     for (size_t i = 0; i < m->history_count; i++)
         m->histories[i].file_count = 0;
     for (size_t i = 0; i < m->file_count; i++) {

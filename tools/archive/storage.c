@@ -78,8 +78,7 @@ static int compare_entries(const void *a, const void *b)
 
 void krc_listing_sort(struct krc_listing *l)
 {
-    if (l->count > 0)
-        qsort(l->entries, l->count, sizeof *l->entries, compare_entries);
+    krc_sort(l->entries, l->count, sizeof *l->entries, compare_entries);
 }
 
 int krc_storage_list(struct krc_storage *s, struct krc_listing *l, krc_error *error)
@@ -92,7 +91,7 @@ int krc_storage_list(struct krc_storage *s, struct krc_listing *l, krc_error *er
 const struct krc_entry *krc_listing_find(const struct krc_listing *l, const char *name)
 {
     struct krc_entry key = {.name = name};
-    return l->count > 0 ? bsearch(&key, l->entries, l->count, sizeof key, compare_entries) : NULL;
+    return krc_find_sorted(&key, l->entries, l->count, sizeof key, compare_entries);
 }
 
 static bool precedes_part(const char *name, const struct krc_listing *part)

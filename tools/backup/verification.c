@@ -88,8 +88,7 @@ static int verify_open(krc_verification *v, struct krc_archives *set, const char
                         set->other_count > 0 ? set->others[0] : archive);
     KRC_TRY(krc_check_archived(options, archive, set->manifests, set->count, error));
     KRC_TRY(krc_verify_archives(set, &checks, error));
-    if (v->count > 0)
-        qsort(v->rows, v->count, sizeof *v->rows, by_verified_history);
+    krc_sort(v->rows, v->count, sizeof *v->rows, by_verified_history);
     return KRC_OK;
 }
 

@@ -318,8 +318,7 @@ static void remove_duplicates(void *reading)
 {
     struct reading *r = reading;
     size_t kept = 0;
-    if (r->count > 1)
-        qsort(r->list, r->count, sizeof *r->list, by_name);
+    krc_sort(r->list, r->count, sizeof *r->list, by_name);
     for (size_t i = 0; i < r->count; i++)
         if (kept > 0 && by_name(&r->list[i], &r->list[kept - 1]) == 0)
             free(r->list[i].name);

@@ -233,7 +233,7 @@ static int add_removed(struct listing *l)
     return rc;
 }
 
-static int by_first_offset(const void *left, const void *right)
+int krc_transaction_by_offset(const void *left, const void *right)
 {
     const struct krc_transaction *a = left, *b = right;
     return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
@@ -245,7 +245,7 @@ static int report_open(struct listing *l)
     struct krc_transaction_summary *s = l->summary;
     s->last_stable_offset = s->log_end_offset;
     if (l->open_count > 0) {
-        qsort(l->open, l->open_count, sizeof *l->open, by_first_offset);
+        qsort(l->open, l->open_count, sizeof *l->open, krc_transaction_by_offset);
         l->open[0].blocks_last_stable_offset = true;
         int64_t first = l->open[0].first_offset;
         s->last_stable_offset = first > s->log_start_offset ? first : s->log_start_offset;

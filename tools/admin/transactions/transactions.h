@@ -95,4 +95,7 @@ int krc_check_no_hidden_ids(krc *krc, krc_error *error) KRC_MUST_USE;
 int krc_abort_transaction(krc *krc, const char *topic, int32_t partition,
                           const struct krc_transaction *transaction, krc_error *error) KRC_MUST_USE;
 
+/* Orders transactions by their first offsets, for qsort. */
+int krc_transaction_by_offset(const void *left, const void *right);
+
 #endif

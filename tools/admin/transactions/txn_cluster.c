@@ -9,6 +9,7 @@
 #include "admin/calls.h"
 #include "admin/transactions/transactional_ids.h"
 #include "base/bytes.h"
+#include "base/vec.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
 
@@ -237,12 +238,6 @@ static int list_ids(struct listing *a, int64_t *producers, size_t count)
     return krc_call_brokers(a->handle->client, &call, explain, a->error);
 }
 
-static int by_number(const void *left, const void *right)
-{
-    const int64_t *a = left, *b = right;
-    return (*a > *b) - (*a < *b);
-}
-
 static int list_ids_of_open(struct listing *a)
 {
     size_t count = 0, distinct = 0;
@@ -254,7 +249,7 @@ static int list_ids_of_open(struct listing *a)
     for (size_t i = 0; i < a->count; i++)
         for (size_t t = 0; t < a->partitions[i].count; t++)
             *next++ = a->partitions[i].list[t].producer_id;
-    qsort(producers, count, sizeof *producers, by_number);
+    qsort(producers, count, sizeof *producers, krc_order_int64);
     for (size_t i = 0; i < count; i++)
         if (i == 0 || producers[i] != producers[i - 1])
             producers[distinct++] = producers[i];
@@ -454,12 +449,6 @@ static void read_times(struct listing *a)
     }
 }
 
-static int by_first_offset(const void *left, const void *right)
-{
-    const struct krc_transaction *a = left, *b = right;
-    return (a->first_offset > b->first_offset) - (a->first_offset < b->first_offset);
-}
-
 enum { KINDS = 3 };
 static const enum krc_offset_kind kinds[KINDS] = {KRC_LOG_START_OFFSET, KRC_LAST_STABLE_OFFSET,
                                                   KRC_HIGH_WATERMARK};
@@ -487,7 +476,7 @@ static void summarise(struct krc_open_transactions *p, const struct krc_offset_q
                                           .log_end_offset = -1};
     for (int i = 0; p->error.code >= 0 && i < KINDS; i++)
         p->error = answers[i].error;
-    qsort(p->list, p->count, sizeof *p->list, by_first_offset);
+    qsort(p->list, p->count, sizeof *p->list, krc_transaction_by_offset);
     for (size_t i = 0; i < p->count; i++)
         ++*(p->list[i].state == KRC_TRANSACTION_HANGING ? &s->hanging : &s->open);
     mark_blocker(p);

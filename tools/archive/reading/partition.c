@@ -21,23 +21,14 @@ static struct krc_offset_range common_range(struct krc_offset_range a, struct kr
 /* The index of the first one that may end after this offset. */
 static size_t first_extent(const struct krc_archived_partition *p, int64_t offset)
 {
-    size_t low = 0;
-    for (size_t high = p->extents.count; low < high;)
-        if (p->extents.list[low + (high - low) / 2].reach <= offset)
-            low += (high - low) / 2 + 1;
-        else
-            high = low + (high - low) / 2;
-    return low;
+    return krc_count_up_to(offset, p->extents.list, p->extents.count, sizeof *p->extents.list,
+                           offsetof(struct krc_extent, reach));
 }
 
 bool krc_archived_was_read(const struct krc_archived_partition *p, int64_t offset, int64_t *change)
 {
-    size_t low = 0;
-    for (size_t high = p->read_count; low < high;)
-        if (p->read[low + (high - low) / 2].to <= offset)
-            low += (high - low) / 2 + 1;
-        else
-            high = low + (high - low) / 2;
+    size_t low = krc_count_up_to(offset, p->read, p->read_count, sizeof *p->read,
+                                 offsetof(struct krc_offset_range, to));
     bool was_read = low < p->read_count && p->read[low].from <= offset;
     *change = was_read ? p->read[low].to : low < p->read_count ? p->read[low].from : INT64_MAX;
     return was_read;
@@ -330,8 +321,7 @@ static int by_extent_start(const void *left, const void *right)
 static void join_read_ranges(struct krc_archived_partition *p)
 {
     size_t kept = 0;
-    if (p->read_count > 1)
-        qsort(p->read, p->read_count, sizeof *p->read, by_range_start);
+    krc_sort(p->read, p->read_count, sizeof *p->read, by_range_start);
     for (size_t i = 0; i < p->read_count; i++)
         if (kept == 0 || p->read[i].from > p->read[kept - 1].to)
             p->read[kept++] = p->read[i];
@@ -343,8 +333,7 @@ static void join_read_ranges(struct krc_archived_partition *p)
 /* The log ends before a file that will still appear, so that no position moves past it. */
 static void order_extents(struct krc_archived_partition *p)
 {
-    if (p->extents.count > 1)
-        qsort(p->extents.list, p->extents.count, sizeof *p->extents.list, by_extent_start);
+    krc_sort(p->extents.list, p->extents.count, sizeof *p->extents.list, by_extent_start);
     for (size_t i = 0; i < p->extents.count; i++) {
         struct krc_extent *e = &p->extents.list[i];
         e->reach = i > 0 && e[-1].reach > e->to ? e[-1].reach : e->to;

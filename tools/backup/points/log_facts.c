@@ -72,8 +72,7 @@ static int share_settings(struct krc_saved_point *point, struct krc_topic_settin
                           krc_error *error)
 {
     size_t i = 0;
-    if (described->count > 0)
-        qsort(described->list, described->count, sizeof *described->list, by_setting_name);
+    krc_sort(described->list, described->count, sizeof *described->list, by_setting_name);
     while (i < point->settings_count && !are_same_settings(&point->settings[i], described))
         i++;
     if (i == point->settings_count) {

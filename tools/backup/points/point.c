@@ -62,9 +62,8 @@ static int by_deleted_name(const void *name, const void *topic)
 const struct krc_deleted_topic *krc_point_find_deleted(const struct krc_saved_point *point,
                                                        const char *topic)
 {
-    return point->deleted_count == 0 ? NULL
-                                     : bsearch(topic, point->deleted, point->deleted_count,
-                                               sizeof *point->deleted, by_deleted_name);
+    return krc_find_sorted(topic, point->deleted, point->deleted_count, sizeof *point->deleted,
+                           by_deleted_name);
 }
 
 void krc_saved_point_free(struct krc_saved_point *point)

@@ -133,8 +133,7 @@ static int find_all_replicas(struct krc_restore_input *b, krc_error *error)
     }
     for (size_t i = 0; i < all->count; i++)
         all->list[i].has_remote_storage = all->has_remote_storage;
-    if (all->count > 1)
-        qsort(all->list, all->count, sizeof *all->list, by_partition_of_place);
+    krc_sort(all->list, all->count, sizeof *all->list, by_partition_of_place);
     return krc_find_unproven_places(all, error);
 }
 

@@ -125,9 +125,8 @@ static int add_offsets(krc_restore *r, struct krc_restore_topic *t)
             KRC_TRY(add_offset(r, t, p, row));
     }
     for (size_t i = 0; i < t->count; i++)
-        if (t->partitions[i].stop_count > 0)
-            qsort(t->partitions[i].stops, t->partitions[i].stop_count,
-                  sizeof(struct krc_group_stop), by_source);
+        krc_sort(t->partitions[i].stops, t->partitions[i].stop_count, sizeof(struct krc_group_stop),
+                 by_source);
     return KRC_OK;
 }
 
@@ -434,8 +433,7 @@ int krc_restore_plan_groups(krc_restore *r)
 {
     for (size_t i = 0; i < r->topic_count; i++)
         KRC_TRY(add_offsets(r, &r->topics[i]));
-    if (r->group_count > 0)
-        qsort(r->groups, r->group_count, sizeof *r->groups, by_group);
+    krc_sort(r->groups, r->group_count, sizeof *r->groups, by_group);
     return each_group_set(r, check_group_set);
 }
 

@@ -41,8 +41,7 @@ static int by_partition(const void *left, const void *right)
 void krc_input_sort(struct krc_restore_input *b)
 {
     krc_partition_map_free(&b->by_name);
-    if (b->count > 0)
-        qsort(b->parts, b->count, sizeof *b->parts, by_partition);
+    krc_sort(b->parts, b->count, sizeof *b->parts, by_partition);
 }
 
 size_t krc_input_parts_of_topic(const struct krc_restore_input *b, size_t first)

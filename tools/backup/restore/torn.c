@@ -183,8 +183,7 @@ static int collect_markers(struct krc_restore_input *b, struct marker_list *all,
             all->list[all->count++].part = part;
         }
     }
-    if (all->count > 0)
-        qsort(all->list, all->count, sizeof *all->list, by_producer_and_time);
+    krc_sort(all->list, all->count, sizeof *all->list, by_producer_and_time);
     return KRC_OK;
 }
 

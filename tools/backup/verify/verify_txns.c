@@ -172,12 +172,6 @@ int krc_verify_transactions(struct krc_verify *v, const struct krc_log_batch *ba
 
 /* ---- Snapshots ----------------------------------------------------------------------------- */
 
-static int by_value(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
 static int add_snapshot(struct krc_verify *v, int64_t offset, krc_error *error)
 {
     KRC_TRY(KRC_GROW(v->snapshots, v->snapshot_count, error));
@@ -202,7 +196,7 @@ int krc_verify_list_snapshots(struct krc_verify *v, krc_error *error)
     }
     closedir(dir);
     if (rc >= 0 && v->snapshot_count > 1)
-        qsort(v->snapshots, v->snapshot_count, sizeof *v->snapshots, by_value);
+        qsort(v->snapshots, v->snapshot_count, sizeof *v->snapshots, krc_order_int64);
     return rc;
 }
 

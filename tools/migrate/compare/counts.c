@@ -109,10 +109,8 @@ void krc_count_origin(struct krc_counts *c, const struct krc_record_digest *dige
     int64_t *numbers = krc_tally_find(&c->lone, krc_digest_identity(digest, KRC_BY_ALL));
     if (numbers == NULL)
         return;
-    const struct krc_lone_range *range = c->range_count == 0
-                                             ? NULL
-                                             : bsearch(&digest->offset, c->ranges, c->range_count,
-                                                       sizeof *range, compare_with_range);
+    const struct krc_lone_range *range = krc_find_sorted(&digest->offset, c->ranges, c->range_count,
+                                                         sizeof *range, compare_with_range);
     if (range != NULL && range - c->ranges == KRC_LONE_RANGES_MAX - 1)
         return;
     numbers[reads_uncommitted ? IN_UNCOMMITTED : IN_COMMITTED]++;

@@ -269,15 +269,9 @@ static bool breaks_order(const struct finding *f, int64_t first_ms, int64_t seco
 static int64_t time_after_loss(const struct finding *f, size_t index)
 {
     const struct original *o = f->originals;
-    size_t low = 0, high = index;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (o[middle].lost < o[index].lost)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < f->count ? o[low].timestamp_ms : INT64_MAX;
+    size_t first =
+        krc_count_below(o[index].lost, o, index, sizeof *o, offsetof(struct original, lost));
+    return first < f->count ? o[first].timestamp_ms : INT64_MAX;
 }
 
 /* Takes the rest of the run for copies of records that preceded one with the timestamp `next_ms`. */
@@ -424,8 +418,7 @@ static int read_runs(struct finding *f, krc_error *error)
     drop_changed(f, (int64_t)f->count);
     if (f->run_count > 0)
         KRC_TRY(judge_last_run(f, error));
-    if (f->result.count > 0)
-        qsort(f->result.list, f->result.count, sizeof *f->result.list, by_foreign_offset);
+    krc_sort(f->result.list, f->result.count, sizeof *f->result.list, by_foreign_offset);
     return KRC_OK;
 }
 

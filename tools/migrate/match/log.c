@@ -8,6 +8,7 @@
 
 #include "archive/reading/partition.h"
 #include "base/bytes.h"
+#include "base/vec.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
 
@@ -26,15 +27,8 @@ void krc_migrate_log_trim(struct krc_migrate_log *side)
 /* The index of the first mark at or after an offset. */
 static size_t find_mark(const struct krc_log_tail *tail, int64_t offset)
 {
-    size_t low = 0, high = tail->count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (tail->marks[middle].offset < offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return krc_count_below(offset, tail->marks, tail->count, sizeof *tail->marks,
+                           offsetof(struct krc_mark, offset));
 }
 
 const struct krc_mark *krc_migrate_log_kept(const struct krc_migrate_log *side, int64_t from,
@@ -321,15 +315,8 @@ static int64_t within(int64_t count, int64_t from, int64_t until, int64_t low, i
 /* The index of the first range that ends after an offset. */
 static size_t find_range(const struct krc_log_tail *tail, int64_t offset)
 {
-    size_t low = 0, high = tail->range_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (tail->ranges[middle].until <= offset)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return krc_count_up_to(offset, tail->ranges, tail->range_count, sizeof *tail->ranges,
+                           offsetof(struct krc_unseen_range, until));
 }
 
 static int read_tail(const struct krc_log_tail *tail, int64_t from, int64_t until,

@@ -68,12 +68,6 @@ static int add_batch_id(void *arg, const char *name)
     return KRC_OK;
 }
 
-static int by_batch_id(const void *left, const void *right)
-{
-    const int64_t *a = left, *b = right;
-    return (*a > *b) - (*a < *b);
-}
-
 /* Object stores keep no empty directories, so a missing one has no batches. */
 static int list_batches(const char *root, const char *log, struct batch_ids *ids, krc_error *error)
 {
@@ -83,8 +77,7 @@ static int list_batches(const char *root, const char *log, struct batch_ids *ids
     int rc = krc_has_file(root, log, error);
     if (rc > 0)
         rc = krc_location_list(path, add_batch_id, &found, error);
-    if (found.count > 0)
-        qsort(found.list, found.count, sizeof *found.list, by_batch_id);
+    krc_sort(found.list, found.count, sizeof *found.list, krc_order_int64);
     *ids = (struct batch_ids){.list = found.list, .count = found.count};
     return rc;
 }

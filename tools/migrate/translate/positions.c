@@ -3,6 +3,7 @@
  */
 #include "admin/handle.h"
 #include "admin/options.h"
+#include "base/vec.h"
 #include "migrate/translate/checkpoint.h"
 #include "migrate/translate/files.h"
 
@@ -21,8 +22,7 @@ static int add_positions(const krc_admin *admin, struct krc_documents *all,
     const char *group = in->group != NULL ? in->group : KRC_DEFAULT_GROUP;
     if (group[0] == '\0')
         return krc_fail(in->error, KRC_E_INVALID, "empty group name");
-    if (all->site_count > 0)
-        qsort(all->sites, all->site_count, sizeof *all->sites, by_site_offset);
+    krc_sort(all->sites, all->site_count, sizeof *all->sites, by_site_offset);
     for (size_t i = 0; i < all->site_count; i++) {
         const struct krc_site *s = &all->sites[i];
         if ((s->role != KRC_SITE_POSITION && s->role != KRC_SITE_FALLBACK) ||

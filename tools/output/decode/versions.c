@@ -58,12 +58,6 @@ static int add_version(struct subject_listing *l, int64_t version, krc_error *er
     return rc == KRC_E_CORRUPT || rc == KRC_E_NOT_FOUND ? KRC_OK : rc;
 }
 
-static int compare_versions(const void *a, const void *b)
-{
-    return (*(const int64_t *)a > *(const int64_t *)b) -
-           (*(const int64_t *)a < *(const int64_t *)b);
-}
-
 static int add_versions(struct subject_listing *l, const struct krc_json *array, krc_error *error)
 {
     int64_t *numbers = calloc(array->count + 1, sizeof *numbers);
@@ -74,7 +68,7 @@ static int add_versions(struct subject_listing *l, const struct krc_json *array,
     for (const struct krc_json *item = array->first; item != NULL; item = item->next)
         if ((numbers[count] = krc_json_natural(item, INT32_MAX)) >= 0)
             count++;
-    qsort(numbers, count, sizeof *numbers, compare_versions);
+    qsort(numbers, count, sizeof *numbers, krc_order_int64);
     for (size_t i = count > VERSIONS_MAX ? count - VERSIONS_MAX : 0; rc >= 0 && i < count; i++)
         rc = add_version(l, numbers[i], error);
     free(numbers);
