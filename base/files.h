@@ -5,7 +5,9 @@
 #define KRC_BASE_FILES_H
 
 #include <dirent.h>
+#include <errno.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/buffer.h"
 
@@ -29,5 +31,18 @@ int krc_flush_parent(const char *path, krc_error *error) KRC_MUST_USE;
  * only if it is full, so reserve enough for a secret.  Returns 0, or -1 with errno set.
  */
 int krc_read_to_end(int fd, struct krc_buffer *buffer, size_t max) KRC_MUST_USE;
+
+/* Continues after short writes and signals.  Returns 0, or -1 with errno set.  It is inline, so that a
+ * plain consumer does not link it. */
+KRC_MUST_USE static inline int krc_write_all(int fd, const void *data, size_t len)
+{
+    for (size_t done = 0; done < len;) {
+        ssize_t n = write(fd, (const char *)data + done, len - done);
+        if (n < 0 && errno != EINTR)
+            return -1;
+        done += n > 0 ? (size_t)n : 0;
+    }
+    return 0;
+}
 
 #endif

@@ -10,6 +10,7 @@
 #include "archive/reading/partition.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/folder_source.h"
+#include "kafka/logdir/times.h"
 #include "output/encoders/segment.h"
 #include "replay/partition.h"
 
@@ -19,15 +20,8 @@ static int add_marker_at(struct krc_partition_writer *writer, struct krc_reader 
                          int64_t offset, krc_error *error)
 {
     struct krc_log_batch batch;
-    KRC_TRY(krc_reader_seek(reader, offset, error));
-    int rc = krc_reader_next(reader, &batch, error);
-    if (rc == 0)
-        return krc_fail(error, KRC_E_CORRUPT,
-                        "the batch at offset %lld is gone: the log changed while it was read",
-                        (long long)offset);
-    return rc < 0 ? rc
-                  : krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header,
-                                               error);
+    KRC_TRY(krc_reader_batch_at(reader, offset, &batch, error));
+    return krc_segment_add_end_marker(&writer->sink.encoder, batch.bytes, &batch.header, error);
 }
 
 static int add_from_log(struct krc_partition_writer *writer, struct krc_log *log, krc_error *error)

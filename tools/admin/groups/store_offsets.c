@@ -171,12 +171,6 @@ static int set_cluster(struct saving *s, const char *group)
     return krc_store_put_cluster(s->store, group, s->cluster, s->error);
 }
 
-/* Whether the row's topic is not the stored one. */
-static bool is_another_topic(const struct krc_stored *stored, const struct krc_uuid *topic_id)
-{
-    return krc_uuid_differs(&stored->topic_id, topic_id);
-}
-
 int krc_committed_check_topic(const struct krc_committed *row, const krc *source, krc_error *error)
 {
     char given[KRC_UUID_LETTERS + 1], found[KRC_UUID_LETTERS + 1];
@@ -212,7 +206,7 @@ static struct krc_stored moved(const struct krc_stored *before, const struct krc
                                const struct krc_uuid *topic_id, int64_t now_ms)
 {
     struct krc_stored after = *before;
-    bool is_another = is_another_topic(before, topic_id);
+    bool is_another = krc_uuid_differs(&before->topic_id, topic_id);
     after.history += is_another;
     after.offset = row->offset;
     after.leader_epoch = is_another && krc_uuid_is_zero(&row->topic_id) ? -1 : row->leader_epoch;
@@ -270,7 +264,7 @@ static int save_row(const struct saving *s, const struct krc_committed *row)
         KRC_TRACE(&s->to->config->tracer, KRC_TRACE_STORE,
                   "[%s-%d] moving group %s from offset %lld to %lld", row->topic,
                   (int)row->partition, row->group, (long long)from, (long long)row->offset);
-    if (from != row->offset || is_another_topic(&stored, &topic_id)) {
+    if (from != row->offset || krc_uuid_differs(&stored.topic_id, &topic_id)) {
         stored = moved(&stored, row, &topic_id, s->to->now_ms);
         KRC_TRY(add_reset(s, row, from, stored.history));
     } else if (row->leader_epoch >= 0) {

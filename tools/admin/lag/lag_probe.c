@@ -67,14 +67,9 @@ int krc_lag_by_partition(const void *left, const void *right)
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
 }
 
-static int64_t larger(int64_t a, int64_t b)
-{
-    return a > b ? a : b;
-}
-
 static int64_t from_of(const struct krc_lag *lag)
 {
-    return larger(lag->committed, lag->log.log_start_offset);
+    return krc_greatest(lag->committed, lag->log.log_start_offset);
 }
 
 /* ---- Tails of earlier measurements ----------------------------------------------------------- */
@@ -147,7 +142,7 @@ static int assign(struct probing *all, struct probe *p)
     int64_t to = p->tail.empty_from;
     if (from_of(lag) >= to)
         return 0;
-    p->from = p->way == BACKWARDS ? larger(from_of(lag), to - p->span) : from_of(lag);
+    p->from = p->way == BACKWARDS ? krc_greatest(from_of(lag), to - p->span) : from_of(lag);
     p->counted = p->decided;
     KRC_TRY(krc_scan_add(&all->scan, lag->topic, lag->partition, p->from, to, p, all->error));
     p->state = READING;
@@ -186,8 +181,9 @@ static void fail_groups(const struct probing *all, struct probe *p, const krc_er
 {
     struct krc_position at = {.position = -1};
     (void)!krc_position(all->scan.handle, failure->topic, failure->partition, &at);
-    int64_t last =
-        krc_error_kind(failure) == KRC_KIND_TOPIC_DENIED ? INT64_MAX : larger(at.position, p->from);
+    int64_t last = krc_error_kind(failure) == KRC_KIND_TOPIC_DENIED
+                       ? INT64_MAX
+                       : krc_greatest(at.position, p->from);
     if (failure->code == KRC_E_INCOMPLETE)
         last = p->tail.end - 1;
     while (p->decided < p->count && from_of(p->lags[p->decided]) <= last)
@@ -280,7 +276,7 @@ static void end_range(struct probe *p)
 {
     enum { GROWTH = 4 };
     if (p->state == READING)
-        p->tail.empty_from = larger(p->from, p->tail.record + 1);
+        p->tail.empty_from = krc_greatest(p->from, p->tail.record + 1);
     p->state = IDLE;
     p->span = p->span < INT64_MAX / GROWTH ? p->span * GROWTH : INT64_MAX;
 }
@@ -315,7 +311,7 @@ static struct probe begin_probe(krc *handle, struct krc_lag **lags, size_t most,
                       .way = exact ? COUNTING : BACKWARDS,
                       .span = 1};
     for (; p.count < most && krc_lag_by_partition(lags, &lags[p.count]) == 0; p.count++) {
-        lags[p.count]->offsets = larger(0, end - from_of(lags[p.count]));
+        lags[p.count]->offsets = krc_greatest(0, end - from_of(lags[p.count]));
         lags[p.count]->records = 0;
     }
     return p;

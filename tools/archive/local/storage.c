@@ -227,14 +227,8 @@ static int lock_staged(int directory, const char *staged)
 
 static int fill_durably(int fd, struct krc_bytes content)
 {
-    if (ftruncate(fd, 0) != 0)
+    if (ftruncate(fd, 0) != 0 || krc_write_all(fd, content.data, content.len) != 0)
         return -1;
-    for (size_t done = 0; done < content.len;) {
-        ssize_t n = write(fd, content.data + done, content.len - done);
-        if (n < 0 && errno != EINTR)
-            return -1;
-        done += n > 0 ? (size_t)n : 0;
-    }
     return krc_sync_file(fd);
 }
 

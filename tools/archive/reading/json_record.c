@@ -156,14 +156,13 @@ static void take_origin(struct krc_json_record *r)
          t++)
         if (strcmp(type, krc_timestamp_type_name(t)) == 0)
             r->timestamp_type = t;
-    r->record.leader_epoch =
-        (int32_t)krc_json_natural(krc_json_member(r->tree, "leaderEpoch"), INT32_MAX);
+    r->record.leader_epoch = (int32_t)krc_json_natural_of(r->tree, "leaderEpoch", INT32_MAX);
 }
 
 static int take_place(struct krc_json_record *r, krc_error *error)
 {
     r->topic = krc_json_text_of(r->tree, "topic");
-    r->partition = (int32_t)krc_json_natural(krc_json_member(r->tree, "partition"), INT32_MAX - 1);
+    r->partition = (int32_t)krc_json_natural_of(r->tree, "partition", INT32_MAX - 1);
     if (r->topic == NULL || !krc_is_topic_name(r->topic, strlen(r->topic)))
         return krc_fail(error, KRC_E_CORRUPT, "\"topic\" is missing, or not a valid topic name");
     if (r->partition < 0)

@@ -93,8 +93,7 @@ static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
 
 static bool has_limits(const struct krc_input_range *range)
 {
-    return range->from >= 0 || range->from_ms >= 0 || range->until >= 0 || range->until_ms >= 0 ||
-           range->ends_at_high_watermark;
+    return range->from >= 0 || range->from_ms >= 0 || krc_input_range_has_end(range);
 }
 
 /* 0: the backup has no point to name instead. */

@@ -75,14 +75,12 @@ static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
 static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root,
                       struct krc_arena *arena, krc_error *error)
 {
-    int64_t version = krc_json_natural(krc_json_member(root, "version"), INT32_MAX);
+    int64_t version = krc_json_natural_of(root, "version", INT32_MAX);
     const struct krc_json *offsets = krc_json_member(root, "offsets");
     if (version > SAVED_VERSION)
         return krc_fail(error, KRC_E_UNSUPPORTED, "version %d needs a newer krc", (int)version);
-    saved->partitions =
-        (int32_t)krc_json_natural(krc_json_member(root, "partitionCount"), INT32_MAX);
-    saved->replicas =
-        (int32_t)krc_json_natural(krc_json_member(root, "replicationFactor"), INT16_MAX);
+    saved->partitions = (int32_t)krc_json_natural_of(root, "partitionCount", INT32_MAX);
+    saved->replicas = (int32_t)krc_json_natural_of(root, "replicationFactor", INT16_MAX);
     const char *id = krc_json_text_of(root, "savedTopicId");
     if (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &saved->id)))
         return krc_fail(error, KRC_E_CORRUPT, "savedTopicId is not a topic id");

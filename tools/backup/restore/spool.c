@@ -14,6 +14,7 @@
 #include "consumer/source/source.h"
 #include "kafka/records/builder.h"
 #include "archive/spool.h"
+#include "base/files.h"
 
 enum { BATCH_BYTES = 256 << 10, BUFFERED_MAX = 8 << 20 };
 
@@ -78,12 +79,8 @@ static int write_batch(struct krc_restore_input *b, struct krc_spooled *p, krc_e
     KRC_TRY(krc_builder_finish(&p->builder, b->codecs, codec, &s->scratch, &batch, error));
     KRC_TRY(krc_compress(b->codecs, KRC_ZSTD, 1, batch, &s->scratch, error));
     batch = (struct krc_bytes){s->scratch.data, s->scratch.len};
-    for (size_t done = 0; done < batch.len;) {
-        ssize_t n = write(s->fd, batch.data + done, batch.len - done);
-        if (n < 0 && errno != EINTR)
-            return fail_file("write", error);
-        done += n < 0 ? 0 : (size_t)n;
-    }
+    if (krc_write_all(s->fd, batch.data, batch.len) != 0)
+        return fail_file("write", error);
     p->batches[p->count++] = (struct spooled_batch){p->builder.base_offset, s->size, batch.len};
     s->size += (int64_t)batch.len;
     return KRC_OK;

@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "backup/verify/verify.h"
+#include "base/timestamp_type.h"
 #include "kafka/internal_topics/records.h"
 
 void krc_dump_segment(FILE *out, const struct krc_log *log, size_t segment)
@@ -23,12 +24,6 @@ void krc_dump_segment(FILE *out, const struct krc_log *log, size_t segment)
 static const char *truth(bool value)
 {
     return value ? "true" : "false";
-}
-
-static const char *time_name(int type)
-{
-    static const char *const names[] = {"NoTimestampType", "CreateTime", "LogAppendTime"};
-    return names[type];
 }
 
 /* Sequence numbers wrap from 2^31 - 1 to 0. */
@@ -63,8 +58,8 @@ void krc_dump_batch(FILE *out, const struct krc_log_batch *batch)
     fprintf(out,
             " position: %" PRId64 " %s: %" PRId64 " size: %" PRId32
             " magic: %d compresscodec: %s crc: %" PRIu32 " isvalid: true\n",
-            batch->file_position, time_name(h->timestamp_type), h->max_timestamp, h->size, h->magic,
-            krc_codec_name(h->codec), h->crc);
+            batch->file_position, krc_timestamp_type_name(h->timestamp_type), h->max_timestamp,
+            h->size, h->magic, krc_codec_name(h->codec), h->crc);
 }
 
 static void dump_header_keys(FILE *out, struct krc_bytes rest)
@@ -119,8 +114,8 @@ void krc_dump_records(FILE *out, const char *topic, const struct krc_batch_heade
     struct krc_record record;
     while (krc_records_next(records, &record)) {
         fprintf(out, "| offset: %" PRId64 " %s: %" PRId64 " keySize: %lld valueSize: %lld",
-                record.offset, time_name(records->timestamp_type), record.timestamp_ms,
-                size_of(record.key), size_of(record.value));
+                record.offset, krc_timestamp_type_name(records->timestamp_type),
+                record.timestamp_ms, size_of(record.key), size_of(record.value));
         if (header->magic == 2) {
             fprintf(out, " sequence: %" PRId32,
                     sequence(header, record.offset - header->base_offset));

@@ -273,12 +273,6 @@ static int index_line(struct krc_report *report, const char *line, krc_error *er
     return KRC_OK;
 }
 
-/* -1: null, or the line has no such field. */
-static int64_t number_of(const struct krc_json *line, const char *name, int64_t max)
-{
-    return krc_json_natural(krc_json_member(line, name), max);
-}
-
 static bool is_true(const struct krc_json *line, const char *name)
 {
     return krc_json_is(krc_json_member(line, name), KRC_JSON_TRUE);
@@ -312,7 +306,7 @@ static int read_previous(struct krc_report *report, const struct krc_json *line,
     const struct krc_json *offset = krc_json_member(line, "previousOffset");
     previous->offset = krc_json_natural(offset, INT64_MAX);
     previous->is_known = previous->offset >= 0 || krc_json_is(offset, KRC_JSON_NULL);
-    previous->leader_epoch = (int32_t)number_of(line, "previousLeaderEpoch", INT32_MAX);
+    previous->leader_epoch = (int32_t)krc_json_natural_of(line, "previousLeaderEpoch", INT32_MAX);
     const struct krc_json *metadata = krc_json_member(line, "previousMetadata");
     if (!krc_json_is(metadata, KRC_JSON_STRING))
         return read_text(report, line, "previousMetadata", &previous->metadata, error);
@@ -326,8 +320,8 @@ static int read_move(struct krc_report *report, const struct krc_json *line,
     struct krc_committed *row = &move->row;
     const char *id = krc_json_text_of(line, "toTopicId");
     const char *topic = krc_json_member(line, "toTopic") != NULL ? "toTopic" : "topic";
-    row->partition = (int32_t)number_of(line, "partition", INT32_MAX);
-    row->offset = number_of(line, "toOffset", INT64_MAX);
+    row->partition = (int32_t)krc_json_natural_of(line, "partition", INT32_MAX);
+    row->offset = krc_json_natural_of(line, "toOffset", INT64_MAX);
     move->is_committed = is_true(line, "committed");
     if (row->partition < 0 || row->offset < 0 ||
         (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &row->topic_id))))
@@ -356,28 +350,29 @@ int krc_report_read_move(struct krc_report *report, const struct krc_report_line
 static void recall_findings(const struct krc_json *line, struct krc_migration *m)
 {
     m->evidence = "an earlier run has committed it; this one has not checked the copy";
-    m->record_offset = number_of(line, "recordOffset", INT64_MAX);
-    m->neighbours_before = (int)number_of(line, "before", INT32_MAX);
-    m->neighbours_after = (int)number_of(line, "after", INT32_MAX);
+    m->record_offset = krc_json_natural_of(line, "recordOffset", INT64_MAX);
+    m->neighbours_before = (int)krc_json_natural_of(line, "before", INT32_MAX);
+    m->neighbours_after = (int)krc_json_natural_of(line, "after", INT32_MAX);
     m->by_neighbours = is_true(line, "byNeighbours");
     m->ignores_timestamps = is_true(line, "timestampsLeftOut");
-    m->reprocessed_uncommitted = number_of(line, "againUncommitted", INT64_MAX);
+    m->reprocessed_uncommitted = krc_json_natural_of(line, "againUncommitted", INT64_MAX);
     /* the "again" of releases that did not write that field is no upper bound */
-    m->reprocessed = m->reprocessed_uncommitted < 0 ? -1 : number_of(line, "again", INT64_MAX);
-    m->missing = number_of(line, "missing", INT32_MAX);
-    m->not_copied = number_of(line, "notCopied", INT32_MAX);
-    m->extra = number_of(line, "extra", INT64_MAX);
+    m->reprocessed =
+        m->reprocessed_uncommitted < 0 ? -1 : krc_json_natural_of(line, "again", INT64_MAX);
+    m->missing = krc_json_natural_of(line, "missing", INT32_MAX);
+    m->not_copied = krc_json_natural_of(line, "notCopied", INT32_MAX);
+    m->extra = krc_json_natural_of(line, "extra", INT64_MAX);
     m->is_incomplete = is_true(line, "incomplete");
     bool passes = krc_json_member(line, "passed") != NULL;
-    m->passed = passes ? number_of(line, "passed", INT32_MAX) : 0;
-    m->safe_offset = passes ? number_of(line, "safeOffset", INT64_MAX) : m->offset;
+    m->passed = passes ? krc_json_natural_of(line, "passed", INT32_MAX) : 0;
+    m->safe_offset = passes ? krc_json_natural_of(line, "safeOffset", INT64_MAX) : m->offset;
 }
 
 /* A line that was not committed does not count: the copy, or the options, may have changed. */
 static bool recall(const struct krc_json *line, struct krc_migration *m)
 {
     const char *verdict = krc_json_text_of(line, "verdict");
-    int64_t offset = number_of(line, "toOffset", INT64_MAX);
+    int64_t offset = krc_json_natural_of(line, "toOffset", INT64_MAX);
     if (verdict == NULL || offset < 0 || !is_true(line, "committed"))
         return false;
     for (int i = KRC_VERDICT_NOT_FOUND + 1; i <= KRC_VERDICT_SAME; i++)
@@ -394,10 +389,10 @@ static bool recall(const struct krc_json *line, struct krc_migration *m)
 static bool needs_new_commit(const struct krc_report *report, const struct krc_json *line,
                              const struct krc_previous *now)
 {
-    if (report->takes_safe && number_of(line, "passed", INT32_MAX) > 0)
+    if (report->takes_safe && krc_json_natural_of(line, "passed", INT32_MAX) > 0)
         return true;
     return report->drops_metadata && now->metadata != NULL && now->metadata[0] != '\0' &&
-           now->offset == number_of(line, "toOffset", INT64_MAX);
+           now->offset == krc_json_natural_of(line, "toOffset", INT64_MAX);
 }
 
 int krc_report_recall(struct krc_report *report, struct krc_report_entry *entry, krc_error *error)

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "migrate/translate/document.h"
 #include "base/crc.h"
 #include "base/files.h"
@@ -76,8 +77,8 @@ bool krc_hadoop_sums_path(char sums[PATH_MAX], const char *path)
 
 static int append_word(struct krc_buffer *sums, uint32_t word, krc_error *error)
 {
-    const uint8_t bytes[] = {(uint8_t)(word >> 24), (uint8_t)(word >> 16), (uint8_t)(word >> 8),
-                             (uint8_t)word};
+    uint8_t bytes[4];
+    krc_put_be32(bytes, word);
     return krc_buffer_append(sums, bytes, sizeof bytes, error);
 }
 
@@ -85,8 +86,7 @@ static int append_word(struct krc_buffer *sums, uint32_t word, krc_error *error)
 static int64_t next_word(FILE *sums)
 {
     uint8_t b[4];
-    return fread(b, sizeof b, 1, sums) == 1 ? (int64_t)b[0] << 24 | b[1] << 16 | b[2] << 8 | b[3]
-                                            : -1;
+    return fread(b, sizeof b, 1, sums) == 1 ? (int64_t)krc_be32(b) : -1;
 }
 
 static uint32_t chunk_sum(const uint8_t *data, size_t left, size_t chunk)

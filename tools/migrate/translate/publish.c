@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/files.h"
 #include "migrate/translate/files.h"
 #include "base/partition_map.h"
 #include "base/system.h"
@@ -67,12 +68,8 @@ static int write_output_piece(void *arg, struct krc_bytes piece, krc_error *erro
 {
     const struct publishing *p = arg;
     KRC_TRY(krc_check_interrupt(p->interrupt, "writing the translation", error));
-    for (size_t done = 0; done < piece.len;) {
-        ssize_t n = write(p->fd, piece.data + done, piece.len - done);
-        if (n < 0 && errno != EINTR)
-            return krc_fail_errno(error, "cannot write %s", p->to);
-        done += n > 0 ? (size_t)n : 0;
-    }
+    if (krc_write_all(p->fd, piece.data, piece.len) != 0)
+        return krc_fail_errno(error, "cannot write %s", p->to);
     return KRC_OK;
 }
 

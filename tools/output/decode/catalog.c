@@ -167,7 +167,7 @@ static int append_reference(struct assembly *a, const char *parent,
 {
     const char *name = krc_json_text_of(reference, "name");
     const char *subject = krc_json_text_of(reference, "subject");
-    int version = (int)krc_json_natural(krc_json_member(reference, "version"), INT32_MAX);
+    int version = (int)krc_json_natural_of(reference, "version", INT32_MAX);
     char end[40];
     if (++a->references > REFERENCES_MAX || a->depth > REFERENCE_DEPTH)
         return krc_fail(error, KRC_E_CORRUPT, "too many references");

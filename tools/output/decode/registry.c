@@ -83,7 +83,7 @@ static const char *find_reason(const struct krc_registry *r, const struct krc_js
  * yields 404.  Apicurio names its exception, such as ContentNotFoundException. */
 static bool proves_absence(const struct krc_json *body)
 {
-    int64_t code = krc_json_natural(krc_json_member(body, "error_code"), INT32_MAX);
+    int64_t code = krc_json_natural_of(body, "error_code", INT32_MAX);
     const char *name = krc_json_text_of(body, "name");
     const char *suffix = name != NULL ? strstr(name, "NotFoundException") : NULL;
     return (code >= NO_SUCH_SUBJECT && code <= NO_SUCH_SCHEMA) || (suffix != NULL && suffix > name);

@@ -47,8 +47,8 @@ static int add_version(struct subject_listing *l, int64_t version, krc_error *er
     struct krc_json *description;
     KRC_TRY(KRC_GROW(v->list, v->count, error));
     int rc = get_of_subject(l, version, &description, error);
-    struct krc_schema_id frame = {
-        KRC_ID_CONFLUENT, .id = krc_json_natural(krc_json_member(description, "id"), INT32_MAX)};
+    struct krc_schema_id frame = {KRC_ID_CONFLUENT,
+                                  .id = krc_json_natural_of(description, "id", INT32_MAX)};
     struct krc_schema_query query = l->query;
     query.frame = &frame;
     if (rc > 0)

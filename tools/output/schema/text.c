@@ -122,9 +122,9 @@ static void parse_aliases(struct krc_types *types, struct krc_type_alias **list,
 static void parse_details(struct krc_types *types, struct krc_type *type,
                           const struct krc_json *details)
 {
-    int64_t number = krc_json_natural(krc_json_member(details, "number"), INT32_MAX);
+    int64_t number = krc_json_natural_of(details, "number", INT32_MAX);
     type->number = number > 0 ? (int32_t)number : 0;
-    int64_t owner = krc_json_natural(krc_json_member(details, "variantOf"), KRC_TYPES_MAX);
+    int64_t owner = krc_json_natural_of(details, "variantOf", KRC_TYPES_MAX);
     type->variant_of = owner > 0 ? (uint32_t)owner : 0;
     type->unit = krc_types_text(types, krc_json_text_of(details, "unit"));
     type->is_branch = krc_json_member(details, "branch") != NULL;

@@ -11,6 +11,7 @@
 
 #include "archive/local/directory.h"
 #include "base/bytes.h"
+#include "base/files.h"
 #include "base/system.h"
 
 enum { PIECE_BYTES = 1 << 20 };
@@ -22,9 +23,8 @@ static int pour(int from, int to)
     for (ssize_t len; (len = read(from, piece, sizeof piece)) != 0;) {
         if (len < 0 && errno != EINTR)
             return -1;
-        for (ssize_t done = 0, n; done < len; done += n > 0 ? n : 0)
-            if ((n = write(to, piece + done, (size_t)(len - done))) < 0 && errno != EINTR)
-                return -1;
+        if (len > 0 && krc_write_all(to, piece, (size_t)len) != 0)
+            return -1;
     }
     return krc_sync_file(to);
 }
