@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "admin/histories.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 #include "migrate/applying.h"
 #include "migrate/match/migrate.h"
@@ -53,15 +54,14 @@ static void ignore_note(void *arg, const struct krc_event *event)
 static int open_history(const struct second_search *s, krc **logs)
 {
     char number[12];
-    krc_config *config = krc_config_copy((s->is_of_target ? s->to : s->from)->config);
-    if (config == NULL)
-        return krc_fail_nomem(s->error, sizeof *config);
+    snprintf(number, sizeof number, "%d", (int)s->history);
+    const struct krc_override overrides[] = {{"archive.history", number}, {0}};
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, (s->is_of_target ? s->to : s->from)->config, overrides,
+                              s->error));
     config->findings = NULL;
     krc_config_set_note(config, ignore_note, NULL);
-    snprintf(number, sizeof number, "%d", (int)s->history);
-    int rc = krc_config_set(config, "archive.history", number, s->error);
-    if (rc >= 0)
-        rc = krc_open_for_tool(logs, config, s->error);
+    int rc = krc_open_for_tool(logs, config, s->error);
     krc_config_free(config);
     return rc;
 }

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
+#include "consumer/config/derive.h"
 #include "consumer/scan.h"
 #include "output/selection.h"
 
@@ -89,19 +90,15 @@ static int read_ranges(struct sampling *s, krc_error *error)
 
 static int open_own_consumer(krc **consumer, const krc_config *replays, krc_error *error)
 {
-    static const char *const unset[] = {"offset.store.file", "group.id"};
-    krc_config *config = krc_config_copy(replays);
-    int rc = KRC_OK;
-    if (config == NULL)
-        return krc_fail_nomem(error, sizeof *config);
-    for (size_t i = 0; i < sizeof unset / sizeof *unset && rc >= 0; i++)
-        rc = krc_config_set(config, unset[i], "", error);
+    static const struct krc_override overrides[] = {
+        {"offset.store.file", ""}, {"group.id", ""}, {0}};
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, replays, overrides, error));
     config->group_commit = config->auto_commit = false;
     config->stats = NULL;
     config->note = NULL;
     config->logger.write = NULL;
-    if (rc >= 0)
-        rc = krc_open(consumer, config, error);
+    int rc = krc_open(consumer, config, error);
     krc_config_free(config);
     return rc;
 }

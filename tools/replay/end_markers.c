@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "archive/reading/partition.h"
+#include "consumer/config/derive.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/folder_source.h"
 #include "kafka/logdir/times.h"
@@ -160,13 +161,11 @@ static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *
                         struct krc_index *open, krc_error *error)
 {
     struct krc_client *client = NULL;
-    krc_config *config = krc_config_copy(writer->run->config);
-    if (config == NULL)
-        return krc_fail_nomem(error, sizeof *config);
+    static const struct krc_override overrides[] = {{"isolation.level", "read_uncommitted"}, {0}};
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, writer->run->config, overrides, error));
     config->stats = NULL; /* this only looks ahead */
-    int rc = krc_config_set(config, "isolation.level", "read_uncommitted", error);
-    if (rc >= 0)
-        rc = krc_client_open(&client, config, NULL, NULL, NULL, NULL, error);
+    int rc = krc_client_open(&client, config, NULL, NULL, NULL, NULL, error);
     if (rc >= 0)
         rc = krc_client_load_topics(client, &writer->place.topic, 1, error);
     if (rc >= 0)

@@ -8,6 +8,7 @@
 #include "archive/reading/partition.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 #include "replay/deleted_start.h"
@@ -46,22 +47,18 @@ static void ignore_range_failure(void *arg, void *owner, const krc_error *failur
 
 static int open_waiter(krc **waiter, krc *handle, krc_error *error)
 {
-    static const char *const settings[][2] = {{"offset.store.file", ""},
-                                              {"commit.to.group", "false"},
-                                              {"enable.auto.commit", "false"},
-                                              {"group.id", ""}};
-    krc_config *config = krc_config_copy(handle->config);
-    int rc = KRC_OK;
-    if (config == NULL)
-        return krc_fail_nomem(error, sizeof *config);
+    static const struct krc_override overrides[] = {{"offset.store.file", ""},
+                                                    {"commit.to.group", "false"},
+                                                    {"enable.auto.commit", "false"},
+                                                    {"group.id", ""},
+                                                    {0}};
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, handle->config, overrides, error));
     krc_config_set_stats(config, NULL);
     krc_config_set_note(config, tell_of_wait, handle);
     config->findings = NULL;
     config->ignored[0] = '\0';
-    for (size_t i = 0; rc >= 0 && i < sizeof settings / sizeof *settings; i++)
-        rc = krc_config_set(config, settings[i][0], settings[i][1], error);
-    if (rc >= 0)
-        rc = krc_open(waiter, config, error);
+    int rc = krc_open(waiter, config, error);
     krc_config_free(config);
     return rc;
 }

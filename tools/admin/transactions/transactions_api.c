@@ -13,6 +13,7 @@
 #include "admin/transactions/transactions.h"
 #include "base/clock.h"
 #include "base/vec.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 
 /* ---- Listing --------------------------------------------------------------------------------- */
@@ -113,14 +114,11 @@ static int check_cluster(const struct listing *l, const krc *cluster)
 
 static int ask_coordinators(const struct listing *l, const char *servers)
 {
-    krc_config *config = krc_config_copy(l->admin->config);
+    const struct krc_override overrides[] = {{"log.dirs", ""}, {"bootstrap.servers", servers}, {0}};
     krc *cluster = NULL;
-    int rc = config == NULL ? krc_fail_nomem(l->error, sizeof *config)
-                            : krc_config_set(config, "log.dirs", "", l->error);
-    if (rc >= 0)
-        rc = krc_config_set(config, "bootstrap.servers", servers, l->error);
-    if (rc >= 0)
-        rc = krc_open_for_tool(&cluster, config, l->error);
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, l->admin->config, overrides, l->error));
+    int rc = krc_open_for_tool(&cluster, config, l->error);
     if (rc >= 0)
         rc = krc_load_topics(cluster, NULL, 0, l->error);
     if (rc >= 0)

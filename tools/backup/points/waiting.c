@@ -11,6 +11,7 @@
 #include "base/metrics/stats.h"
 #include "base/uuid.h"
 #include "base/vec.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 
 enum { TAIL_BYTES = 8 << 20 }; /* a replay that follows gets those batches later */
@@ -25,11 +26,10 @@ static void drop_note(void *arg, const struct krc_event *note)
 int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
                      struct krc_recorder_options options, krc_error *error)
 {
-    static const char *const properties[][2] = {{"isolation.level", "read_uncommitted"},
-                                                {"auto.offset.reset", "none"},
-                                                {"skip.corrupt.batches", "false"},
-                                                {"fetch.max.wait.ms", "1"},
-                                                {"buffered.max.bytes", "8388608"}};
+    static const struct krc_override overrides[] = {
+        {"isolation.level", "read_uncommitted"}, {"auto.offset.reset", "none"},
+        {"skip.corrupt.batches", "false"},       {"fetch.max.wait.ms", "1"},
+        {"buffered.max.bytes", "8388608"},       {0}};
     struct krc_recorder *r = *out = calloc(1, sizeof *r);
     if (r == NULL)
         return krc_fail_nomem(error, sizeof *r);
@@ -43,13 +43,10 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
         (struct krc_known_topics){config->confinement.covers, .arg = config->confinement.arg};
     if (options.follows) /* so that an alert fires if there never is one */
         krc_stats_set_point(options.stats, 0);
-    if ((r->config = krc_config_copy(config)) == NULL)
-        return krc_fail_nomem(error, sizeof *config);
+    KRC_TRY(krc_config_derive(&r->config, config, overrides, error));
     r->journals =
         (struct krc_watched_journals){options.group, r->config, .newest = &r->catalog.newest};
     krc_config_set_note(r->config, drop_note, NULL);
-    for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
-        KRC_TRY(krc_config_set(r->config, properties[i][0], properties[i][1], error));
     return KRC_OK;
 }
 

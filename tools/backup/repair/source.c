@@ -10,6 +10,7 @@
 #include "backup/points/policy.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
 
@@ -17,12 +18,10 @@
 
 static int open_repair_cluster(struct krc_repairing *r)
 {
-    krc_config *config = krc_config_copy(r->config);
-    if (config == NULL)
-        return krc_fail_nomem(r->error, sizeof *config);
-    int rc = krc_config_set(config, "offset.store.file", "", r->error);
-    if (rc >= 0)
-        rc = krc_admin_open(&r->admin, config, r->error);
+    static const struct krc_override overrides[] = {{"offset.store.file", ""}, {0}};
+    krc_config *config;
+    KRC_TRY(krc_config_derive(&config, r->config, overrides, r->error));
+    int rc = krc_admin_open(&r->admin, config, r->error);
     krc_config_free(config);
     return rc;
 }

@@ -6,6 +6,7 @@
 #include "backup/restore/own_point.h"
 #include "backup/restore/standby.h"
 #include "backup/restore/survey.h"
+#include "consumer/config/derive.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
 
@@ -93,15 +94,12 @@ void krc_restore_free(krc_restore *r)
  * the last one, which take milliseconds, and reads only short ranges. */
 static int connect_to_target(krc_restore *r)
 {
-    static const char *const properties[][2] = {{"skip.corrupt.batches", "false"},
-                                                {"auto.offset.reset", "none"},
-                                                {"retry.backoff.ms", "2"},
-                                                {"fetch.max.wait.ms", "10"},
-                                                {"buffered.max.bytes", "8388608"}};
-    krc_config *config = krc_config_copy(r->config);
-    int rc = config == NULL ? krc_fail_nomem(r->error, sizeof *config) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < sizeof properties / sizeof *properties; i++)
-        rc = krc_config_set(config, properties[i][0], properties[i][1], r->error);
+    static const struct krc_override overrides[] = {
+        {"skip.corrupt.batches", "false"}, {"auto.offset.reset", "none"},
+        {"retry.backoff.ms", "2"},         {"fetch.max.wait.ms", "10"},
+        {"buffered.max.bytes", "8388608"}, {0}};
+    krc_config *config;
+    int rc = krc_config_derive(&config, r->config, overrides, r->error);
     /* A fixed buffer would limit what a connection carries in a round trip. */
     if (rc >= 0 && !krc_config_given(config, "send.buffer.bytes"))
         rc = krc_config_set(config, "send.buffer.bytes", "-1", r->error);

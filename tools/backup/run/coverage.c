@@ -12,6 +12,7 @@
 #include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
+#include "consumer/config/derive.h"
 #include "consumer/private.h"
 
 int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,
@@ -63,13 +64,11 @@ static int add_covered(struct krc_covered_partitions *found, const struct krc_pa
 
 static int open_for_listing(krc **handle, const krc_config *config, krc_error *error)
 {
-    krc_config *copy = krc_config_copy(config);
-    if (copy == NULL)
-        return krc_fail_nomem(error, sizeof *copy);
+    static const struct krc_override overrides[] = {{"offset.store.file", ""}, {0}};
+    krc_config *copy;
+    KRC_TRY(krc_config_derive(&copy, config, overrides, error));
     krc_config_set_stats(copy, NULL);
-    int rc = krc_config_set(copy, "offset.store.file", "", error);
-    if (rc >= 0)
-        rc = krc_open_for_tool(handle, copy, error);
+    int rc = krc_open_for_tool(handle, copy, error);
     krc_config_free(copy);
     return rc < 0 ? rc : krc_load_topics(*handle, NULL, 0, error);
 }
