@@ -187,3 +187,13 @@ int krc_scan_run(struct krc_scan *scan, krc_error *error)
     while (rc > 0);
     return rc;
 }
+
+int krc_scan_once(struct krc_scan *scan, const char *topic, int32_t partition, int64_t from,
+                  int64_t until, void *owner, krc_error *error)
+{
+    int rc = krc_scan_add(scan, topic, partition, from, until, owner, error);
+    if (rc >= 0)
+        rc = krc_scan_run(scan, error);
+    krc_scan_clear(scan);
+    return rc;
+}

@@ -74,4 +74,8 @@ int krc_scan_run(struct krc_scan *scan, krc_error *error) KRC_MUST_USE;
 /* Drops all ranges, and frees the scan's memory.  It may be used again. */
 void krc_scan_clear(struct krc_scan *scan);
 
+/* Adds one range, runs the scan, and clears it. */
+int krc_scan_once(struct krc_scan *scan, const char *topic, int32_t partition, int64_t from,
+                  int64_t until, void *owner, krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -36,11 +36,7 @@ static int explain_shifted(krc *reader, const struct krc_change *c, krc_error *e
     int64_t offsets = llabs(c->new_offset - c->old_offset), records = 0;
     if (from < 0 || offsets == 0)
         return 0;
-    int rc = krc_scan_add(&scan, c->topic, c->partition, from, from + offsets, &records, error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, error);
-    krc_scan_clear(&scan);
-    KRC_TRY(rc);
+    KRC_TRY(krc_scan_once(&scan, c->topic, c->partition, from, from + offsets, &records, error));
     if (records < offsets)
         CMD_FIND(
             NOTE, KRC_IN_GROUP(c->group),

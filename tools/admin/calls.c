@@ -155,3 +155,12 @@ int krc_call_brokers(struct krc_client *client, const struct krc_request *call,
     free(calls);
     return rc;
 }
+
+int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
+                         krc_error *error)
+{
+    KRC_TRY(krc_list_offsets(handle, queries, count, error));
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(krc_return(queries[i].error.code, &queries[i].error, error));
+    return KRC_OK;
+}

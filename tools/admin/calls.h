@@ -42,4 +42,8 @@ int krc_call_brokers(struct krc_client *client, const struct krc_request *call,
                      int (*explain)(const struct krc_request *call, krc_error *error),
                      krc_error *error) KRC_MUST_USE;
 
+/* Runs offset queries, and fails with the first error of any query. */
+int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
+                         krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -71,10 +71,7 @@ static int read_move_sample(struct move_sample *s, krc *source,
     *s = (struct move_sample){range, .is_complete = source != NULL};
     if (source == NULL)
         return KRC_OK;
-    int rc = krc_scan_add(&scan, h->topic, h->partition, range.from, range.to, s, error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, error);
-    krc_scan_clear(&scan);
+    int rc = krc_scan_once(&scan, h->topic, h->partition, range.from, range.to, s, error);
     s->is_complete &= rc >= 0;
     return unless_unreadable(rc);
 }

@@ -166,11 +166,7 @@ static int scan_spacing(struct krc_spacing *s, krc *logs, const char *topic, int
     int64_t until = s->from + span_within_log(s, log);
     if (from >= until)
         return KRC_OK;
-    int rc = krc_scan_add(&scan, topic, partition, from, until, s, error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, error);
-    krc_scan_clear(&scan);
-    return rc;
+    return krc_scan_once(&scan, topic, partition, from, until, s, error);
 }
 
 int krc_spacing_read(struct krc_spacing *s, krc *logs, const char *topic, int32_t partition,

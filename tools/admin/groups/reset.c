@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/calls.h"
 #include "admin/groups/groups.h"
 #include "admin/histories.h"
 #include "admin/lag/lag_api.h"
@@ -99,13 +100,7 @@ static int ask_logs(const struct resetting *r, krc *logs, const krc_plan *plan,
                                                .partition = plan->list[i / each].change.partition,
                                                .kind = (enum krc_offset_kind)(i % each),
                                                .timestamp_ms = r->value};
-    KRC_TRY(krc_list_offsets(logs, queries, count, r->error));
-    for (size_t i = 0; i < count; i++)
-        if (queries[i].error.code < 0) {
-            *r->error = queries[i].error;
-            return r->error->code;
-        }
-    return KRC_OK;
+    return krc_list_all_offsets(logs, queries, count, r->error);
 }
 
 static struct krc_log_offsets range_of(const struct krc_offset_query *log)

@@ -427,9 +427,7 @@ static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int
     static const struct krc_scan_ops ops = {.batch = take_first_record};
     struct krc_record first = {.offset = -1};
     struct krc_scan scan = {handle, &ops, .timeout_ms = timeout_ms};
-    if (krc_scan_add(&scan, p->topic, p->partition, offset, offset + 1, &first, NULL) >= 0)
-        (void)!krc_scan_run(&scan, NULL);
-    krc_scan_clear(&scan);
+    (void)!krc_scan_once(&scan, p->topic, p->partition, offset, offset + 1, &first, NULL);
     return first.offset == offset ? first.timestamp_ms : -1;
 }
 

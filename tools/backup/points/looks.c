@@ -9,15 +9,6 @@
 #include "base/bytes.h"
 #include "consumer/private.h"
 
-int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
-                         krc_error *error)
-{
-    KRC_TRY(krc_list_offsets(handle, queries, count, error));
-    for (size_t i = 0; i < count; i++)
-        KRC_TRY(krc_return(queries[i].error.code, &queries[i].error, error));
-    return KRC_OK;
-}
-
 static bool is_query_seen(const struct krc_saved_point *point, size_t i)
 {
     return i >= point->log_count || !point->logs[i].is_unseen;

@@ -93,8 +93,4 @@ int krc_ask_seen_logs(krc *handle, const struct krc_saved_point *point,
                       struct krc_offset_query *queries, size_t count,
                       krc_error *error) KRC_MUST_USE;
 
-/* Runs offset queries, and fails with the first error of any query. */
-int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
-                         krc_error *error) KRC_MUST_USE;
-
 #endif

@@ -2,6 +2,7 @@
  * Saves the newest point whose records are durable.  For krc_run_backup, that is also one whose other
  * records will not come: it then doubts their topics.
  */
+#include "admin/calls.h"
 #include "backup/points/gone_topics.h"
 #include "backup/points/waiting.h"
 #include "base/bytes.h"

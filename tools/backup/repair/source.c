@@ -5,6 +5,7 @@
  */
 #include "backup/repair/source.h"
 
+#include "admin/calls.h"
 #include "admin/handle.h"
 #include "archive/load.h"
 #include "backup/points/policy.h"
@@ -77,11 +78,7 @@ int krc_repair_check_anchor(struct krc_repairing *r, const struct krc_mended_his
     int64_t from = anchor.first < 0 ? anchor.last : krc_greatest(anchor.first, log.from);
     if (anchor.last >= log.to)
         return KRC_LOG_TRUNCATED;
-    int rc = krc_scan_add(&scan, h->topic, h->partition, from, from + 1, NULL, r->error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, r->error);
-    krc_scan_clear(&scan);
-    KRC_TRY(rc);
+    KRC_TRY(krc_scan_once(&scan, h->topic, h->partition, from, from + 1, NULL, r->error));
     return live.size > 0 ? (int)krc_identity_at_anchor(&anchor, &live) : KRC_LOG_UNKNOWN;
 }
 
@@ -121,9 +118,7 @@ int krc_repair_find_log(struct krc_repairing *r, struct krc_mended_history *h,
         KRC_TRY(require_own_cluster(r, h));
     if (!is_there)
         return KRC_LOG_GONE;
-    KRC_TRY(krc_list_offsets(source, q, 2, r->error));
-    for (size_t i = 0; i < 2; i++)
-        KRC_TRY(krc_return(q[i].error.code, &q[i].error, r->error));
+    KRC_TRY(krc_list_all_offsets(source, q, 2, r->error));
     *offsets = (struct krc_offset_range){q[0].offset, q[1].offset};
     if (krc_uuid_is_zero(&h->topic_id) && !krc_uuid_is_zero(&now.topic_id) &&
         h->in_cluster == KRC_NOT_COMPARED) {

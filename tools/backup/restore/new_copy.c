@@ -33,11 +33,7 @@ static int scan_restored(krc_restore *r, const struct krc_restore_partition *p,
     int64_t from = krc_greatest(range.from, p->part->checkpoint.target_start);
     if (from >= range.to)
         return KRC_OK;
-    int rc = krc_scan_add(&scan, p->row.to_topic, p->row.partition, from, range.to, arg, r->error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, r->error);
-    krc_scan_clear(&scan);
-    return rc;
+    return krc_scan_once(&scan, p->row.to_topic, p->row.partition, from, range.to, arg, r->error);
 }
 
 /* ---- Keys ------------------------------------------------------------------------------------ */

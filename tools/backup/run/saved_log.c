@@ -126,10 +126,7 @@ static int compare_live_range(struct log_comparison *log, krc *cluster,
     const struct krc_input_part *part = log->cursor.part;
     struct krc_scan scan = {cluster, &ops, .arg = NULL};
     struct krc_record unmatched;
-    int rc = krc_scan_add(&scan, part->topic, part->partition, range.from, range.to, log, error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, error);
-    krc_scan_clear(&scan);
+    int rc = krc_scan_once(&scan, part->topic, part->partition, range.from, range.to, log, error);
     if (rc < 0 || log->match.differs)
         return rc;
     KRC_TRY(rc = next_saved_record(log, &unmatched, error));

@@ -96,11 +96,9 @@ int krc_review_read(struct krc_review *review, struct krc_review_reading *readin
     if (krc_compared_offsets(review->compared, side) == 0)
         return KRC_OK;
     r.log.start = krc_greatest(review->compared->logs[side].last_stable_offset, 0);
-    int rc = krc_scan_add(&scan, krc_compared_topic(row, side), row->partition, KRC_EARLIEST,
-                          krc_compared_until(&review->compared->logs[side]), row, review->c->error);
-    if (rc >= 0)
-        rc = krc_scan_run(&scan, review->c->error);
-    krc_scan_clear(&scan);
+    int rc =
+        krc_scan_once(&scan, krc_compared_topic(row, side), row->partition, KRC_EARLIEST,
+                      krc_compared_until(&review->compared->logs[side]), row, review->c->error);
     krc_buffer_free(&r.scratch);
     if (rc < 0 || r.has_stopped)
         return rc;
