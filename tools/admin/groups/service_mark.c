@@ -28,12 +28,10 @@ bool krc_is_service_mark(const char *metadata)
 
 const char *krc_format_service_move(struct krc_arena *texts, const struct krc_service_move *move)
 {
-    char from[KRC_UUID_LETTERS + 1], to[KRC_UUID_LETTERS + 1], text[400];
-    krc_uuid_format(&move->from_id, from);
-    krc_uuid_format(&move->to_id, to);
+    char text[400];
     snprintf(text, sizeof text, SERVICE_MARK " moved topic=%s from=%s@%lld to=%s@%lld exact=%d",
-             move->from_topic, from, (long long)move->from_offset, to, (long long)move->to_offset,
-             move->is_exact);
+             move->from_topic, krc_letters_of(&move->from_id).text, (long long)move->from_offset,
+             krc_letters_of(&move->to_id).text, (long long)move->to_offset, move->is_exact);
     return krc_arena_text(texts, krc_bytes_of(text));
 }
 

@@ -173,20 +173,18 @@ static int set_cluster(struct saving *s, const char *group)
 
 int krc_committed_check_topic(const struct krc_committed *row, const krc *source, krc_error *error)
 {
-    char given[KRC_UUID_LETTERS + 1], found[KRC_UUID_LETTERS + 1];
     struct krc_uuid there;
     if (source == NULL || !krc_source_has(source, row->topic, row->partition, &there) ||
         !krc_uuid_differs(&there, &row->topic_id))
         return KRC_OK;
-    krc_uuid_format(&row->topic_id, given);
-    krc_uuid_format(&there, found);
     return krc_fail(
         error, KRC_E_MISMATCH,
         "%s-%d: offset %lld is of topic id %s, and the topic here has id %s: it was recreated, "
         "or this is another cluster; to find the same record here, use krc offsets migrate, "
         "or krc offsets translate for a file; leave out the topic id only if both logs have "
         "the same offsets",
-        row->topic, (int)row->partition, (long long)row->offset, given, found);
+        row->topic, (int)row->partition, (long long)row->offset,
+        krc_letters_of(&row->topic_id).text, krc_letters_of(&there).text);
 }
 
 /* Adds the present topic's id, because the offset will be read there. */

@@ -51,13 +51,11 @@ static void write_point_tail(const struct krc_point_log *log, FILE *out)
 
 static void write_point_log(const struct krc_point_log *log, FILE *out)
 {
-    char id[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&log->topic_id, id);
     fprintf(out,
             "{\"topic\":\"%s\",\"partition\":%d,\"topicId\":\"%s\",\"history\":%d,"
             "\"leaderEpoch\":%d,\"until\":%" PRId64 ",\"without\":[",
-            log->topic, (int)log->partition, id, (int)log->history, (int)log->leader_epoch,
-            log->until);
+            log->topic, (int)log->partition, krc_letters_of(&log->topic_id).text, (int)log->history,
+            (int)log->leader_epoch, log->until);
     for (size_t i = 0; i < log->later_count; i++)
         fprintf(out, "%s{\"producerId\":%" PRId64 ",\"from\":%" PRId64 "}", i > 0 ? "," : "",
                 log->later[i].producer, log->later[i].from);
@@ -86,14 +84,12 @@ static const char *const doubt_lists[] = {[KRC_DOUBTS_TOPICS] = "doubts",
 /* A release that does not know these lists takes the reason for that of all topics. */
 static void write_point_topics(const struct krc_saved_point *point, FILE *out)
 {
-    char id[KRC_UUID_LETTERS + 1];
     fputs(",\"deleted\":[", out);
     for (size_t i = 0; i < point->deleted_count; i++)
         fprintf(out, "%s\"%s\"", i > 0 ? "," : "", point->deleted[i].name);
-    for (size_t i = 0; i < point->deleted_count; i++) {
-        krc_uuid_format(&point->deleted[i].id, id);
-        fprintf(out, "%s\"%s\"", i > 0 ? "," : "],\"deletedIds\":[", id);
-    }
+    for (size_t i = 0; i < point->deleted_count; i++)
+        fprintf(out, "%s\"%s\"", i > 0 ? "," : "],\"deletedIds\":[",
+                krc_letters_of(&point->deleted[i].id).text);
     if (point->doubt_count > 0)
         fprintf(out, "],\"%s\":[", doubt_lists[point->scope]);
     for (size_t i = 0; i < point->doubt_count; i++) {

@@ -37,11 +37,9 @@ static struct checkpoint_key key_in_history(const char *topic, const struct krc_
                                             int64_t history, const char *kind, int64_t number)
 {
     struct checkpoint_key key;
-    char target[KRC_UUID_LETTERS + 1], source[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&part->checkpoint.target_id, target);
-    krc_uuid_format(&part->topic_id, source);
     snprintf(key.text, sizeof key.text, "%.255s-%d %s %s.%d %s %lld", topic, (int)part->partition,
-             target, source, (int)history, kind, (long long)number);
+             krc_letters_of(&part->checkpoint.target_id).text, krc_letters_of(&part->topic_id).text,
+             (int)history, kind, (long long)number);
     return key;
 }
 

@@ -21,10 +21,9 @@ static struct key key_of(const struct krc_restore_topic *t, const struct krc_res
                          const struct krc_group_stop *stop)
 {
     struct key key;
-    char id[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&t->facts.id, id);
-    int len = snprintf(key.text, sizeof key.text, "%s-%d %s %lld", t->to_name,
-                       (int)p->row.partition, id, (long long)p->part->from);
+    int len =
+        snprintf(key.text, sizeof key.text, "%s-%d %s %lld", t->to_name, (int)p->row.partition,
+                 krc_letters_of(&t->facts.id).text, (long long)p->part->from);
     if (stop != NULL)
         snprintf(key.text + len, sizeof key.text - (size_t)len, " %lld", (long long)stop->source);
     return key;

@@ -35,12 +35,10 @@ bool krc_saved_is_purged(const struct krc_saved_topic *saved, const char *topic)
 static void write_topic(const void *what, FILE *out)
 {
     const struct krc_saved_topic *saved = what;
-    char id[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&saved->id, id);
     fprintf(out, "\"savedName\":\"%s\",\n", saved->topic);
     fprintf(out, "\"version\":%d,\"partitionCount\":%d,\"replicationFactor\":%d,\n", SAVED_VERSION,
             (int)saved->partitions, (int)saved->replicas);
-    fprintf(out, "\"savedTopicId\":\"%s\",\"savedEpochs\":[", id);
+    fprintf(out, "\"savedTopicId\":\"%s\",\"savedEpochs\":[", krc_letters_of(&saved->id).text);
     for (size_t i = 0; i < saved->epoch_count; i++)
         fprintf(out, "%s%d", i > 0 ? "," : "", (int)saved->epochs[i]);
     fputs("],\n", out);

@@ -24,9 +24,8 @@ static struct standby_key partition_key(const struct krc_restore_topic *t, int32
                                         const char *kind)
 {
     struct standby_key key;
-    char id[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(&t->facts.id, id);
-    snprintf(key.text, sizeof key.text, "%s-%d %s %s", t->to_name, (int)partition, id, kind);
+    snprintf(key.text, sizeof key.text, "%s-%d %s %s", t->to_name, (int)partition,
+             krc_letters_of(&t->facts.id).text, kind);
     return key;
 }
 
@@ -188,12 +187,10 @@ static void build_setting_lines(struct krc_strbuf *text, const struct krc_topic_
 /* A run that does not configure the topic passes on what the earlier runs have stored. */
 static int put_topic_row(krc_restore *r, const struct krc_restore_topic *t)
 {
-    char id[KRC_UUID_LETTERS + 1], original[KRC_UUID_LETTERS + 1];
     struct krc_strbuf text = {0};
     bool configures = t->converges || krc_restore_creates(t);
-    krc_uuid_format(&t->facts.id, id);
-    krc_uuid_format(&t->partitions->part->topic_id, original);
-    krc_build(&text, "%s %s %d", id, original,
+    krc_build(&text, "%s %s %d", krc_letters_of(&t->facts.id).text,
+              krc_letters_of(&t->partitions->part->topic_id).text,
               configures ? !t->is_configured : t->earlier.may_have_holds);
     build_setting_lines(&text, configures ? &t->wanted : &t->earlier.wanted);
     if (!t->is_configured)

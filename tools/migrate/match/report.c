@@ -107,9 +107,8 @@ static inline char *put_word_member(char *at, const char *name, const char *word
 /* In the form of Kafka's tools; null if not known. */
 static char *put_id_member(char *at, const char *name, const struct krc_uuid *id)
 {
-    char text[KRC_UUID_LETTERS + 1];
-    krc_uuid_format(id, text);
-    return put_word_member(at, name, krc_uuid_is_zero(id) ? NULL : text);
+    const struct krc_uuid_letters letters = krc_letters_of(id);
+    return put_word_member(at, name, krc_uuid_is_zero(id) ? NULL : letters.text);
 }
 
 static void print_partition(const struct krc_report *report, const struct krc_report_entry *entry,

@@ -99,11 +99,8 @@ static void write_json_row(const struct krc_committed *row, FILE *out)
         fputs(",\"leaderEpoch\":null", out);
     putc(',', out);
     krc_commit_metadata_write_json("metadata", row->metadata == NULL ? "" : row->metadata, out);
-    if (!krc_uuid_is_zero(&row->topic_id)) {
-        char id[KRC_UUID_LETTERS + 1];
-        krc_uuid_format(&row->topic_id, id);
-        fprintf(out, ",\"topicId\":\"%s\"", id);
-    }
+    if (!krc_uuid_is_zero(&row->topic_id))
+        fprintf(out, ",\"topicId\":\"%s\"", krc_letters_of(&row->topic_id).text);
     if (row->is_pending)
         fputs(",\"pending\":true", out);
     if (row->range == KRC_BELOW_START || row->range == KRC_BEYOND_END) {
