@@ -176,7 +176,7 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
     const struct krc_committed *last = list->count > 0 ? list->rows[list->count - 1] : &none;
     bool ascends =
         list->sorted == list->count && (list->count == 0 || krc_committed_compare(last, row) < 0);
-    if (!ascends && krc_committed_find(list, row->group, row->topic, row->partition) != NULL)
+    if (!ascends && krc_committed_match(list, row) != NULL)
         return 1;
     KRC_TRY(KRC_GROW(list->rows, list->count, error));
     struct krc_committed *copy = krc_arena_take(&list->arena, sizeof *copy);

@@ -37,6 +37,13 @@ struct krc_committed *krc_committed_copy(const struct krc_committed *row);
 /* Like krc_committed_at, but the row may be changed, except for its sort key. */
 struct krc_committed *krc_committed_row(krc_committed_list *list, size_t i);
 
+/* Returns the list's row with the same group, topic and partition, or NULL. */
+static inline const struct krc_committed *krc_committed_match(const krc_committed_list *list,
+                                                              const struct krc_committed *row)
+{
+    return krc_committed_find(list, row->group, row->topic, row->partition);
+}
+
 /* The group that all rows have; NULL: there are several, or no rows. */
 const char *krc_committed_only_group(const krc_committed_list *list);
 

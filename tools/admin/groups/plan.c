@@ -160,7 +160,8 @@ static bool changes_group(const krc_plan *plan, const char *id)
     return bsearch(id, plan->list, plan->count, sizeof *plan->list, compare_with_group) != NULL;
 }
 
-const char *krc_plan_only_group(const krc_plan *plan)
+/* The group of all changes; NULL: there are several.  The plan is not empty. */
+static const char *only_planned_group(const krc_plan *plan)
 {
     const char *first = plan->list[0].change.group;
     return strcmp(first, plan->list[plan->count - 1].change.group) == 0 ? first : NULL;
@@ -229,7 +230,7 @@ const char *krc_plan_obstacle(const krc_plan *plan, const char *group)
 int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_list **offsets,
                           krc_group_list **groups, krc_error *error)
 {
-    int rc = krc_admin_read(admin, krc_plan_only_group(plan), offsets, groups, error);
+    int rc = krc_admin_read(admin, only_planned_group(plan), offsets, groups, error);
     if (rc != KRC_E_INCOMPLETE || !krc_admin_has_cluster(admin))
         return rc;
     krc_committed_list *unlisted = krc_committed_list_new();

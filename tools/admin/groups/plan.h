@@ -99,9 +99,6 @@ bool krc_plan_has_read(const krc_plan *plan, const char *group);
 /* Returns why a group cannot be changed, judged by its last read state, or NULL if it can. */
 const char *krc_plan_obstacle(const krc_plan *plan, const char *group);
 
-/* The group of all changes; NULL: there are several.  The plan is not empty. */
-const char *krc_plan_only_group(const krc_plan *plan);
-
 /* Like krc_admin_read, but reads at least the plan's groups, even if the cluster cannot list all
  * its groups. */
 int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_list **offsets,

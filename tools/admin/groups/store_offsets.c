@@ -237,8 +237,7 @@ static int check_unmoved(const struct saving *s, const struct krc_committed *row
 {
     if (s->to->before == NULL)
         return KRC_OK;
-    const struct krc_committed *before =
-        krc_committed_find(s->to->before, row->group, row->topic, row->partition);
+    const struct krc_committed *before = krc_committed_match(s->to->before, row);
     int64_t expected = before == NULL ? -1 : before->offset;
     if (found == expected)
         return KRC_OK;
@@ -340,11 +339,10 @@ static int delete_rows(const struct saving *s)
             KRC_TRY(need_group(s, row->group));
         int rc =
             krc_store_load(s->store, row->group, row->topic, row->partition, &stored, s->error);
-        if (rc >= 0 && row->offset >= 0)
-            rc = check_unmoved(s, row, rc == 0 ? -1 : stored.offset);
-        if (rc >= 0)
-            rc = krc_store_delete(s->store, row->group, row->topic, row->partition, s->error);
         KRC_TRY(rc);
+        if (row->offset >= 0)
+            KRC_TRY(check_unmoved(s, row, rc == 0 ? -1 : stored.offset));
+        KRC_TRY(krc_store_delete(s->store, row->group, row->topic, row->partition, s->error));
     }
     return KRC_OK;
 }

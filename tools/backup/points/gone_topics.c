@@ -29,8 +29,12 @@ static int keep_if_with_topic(void *arg, int64_t id, krc_error *error)
     return !may_be_earlier;
 }
 
-int krc_load_last_with_topic(struct krc_saved_point *point, struct krc_storage *storage,
-                             int64_t highest, const char *topic, krc_error *error)
+/*
+ * Loads the logs of the last point up to `highest` that has the topic.  The search skips only
+ * points that omit hidden or excluded topics.  If it finds nothing, `point` is empty.
+ */
+static int load_last_with_topic(struct krc_saved_point *point, struct krc_storage *storage,
+                                int64_t highest, const char *topic, krc_error *error)
 {
     krc_saved_point_free(point);
     return krc_points_each(storage, highest, keep_if_with_topic,
@@ -169,7 +173,7 @@ static int pass_omitting_points(struct sought_topic *t, struct krc_storage *stor
                                 krc_error *error)
 {
     struct krc_saved_point point = {0};
-    int rc = krc_load_last_with_topic(&point, storage, id, t->found.name, error);
+    int rc = load_last_with_topic(&point, storage, id, t->found.name, error);
     take_last_point(t, &point);
     krc_saved_point_free(&point);
     return rc;
@@ -339,7 +343,7 @@ static int name_gone_hidden_topics(struct krc_strbuf *names, const struct krc_sa
              krc_point_find_deleted(point, topic) == NULL))
             continue;
         if (krc_point_find_log(&earlier, topic, 0) == NULL)
-            rc = krc_load_last_with_topic(&earlier, storage, before->id, topic, error);
+            rc = load_last_with_topic(&earlier, storage, before->id, topic, error);
         name_if_gone(names, krc_point_find_log(&earlier, topic, 0), point);
     }
     krc_saved_point_free(&earlier);
@@ -387,5 +391,5 @@ int krc_find_earlier_point(struct krc_earlier_point *e, const char *topic, krc_e
     if (strcmp(e->topic, topic) == 0)
         return KRC_OK;
     e->topic = topic;
-    return krc_load_last_with_topic(&e->point, e->storage, KRC_LAST_POINT, topic, error);
+    return load_last_with_topic(&e->point, e->storage, KRC_LAST_POINT, topic, error);
 }

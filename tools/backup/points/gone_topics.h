@@ -8,13 +8,6 @@
 #include "archive/manifest.h"
 #include "backup/points/point.h"
 
-/*
- * Loads the logs of the last point up to `highest` that has the topic.  The search skips only
- * points that omit hidden or excluded topics.  If it finds nothing, `point` is empty.
- */
-int krc_load_last_with_topic(struct krc_saved_point *point, struct krc_storage *storage,
-                             int64_t highest, const char *topic, krc_error *error) KRC_MUST_USE;
-
 /* A topic of an earlier point that is missing, recreated or truncated in the newest point. */
 struct krc_gone_topic {
     /* The topic's name, which the manifest owns. */

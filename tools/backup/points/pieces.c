@@ -18,7 +18,7 @@ static int add_txn_offset(struct krc_observer *o, const struct krc_committed *ro
         krc_committed_of(row->group, row->topic, row->partition, (int64_t)e->offset_count);
     KRC_TRY(krc_committed_add(o->keys, &fresh, o->error));
     KRC_TRY(KRC_GROW(e->offsets, e->offset_count, o->error));
-    int64_t key = krc_committed_find(o->keys, row->group, row->topic, row->partition)->offset;
+    int64_t key = krc_committed_match(o->keys, row)->offset;
     e->offsets[e->offset_count++] = (struct krc_txn_offset){piece, (size_t)key, log, row->offset};
     return KRC_OK;
 }

@@ -60,12 +60,6 @@ static int fetch_point_offsets(struct taking *t, krc_committed_list **list)
                                     &t->left_out, t->o.error);
 }
 
-static const struct krc_committed *same_key(const krc_committed_list *list,
-                                            const struct krc_committed *row)
-{
-    return krc_committed_find(list, row->group, row->topic, row->partition);
-}
-
 static bool is_own_offset(const struct taking *t, const struct krc_committed *row)
 {
     return t->means->own_group != NULL && strcmp(row->group, t->means->own_group) == 0;
@@ -82,7 +76,8 @@ static bool has_unexplained_offset(const struct taking *t)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(t->fetched, i)) != NULL; i++)
-        if (row->is_pending && is_seen_offset(t, row) && same_key(t->o.keys, row) == NULL)
+        if (row->is_pending && is_seen_offset(t, row) &&
+            krc_committed_match(t->o.keys, row) == NULL)
             return true;
     return false;
 }
@@ -95,7 +90,7 @@ static int have_groups_stayed(struct taking *t)
     int rc = fetch_point_offsets(t, &now);
     bool are_same = true;
     for (size_t i = 0; rc >= 0 && are_same && (row = krc_committed_at(now, i)) != NULL; i++) {
-        const struct krc_committed *then = same_key(t->fetched, row);
+        const struct krc_committed *then = krc_committed_match(t->fetched, row);
         are_same = is_own_offset(t, row) || !is_seen_offset(t, row) ||
                    (!row->is_pending && then != NULL && then->offset == row->offset);
     }
@@ -250,7 +245,7 @@ static int put_point_offsets(const struct taking *t)
         return krc_fail_nomem(t->o.error, sizeof *t->point->offsets);
     for (size_t i = t->o.commit_count; t->cut != KRC_CUT_NONE && i-- > 0;) {
         const struct krc_observed_commit *c = &t->o.commits[i];
-        row = c->piece < 0 ? same_key(t->fetched, c->row) : NULL;
+        row = c->piece < 0 ? krc_committed_match(t->fetched, c->row) : NULL;
         if (c->piece >= 0 ? e->pieces[c->piece].is_in : c->at < krc_ends_at(e, 0)[c->log])
             KRC_TRY(put_point_offset(t, row != NULL ? *row : *c->row));
     }

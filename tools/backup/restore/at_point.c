@@ -422,18 +422,13 @@ int krc_input_adjust_settings(struct krc_restore_input *b, const struct krc_inpu
 
 /* ---- Groups ---------------------------------------------------------------------------------- */
 
-static const struct krc_committed *row_in_point(const struct krc_restore_input *b,
-                                                const struct krc_committed *row)
-{
-    return krc_committed_find(b->point.offsets, row->group, row->topic, row->partition);
-}
-
 static int take_point_offsets(struct krc_restore_input *b, const char *topic,
                               struct krc_saved_topic *saved, krc_error *error)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(saved->offsets, i)) != NULL; i++)
-        if (row_in_point(b, row) == NULL && krc_input_wants_groups(b) && !b->is_interim)
+        if (krc_committed_match(b->point.offsets, row) == NULL && krc_input_wants_groups(b) &&
+            !b->is_interim)
             KRC_TRY(
                 POINT_FINDING(GROUP_OFFSET, KRC_IN_TOPIC(topic, .group = row->group),
                               "group %s lacked offsets in topic %s at point %lld: "
@@ -477,7 +472,7 @@ int krc_input_adjust_groups(struct krc_restore_input *b, const char *topic,
         return KRC_OK;
     for (size_t i = 0; krc_committed_at(saved->offsets, i) != NULL; i++) {
         struct krc_committed *row = krc_committed_row(saved->offsets, i);
-        const struct krc_committed *then = row_in_point(b, row);
+        const struct krc_committed *then = krc_committed_match(b->point.offsets, row);
         int64_t offset = then != NULL ? then->offset : 0;
         if (!b->selects(b->selection, topic, row->partition))
             continue;

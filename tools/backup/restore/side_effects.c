@@ -118,8 +118,7 @@ static int report_groups_past(krc_restore *r, const struct krc_restore_topic *t,
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(then, i)) != NULL; i++) {
-        const struct krc_committed *later =
-            krc_committed_find(now, row->group, row->topic, row->partition);
+        const struct krc_committed *later = krc_committed_match(now, row);
         if (later != NULL && later->offset > row->offset)
             KRC_TRY(KRC_REPORT(r, GROUP_OFFSET, KRC_IN_TOPIC(row->topic, .group = row->group),
                                "group %s is further on in topic %s than at point %lld, and keeps "

@@ -67,7 +67,7 @@ struct krc_verify {
     /* The number of .txnindex entries with a wrong last stable offset. */
     size_t wrong_stable_offsets;
     struct krc_stable_entry { /* the .txnindex entry with the highest wrong last stable offset */
-        int64_t offset, marker;
+        int64_t offset;
         size_t segment, entry;
     } highest_wrong;
     /* The offsets of the producer snapshots, sorted. */

@@ -36,10 +36,8 @@ static void note_wrong(struct krc_verify *v, size_t entry, const struct krc_txni
 {
     v->wrong_stable_offsets++;
     if (e->last_stable_offset > v->highest_wrong.offset)
-        v->highest_wrong = (struct krc_stable_entry){.offset = e->last_stable_offset,
-                                                     .marker = e->last_offset,
-                                                     .segment = v->segments_begun - 1,
-                                                     .entry = entry};
+        v->highest_wrong = (struct krc_stable_entry){
+            .offset = e->last_stable_offset, .segment = v->segments_begun - 1, .entry = entry};
 }
 
 /* Compares an entry with its marker.  Older brokers also write an entry for a marker without a
