@@ -3,7 +3,6 @@
  */
 #include "admin/topics.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -9,8 +9,6 @@
 #include <pthread.h>
 #include <stdio.h>
 
-#include "base/bytes.h"
-
 enum { ONE_PAGE = 1000 };
 
 /* ---- Listing --------------------------------------------------------------------------------- */

@@ -9,7 +9,6 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "base/bytes.h"
 #include "base/crc64.h"
 #include "base/files.h"
 #include "base/vec.h"

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "admin/groups/groups.h"
 #include "migrate/match/migrate.h"
 #include "base/names.h"
 #include "base/partition_map.h"

@@ -3,7 +3,6 @@
  * in turn as their records arrive.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "kafka/cluster/cluster.h"

@@ -1,9 +1,7 @@
 /*
  * krc_replay: checks the options, opens source and target, and runs the jobs.
  */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/resource.h>
 
 #include "base/names.h"

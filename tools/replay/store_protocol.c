@@ -3,7 +3,6 @@
  * commit.to.group, the group gets the offsets afterwards, for other tools to see; a failure of that
  * is only reported.
  */
-#include "kafka/cluster/cluster.h"
 #include "replay/starts.h"
 
 static int recover(struct krc_replay_run *run, krc_error *error)

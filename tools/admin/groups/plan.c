@@ -9,7 +9,6 @@
 
 #include "admin/groups/group_cluster.h"
 #include "admin/options.h"
-#include "base/bytes.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"

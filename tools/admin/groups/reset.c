@@ -2,7 +2,6 @@
  * Plans resets and imports: new offsets that are kept inside their logs.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "admin/calls.h"
 #include "admin/groups/groups.h"

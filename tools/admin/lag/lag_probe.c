@@ -17,7 +17,6 @@
 #include "consumer/private.h"
 #include "consumer/scan.h"
 #include "consumer/source/cluster_source.h"
-#include "kafka/protocol/rights.h"
 
 /* What reading has shown of a log. */
 struct tail {

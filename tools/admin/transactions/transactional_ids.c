@@ -4,7 +4,6 @@
 #include "admin/transactions/transactional_ids.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "admin/state_log.h"
 #include "base/vec.h"

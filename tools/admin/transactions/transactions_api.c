@@ -1,7 +1,6 @@
 /*
  * The public calls that list transactions, and abort hanging ones.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
  */
 #include <string.h>
 
-#include "admin/calls.h"
 #include "admin/transactions/transactions.h"
 #include "consumer/private.h"
 

@@ -10,7 +10,6 @@
 #include <zstd_errors.h>
 
 #include "base/buffer.h"
-#include "base/bytes.h"
 
 enum { PIECE = 64 << 10, MAGIC_BYTES = 4 };
 

@@ -8,7 +8,6 @@
 #include "backup/points/catalog.h"
 #include "base/crc64.h"
 #include "base/strbuf.h"
-#include "base/topic_partition.h"
 #include "base/vec.h"
 
 struct topic_search {

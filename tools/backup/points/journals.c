@@ -10,7 +10,6 @@
 #include "backup/points/policy.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "base/uuid.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "store/losses.h"

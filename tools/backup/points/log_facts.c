@@ -7,7 +7,6 @@
 
 #include "admin/settings/describe.h"
 #include "backup/points/observer.h"
-#include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 

@@ -5,7 +5,6 @@
  * it has read stays true while the log has the same last stable offset and the same leader.
  */
 #include "backup/points/observer.h"
-#include "base/uuid.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 

@@ -8,7 +8,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/metrics/stats.h"
-#include "base/uuid.h"
 #include "consumer/private.h"
 
 /* ---- Logs that do not go on ------------------------------------------------------------------ */

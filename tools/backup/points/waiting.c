@@ -9,7 +9,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/metrics/stats.h"
-#include "base/uuid.h"
 #include "base/vec.h"
 #include "consumer/config/derive.h"
 #include "consumer/private.h"

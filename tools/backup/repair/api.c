@@ -3,7 +3,6 @@
  * repair can go on with: points get their doubts before a journal records the loss, and a file
  * exists before a commit names it.
  */
-#include <stdio.h>
 
 #include "archive/lock_note.h"
 #include "backup/repair/changes.h"

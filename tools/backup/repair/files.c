@@ -13,7 +13,6 @@
 #include "backup/repair/scan.h"
 #include "backup/repair/unpublished.h"
 #include "base/bytes.h"
-#include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
 

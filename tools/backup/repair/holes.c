@@ -12,7 +12,6 @@
 #include "backup/repair/scan.h"
 #include "backup/repair/source.h"
 #include "base/bytes.h"
-#include "base/topic_partition.h"
 
 static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_hole *hole)
 {

@@ -2,7 +2,6 @@
  * Finds the damaged objects among an archive's metadata, and loads what the others say.  An object that
  * cannot be read, or is of a later release, is not damaged: it ends the repair.
  */
-#include <stdio.h>
 
 #include "archive/load.h"
 #include "archive/saved_schemas.h"

@@ -9,7 +9,6 @@
 #include "backup/repair/changes.h"
 #include "backup/restore/saved.h"
 #include "base/bytes.h"
-#include "base/topic_partition.h"
 #include "store/snapshot.h"
 
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);

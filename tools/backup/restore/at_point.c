@@ -9,7 +9,6 @@
 #include "backup/points/catalog.h"
 #include "backup/points/good_point.h"
 #include "backup/restore/archived.h"
-#include "base/bytes.h"
 #include "base/files.h"
 #include "backup/points/origin.h"
 

@@ -10,7 +10,6 @@
 #include "backup/restore/point_tags.h"
 #include "backup/restore/standby.h"
 #include "base/clock.h"
-#include "base/names.h"
 #include "consumer/private.h"
 
 enum { GONE_RECENTLY_MS = 7 * 24 * 60 * 60 * 1000 };

@@ -9,7 +9,6 @@
 
 #include "archive/identity.h"
 #include "base/bytes.h"
-#include "base/topic_partition.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
 #include "consumer/config/derive.h"

@@ -9,7 +9,6 @@
 
 #include "archive/load.h"
 #include "backup/points/catalog.h"
-#include "base/topic_partition.h"
 #include "backup/points/origin.h"
 
 struct point_proving {

@@ -5,10 +5,8 @@
 
 #include <inttypes.h>
 #include <limits.h>
-#include <stdarg.h>
 #include <stdlib.h>
 
-#include "base/printable.h"
 #include "kafka/logdir/load.h"
 
 /* ---- Segment by segment -------------------------------------------------------------------- */

@@ -3,7 +3,6 @@
  */
 #include "migrate/compare/compare.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "admin/committed.h"

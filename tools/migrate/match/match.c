@@ -3,8 +3,6 @@
  */
 #include "migrate/match/match.h"
 
-#include <string.h>
-
 #define NO_MARK SIZE_MAX
 
 void krc_match_init(struct krc_match *match, struct krc_window *window)

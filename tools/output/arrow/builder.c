@@ -1,7 +1,6 @@
 /*
  * krc_arrow: collects records as rows (output/columns/), and hands them out as Arrow arrays.
  */
-#include <stdio.h>
 
 #include "base/clock.h"
 #include "base/vec.h"

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/bytes.h"
-
 static size_t span_of(const struct krc_type *type)
 {
     size_t span = type->kind == KRC_TYPE_MAP ? 2 : 1;

@@ -4,7 +4,6 @@
 #include "output/journal/journals.h"
 
 #include "base/vec.h"
-#include "output/journal/uncommitted.h"
 #include "store/snapshot.h"
 
 enum { DISK_THREADS = 4 };

@@ -9,8 +9,6 @@
  */
 #include "output/journal/uncommitted.h"
 
-#include <stdio.h>
-
 enum { PAGE_NAMES = 1000 };
 
 /* What the names of a history have in common. */

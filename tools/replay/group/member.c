@@ -2,7 +2,6 @@
  * A replay as a member of a group: begins and ends partitions as the group assigns them.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"

@@ -4,8 +4,6 @@
 #include "replay/group/pending.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/random.h"
 
