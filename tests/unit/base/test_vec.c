@@ -40,6 +40,36 @@ START_TEST(inserted)
 }
 END_TEST
 
+START_TEST(sorted)
+{
+    int64_t list[] = {7, INT64_MAX, INT64_MIN}, key = 7;
+    krc_sort(NULL, 0, sizeof key, krc_order_int64);
+    ck_assert_ptr_null(krc_find_sorted(&key, NULL, 0, sizeof key, krc_order_int64));
+    krc_sort(list, 3, sizeof key, krc_order_int64);
+    ck_assert_int_eq(list[0], INT64_MIN);
+    ck_assert_ptr_eq(krc_find_sorted(&key, list, 3, sizeof key, krc_order_int64), &list[1]);
+}
+END_TEST
+
+START_TEST(counted)
+{
+    static const struct row {
+        int64_t other, key;
+    } rows[] = {{9, INT64_MIN}, {8, 3}, {7, 3}, {6, 5}, {5, INT64_MAX}};
+    static const struct {
+        int64_t key;
+        size_t below, up_to;
+    } cases[] = {{INT64_MIN, 0, 1}, {3, 1, 3}, {4, 3, 3}, {INT64_MAX, 4, 5}};
+    const size_t field = offsetof(struct row, key);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        int64_t key = cases[i].key;
+        ck_assert_uint_eq(krc_count_below(key, rows, 5, sizeof *rows, field), cases[i].below);
+        ck_assert_uint_eq(krc_count_up_to(key, rows, 5, sizeof *rows, field), cases[i].up_to);
+        ck_assert_uint_eq(krc_count_up_to(key, NULL, 0, sizeof *rows, field), 0);
+    }
+}
+END_TEST
+
 struct member {
     int number;
     struct member *next, **back;
@@ -72,6 +102,6 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {appended, inserted, linked};
+    const TTest *const tests[] = {appended, inserted, sorted, counted, linked};
     return run_tests("base/vec", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
