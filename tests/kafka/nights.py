@@ -1,5 +1,8 @@
 """A backup that cron starts again and again, beside the applications of drill.py.  Topics come and
-go, retention moves on, and on a few nights it deletes records too early.  NIGHTS says how many."""
+go, retention moves on, and on a few nights it deletes records too early.  NIGHTS says how many.
+
+Streams purges twice a second here, and tombstones stay for a minute, so this scenario needs two cores
+for itself.  On a busy machine the backup really loses records, and says so."""
 
 import os
 import random
@@ -38,10 +41,10 @@ class Nights:
         if self.dice.random() < 0.3:
             self.change_visitor()
         began = time.monotonic()
-        run("backup", *self.site.cluster, "--to", self.archive, "--keep", "10s").expect(
-            3 * has_loss
-        )
+        done = run("backup", *self.site.cluster, "--to", self.archive, "--keep", "10s")
         self.seconds.append(time.monotonic() - began)
+        if done.expect(3 * has_loss).status != 3 * has_loss:  # later nights would repeat it
+            raise SystemExit(f"night {night} has failed after {self.seconds[-1]:.0f} s")
         run("status", self.archive, "--max-age", "1min").expect(3 * has_loss)
         files = [*self.archive.glob("clicks-*/*"), *self.archive.glob("visitor*/*")]
         self.sizes.append(sum(file.stat().st_size for file in files))
