@@ -3,7 +3,7 @@ import subprocess
 from statistics import median
 
 from measure import BUILD, table
-from readers import CORE, KRC, LIBRDKAFKA, RECORDS, Topic, in_turns, readers, same_records
+from readers import CORE, KRC, RECORDS, Topic, in_turns, readers, same_records
 
 SIZES = {"107 bytes": (RECORDS, 93), "1 KB": (RECORDS // 8, 1000), "10 KB": (RECORDS // 80, 10_000)}
 TOPICS = {(size, codec): Topic(records, value_bytes=value_bytes, codec=codec)
@@ -15,19 +15,18 @@ COMMANDS = {"from `make`": f"{BUILD}/krc", "in the wheel": f"{BUILD}/bench/wheel
 def core_section(server: str, work: str, rounds: int) -> str:
     rows = []
     for title, topic in TOPICS.items():
-        peer = in_turns(readers(server, topic, LIBRDKAFKA), work, rounds // 2)
-        taken = in_turns(readers(server, topic, [KRC, CORE]), work, rounds) | peer
+        taken = in_turns(readers(server, topic, [KRC, CORE]), work, rounds)
         same_records(taken)
         pairs = zip(taken[CORE].cpu, taken[KRC].cpu, strict=True)
         rows.append([*title, *(f"{median(runs.cpu):.3f}" for runs in taken.values()),
                      f"{median(core / whole for core, whole in pairs):.2f}"])
-    head = ["records", "codec", "`libkrc`", "`libkrc-core`", "librdkafka", "core ÷ `libkrc`"]
+    head = ["records", "codec", "`libkrc`", "`libkrc-core`", "core ÷ `libkrc`"]
     return f"""## The core
 
 Median CPU seconds for about {RECORDS // 8000} MB of records in full batches \
 (`make bench-headlines`). The same program is linked
 with either library, and the two take {rounds} turns; the ratio is the median of those pairs.
-`libkrc` computes checksums with ISA-L, the core with its own code, and librdkafka not at all.
+`libkrc` computes checksums with ISA-L, and the core with its own code.
 
 {table(head, rows)}"""
 

@@ -26,7 +26,8 @@ from readers import (BEFORE, KRC, NATIVE, READERS, RECORDS, RIVALS, Topic, in_tu
 LOGS = os.path.abspath(f"{BUILD}/bench/logs")
 ROUNDS = int(os.environ.get("BENCH_RUNS", 3))
 PLAIN, TLS, JAVA = "uncompressed", "over TLS", "Java"
-FULL_BATCHES = {PLAIN: Topic(), "zstd": Topic(codec="zstd"), TLS: Topic(),
+FULL_BATCHES = {PLAIN: Topic(), "lz4": Topic(codec="lz4"), "zstd": Topic(codec="zstd"),
+                TLS: Topic(), "records of 1 KB": builds.TOPICS["1 KB", "none"],
                 "records of 10 KB": builds.TOPICS["10 KB", "none"],
                 "100 partitions": Topic(RECORDS // 2, 100)}
 SMALL_BATCHES = {"1 record": "1", "5, lz4": "5, with lz4",
@@ -64,20 +65,22 @@ def measure_full_batches(broker: Broker, work: str, has_java: bool) -> Full:
 
 def full_batch_section(taken: Full) -> str:
     versions = [subprocess.check_output(READERS[name], text=True).strip() for name in NATIVE[1:]]
-    rows = [[what * (name == KRC), name, f"{median(runs.cpu):.2f}", f"{median(runs.wall):.2f}",
+    rows = [[what * (name == KRC), name, f"{median(runs.cpu):.2f}",
+             f"{min(runs.cpu):.2f} to {max(runs.cpu):.2f}", f"{median(runs.wall):.2f}",
              f"{median(runs.peak):.0f}"]
             for what, it in taken.items() for name, runs in it.items() if name not in BEFORE]
+    fewer = [topic.records for topic in FULL_BATCHES.values()][-3:]
     return f"""## Full batches
 
 Each client reads {RECORDS:,} records of about 107 bytes from one partition of Apache Kafka \
 {NEWEST} on the same machine
 (`make bench-headlines`). The batches have 16 KB, and 6 % of the transactions are aborted. The \
-last two topics have
-{" and ".join(f"{it.records:,}" for it in [*FULL_BATCHES.values()][-2:])} records. \
+last three topics have
+{fewer[0]:,}, {fewer[1]:,} and {fewer[2]:,} records. \
 The figures are medians of {ROUNDS} runs. krc is `libkrc.a` as `make` builds it, with ISA-L.
 The peers are {", ".join(versions)}, and Kafka's own Java consumer.
 
-{table(["topic", "client", "CPU s", "wall s", "peak MB"], rows)}"""
+{table(["topic", "client", "CPU s", "its range", "wall s", "peak MB"], rows)}"""
 
 
 def readme_tables(full: Full, small: traffic.Costs) -> str:
