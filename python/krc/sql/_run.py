@@ -162,7 +162,7 @@ class Run:
             topic, partition = error.topic, error.partition
             if topic is None or partition is None or progress.is_placed((topic, partition)):
                 return error
-        if not progress.rows and not count and not progress.starts.is_waiting:
+        if not progress.rows and not progress.starts.is_waiting:
             # A subscription's first partitions raise no event.
             progress.must_place |= bool(self.consumer.assignment())
         return None

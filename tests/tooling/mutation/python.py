@@ -1,102 +1,181 @@
-"""Runs tests with each mutant of the decisions of krc.sql; python.txt explains the survivors.
+"""Runs tests with each mutant of krc.sql; python.txt explains the survivors.
 
-Each run is a forked process, which imports the mutant in place of its file.
+    python.py [PREFIX...]    only the mutants whose names begin so, such as "_run.py _gather"
+
+pytest collects the tests once, and runs them to see which lines each one reaches.  For each mutant,
+a forked process then replaces one definition, and runs the tests that reach it until one fails.
 """
 
 import ast
-import copy
+import gc
+import importlib
 import os
 import signal
 import sys
-from collections import Counter
-from importlib.machinery import SourceFileLoader
+import threading
+import time
+from collections import Counter, defaultdict
 from pathlib import Path
 
 import pytest
+from python_mutants import definitions_in
 from run import read_explained
 
-RULES, FENCE = (f"tests/unit/python/test_sql_{name}.py" for name in ("rules", "fence"))
-# For each file its judge, and its mutated functions unless they all are.
+# These need no other process and no real clock, so each test takes milliseconds.
+JUDGES = "rules", "fence", "transaction", "steps", "placing"
+# The files, each with the definitions that are not mutated because they only wait for threads.
 FILES = {
-    "_marks.py": (RULES, None),
-    "_rules.py": (RULES, None),
-    "_losses.py": (RULES, {"losses_of"}),
-    "_tables.py": (FENCE, {"read", "insert", "save", "_move", "_have_changed"}),
+    "_consumer.py": {"__aexit__"},
+    "_database.py": (),
+    "_deletions.py": (),
+    "_failures.py": (),
+    "_group.py": (),
+    "_handler.py": (),
+    "_losses.py": (),
+    "_marks.py": (),
+    "_placing.py": (),
+    "_progress.py": (),
+    "_registry.py": (),
+    "_retries.py": (),
+    "_rules.py": (),
+    "_run.py": (),
+    "_source.py": {"in_one_thread"},
+    "_start.py": (),
+    "_tables.py": (),
 }
-BOUNDS = {ast.Lt: ast.LtE, ast.LtE: ast.Lt, ast.Gt: ast.GtE, ast.GtE: ast.Gt}
-LIMIT_SECONDS = 120
+TEST_CPU_SECONDS = 0.5  # a test that needs this much more than it did is in an endless loop
+TEST_SECONDS = 15  # and one that takes this long is in a deadlock
 
 
-def conditions_in(node):
-    match node:
-        case ast.If() | ast.IfExp() | ast.While():
-            return [node.test]
-        case ast.BoolOp():
-            return node.values
-        case ast.comprehension():
-            return node.ifs
-    return [node] if isinstance(node, ast.Compare) else []
+def install(module, definition, statement):
+    """Replaces the definition, also in the modules that have imported it."""
+    if definition.owner:  # inside a class of the same name, private names are the same
+        shell = ast.parse(f"class {definition.owner}: pass").body[0]
+        shell.body, statement = [statement], shell
+    tree, made = ast.fix_missing_locations(ast.Module([statement], [])), {}
+    exec(compile(tree, module.__file__, "exec"), vars(module), made)
+    if definition.owner:
+        owner, name = getattr(module, definition.owner), definition.attribute
+        setattr(owner, name, new := vars(made[definition.owner])[name])
+        for cell in getattr(new, "__closure__", None) or ():
+            if cell.cell_contents is made[definition.owner]:  # for super()
+                cell.cell_contents = owner
+        return
+    old = getattr(module, definition.name)
+    for name, other in sys.modules.items():
+        if "sql" in name and vars(other).get(definition.name) is old:
+            setattr(other, definition.name, made[definition.name])
 
 
-def changes_in(statement):
-    """Yields each node with what replaces it."""
-    nodes = list(ast.walk(statement))
-    for node in dict.fromkeys(found for outer in nodes for found in conditions_in(outer)):
-        yield from ((node, ast.Constant(value)) for value in (True, False))
-    for node in nodes:
-        if isinstance(node, ast.Compare) and (other := BOUNDS.get(type(node.ops[0]))):
-            yield node, ast.Compare(node.left, [other(), *node.ops[1:]], node.comparators)
-        elif isinstance(node, ast.Constant) and isinstance(value := node.value, int):
-            yield node, ast.Constant(not value if isinstance(value, bool) else value + 1)
+class Judge:
+    """A plugin of pytest that replaces its loop."""
+
+    def __init__(self, prefixes):
+        self.prefixes = tuple(prefixes) or ("",)
+        self.reached_by = defaultdict(set)  # the tests for each file and line
+        self.cost, self.last_kill = {}, defaultdict(float)
+        self.is_child = self.has_passed = False
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_makereport(self, call):
+        if self.is_child and call.excinfo:
+            os._exit(1)  # a report would take longer than the tests
+
+    def measure(self, test):
+        def trace(frame, _event, _argument):
+            if "/krc/sql/" not in (file := frame.f_code.co_filename):
+                return None
+            self.reached_by[file, frame.f_lineno].add(test)
+            return trace
+
+        began = time.process_time()
+        sys.settrace(trace)
+        threading.settrace(trace)
+        test.ihook.pytest_runtest_protocol(item=test, nextitem=None)
+        sys.settrace(None)
+        threading.settrace(None)
+        self.cost[test] = time.process_time() - began
+
+    def first_failure(self, tests, *mutant):
+        """The child writes a byte for each test that passes."""
+        reading, writing = os.pipe()
+        if not (child := os.fork()):
+            try:
+                self.is_child = True
+                if mutant:
+                    install(*mutant)
+                for test in tests:
+                    signal.setitimer(signal.ITIMER_PROF, self.cost[test] + TEST_CPU_SECONDS)
+                    signal.alarm(TEST_SECONDS)
+                    test.ihook.pytest_runtest_protocol(item=test, nextitem=None)
+                    os.write(writing, b".")
+            finally:
+                os._exit(0)
+        os.close(writing)
+        with open(reading, "rb") as pipe:
+            passed = len(pipe.read())
+        os.waitpid(child, 0)
+        return tests[passed] if passed < len(tests) else None
+
+    def tests_of(self, module, lines):
+        tests = set().union(*(self.reached_by[module.__file__, line] for line in lines))
+        return sorted(tests, key=self.cost.get)
+
+    def judge(self, module, definition, mutants):
+        """Yields each name, and whether it is killed.  A test that has just killed comes first."""
+        control = self.tests_of(module, definition.lines)[:1]
+        if self.first_failure(control, module, definition, definition.statement):
+            pytest.exit(f"a test fails with an unchanged copy of {definition.name}")
+        for mutant in mutants:
+            tests = sorted(self.tests_of(module, mutant.lines), key=lambda it: -self.last_kill[it])
+            killer = self.first_failure(tests, module, definition, mutant.statement())
+            self.last_kill[killer] = time.monotonic()
+            yield mutant.name, killer is not None
+
+    def results(self):
+        for file, left_out in FILES.items():
+            module = importlib.import_module(f"krc.sql.{Path(file).stem}")
+            for definition in definitions_in(Path(module.__file__)):
+                mutants = [it for it in definition.mutants() if it.name.startswith(self.prefixes)]
+                if mutants and definition.name not in left_out:
+                    yield from self.judge(module, definition, mutants)
+
+    def pytest_runtestloop(self, session):
+        for test in session.items:
+            self.measure(test)
+        gc.freeze()  # a collection would copy all memory into each child
+        if failing := self.first_failure(session.items[::-1]):
+            print(f"{failing.nodeid} fails without a mutant")
+        elif session.testsfailed:
+            print(f"these must pass without a mutant: {' '.join(session.config.args)}")
+        else:
+            self.has_passed = report(self.results(), self.prefixes)
+        return True
 
 
-def mutants_of(file, functions):
-    tree = ast.parse(Path("python/krc/sql", file).read_text())
-    for top in tree.body:
-        for statement in top.body if isinstance(top, ast.ClassDef) else [top]:
-            name = getattr(statement, "name", "the module")
-            for old, new in changes_in(statement) if not functions or name in functions else ():
-                mutant = ast.fix_missing_locations(copy.deepcopy(tree, {id(old): new}))
-                yield f"{file} {name}: «{ast.unparse(old)} → {ast.unparse(new)}»", mutant
-
-
-def passes(judge, file=None, tree=None):
-    if child := os.fork():
-        return os.waitpid(child, 0)[1] == 0
-    get_code = SourceFileLoader.get_code
-
-    def get_mutant(loader, name):
-        is_chosen = loader.path.endswith(f"krc/sql/{file}")
-        return compile(tree, loader.path, "exec") if is_chosen else get_code(loader, name)
-
-    SourceFileLoader.get_code = get_mutant
-    signal.alarm(LIMIT_SECONDS)
-    os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
-    os._exit(pytest.main(["-x", "--tb=no", "--assert=plain", "--noconftest", judge]))
-
-
-def main():
+def report(results, prefixes):
     explained, n = read_explained(Path(__file__).with_suffix(".txt")), Counter()
-    unused = set(explained)
-    for file, (judge, functions) in FILES.items():
-        if not passes(judge):
-            sys.exit(f"{judge} fails without a mutant")
-        for name, tree in mutants_of(file, functions):
-            if not passes(judge, file, tree):
-                n["killed"] += 1
-            elif name in explained:
-                n["explained"] += 1
-                unused.discard(name)
-            else:
-                n["left"] += 1
-                print(f"survives {judge}:\n    {name}", flush=True)
+    unused = {name for name in explained if name.startswith(prefixes)}
+    for name, is_killed in results:
+        if is_killed:
+            n["killed"] += 1
+        elif name in explained:
+            n["explained"] += 1
+            unused.discard(name)
+        else:
+            n["left"] += 1
+            print(f"survives:\n    {name}", flush=True)
     for name in sorted(unused):
         print(f"killed, or no longer in the code:\n    {name}")
     failed = n["left"] + len(unused)
     print(f"krc.sql: {n.total()} mutants, {n['killed']} killed, {n['explained']} explained")
     print(f"krc.sql: {n['killed'] + n['explained']} passed, {failed} failed")
-    return failed > 0
+    return n.total() > 0 and not failed
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    plugin = Judge(sys.argv[1:])
+    needless = "terminal", "cacheprovider", "capture", "threadexception", "unraisableexception"
+    options = "--assert=plain", "--noconftest", "-oaddopts=", *(f"-pno:{it}" for it in needless)
+    pytest.main([*options, *(f"tests/unit/python/test_sql_{it}.py" for it in JUDGES)], [plugin])
+    sys.exit(not plugin.has_passed)

@@ -77,6 +77,20 @@ def test_one_changed_row_undoes_all(member, places, change):
     assert member.tables.read() == before and member.counts() == [0, 0]
 
 
+@pytest.mark.parametrize("places", [PLACES, PLACES[:1]])
+@pytest.mark.parametrize("key", [("other", "t", 0), ("g", "other", 0), ("g", "t", 2)])
+def test_a_row_with_the_same_offset_and_token_stays(member, places, key):
+    twin = *key, 0, "", member.seen["t", 0].token, 1
+    member.query(f"INSERT INTO krc_checkpoints VALUES {twin}")
+    member.save(places, new_name="copy")
+    assert twin in member.query("SELECT * FROM krc_checkpoints")
+
+
+def test_each_write_has_a_new_token_that_fits_its_column(member):
+    tokens = {member.tables.save(None, {}, []) for _ in range(3)}
+    assert [*map(len, tokens)] == [32] * 3
+
+
 def test_only_a_changed_row_excuses_a_unique_key(member):
     def refuse():
         try:

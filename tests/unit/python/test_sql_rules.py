@@ -33,7 +33,7 @@ def case(verdict, rows, *offsets, topic="t", here=HERE, present=()):
     """`rows` are those of "t", or a dict of them by topic."""
     topics = rows if isinstance(rows, dict) else {"t": rows}
     topics = {name: dict(enumerate(own)) for name, own in topics.items()}
-    return verdict, Facts(topic, here, dict(enumerate(offsets)), topics, present)
+    return verdict, (topic, here, dict(enumerate(offsets)), topics, present)
 
 
 FOREIGN, DELETED, REBUILT = row(5, "old", "there"), row(5, "old"), row(5, "old", "")
@@ -41,6 +41,7 @@ CASES = [
     case("TAKE_OVER", [FOREIGN], moved()),
     case("TAKE_OVER", [DELETED, row(0, "old")], moved()),
     case("TAKE_OVER", [FOREIGN], moved(), topic="copy"),
+    case("TAKE_OVER", [FOREIGN], moved(), moved(name="other"), topic="copy"),
     case("MOVED_INEXACTLY", [DELETED, row(1, "old")], moved()),
     case("MOVED_INEXACTLY", [DELETED, row()], moved(), moved()),
     case("MOVED_INEXACTLY", [FOREIGN], moved(exact=0)),
@@ -48,9 +49,11 @@ CASES = [
     *(case("MOVED_INEXACTLY", [FOREIGN], moved(source=it)) for it in ("old@4", "third@5")),
     *(case("MOVED_INEXACTLY", [FOREIGN], moved(target=it)) for it in ("new@2", "third@3")),
     case("UNKNOWN_CLUSTER", [REBUILT]),
+    case("UNKNOWN_CLUSTER", [DELETED, REBUILT]),
     *(case("NOT_MOVED", [FOREIGN], topic=name) for name in ("a.t", "a-t", "a_t")),
     case("NOT_MOVED", [FOREIGN], marked(3), topic="a.t"),
     case("NOT_MOVED", {"a.t": [FOREIGN]}, marked(3)),
+    case("NOT_MOVED", [Checkpoint(0), FOREIGN], topic="a.t"),
     case("ROWS_LOST", {}, moved()),
     case("ROWS_LOST", {"other": [FOREIGN]}, marked(3)),
     case("ROWS_LOST", [DELETED], moved(), topic="copy", present={"old"}),
@@ -83,7 +86,7 @@ CASES = [
 
 @pytest.mark.parametrize("verdict, facts", CASES)
 def test_the_table(verdict, facts):
-    assert decide(facts, 0).name == verdict
+    assert decide(Facts(*facts), 0).name == verdict
 
 
 def test_an_absent_offset_has_no_mark():
