@@ -72,9 +72,7 @@ static int put_marker(const struct saving *s, const char *topic, krc_error *erro
 static int put_saved(const struct saving *s, const char *topic, struct krc_bytes text,
                      krc_error *error)
 {
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
-    KRC_TRY(s->storage->ops->put(s->storage, name, text, KRC_REPLACE, error));
+    KRC_TRY(s->storage->ops->put(s->storage, krc_saved_name(topic).text, text, KRC_REPLACE, error));
     return put_marker(s, topic, error);
 }
 
@@ -83,15 +81,13 @@ static int put_saved(const struct saving *s, const char *topic, struct krc_bytes
 static int keep_deleted(const struct saving *s, const struct due_topic *due, const char *name,
                         struct krc_bytes text, krc_error *error)
 {
-    char deleted[KRC_DELETED_NAME_SIZE];
     struct krc_saved_topic old = {0};
     struct krc_arena arena = {0};
     int rc = krc_saved_topic_read(&old, name, text, &arena, error);
-    krc_name_deleted_topic(&old.id, deleted);
     if (rc == KRC_E_CORRUPT || rc == KRC_E_INVALID)
         rc = KRC_OK;
     else if (rc >= 0 && krc_is_other_topic(&old.id, &due->id))
-        rc = put_saved(s, deleted, text, error);
+        rc = put_saved(s, krc_deleted_name(&old.id).text, text, error);
     krc_saved_topic_free(&old);
     krc_arena_free(&arena);
     return rc;
@@ -101,14 +97,13 @@ static int put_if_different(void *saving, size_t index, krc_error *error)
 {
     const struct saving *s = saving;
     const struct due_topic *due = &s->due[index];
-    char name[KRC_FILE_NAME_MAX];
+    const struct krc_object_name name = krc_saved_name(due->topic);
     struct krc_buffer file = {0};
-    snprintf(name, sizeof name, KRC_SAVED_NAME, due->topic);
-    int rc = krc_storage_get(s->storage, name, &file, error);
+    int rc = krc_storage_get(s->storage, name.text, &file, error);
     struct krc_bytes old = {file.data, file.len};
     bool is_same = rc == 1 && krc_bytes_are(old, due->text);
     if (rc == 1 && !is_same)
-        rc = keep_deleted(s, due, name, old, error);
+        rc = keep_deleted(s, due, name.text, old, error);
     krc_buffer_free(&file);
     KRC_TRY(rc);
     KRC_TRY(is_same ? put_marker(s, due->topic, error)

@@ -93,13 +93,11 @@ static int read_saved_id(void *arg, size_t index, krc_error *error)
 {
     const struct id_search *s = arg;
     struct krc_counted_topic *t = &s->known_topics->topics[index];
-    char name[KRC_FILE_NAME_MAX];
     struct krc_buffer text = {0};
     struct krc_json *root = NULL;
     if (t->state != TOPIC_UNEXPLAINED || !krc_uuid_is_zero(&t->id))
         return KRC_OK;
-    snprintf(name, sizeof name, KRC_SAVED_NAME, t->name);
-    int rc = krc_storage_get(s->storage, name, &text, error);
+    int rc = krc_storage_get(s->storage, krc_saved_name(t->name).text, &text, error);
     const struct krc_bytes bytes = {text.data, text.len};
     if (rc == 1 && krc_seal_holds(bytes))
         rc = krc_json_parse(&root, bytes, error);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "archive/file_names.h"
+#include "archive/sealed.h"
 #include "base/names.h"
 
 #define KRC_SAVED_NAME KRC_SAVED_DIRECTORY "/%s.json"
@@ -20,6 +21,13 @@
 
 /* How often a backup checks that unchanged files still exist: a lifecycle rule may delete them. */
 enum { KRC_RECHECK_MS = 60 * 60 * 1000 };
+
+static inline struct krc_object_name krc_saved_name(const char *topic)
+{
+    struct krc_object_name name;
+    snprintf(name.text, sizeof name.text, KRC_SAVED_NAME, topic);
+    return name;
+}
 
 /* Extracts the topic from a KRC_SAVED_NAME.  Returns false for any other name. */
 static inline bool krc_topic_of_saved_name(const char *name, char topic[KRC_TOPIC_NAME_MAX + 1])

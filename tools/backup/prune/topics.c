@@ -52,10 +52,9 @@ static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
 static int read_saved_topic(struct krc_pruned_topics *t, const struct krc_manifest *m,
                             const char *saved_as, struct krc_saved_topic *topic, krc_error *error)
 {
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, saved_as);
-    return krc_listing_find(&m->listing, name) != NULL
-               ? krc_saved_topic_get(topic, m->storage, name, &t->texts, error)
+    const struct krc_object_name name = krc_saved_name(saved_as);
+    return krc_listing_find(&m->listing, name.text) != NULL
+               ? krc_saved_topic_get(topic, m->storage, name.text, &t->texts, error)
                : 0;
 }
 
@@ -63,7 +62,6 @@ static int read_saved_topic(struct krc_pruned_topics *t, const struct krc_manife
 int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_history *h,
                      struct krc_saved_topic *topic, krc_error *error)
 {
-    char deleted[KRC_DELETED_NAME_SIZE];
     struct krc_partition live;
     if (h->is_newest && t->logs != NULL && krc_source_find(t->logs, h->topic, 0, &live) &&
         krc_same_or_unknown(&live.topic_id, &h->topic_id)) {
@@ -77,6 +75,6 @@ int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_hist
         return krc_saved_add_offsets(topic, h->topic, t->point.offsets, error);
     krc_saved_topic_free(topic);
     *topic = (struct krc_saved_topic){0};
-    krc_name_deleted_topic(&h->topic_id, deleted);
-    return (int)krc_least(read_saved_topic(t, h->manifest, deleted, topic, error), 0);
+    const struct krc_deleted_name deleted = krc_deleted_name(&h->topic_id);
+    return (int)krc_least(read_saved_topic(t, h->manifest, deleted.text, topic, error), 0);
 }

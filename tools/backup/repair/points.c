@@ -313,8 +313,7 @@ static int restore_saved_files(struct krc_repairing *r, struct krc_saved_point *
 /* The marker of a topic's file, if that is gone; else "". */
 static struct krc_object_name marker_of_lost(const struct krc_repairing *r, const char *topic)
 {
-    struct krc_object_name name, marker;
-    snprintf(name.text, sizeof name.text, KRC_SAVED_NAME, topic);
+    struct krc_object_name name = krc_saved_name(topic), marker;
     snprintf(marker.text, sizeof marker.text, KRC_SAVED_MARKER, topic);
     if (krc_is_sound_object(r, name.text) ||
         (!krc_is_sound_object(r, marker.text) && krc_listing_find(&r->damaged, name.text) == NULL))

@@ -13,10 +13,11 @@
 
 enum { SAVED_VERSION = 1 };
 
-void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE])
+struct krc_deleted_name krc_deleted_name(const struct krc_uuid *id)
 {
-    memcpy(name, "id=", sizeof "id=");
-    krc_uuid_format(id, name + strlen(name));
+    struct krc_deleted_name name;
+    snprintf(name.text, sizeof name.text, "id=%s", krc_letters_of(id).text);
+    return name;
 }
 
 bool krc_saved_is_purged(const struct krc_saved_topic *saved, const char *topic)
@@ -125,21 +126,12 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
                                              NULL, error);
 }
 
-static bool is_saved_as(const char *name, const char *topic)
-{
-    char own[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX];
-    snprintf(own, sizeof own, KRC_SAVED_NAME, topic);
-    return strcmp(own, name) == 0;
-}
-
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
                          struct krc_arena *arena, krc_error *error)
 {
-    char deleted[KRC_DELETED_NAME_SIZE];
     int rc = krc_saved_topic_parse(saved, text, arena, error);
-    krc_name_deleted_topic(&saved->id, deleted);
-    if (rc >= 0 && saved->is_checked && !is_saved_as(name, saved->topic) &&
-        !is_saved_as(name, deleted))
+    if (rc >= 0 && saved->is_checked && strcmp(name, krc_saved_name(saved->topic).text) != 0 &&
+        strcmp(name, krc_saved_name(krc_deleted_name(&saved->id).text).text) != 0)
         rc = krc_fail(error, KRC_E_CORRUPT,
                       "this is the file of topic \"%s\": it was renamed or swapped", saved->topic);
     if (rc < 0)

@@ -33,10 +33,12 @@ struct krc_saved_topic {
  * named. */
 bool krc_saved_is_purged(const struct krc_saved_topic *saved, const char *topic);
 
-/* The size of the name "id=TOPIC-ID", under which a deleted topic's settings are saved once a new
+/* The name "id=TOPIC-ID", under which a deleted topic's settings are saved once a new
  * topic has taken its name. */
-enum { KRC_DELETED_NAME_SIZE = sizeof "id=" + KRC_UUID_LETTERS };
-void krc_name_deleted_topic(const struct krc_uuid *id, char name[KRC_DELETED_NAME_SIZE]);
+struct krc_deleted_name {
+    char text[sizeof "id=" + KRC_UUID_LETTERS];
+};
+struct krc_deleted_name krc_deleted_name(const struct krc_uuid *id);
 
 /* Formats the file.  Free the text after an error, too. */
 int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text,

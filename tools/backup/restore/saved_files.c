@@ -23,13 +23,14 @@ static int download_saved_file(void *backup, size_t index, krc_error *error)
 
 static int want_saved_file(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, topic);
-    const struct krc_entry *entry = krc_listing_find(&b->archives->manifests[0]->listing, name);
-    if (entry == NULL || krc_partition_map_find(&b->downloaded.by_name, name, 0) != NULL)
+    const struct krc_object_name name = krc_saved_name(topic);
+    const struct krc_entry *entry =
+        krc_listing_find(&b->archives->manifests[0]->listing, name.text);
+    if (entry == NULL || krc_partition_map_find(&b->downloaded.by_name, name.text, 0) != NULL)
         return KRC_OK;
     KRC_TRY(KRC_GROW(b->downloaded.list, b->downloaded.count, error));
-    KRC_TRY(krc_partition_map_add(&b->downloaded.by_name, name, 0, b->downloaded.count, error));
+    KRC_TRY(
+        krc_partition_map_add(&b->downloaded.by_name, name.text, 0, b->downloaded.count, error));
     b->downloaded.list[b->downloaded.count++] = (struct krc_downloaded_file){.name = entry->name};
     return KRC_OK;
 }
@@ -57,11 +58,9 @@ int krc_input_seems_compacted(const struct krc_restore_input *b, const struct kr
                               krc_error *error)
 {
     const struct krc_topic_settings *then = krc_point_settings(&b->point, part->in_point);
-    char name[KRC_FILE_NAME_MAX];
     if (b->keeps_to_point && then != NULL)
         return krc_settings_compact(then);
-    snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
-    const struct krc_buffer *text = krc_input_downloaded(b, name);
+    const struct krc_buffer *text = krc_input_downloaded(b, krc_saved_name(part->topic).text);
     if (text == NULL)
         return 0;
     struct krc_saved_topic saved = {0};

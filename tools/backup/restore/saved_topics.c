@@ -63,23 +63,21 @@ static int report_if_marked(struct krc_restore_input *b, const char *topic, krc_
 static int find_saved(struct krc_restore_input *b, const struct krc_input_part *part,
                       struct krc_saved_topic *saved, krc_error *error)
 {
-    char name[sizeof KRC_SAVED_NAME + KRC_TOPIC_NAME_MAX], deleted[KRC_DELETED_NAME_SIZE];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, part->topic);
-    int rc = krc_input_read_saved(b, name, saved, error);
+    struct krc_object_name name = krc_saved_name(part->topic);
+    int rc = krc_input_read_saved(b, name.text, saved, error);
     if (rc == 0 && part->place == NULL && b->keeps_to_point &&
         krc_point_settings(&b->point, part->in_point) != NULL)
         return krc_report(b->findings, KRC_FOUND_TARGET_DIFFERS, KRC_IN_TOPIC(part->topic), error,
                           "%s is missing, so the number of the topic's replicas is not known",
-                          name);
+                          name.text);
     if (rc == 0)
         return report_if_marked(b, part->topic, error);
     if (rc < 0 || krc_same_or_unknown(&saved->id, &part->topic_id))
         return rc;
     krc_saved_topic_free(saved);
     *saved = (struct krc_saved_topic){0};
-    krc_name_deleted_topic(&part->topic_id, deleted);
-    snprintf(name, sizeof name, KRC_SAVED_NAME, deleted);
-    if ((rc = krc_input_read_saved(b, name, saved, error)) != 0 ||
+    name = krc_saved_name(krc_deleted_name(&part->topic_id).text);
+    if ((rc = krc_input_read_saved(b, name.text, saved, error)) != 0 ||
         (b->keeps_to_point && krc_point_settings(&b->point, part->in_point) != NULL))
         return rc;
     return krc_report(b->findings, KRC_FOUND_GROUPS_MISSING, KRC_IN_TOPIC(part->topic), error,

@@ -40,13 +40,11 @@ static int note_deleted_names(struct krc_reused_names *names, struct krc_storage
 int krc_is_name_reused(struct krc_reused_names *names, const struct krc_manifest *m,
                        const char *topic, const struct krc_uuid *id, krc_error *error)
 {
-    char file[KRC_FILE_NAME_MAX];
     for (size_t i = 0; i < m->history_count; i++)
         if (strcmp(m->histories[i].topic, topic) == 0 &&
             krc_is_other_topic(&m->histories[i].topic_id, id))
             return 1;
-    snprintf(file, sizeof file, KRC_SAVED_NAME, topic);
-    KRC_TRY(note_if_reused(names, m->storage, file, id, error));
+    KRC_TRY(note_if_reused(names, m->storage, krc_saved_name(topic).text, id, error));
     KRC_TRY(note_deleted_names(names, m->storage, error));
     return krc_partition_map_find(&names->topics, topic, 0) != NULL;
 }
