@@ -37,6 +37,20 @@ bool krc_settings_contain(const struct krc_topic_settings *s, const char *name, 
     return found != NULL && strstr(found->value, word) != NULL;
 }
 
+bool krc_settings_have(const struct krc_topic_settings *s, const char *name, const char *value)
+{
+    const struct krc_topic_setting *found = krc_settings_find(s, name);
+    return found != NULL && strcmp(found->value, value) == 0;
+}
+
+bool krc_settings_include(const struct krc_topic_settings *s, const struct krc_topic_settings *some)
+{
+    for (size_t i = 0; i < some->count; i++)
+        if (!krc_settings_have(s, some->list[i].name, some->list[i].value))
+            return false;
+    return true;
+}
+
 bool krc_settings_compact(const struct krc_topic_settings *s)
 {
     return krc_settings_contain(s, "cleanup.policy", "compact");

@@ -30,6 +30,12 @@ const struct krc_topic_setting *krc_settings_find(const struct krc_topic_setting
 int64_t krc_settings_number(const struct krc_topic_settings *settings, const char *name);
 bool krc_settings_contain(const struct krc_topic_settings *settings, const char *name,
                           const char *word);
+/* Whether the setting has exactly this value. */
+bool krc_settings_have(const struct krc_topic_settings *settings, const char *name,
+                       const char *value);
+/* Whether `settings` has all values of `some`. */
+bool krc_settings_include(const struct krc_topic_settings *settings,
+                          const struct krc_topic_settings *some);
 /* Whether cleanup.policy is known, and has "compact". */
 bool krc_settings_compact(const struct krc_topic_settings *settings);
 

@@ -17,14 +17,6 @@ struct negotiation {
     struct krc_topic_settings trial; /* the accepted offer with that setting */
 };
 
-static void queue_validation(struct krc_restore_topic *t, struct krc_topic_settings *settings,
-                             struct krc_topic_preview *preview)
-{
-    *t->call =
-        (struct krc_topic_call){KRC_TOPIC_VALIDATE, t->to_name,  settings,          &t->facts,
-                                t->partition_count, t->replicas, .preview = preview};
-}
-
 /* ---- Single settings ------------------------------------------------------------------------- */
 
 /* Kafka checks "remote.log.*" against the retention, which a hold may have changed. */
@@ -50,7 +42,7 @@ static int try_next_setting(krc_restore *r, struct negotiation *n)
     for (size_t i = 0; i < t->initial.count; i++)
         if (strcmp(t->initial.list[i].name, s->name) != 0)
             KRC_TRY(krc_settings_add(&n->trial, t->initial.list[i], r->error));
-    queue_validation(t, &n->trial, NULL);
+    krc_queue_call(t, KRC_TOPIC_VALIDATE, &n->trial);
     return krc_settings_add(&n->trial, *s, r->error);
 }
 
@@ -99,7 +91,8 @@ static int make_offer(krc_restore *r, struct negotiation *n)
                           "cluster allows, or choose its replication factor with %s",
                           t->to_name, n->rejection,
                           krc_option_label(r->options, KRC_OPTION_REPLICATION_FACTOR));
-    queue_validation(t, &t->initial, &t->preview);
+    krc_queue_call(t, KRC_TOPIC_VALIDATE, &t->initial);
+    t->call->preview = &t->preview;
     return KRC_OK;
 }
 

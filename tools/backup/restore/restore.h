@@ -214,6 +214,14 @@ static inline int krc_restore_refuse_obstacle(const krc_restore *r)
                : KRC_OK;
 }
 
+/* Sets the topic's entry in the restore's `calls`, for the next krc_call_topics. */
+static inline void krc_queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb,
+                                  struct krc_topic_settings *settings)
+{
+    *t->call = (struct krc_topic_call){verb,      t->to_name,         settings,
+                                       &t->facts, t->partition_count, .replicas = t->replicas};
+}
+
 static inline bool krc_restore_creates(const struct krc_restore_topic *t)
 {
     return t->facts.partitions == 0;

@@ -35,12 +35,10 @@ static struct krc_input_part extremes_of(const struct krc_restore_topic *t)
         const struct krc_input_part *part = t->partitions[i].part;
         all.oldest_ms =
             part->oldest_ms < 0 ? all.oldest_ms : krc_least(all.oldest_ms, part->oldest_ms);
-        all.newest_ms = part->newest_ms > all.newest_ms ? part->newest_ms : all.newest_ms;
-        all.bytes = part->bytes > all.bytes ? part->bytes : all.bytes;
-        all.largest_batch =
-            part->largest_batch > all.largest_batch ? part->largest_batch : all.largest_batch;
-        all.largest_record =
-            part->largest_record > all.largest_record ? part->largest_record : all.largest_record;
+        all.newest_ms = krc_greatest(all.newest_ms, part->newest_ms);
+        all.bytes = krc_greatest(all.bytes, part->bytes);
+        all.largest_batch = krc_greatest(all.largest_batch, part->largest_batch);
+        all.largest_record = krc_greatest(all.largest_record, part->largest_record);
     }
     return all;
 }
@@ -79,22 +77,6 @@ bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t)
 static bool is_limited(const struct krc_topic_settings *settings, const char *name)
 {
     return exceeds(INT64_MAX - 1, settings, name);
-}
-
-static bool has_setting(const struct krc_topic_settings *settings, const char *name,
-                        const char *value)
-{
-    const struct krc_topic_setting *found = krc_settings_find(settings, name);
-    return found != NULL && strcmp(found->value, value) == 0;
-}
-
-bool krc_settings_include(const struct krc_topic_settings *settings,
-                          const struct krc_topic_settings *some)
-{
-    for (size_t i = 0; i < some->count; i++)
-        if (!has_setting(settings, some->list[i].name, some->list[i].value))
-            return false;
-    return true;
 }
 
 static int64_t message_max_of(const struct krc_topic_settings *settings)
@@ -262,7 +244,7 @@ static int add_holds(krc_restore *r, const struct krc_restore_topic *t,
     if (krc_retention_of(s).deletes &&
         !(holds == KRC_HOLDS_FORCED && (r->forces || t->overdue.are_given_up)))
         KRC_TRY(hold_retention(r, t, s, holds, to));
-    if (has_setting(s, TIME_TYPE, "LogAppendTime"))
+    if (krc_settings_have(s, TIME_TYPE, "LogAppendTime"))
         KRC_TRY(propose(r, to, TIME_TYPE, "CreateTime"));
     int64_t size = all.largest_record;
     if (holds == KRC_HOLDS_AMPLE && size < USUAL_MESSAGE_MAX &&
@@ -345,8 +327,8 @@ int krc_restore_offer_settings(krc_restore *r, struct krc_restore_topic *t, int 
 
 static bool has_old_marker(const struct krc_topic_settings *settings)
 {
-    return has_setting(settings, BEFORE_MAX, OLD_MARKER) ||
-           has_setting(settings, DIFFERENCE_MAX, OLD_MARKER);
+    return krc_settings_have(settings, BEFORE_MAX, OLD_MARKER) ||
+           krc_settings_have(settings, DIFFERENCE_MAX, OLD_MARKER);
 }
 
 /* Finite holds depend on the time, and on the size that the backup had. */
@@ -360,7 +342,7 @@ static bool is_hold(const struct krc_restore_topic *t, const struct krc_topic_se
         return number < 0 || exceeds(number, &t->wanted, s->name);
     if (strcmp(s->name, MESSAGE_MAX) == 0)
         return number > message_max_of(&t->wanted) && number <= krc_settings_number(ample, s->name);
-    return has_setting(ample, s->name, s->value) ||
+    return krc_settings_have(ample, s->name, s->value) ||
            (krc_retention_would_delete(t, &t->wanted, s->name) &&
             exceeds(number, &t->wanted, s->name));
 }
@@ -385,7 +367,8 @@ static bool has_only_ours(const struct krc_restore_topic *t, const struct krc_to
 {
     for (size_t i = 0; i < t->settings.count; i++) {
         const struct krc_topic_setting *s = &t->settings.list[i];
-        if (s->is_override && !has_setting(&t->wanted, s->name, s->value) && !is_hold(t, s, ample))
+        if (s->is_override && !krc_settings_have(&t->wanted, s->name, s->value) &&
+            !is_hold(t, s, ample))
             return false;
     }
     return true;
@@ -395,7 +378,7 @@ static bool has_only_ours(const struct krc_restore_topic *t, const struct krc_to
 static bool is_kept_from_compaction(const struct krc_restore_topic *t)
 {
     for (int i = 0; i < KEEPING; i++)
-        if (!has_setting(&t->settings, keeping[i][0], keeping[i][1]))
+        if (!krc_settings_have(&t->settings, keeping[i][0], keeping[i][1]))
             return false;
     return krc_settings_compact(&t->wanted);
 }
@@ -457,7 +440,7 @@ int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
     for (enum stage stage = 0; stage < STAGE_COUNT; stage++) {
         for (size_t i = 0; i < t->wanted.count; i++) {
             const struct krc_topic_setting *s = &t->wanted.list[i];
-            if (stage_of(s->name) == stage && !has_setting(actual, s->name, s->value))
+            if (stage_of(s->name) == stage && !krc_settings_have(actual, s->name, s->value))
                 KRC_TRY(change_to_wanted(r, t, s));
         }
         for (size_t i = 0; stage != STAGE_OTHER && i < actual->count; i++) {
@@ -476,7 +459,7 @@ int krc_restore_list_changes(krc_restore *r, struct krc_restore_topic *t,
 
 bool krc_restore_keeps_timestamps(const struct krc_restore_topic *t)
 {
-    return has_setting(&t->settings, TIME_TYPE, "CreateTime");
+    return krc_settings_have(&t->settings, TIME_TYPE, "CreateTime");
 }
 
 bool krc_restore_holds_retention(const struct krc_restore_topic *t)
@@ -523,7 +506,8 @@ static int report_harm(krc_restore *r, const struct krc_restore_topic *t, const 
                           t->to_name, name, value, harm,
                           t->overdue.objection != NULL ? t->overdue.objection
                                                        : "the saved retention keeps more records");
-    if (!r->forces && stage_of(name) == STAGE_RETENTION && has_setting(&t->wanted, name, value))
+    if (!r->forces && stage_of(name) == STAGE_RETENTION &&
+        krc_settings_have(&t->wanted, name, value))
         KRC_TRY(KRC_REPORT(r, NOTE, KRC_NOWHERE,
                            "%s accepts a topic's saved retention, if the records that it deletes "
                            "were already past retention, and consumed, at the restore point",
@@ -560,7 +544,7 @@ int krc_restore_check_settings(krc_restore *r, const struct krc_restore_topic *t
     for (size_t i = 0; i < sizeof checks / sizeof *checks; i++)
         if (checks[i].does_harm)
             KRC_TRY(report_harm(r, t, checks[i].name, checks[i].harm));
-    if (!krc_settings_compact(s) || has_setting(s, LAG_MIN, NO_LIMIT))
+    if (!krc_settings_compact(s) || krc_settings_have(s, LAG_MIN, NO_LIMIT))
         return KRC_OK;
     enum krc_found kind =
         krc_settings_compact(&t->wanted) ? KRC_FOUND_NOTE : KRC_FOUND_TARGET_DIFFERS;
@@ -575,7 +559,7 @@ int krc_restore_report_differences(krc_restore *r, const struct krc_restore_topi
         const struct krc_topic_setting *actual = krc_settings_find(&t->settings, s->name);
         bool matters = krc_settings_find(&t->wanted, s->name) != NULL ||
                        (actual != NULL && actual->is_override);
-        if (matters && !has_setting(&t->settings, s->name, s->value))
+        if (matters && !krc_settings_have(&t->settings, s->name, s->value))
             KRC_TRY(KRC_REPORT(
                 r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                 "topic %s exists, and keeps its own settings: %s is %s, and was saved as %s",

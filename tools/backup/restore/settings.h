@@ -104,10 +104,6 @@ bool krc_restore_changes_protect_records(const struct krc_restore_topic *t);
 /* The size of the largest batch that a topic with these settings accepts. */
 size_t krc_settings_batch_max(const struct krc_topic_settings *settings);
 
-/* Whether `settings` has all values of `some`. */
-bool krc_settings_include(const struct krc_topic_settings *settings,
-                          const struct krc_topic_settings *some);
-
 /* Whether the setting `name` is a retention that would delete restored records at once. */
 bool krc_retention_would_delete(const struct krc_restore_topic *t,
                                 const struct krc_topic_settings *settings, const char *name);

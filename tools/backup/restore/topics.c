@@ -39,13 +39,6 @@ static bool gains_partitions(const krc_restore *r, const struct krc_restore_topi
 
 /* ---- Calls ----------------------------------------------------------------------------------- */
 
-static void queue_call(struct krc_restore_topic *t, enum krc_topic_verb verb,
-                       struct krc_topic_settings *settings)
-{
-    *t->call = (struct krc_topic_call){verb,      t->to_name,         settings,
-                                       &t->facts, t->partition_count, .replicas = t->replicas};
-}
-
 /* Returns how many were queued. */
 static int send_queued(krc_restore *r)
 {
@@ -186,7 +179,7 @@ static int check_standby_topic(krc_restore *r, struct krc_restore_topic *t)
                               "--full-every, and restore again",
                               t->name);
     if (gains_partitions(r, t))
-        queue_call(t, KRC_TOPIC_VALIDATE_GROWTH, NULL);
+        krc_queue_call(t, KRC_TOPIC_VALIDATE_GROWTH, NULL);
     return KRC_OK;
 }
 
@@ -224,7 +217,7 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
                            "to other partitions than before, unless the JSON lines lack the "
                            "original's last partitions",
                            t->to_name, has, (int)t->partition_count));
-    queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
+    krc_queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
     return KRC_OK;
 }
 
@@ -260,7 +253,7 @@ int krc_restore_look_up_topics(krc_restore *r)
         return krc_fail_nomem(r->error, r->topic_count * sizeof *r->calls);
     for (size_t i = 0; i < r->topic_count; i++) {
         r->topics[i].call = &r->calls[i];
-        queue_call(&r->topics[i], KRC_TOPIC_LOOK_UP, NULL);
+        krc_queue_call(&r->topics[i], KRC_TOPIC_LOOK_UP, NULL);
     }
     KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_rights));
@@ -364,7 +357,7 @@ static int await_partitions(krc_restore *r, struct krc_restore_topic *t)
 static int read_all_settings(krc_restore *r)
 {
     for (size_t i = 0; i < r->topic_count; i++)
-        queue_call(&r->topics[i], KRC_TOPIC_DESCRIBE, &r->topics[i].settings);
+        krc_queue_call(&r->topics[i], KRC_TOPIC_DESCRIBE, &r->topics[i].settings);
     KRC_TRY(send_and_await_topics(r, true));
     return for_topics(r, learn_settings);
 }
@@ -379,7 +372,7 @@ static int await_holds(krc_restore *r)
             if (t->call->refusal.code < 0)
                 t->changes.count = 0;
             else if (!krc_settings_include(&t->settings, &t->changes))
-                queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
+                krc_queue_call(t, KRC_TOPIC_DESCRIBE, &t->settings);
             else if (krc_restore_changes_protect_records(t))
                 r->settled_ms = krc_loop_now_ms() + SETTLE_MS;
         int rc = send_queued(r);
@@ -397,7 +390,7 @@ static int put_holds(krc_restore *r, enum krc_holds holds)
         if (may_alter(r, t) && krc_restore_lacks_records(t))
             KRC_TRY(krc_restore_list_holds(r, t, holds));
         if (!krc_settings_include(&t->settings, &t->changes))
-            queue_call(t, KRC_TOPIC_ALTER, &t->changes);
+            krc_queue_call(t, KRC_TOPIC_ALTER, &t->changes);
         else
             t->changes.count = 0;
     }
@@ -419,9 +412,9 @@ int krc_restore_prepare_topics(krc_restore *r)
     KRC_TRY(krc_restore_record_topics(r)); /* before any topic has a hold */
     for (struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         if (krc_restore_creates(t))
-            queue_call(t, KRC_TOPIC_CREATE, &t->initial);
+            krc_queue_call(t, KRC_TOPIC_CREATE, &t->initial);
         else
-            queue_call(t, gains_partitions(r, t) ? KRC_TOPIC_GROW : KRC_TOPIC_SKIP, NULL);
+            krc_queue_call(t, gains_partitions(r, t) ? KRC_TOPIC_GROW : KRC_TOPIC_SKIP, NULL);
     KRC_TRY(send_queued(r));
     KRC_TRY(for_topics(r, check_created));
     KRC_TRY(read_all_settings(r));
@@ -502,7 +495,7 @@ static int queue_changes(krc_restore *r, struct krc_restore_topic *t)
             "is being written; the restore that ends last applies them",
             t->to_name);
     if (t->changes.count > 0 && may_alter(r, t))
-        queue_call(t, KRC_TOPIC_ALTER, &t->changes);
+        krc_queue_call(t, KRC_TOPIC_ALTER, &t->changes);
     return KRC_OK;
 }
 
@@ -519,7 +512,7 @@ static int apply_change(krc_restore *r, struct krc_restore_topic *t, struct krc_
                 t->changes.list[i].name);
             return KRC_OK;
         }
-    queue_call(t, KRC_TOPIC_ALTER, &one);
+    krc_queue_call(t, KRC_TOPIC_ALTER, &one);
     int rc = krc_call_topics(r->client, t->call, 1, &r->arena, r->error);
     t->call->settings = NULL;
     return rc;
@@ -549,9 +542,9 @@ static int note_if_configured(krc_restore *r, struct krc_restore_topic *t)
     t->is_configured = t->changes.count == 0 || (may_alter(r, t) && t->others != KRC_OTHERS_BUSY &&
                                                  t->call->refusal.code == KRC_OK);
     for (size_t i = 0; i < t->wanted.count; i++) {
-        const struct krc_topic_settings one = {&t->wanted.list[i], 1};
-        t->is_configured &= krc_settings_include(&t->settings, &one) ||
-                            krc_settings_find(&t->changes, one.list->name) != NULL;
+        const struct krc_topic_setting *s = &t->wanted.list[i];
+        t->is_configured &= krc_settings_have(&t->settings, s->name, s->value) ||
+                            krc_settings_find(&t->changes, s->name) != NULL;
     }
     return KRC_OK;
 }
