@@ -47,7 +47,7 @@ static int refuse_unknown_partition(const struct krc_replay_partition *p, krc_er
 }
 
 /* Each job checks the partitions: its broker may lag behind that of another job. */
-static int open_client(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
+int krc_replay_connect(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
 {
     KRC_TRY(krc_client_open(client, run->config, NULL, NULL, krc_run_note_kind, run, error));
     KRC_TRY(load_topics(run, *client, error));
@@ -57,11 +57,6 @@ static int open_client(struct krc_replay_run *run, struct krc_client **client, k
             return refuse_unknown_partition(p, error);
     }
     return KRC_OK;
-}
-
-int krc_replay_connect(struct krc_replay_run *run, krc_error *error)
-{
-    return open_client(run, &run->client, error);
 }
 
 /* Ends the run, unless `rc` is no error: the whole job has failed, not one partition. */
@@ -453,7 +448,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
     if (job->number == 0)
         job->client = run->client;
     else
-        rc = open_client(run, &job->client, &error);
+        rc = krc_replay_connect(run, &job->client, &error);
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         job->opened_ms = job->swept_ms = krc_loop_now_ms();

@@ -111,8 +111,9 @@ void krc_job_leave_group(struct krc_replay_job *job);
 
 /* ---- A cluster: replay/cluster.c ------------------------------------------------------------- */
 
-/* Connects the run, and finds the partitions that it wants. */
-int krc_replay_connect(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
+/* Opens a client for the run or one of its jobs, and finds the partitions that the run wants. */
+int krc_replay_connect(struct krc_replay_run *run, struct krc_client **client,
+                       krc_error *error) KRC_MUST_USE;
 
 /* Runs a job from start to finish. */
 void krc_replay_cluster(struct krc_replay_job *job);

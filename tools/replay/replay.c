@@ -315,7 +315,7 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
 {
     const krc_config *config = run->config;
     if (config->log_dir_count == 0)
-        return krc_replay_connect(run, error);
+        return krc_replay_connect(run, &run->client, error);
     krc_use_archives();
     KRC_TRY(krc_places_open(&run->places, config, error));
     krc_log_places_report(&run->places, krc_run_note, run);
@@ -383,11 +383,6 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     return rc;
 }
 
-static void pass_note(void *run, const struct krc_event *note)
-{
-    krc_run_report(run, note);
-}
-
 static int check_and_run(struct krc_replay_run *run, krc_error *error)
 {
     int is_done = run->options->recover ? krc_replay_publish(run, error) : 0;
@@ -412,7 +407,7 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
                                  .losses = {.findings = config->findings}};
     if (options->stop != NULL || config->interrupt.is_asked != NULL)
         copy->interrupt = (struct krc_interrupt){krc_run_ask, &run};
-    krc_config_set_note(copy, pass_note, &run);
+    krc_config_set_note(copy, krc_run_report, &run);
     pthread_mutex_init(&run.mutex, NULL); /* finding the source reports notes */
     int rc = check_and_run(&run, error);
     krc_field_decoder_report(run.decoder);

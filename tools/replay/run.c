@@ -9,8 +9,9 @@
 #include "base/vec.h"
 #include "output/policy.h"
 
-void krc_run_report(struct krc_replay_run *run, const struct krc_event *event)
+void krc_run_report(void *arg, const struct krc_event *event)
 {
+    struct krc_replay_run *run = arg;
     struct krc_event copy = *event;
     krc_event_make_printable(&copy);
     pthread_mutex_lock(&run->mutex);

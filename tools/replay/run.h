@@ -126,8 +126,8 @@ bool krc_run_isolates(const struct krc_replay_run *run, int rc);
 int krc_run_postpone(struct krc_replay_run *run, const struct krc_topic_partition *place,
                      krc_error *error) KRC_MUST_USE;
 
-/* Hands an event to the application. */
-void krc_run_report(struct krc_replay_run *run, const struct krc_event *event);
+/* Hands an event to the application.  It also serves as a krc_note_fn. */
+void krc_run_report(void *run, const struct krc_event *event);
 
 /* Like krc_run_report, with a message about offsets [from, to) of a partition. */
 void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,

@@ -161,11 +161,6 @@ static bool needs_start_queries(const struct krc_replay_job *job)
     return false;
 }
 
-static void report_deleted_start(void *run, const struct krc_event *note)
-{
-    krc_run_report(run, note);
-}
-
 /* An offset's metadata keeps that finding: this prefix, the start and end times, and the log start. */
 #define DELETED_START_PREFIX "krc-deleted-start "
 
@@ -234,8 +229,7 @@ static int check_start_time(struct krc_replay_job *job, krc_error *error)
                 (struct krc_window_start){w->policy.topic, w->place.partition,
                                           job->run->config->replay_start_ms, w->start, .owner = w};
     }
-    int rc =
-        krc_check_deleted_starts(job->client, starts, count, report_deleted_start, job->run, error);
+    int rc = krc_check_deleted_starts(job->client, starts, count, krc_run_report, job->run, error);
     for (int i = 0; i < rc; i++)
         keep_deleted_start(&starts[i]);
     free(starts);
