@@ -153,17 +153,18 @@ size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point)
 
 /* ---- Batches --------------------------------------------------------------------------------- */
 
-static bool is_within_point(const struct krc_point_log *log, int64_t producer, int64_t offset)
+bool krc_point_withholds(const struct krc_point_log *log, struct krc_later_txns txns)
 {
     for (size_t i = 0; i < log->later_count; i++)
-        if (log->later[i].producer == producer && log->later[i].from <= offset)
-            return false;
-    return offset < log->until;
+        if (log->later[i].producer == txns.producer && log->later[i].from <= txns.from)
+            return true;
+    return false;
 }
 
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *h)
 {
-    return is_within_point(log, h->transactional ? h->producer_id : -1, h->base_offset);
+    const struct krc_later_txns txns = {h->transactional ? h->producer_id : -1, h->base_offset};
+    return h->base_offset < log->until && !krc_point_withholds(log, txns);
 }
 
 bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batch_header *h)
@@ -175,7 +176,7 @@ bool krc_tail_batch_at(const struct krc_buffer *tail, size_t at, struct krc_batc
 
 int krc_point_leave_out(struct krc_point_log *log, struct krc_later_txns later, krc_error *error)
 {
-    if (!is_within_point(log, later.producer, later.from))
+    if (later.from >= log->until || krc_point_withholds(log, later))
         return KRC_OK;
     KRC_TRY(KRC_GROW(log->later, log->later_count, error));
     log->later[log->later_count++] = later;

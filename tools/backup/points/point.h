@@ -176,6 +176,8 @@ static inline bool krc_point_is_proven_in(const struct krc_saved_point *point, c
  * partitions were newly excluded. */
 size_t krc_point_exclude_unproven_topics(struct krc_saved_point *point);
 
+/* Whether the log's `later` covers these transactions. */
+bool krc_point_withholds(const struct krc_point_log *log, struct krc_later_txns txns);
 bool krc_point_has_batch(const struct krc_point_log *log, const struct krc_batch_header *header);
 
 /* Whether a whole batch begins at this byte. */

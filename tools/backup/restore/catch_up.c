@@ -4,7 +4,6 @@
 #include "backup/restore/overdue.h"
 #include "backup/restore/settings.h"
 #include "backup/restore/standby.h"
-#include "base/crc64.h"
 #include "consumer/scan.h"
 
 struct comparison {
@@ -52,11 +51,6 @@ static int fail_different(const struct comparison *c, const struct krc_restored 
     return KRC_E_MISMATCH;
 }
 
-static uint64_t hash_of_key(const struct krc_record *record)
-{
-    return krc_crc64(0, record->key.data, record->key.len);
-}
-
 /* Passes a saved record that the target lacks, if Kafka may have removed it there.  Compaction leaves an
  * unused offset, and removes only a tombstone or a record whose key comes again.  Retention moves the
  * log start past the record.
@@ -74,9 +68,9 @@ static int pass_removed_record(struct comparison *c, struct krc_restore_walk *w,
         !krc_settings_compact(&c->t->settings))
         return fail_different(c, &w->partition->row);
     if (wanted->value.data == NULL && !p->has_earlier_copy)
-        krc_index_remove(&c->unexplained, hash_of_key(wanted));
+        krc_index_remove(&c->unexplained, krc_key_hash(wanted));
     else
-        KRC_TRY(krc_index_put_number(&c->unexplained, hash_of_key(wanted), 0, error));
+        KRC_TRY(krc_index_put_number(&c->unexplained, krc_key_hash(wanted), 0, error));
     size_t stop = w->at.stops;
     KRC_TRY(krc_restore_walk_pass(w, wanted->offset, w->at.target, 1, error));
     for (; p->has_earlier_copy && stop < w->at.stops; stop++)
@@ -122,7 +116,7 @@ static int compare_batch(void *arg, void *owner, krc_batch *batch,
                 return fail_different(c, &w->partition->row);
         }
         if (c->unexplained.count > 0)
-            krc_index_remove(&c->unexplained, hash_of_key(&wanted));
+            krc_index_remove(&c->unexplained, krc_key_hash(&wanted));
         if (there.timestamp_ms != wanted.timestamp_ms &&
             info->timestamp_type == KRC_LOG_APPEND_TIME)
             KRC_TRY(check_append_time(r, c->t));

@@ -81,14 +81,6 @@ static const struct krc_point_log *withheld(const struct krc_restore_input *b,
     return b->keeps_to_point ? part->in_point : &none;
 }
 
-static bool withholds(const struct krc_point_log *log, struct krc_later_txns txns)
-{
-    for (size_t i = 0; i < log->later_count; i++)
-        if (log->later[i].producer == txns.producer && log->later[i].from <= txns.from)
-            return true;
-    return false;
-}
-
 /* ---- The tail of a point --------------------------------------------------------------------- */
 
 /* Records behind an open transaction are in a point before they are in a history.  If the cluster
@@ -175,7 +167,7 @@ static bool continues_checkpoint(const struct krc_restore_input *b,
 {
     const struct krc_point_log *now = withheld(b, part), *then = &part->checkpoint.log;
     for (size_t i = 0; i < now->later_count; i++)
-        if (now->later[i].from < then->until && !withholds(then, now->later[i]))
+        if (now->later[i].from < then->until && !krc_point_withholds(then, now->later[i]))
             return false;
     return then->until <= (b->keeps_to_point ? now->until : krc_archived(part->place)->end);
 }
@@ -242,7 +234,7 @@ static void begin_after_checkpoint(const struct krc_restore_input *b, struct krc
     part->records = part->checkpoint.records;
     part->bytes = part->checkpoint.bytes;
     for (size_t i = 0; i < then->later_count; i++)
-        if (!withholds(withheld(b, part), then->later[i]))
+        if (!krc_point_withholds(withheld(b, part), then->later[i]))
             part->from = krc_least(part->from, then->later[i].from);
 }
 
@@ -333,7 +325,7 @@ static int follow_key(void *arg, const struct krc_batch_header *header,
                       const struct krc_record *record, krc_error *error)
 {
     struct key_order *order = arg;
-    uint64_t key = krc_crc64(0, record->key.data, record->key.len);
+    uint64_t key = krc_key_hash(record);
     const int64_t *is_deleted = krc_index_number(&order->late, key);
     krc_index_remove(&order->stale, key);
     if (!krc_point_has_batch(order->then, header))

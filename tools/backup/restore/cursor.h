@@ -5,6 +5,7 @@
 #define KRC_BACKUP_RESTORE_CURSOR_H
 
 #include "backup/restore/input.h"
+#include "base/crc64.h"
 #include "consumer/source/tracker.h"
 
 /* A cursor must not move in memory until it has ended. */
@@ -78,5 +79,10 @@ int krc_input_read_range(const struct krc_restore_input *backup, const struct kr
  * NULL if they are equal.  `has_own_time` means that the cluster sets the timestamps. */
 const char *krc_record_difference(const struct krc_record *a, const struct krc_record *b,
                                   bool has_own_time);
+
+static inline uint64_t krc_key_hash(const struct krc_record *record)
+{
+    return krc_crc64(0, record->key.data, record->key.len);
+}
 
 #endif

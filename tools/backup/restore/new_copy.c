@@ -9,14 +9,9 @@
 /* A key's state is the hash of its last record in the target, plus these bits. */
 enum { KEY_AGREES = 1, KEY_GETS_RECORD = 2, KEY_BITS = KEY_AGREES | KEY_GETS_RECORD };
 
-static uint64_t key_hash(const struct krc_record *record)
-{
-    return krc_crc64(0, record->key.data, record->key.len);
-}
-
 static uint64_t record_hash(const struct krc_record *record)
 {
-    return krc_crc64(key_hash(record) ^ (uint64_t)record->timestamp_ms, record->value.data,
+    return krc_crc64(krc_key_hash(record) ^ (uint64_t)record->timestamp_ms, record->value.data,
                      record->value.len);
 }
 
@@ -52,7 +47,7 @@ static int note_restored_keys(void *arg, void *owner, krc_batch *batch,
     for (struct krc_record record; krc_next(batch, &record) == 1;) {
         bool may_be_gone = record.value.data == NULL || record.key.data == NULL ||
                            record.offset < c->expired_until;
-        KRC_TRY(krc_index_put_number(&c->states, key_hash(&record),
+        KRC_TRY(krc_index_put_number(&c->states, krc_key_hash(&record),
                                      key_state_after(&record) | (may_be_gone ? KEY_AGREES : 0),
                                      error));
     }
@@ -63,7 +58,7 @@ static int compare_copied_key(void *arg, const struct krc_batch_header *header,
                               const struct krc_record *record, krc_error *error)
 {
     struct key_comparison *c = arg;
-    const int64_t *known = krc_index_number(&c->states, key_hash(record));
+    const int64_t *known = krc_index_number(&c->states, krc_key_hash(record));
     int64_t state = known != NULL ? *known & ~KEY_AGREES : 0;
     bool may_have_expired = known == NULL && c->checkpoint->target_start > 0;
     if (record->key.data == NULL || may_have_expired)
@@ -72,7 +67,7 @@ static int compare_copied_key(void *arg, const struct krc_batch_header *header,
         state |= KEY_GETS_RECORD;
     else if (state == key_state_after(record))
         state |= KEY_AGREES;
-    return krc_index_put_number(&c->states, key_hash(record), state, error);
+    return krc_index_put_number(&c->states, krc_key_hash(record), state, error);
 }
 
 int krc_restore_compare_keys(krc_restore *r, const struct krc_restore_topic *t,
