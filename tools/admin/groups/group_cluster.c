@@ -392,11 +392,7 @@ static int take_groups(struct reading *r, krc_group_list *groups)
 /* The error of the one group that was requested. */
 static int check_group(const struct query *g, krc_error *error)
 {
-    if (g->group.error.code < 0) {
-        if (error != NULL)
-            *error = g->group.error;
-        return g->group.error.code;
-    }
+    KRC_TRY(krc_return(g->group.error.code, &g->group.error, error));
     if (g->group.state == NULL && !g->has_offsets)
         return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no group %s", g->name);
     return KRC_OK;

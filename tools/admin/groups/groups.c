@@ -103,10 +103,7 @@ int krc_groups_first_error(const krc_group_list *groups, krc_error *error)
 {
     const struct krc_group *group;
     for (size_t i = 0; (group = krc_group_at(groups, i)) != NULL; i++)
-        if (group->error.code < 0) {
-            *error = group->error;
-            return error->code;
-        }
+        KRC_TRY(krc_return(group->error.code, &group->error, error));
     return KRC_OK;
 }
 

@@ -75,10 +75,8 @@ static int new_list(const krc_committed_list *offsets, krc_lag_list **out, krc_e
 static int check_complete(const krc_lag_list *lags, krc_error *error)
 {
     for (const struct krc_lag *lag = lags->rows; lag < lags->rows + lags->count; lag++)
-        if (lag->error.code == KRC_E_INTERRUPTED) {
-            *error = lag->error;
-            return error->code;
-        }
+        if (lag->error.code == KRC_E_INTERRUPTED)
+            return krc_return(lag->error.code, &lag->error, error);
     return KRC_OK;
 }
 

@@ -233,10 +233,8 @@ static int check_hanging(const struct listing *l, const struct krc_transaction *
 {
     int64_t since_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
     const krc_error *hidden = t->id == NULL ? hidden_ids(l->admin, l->logs) : NULL;
-    if (hidden != NULL && concerns_all(hidden->code)) {
-        *l->error = *hidden;
-        return hidden->code;
-    }
+    if (hidden != NULL && concerns_all(hidden->code))
+        return krc_return(hidden->code, hidden, l->error);
     if (hidden != NULL)
         return refuse_alive(l, t, "it may be alive, because ", hidden->message);
     if (t->state != KRC_TRANSACTION_HANGING)
@@ -279,10 +277,7 @@ static int find_open(struct listing *l, const krc_committed_list *selection, int
     admin->listed_next = 0;
     admin->listed_ms = rc < 0 ? 0 : krc_monotonic_ms();
     KRC_TRY(rc);
-    if (l->list->summaries->error.code < 0) {
-        *l->error = l->list->summaries->error;
-        return l->error->code;
-    }
+    KRC_TRY(krc_return(l->list->summaries->error.code, &l->list->summaries->error, l->error));
     if ((*t = take_listed(admin, place->topic, place->partition, first_offset)) == NULL)
         return krc_fail(l->error, KRC_E_NOT_FOUND,
                         "%s-%d: no open transaction begins at offset %lld", place->topic,

@@ -80,10 +80,7 @@ static int take_log_ends(krc_committed_list *list, const krc_lag_list *lags, krc
         const struct krc_lag *lag = krc_lag_find(lags, row->group, row->topic, row->partition);
         if (lag == NULL)
             continue;
-        if (lag->error.code < 0) {
-            *error = lag->error;
-            return error->code;
-        }
+        KRC_TRY(krc_return(lag->error.code, &lag->error, error));
         row->offset = row->offset == KRC_SPARK_EARLIEST ? lag->log.log_start_offset
                                                         : lag->log.last_stable_offset;
     }
