@@ -78,17 +78,13 @@ size_t krc_committed_count(const krc_committed_list *list)
     return list == NULL ? 0 : list->count;
 }
 
-int krc_committed_compare(const struct krc_committed *a, const struct krc_committed *b)
+int krc_committed_compare(const void *left, const void *right)
 {
+    const struct krc_committed *a = left, *b = right;
     int order = a->group == b->group ? 0 : strcmp(a->group, b->group);
     if (order == 0 && a->topic != b->topic)
         order = strcmp(a->topic, b->topic);
     return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
-}
-
-static int compare_nodes(const void *left, const void *right)
-{
-    return krc_committed_compare(left, right);
 }
 
 static int compare_pointers(const void *left, const void *right)
@@ -130,7 +126,7 @@ const struct krc_committed *krc_committed_find(const krc_committed_list *list, c
                                *key = &wanted;
     if (krc_committed_count(list) == 0 || group == NULL || topic == NULL)
         return NULL;
-    struct krc_committed *const *node = tfind(key, &list->tree, compare_nodes);
+    struct krc_committed *const *node = tfind(key, &list->tree, krc_committed_compare);
     if (node == NULL)
         node = bsearch(&key, list->rows, list->sorted, sizeof *list->rows, compare_pointers);
     return node == NULL ? NULL : *node;
@@ -186,7 +182,7 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
     if (!krc_arena_share_text(&list->arena, &copy->group, last->group) ||
         !krc_arena_share_text(&list->arena, &copy->topic, last->topic) ||
         !krc_arena_share_text(&list->arena, &copy->metadata, last->metadata) ||
-        (!ascends && tsearch(copy, &list->tree, compare_nodes) == NULL))
+        (!ascends && tsearch(copy, &list->tree, krc_committed_compare) == NULL))
         return krc_fail_nomem(error, sizeof *copy);
     list->sorted += ascends;
     list->rows[list->count++] = copy;

@@ -23,8 +23,8 @@ struct krc_committed_list {
     char *text;
 };
 
-/* The order of lists: by group, topic and partition. */
-int krc_committed_compare(const struct krc_committed *a, const struct krc_committed *b);
+/* Orders two struct krc_committed as lists do: by group, topic and partition. */
+int krc_committed_compare(const void *left, const void *right);
 
 /* Builds a row from these fields, and marks all other fields as unknown. */
 struct krc_committed krc_committed_of(const char *group, const char *topic, int32_t partition,

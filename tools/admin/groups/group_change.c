@@ -47,11 +47,11 @@ static int put_entry(struct change *c, const struct krc_committed *row,
     return KRC_OK;
 }
 
-static int check_group(struct change *c, const struct rows *rows)
+static int check_rows(struct change *c)
 {
     struct krc_commit_entry entry;
-    for (size_t i = 0; i < rows->count; i++)
-        KRC_TRY(put_entry(c, krc_committed_at(c->list, rows->first + i), &entry));
+    for (size_t i = 0; i < krc_committed_count(c->list); i++)
+        KRC_TRY(put_entry(c, krc_committed_at(c->list, i), &entry));
     return KRC_OK;
 }
 
@@ -168,9 +168,7 @@ static int commit_group(struct change *c, const struct rows *rows)
 
 /* ---- All groups ------------------------------------------------------------------------------ */
 
-typedef int rows_fn(struct change *c, const struct rows *rows);
-
-static int each_group(struct change *c, rows_fn *each)
+static int commit_groups(struct change *c)
 {
     const struct krc_committed *row;
     for (size_t first = 0; (row = krc_committed_at(c->list, first)) != NULL;) {
@@ -178,7 +176,7 @@ static int each_group(struct change *c, rows_fn *each)
         while ((row = krc_committed_at(c->list, first + rows.count)) != NULL &&
                strcmp(row->group, rows.group) == 0)
             rows.count++;
-        KRC_TRY(each(c, &rows));
+        KRC_TRY(commit_group(c, &rows));
         first += rows.count;
     }
     return KRC_OK;
@@ -188,11 +186,9 @@ int krc_group_cluster_commit(krc *handle, const krc_committed_list *list, bool *
                              krc_error *error)
 {
     struct change c = {handle, list, is_committed, error};
-    if (handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "log directories have no coordinators, so this needs a cluster");
+    KRC_TRY(krc_need_coordinators(handle, error));
     KRC_TRY(krc_refresh_topics(handle, list, error));
-    KRC_TRY(each_group(&c, check_group)); /* before anything is changed */
+    KRC_TRY(check_rows(&c)); /* before anything is changed */
     KRC_TRY(krc_groups_check_idle(handle->client, list, error));
-    return each_group(&c, commit_group);
+    return commit_groups(&c);
 }

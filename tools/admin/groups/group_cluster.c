@@ -528,13 +528,19 @@ int krc_groups_read_listed(struct krc_client *client, const krc_committed_list *
     return rc;
 }
 
+int krc_need_coordinators(const krc *handle, krc_error *error)
+{
+    return handle->client != NULL
+               ? KRC_OK
+               : krc_fail(error, KRC_E_STATE,
+                          "log directories have no coordinators, so this needs a cluster");
+}
+
 int krc_group_cluster_read(krc *handle, const char *group, krc_committed_list *offsets,
                            krc_group_list *groups, krc_error *error)
 {
     struct reading r = {.client = handle->client, .offsets = offsets, .error = error};
-    if (handle->client == NULL)
-        return krc_fail(error, KRC_E_STATE,
-                        "log directories have no coordinators, so this needs a cluster");
+    KRC_TRY(krc_need_coordinators(handle, error));
     KRC_TRY(krc_refresh_topics(handle, NULL, error));
     int rc = group == NULL ? list_groups(&r) : add_named(&r, group);
     if (rc >= 0)

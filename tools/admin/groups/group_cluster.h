@@ -5,6 +5,9 @@
 #include "admin/groups/groups.h"
 #include "consumer/driver/client.h"
 
+/* Fails with KRC_E_STATE if the consumer reads log directories. */
+int krc_need_coordinators(const krc *handle, krc_error *error) KRC_MUST_USE;
+
 /* Fails with KRC_E_BUSY if the group has members.  The message names the members. */
 int krc_group_check_idle(struct krc_client *client, const char *group,
                          krc_error *error) KRC_MUST_USE;

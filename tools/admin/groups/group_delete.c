@@ -35,14 +35,6 @@ static int call_coordinator(krc *handle, const char *group, struct krc_request *
                         : "");
 }
 
-static int check_cluster(const krc *handle, krc_error *error)
-{
-    return handle->client != NULL
-               ? KRC_OK
-               : krc_fail(error, KRC_E_STATE,
-                          "log directories have no coordinators, so this needs a cluster");
-}
-
 /* ---- Groups ---------------------------------------------------------------------------------- */
 
 static enum krc_response_action take_group(struct krc_request *call,
@@ -58,7 +50,7 @@ int krc_group_cluster_delete(krc *handle, const char *group, krc_error *error)
     struct krc_bytes name = krc_bytes_of(group);
     struct krc_delete_groups_request request = {.groups = &name, .group_count = 1};
     struct krc_request call = {.api = &krc_delete_groups_api, .body = &request, .take = take_group};
-    KRC_TRY(check_cluster(handle, error));
+    KRC_TRY(krc_need_coordinators(handle, error));
     return call_coordinator(handle, group, &call, error);
 }
 
@@ -98,9 +90,7 @@ static int put_topics(const krc_committed_list *list, struct krc_offset_delete_r
                       struct krc_arena *arena, krc_error *error)
 {
     const struct krc_committed *row, *last = NULL;
-    size_t count = 0;
-    while (krc_committed_at(list, count) != NULL)
-        count++;
+    size_t count = krc_committed_count(list);
     int32_t *partitions = krc_arena_take(arena, (count + 1) * sizeof *partitions);
     request->topics = krc_arena_take(arena, (count + 1) * sizeof *request->topics);
     if (partitions == NULL || request->topics == NULL)
@@ -137,7 +127,7 @@ int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list
     struct krc_request call = {
         .api = &krc_offset_delete_api, .body = &request, .take = take_offsets, .arg = &refusal};
     struct krc_arena arena = {0};
-    KRC_TRY(check_cluster(handle, error));
+    KRC_TRY(krc_need_coordinators(handle, error));
     if (first == NULL)
         return KRC_OK;
     request.group = krc_bytes_of(first->group);

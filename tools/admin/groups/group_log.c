@@ -19,6 +19,7 @@
 #include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
+#include "base/vec.h"
 #include "consumer/private.h"
 #include "kafka/groups/subscription.h"
 
@@ -41,13 +42,6 @@ struct fold {
 
 /* ---- Trees --------------------------------------------------------------------------------- */
 
-typedef int compare_fn(const void *a, const void *b);
-
-static int by_partition(const void *a, const void *b)
-{
-    return krc_committed_compare(a, b);
-}
-
 /* Sorts by group, with the group's own record first. */
 static int by_group(const void *left, const void *right)
 {
@@ -58,7 +52,7 @@ static int by_group(const void *left, const void *right)
     return order != 0 ? order : (a->type > b->type) - (a->type < b->type);
 }
 
-static void drop(void **tree, const void *key, compare_fn *compare)
+static void drop(void **tree, const void *key, krc_order_fn *compare)
 {
     void *const *found = tfind(key, tree, compare);
     void *old = found != NULL ? *found : NULL;
@@ -69,7 +63,7 @@ static void drop(void **tree, const void *key, compare_fn *compare)
 }
 
 /* Inserts an element, or replaces an equal one. The tree owns it; NULL: its allocation failed. */
-static int keep(void **tree, void *element, compare_fn *compare, krc_error *error)
+static int keep(void **tree, void *element, krc_order_fn *compare, krc_error *error)
 {
     void **slot = element != NULL ? tsearch(element, tree, compare) : NULL;
     if (slot == NULL) {
@@ -111,7 +105,7 @@ static int fold_offset(struct fold *fold, const struct krc_group_key *key, struc
     KRC_TRY(text(fold, key->group, &row.group, error));
     KRC_TRY(topic_text(fold, key->topic, &row.topic, error));
     if (value.data == NULL) {
-        drop(&fold->offsets, &row, by_partition);
+        drop(&fold->offsets, &row, krc_committed_compare);
         return KRC_OK;
     }
     KRC_TRY(krc_offset_commit_read(value, &commit, error));
@@ -121,7 +115,7 @@ static int fold_offset(struct fold *fold, const struct krc_group_key *key, struc
     row.leader_epoch = commit.leader_epoch;
     row.commit_time_ms = commit.commit_time_ms;
     row.topic_id = commit.topic_id;
-    return keep(&fold->offsets, krc_committed_copy(&row), by_partition, error);
+    return keep(&fold->offsets, krc_committed_copy(&row), krc_committed_compare, error);
 }
 
 static struct note *copy_note(const struct note *note)
@@ -213,12 +207,12 @@ static int fold_pending(void *arg, const struct krc_record *record, krc_error *e
     KRC_TRY(text(fold, key.group, &row.group, error));
     KRC_TRY(topic_text(fold, key.topic, &row.topic, error));
     KRC_TRY(krc_offset_commit_read(record->value, &commit, error));
-    void *const *found = tfind(&row, &fold->offsets, by_partition);
+    void *const *found = tfind(&row, &fold->offsets, krc_committed_compare);
     if (found != NULL)
         row = *(const struct krc_committed *)*found;
     row.is_pending = true;
     row.pending_offset = commit.offset;
-    return keep(&fold->offsets, krc_committed_copy(&row), by_partition, error);
+    return keep(&fold->offsets, krc_committed_copy(&row), krc_committed_compare, error);
 }
 
 static int fold_record(void *arg, const struct krc_record *record, krc_error *error)

@@ -141,24 +141,16 @@ static void copy_member(struct copying *c, struct krc_member *member)
 
 static struct listed_group *copy_group(struct copying *c, const struct krc_group *group)
 {
-    struct listed_group *to = copy(c, &(struct listed_group){0}, sizeof *to);
+    struct listed_group to = {.group = *group};
     struct krc_member *members = copy(c, group->members, group->member_count * sizeof *members);
     for (size_t i = 0; !c->failed && i < group->member_count; i++)
         copy_member(c, &members[i]);
-    const char *id = copy_text(c, group->id);
-    const char *type = copy_text(c, group->type), *state = copy_text(c, group->state);
-    const char *assignor = copy_text(c, group->assignor);
-    if (c->failed)
-        return NULL;
-    to->group = (struct krc_group){.id = id,
-                                   .type = type,
-                                   .state = state,
-                                   .assignor = assignor,
-                                   .coordinator = group->coordinator,
-                                   .members = members,
-                                   .member_count = group->member_count,
-                                   .error = group->error};
-    return to;
+    to.group.members = members;
+    to.group.id = copy_text(c, group->id);
+    to.group.type = copy_text(c, group->type);
+    to.group.state = copy_text(c, group->state);
+    to.group.assignor = copy_text(c, group->assignor);
+    return copy(c, &to, sizeof to);
 }
 
 static int index_owners(struct listed_group *listed, krc_error *error)

@@ -48,36 +48,21 @@ static enum krc_range range_of(const struct krc_lag *lag)
                                                         : KRC_IN_RANGE;
 }
 
-static void take_offset(struct krc_log_offsets *log, const struct krc_offset_query *answer)
-{
-    switch (answer->kind) {
-    case KRC_LOG_START_OFFSET:
-        log->log_start_offset = answer->offset;
-        break;
-    case KRC_LAST_STABLE_OFFSET:
-        log->last_stable_offset = answer->offset;
-        break;
-    case KRC_HIGH_WATERMARK:
-        log->high_watermark = answer->offset;
-        break;
-    default:
-        log->log_end_offset = answer->offset;
-    }
-}
-
+/* The answers are in the order of `kinds`. */
 static void take_offsets(const struct measuring *m, struct krc_lag *lag,
                          const struct krc_offset_query *answers)
 {
     lag->error = (krc_error){.code = KRC_OK};
-    lag->log = (struct krc_log_offsets){-1, -1, -1, -1};
+    lag->log =
+        (struct krc_log_offsets){.log_start_offset = answers[0].offset,
+                                 .high_watermark = answers[1].offset,
+                                 .log_end_offset = answers[2].offset,
+                                 .last_stable_offset = m->ranges_only ? -1 : answers[3].offset};
     lag->offsets = lag->records = lag->undecided = -1;
     lag->is_recreated = lag->is_upper_bound = lag->has_empty_tail = false;
     lag->range = KRC_RANGE_UNKNOWN;
-    for (size_t i = 0; i < kinds_of(m); i++) {
-        take_offset(&lag->log, &answers[i]);
-        if (lag->error.code == KRC_OK)
-            lag->error = answers[i].error;
-    }
+    for (size_t i = 0; lag->error.code == KRC_OK && i < kinds_of(m); i++)
+        lag->error = answers[i].error;
     if (lag->error.code < 0)
         return;
     lag->range = range_of(lag);
