@@ -196,7 +196,7 @@ START_TEST(no_offset_of_a_deleted_topic_is_sent)
     t.topic.is_omitted = false;
     DOES(copy_ends(KRC_JOB_SENDING, KRC_E_REFUSED), "note");
     t.topic.is_omitted = true;
-    DOES(copy_ends(KRC_JOB_SENDING, KRC_E_REFUSED), "note");
+    DOES(copy_ends(KRC_JOB_SENDING, _i == 0 ? KRC_OK : KRC_E_REFUSED), _i == 0 ? "" : "note");
     ck_assert(lacking() == NOTHING);
 }
 END_TEST
@@ -254,7 +254,7 @@ int main(void)
     tcase_add_test(tc, an_offset_is_sent_until_the_group_accepts_it);
     tcase_add_loop_test(tc, the_group_never_gets_an_offset_that_may_be_rolled_back, 0, 2);
     tcase_add_loop_test(tc, the_offset_of_an_earlier_run_is_sent_if_it_is_continued, 0, 2);
-    tcase_add_test(tc, no_offset_of_a_deleted_topic_is_sent);
+    tcase_add_loop_test(tc, no_offset_of_a_deleted_topic_is_sent, 0, 2);
     tcase_add_test(tc, a_failed_read_is_an_error_only_if_it_ends_the_transaction);
     tcase_add_test(tc, five_seconds_without_a_chance_to_read_get_one_warning);
     tcase_add_test(tc, a_consumer_that_stops_does_not_repeat_a_warning);

@@ -117,6 +117,7 @@ END_TEST
 
 START_TEST(a_program_that_only_releases_gets_one_warning)
 {
+    DOES(krc_note_unfinished(&handle), "");
     DOES(poll_after(INTERVAL_MS), "begin");
     a->work.current = &delivery;
     delivery.holder = &holder;
