@@ -1,14 +1,13 @@
 # Mutation testing: see README.md.  Only the library has AddressSanitizer's checks, to save time.
 
-WHOLE_MODULES   := offsets txnfilter kafka/records
+WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the other modules, only the files below.  FILE chooses any other one.
-MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/commit consumer/source kafka/cluster/fetch \
+MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
                    consumer/checkpoint.c consumer/checkpoint_text.c consumer/source/history_put.c \
-                   $(filter-out %/holds.c,$(wildcard consumer/commit/*.c)) \
                    $(patsubst %,tools/migrate/compare/%.c,cleanup keys policy retention) \
                    kafka/cluster/fetch/remote.c kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
@@ -19,7 +18,6 @@ OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rule
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.
-JUDGES_consumer/commit := $(patsubst %,tests/unit/consumer/test_%.c,ack store_commits)
 JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c
 JUDGES_migrate/compare := tests/unit/migrate/compare/test_cleanup.c
 JUDGES_archive       := $(patsubst %,tests/cli/%.sh,files prune stale verify)
