@@ -5,7 +5,8 @@ SANITIZED_PYTHON = PYTHONMALLOC=malloc \
     LD_PRELOAD="$$($(CC) -print-file-name=libasan.so) $$($(CC) -print-file-name=libstdc++.so)" \
     ASAN_OPTIONS=$$ASAN_OPTIONS:detect_leaks=0
 ifeq ($(VARIANT),asan)
-$(BUILD)/examples/json_database $(BUILD)/tests/fuzz/columns: private ALL_LDFLAGS += -Wl,--no-as-needed -lstdc++
+$(addprefix $(BUILD)/,krc examples/json_database tests/fuzz/columns): \
+    private ALL_LDFLAGS += -Wl,--push-state,--no-as-needed -lstdc++ -Wl,--pop-state
 endif
 
 .PHONY: check-decoding
