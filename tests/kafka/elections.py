@@ -159,4 +159,6 @@ def check_elections():
         scene = Scene(cluster, helper, folder)
         for part in PARTS:
             if not wanted or part.__name__ in wanted:
+                # A new admin client: the last one has forgotten the brokers that were suspended.
+                helper("request-timeout", 10000)
                 attempt(f"elections: {part.__name__}", part, scene)
