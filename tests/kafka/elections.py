@@ -109,7 +109,9 @@ def replaced_leader(scene):
     suspend(brokers[1])
     try:
         scene.wait_for_leader("replaced", 2, ["2"])
-        scene.helper("send", "replaced", 0, 10, 10, 10)
+        # Kafka's producer can keep waiting for a suspended broker that it knows.
+        with Helper(f"127.0.0.1:{brokers[2].port}", scene.folder) as helper:
+            helper("send", "replaced", 0, 10, 10, 10)
         check_stored("replaced", scene, range(20))
         suspend(controller)
         resume(brokers[1])
