@@ -56,7 +56,8 @@ emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
 link_headers() {
     mkdir -p "$root/include"
     (cd /usr/include && cp -rsf "$PWD"/uv* "$PWD"/sqlite3.h "$PWD"/zstd*.h "$PWD"/lz4*.h \
-        "$PWD"/zlib.h "$PWD"/zconf.h "$PWD"/snappy-c.h "$PWD"/check*.h "$PWD"/openssl "$root/include")
+        "$PWD"/zlib.h "$PWD"/zconf.h "$PWD"/xxhash.h "$PWD"/snappy-c.h "$PWD"/check*.h \
+        "$PWD"/openssl "$root/include")
     (cd "/usr/include/$(gcc -print-multiarch)" && cp -rsf "$PWD"/openssl "$PWD"/curl "$root/include")
 }
 
