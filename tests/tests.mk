@@ -365,8 +365,9 @@ check-slow: ## the rest; run it before a release, as root
 	    "$(MAKE) --no-print-directory check-releases SUITES=all"
 
 .PHONY: slow-parts
-slow-parts: # for .github/workflows/slow.yml
-	@printf '%s\n' $(SLOW) 'check-releases SUITES=all'
+slow-parts: # for .github/workflows/slow.yml, which ends a job after six hours
+	@printf '%s\n' $(filter-out check-arch,$(SLOW)) $(MACHINES:%='check-arch MACHINES=%') \
+	    $(ALL_RELEASES:%='check-releases SUITES=all RELEASES=%')
 
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL linked

@@ -26,11 +26,16 @@ jobs:
       image: debian:bookworm
       options: --privileged --shm-size 8g # some parts make roots and network namespaces
     steps:
-      - run: apt-get update && apt-get install -y git make
+      - run: apt-get update && apt-get install -y ca-certificates git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the releases' tests come from the history
       - run: git config --global --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-go@v5
+        if: matrix.part == 'check-versions'
+        with:
+          go-version-file: tests/kafka/kfake/go.mod
+          cache: false
       - run: scripts/setup && scripts/setup brokers
       - run: make ${{ matrix.part }}
