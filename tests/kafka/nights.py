@@ -1,8 +1,8 @@
 """A backup that cron starts again and again, beside the applications of drill.py.  Topics come and
 go, retention moves on, and on a few nights it deletes records too early.  NIGHTS says how many.
 
-Streams purges twice a second here, and tombstones stay for a minute, so this scenario needs two cores
-for itself.  On a busy machine the backup really loses records, and says so."""
+Streams purges twice a second here, and tombstones stay for a minute, so this scenario needs two
+cores for itself.  On a busy machine the backup really loses records, and says so."""
 
 import os
 import random
