@@ -84,18 +84,12 @@ static PyObject *decimal_of(const struct krc_value *value)
     return call_with(parts.decimal, PyUnicode_FromStringAndSize(text, end - text), NULL);
 }
 
-/* UUID's constructor takes as long as a whole record.  So it only gets unusual texts, and the others are
- * given the two attributes that unpickling sets. */
-static PyObject *uuid_of(struct krc_bytes text)
+enum { UUID_BYTES = 16, UUID_DIGITS = 32 };
+static const char HEX_DIGITS[] = "0123456789abcdefABCDEF";
+
+/* UUID's constructor takes as long as a whole record, so this sets the two attributes that unpickling sets. */
+static PyObject *uuid_of_digits(const char *digits)
 {
-    enum { DIGITS = 32, USUAL_LENGTH = 36 };
-    char digits[USUAL_LENGTH + 1] = "";
-    size_t count = 0;
-    for (size_t i = 0; text.len == USUAL_LENGTH && i < text.len; i++)
-        if (text.data[i] != '-')
-            digits[count++] = (char)text.data[i];
-    if (count != DIGITS || strspn(digits, "0123456789abcdefABCDEF") != DIGITS)
-        return call_with(parts.uuid, string_of(text), NULL);
     PyObject *number = PyLong_FromString(digits, NULL, 16);
     PyObject *uuid = number != NULL ? PyType_GenericAlloc((PyTypeObject *)parts.uuid, 0) : NULL;
     if (uuid != NULL &&
@@ -104,6 +98,30 @@ static PyObject *uuid_of(struct krc_bytes text)
         Py_CLEAR(uuid);
     Py_XDECREF(number);
     return uuid;
+}
+
+static PyObject *uuid_of_bytes(const uint8_t bytes[UUID_BYTES])
+{
+    char digits[UUID_DIGITS + 1] = "";
+    for (size_t i = 0; i < UUID_BYTES; i++) {
+        digits[2 * i] = HEX_DIGITS[bytes[i] >> 4];
+        digits[2 * i + 1] = HEX_DIGITS[bytes[i] & 15];
+    }
+    return uuid_of_digits(digits);
+}
+
+/* The constructor accepts or refuses an unusual text. */
+static PyObject *uuid_of_text(struct krc_bytes text)
+{
+    enum { USUAL_LENGTH = 36 };
+    char digits[USUAL_LENGTH + 1] = "";
+    size_t count = 0;
+    for (size_t i = 0; text.len == USUAL_LENGTH && i < text.len; i++)
+        if (text.data[i] != '-')
+            digits[count++] = (char)text.data[i];
+    if (count != UUID_DIGITS || strspn(digits, HEX_DIGITS) != UUID_DIGITS)
+        return call_with(parts.uuid, string_of(text), NULL);
+    return uuid_of_digits(digits);
 }
 
 /* ---- Dates and times ------------------------------------------------------------------------- */
@@ -191,7 +209,10 @@ static PyObject *object_of(const struct krc_value *value)
     case KRC_VALUE_DECIMAL:
         return decimal_of(value);
     case KRC_VALUE_UUID:
-        return uuid_of(value->bytes);
+        return value->bytes.len == UUID_BYTES ? uuid_of_bytes(value->bytes.data)
+                                              : uuid_of_text(value->bytes);
+    case KRC_VALUE_UUID_TEXT:
+        return uuid_of_text(value->bytes);
     case KRC_VALUE_DURATION:
         return call_with(parts.duration, bytes_or_none(value->bytes), NULL);
     case KRC_VALUE_INVALID: /* Avro's reasons are string literals */

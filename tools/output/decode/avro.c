@@ -88,14 +88,14 @@ static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *typ
 {
     if (type->logical == KRC_AVRO_DECIMAL)
         visit_decimal(d, krc_decoding_take(d, len), type->scale);
+    else if (type->logical == KRC_AVRO_UUID)
+        krc_visit_uuid(d, krc_decoding_take(d, len));
     else if (type->logical == KRC_AVRO_DURATION && is_like_fastavro(d))
         KRC_VISIT(d, DURATION, .bytes = krc_decoding_take(d, len));
     else if (type->logical == KRC_AVRO_PLAIN || is_like_fastavro(d))
         KRC_VISIT(d, BYTES, .bytes = krc_decoding_take(d, len));
     else if (type->logical == KRC_AVRO_BIG_DECIMAL)
         decode_big_decimal(d, len);
-    else if (type->logical == KRC_AVRO_UUID)
-        krc_visit_uuid(d, krc_decoding_take(d, len));
     else
         decode_duration(d);
 }
@@ -104,7 +104,7 @@ __attribute__((always_inline)) static inline void decode_text(struct krc_decodin
                                                               const struct krc_avro_type *type)
 {
     bool is_uuid = type->logical == KRC_AVRO_UUID && is_like_fastavro(d);
-    krc_visit(d, &(struct krc_value){is_uuid ? KRC_VALUE_UUID : KRC_VALUE_STRING,
+    krc_visit(d, &(struct krc_value){is_uuid ? KRC_VALUE_UUID_TEXT : KRC_VALUE_STRING,
                                      .bytes = take_bytes(d)});
 }
 

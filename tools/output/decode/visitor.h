@@ -30,11 +30,12 @@ enum krc_value_type {
     /* The name of a record's field, or a key of a map. */
     KRC_VALUE_FIELD,
     KRC_VALUE_BYTES,
-    KRC_VALUE_JSON,     /* a document that has no schema */
-    KRC_VALUE_DECIMAL,  /* a big-endian two's complement number, divided by 10^scale */
-    KRC_VALUE_UUID,     /* 16 bytes, or 36 characters */
-    KRC_VALUE_DURATION, /* Avro's 12 bytes; only in KRC_DIALECT_FASTAVRO */
-    KRC_VALUE_INVALID,  /* replaces an undecodable value, and says why; decoding continues */
+    KRC_VALUE_JSON,      /* a document that has no schema */
+    KRC_VALUE_DECIMAL,   /* a big-endian two's complement number, divided by 10^scale */
+    KRC_VALUE_UUID,      /* 16 bytes, or 36 characters */
+    KRC_VALUE_DURATION,  /* Avro's 12 bytes; only in KRC_DIALECT_FASTAVRO */
+    KRC_VALUE_UUID_TEXT, /* a text that was not checked; only in KRC_DIALECT_FASTAVRO */
+    KRC_VALUE_INVALID,   /* replaces an undecodable value, and says why; decoding continues */
 };
 
 /* These limits allow decimals of 1,000 digits. */
@@ -61,8 +62,7 @@ enum krc_value_dialect {
     KRC_DIALECT_COMMAND,
     /* Protobuf's fields without presence have their defaults, and its 64-bit integers are numbers. */
     KRC_DIALECT_CONSUMER,
-    /* Avro's unions do not name their branches, and the logical types are those that fastavro knows.  A
-     * UUID is a text that was not checked. */
+    /* Avro's unions do not name their branches, and the logical types are those that fastavro knows. */
     KRC_DIALECT_FASTAVRO,
 };
 
