@@ -125,6 +125,8 @@ include scripts/protobuf.mk
 include packaging/core.mk
 include packaging/install.mk
 include packaging/static.mk
+
+PIP_INSTALL := pip install -q --disable-pip-version-check $(addprefix -c ,$(wildcard tests/constraints.txt))
 # A tree that only builds the library may lack these folders.
 include $(wildcard tests/tests.mk python/python.mk bench/bench.mk tests/backup/backup.mk \
                    tests/lives/lives.mk tests/s3/s3.mk tests/releases/releases.mk)

@@ -42,7 +42,7 @@ WHEEL_TOOLS := build/wheel-tools
 
 $(WHEEL_TOOLS)/bin/hatchling:
 	@python3 -m venv $(WHEEL_TOOLS) || { echo "make wheel needs: scripts/setup wheel" >&2; exit 1; }
-	@$(@D)/pip install -q --disable-pip-version-check hatchling wheel patchelf auditwheel
+	@$(@D)/$(PIP_INSTALL) hatchling wheel patchelf auditwheel
 
 .PHONY: wheel
 wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_TOOLS)/bin/hatchling ## build/wheel/*.whl, with the library and the command

@@ -285,7 +285,7 @@ check-brokers: $(if $(filter drill,$(or $(SCENARIOS),drill)),$(BROKERS)/streams/
 # They need different versions of confluent-kafka.
 FRAMEWORKS := build/arroyo/installed build/quixstreams/installed build/unchanged/installed
 $(FRAMEWORKS): build/%/installed: tests/kafka/frameworks/requirements-%.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/$(PIP_INSTALL) --only-binary :all: -r $<
 	@touch $@
 check-brokers: $(if $(filter frameworks,$(or $(SCENARIOS),frameworks)),$(FRAMEWORKS) $(BUILD)/python/krc/_lists.abi3.so)
 

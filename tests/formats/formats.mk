@@ -4,7 +4,7 @@ JUDGES := build/judges
 WRITER := $(BUILD)/krc
 
 $(JUDGES)/installed: tests/formats/requirements.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --no-compile --only-binary :all: -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/$(PIP_INSTALL) --no-compile --only-binary :all: -r $<
 	@$(@D)/bin/python -m compileall -q -x /tests/ $(@D)/lib
 	@touch $@
 
@@ -18,7 +18,7 @@ ENGINES := build/engines
 PYDANTIC := build/pydantic
 $(SPARK)/installed $(ENGINES)/installed $(PYDANTIC)/installed: build/%/installed: tests/formats/requirements-%.txt | java
 	@python3 -m venv $(@D) && printf '[bdist_wheel]\ncompression = stored\n' > $(@D)/wheel.cfg
-	@DIST_EXTRA_CONFIG=$(abspath $(@D))/wheel.cfg $(@D)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
+	@DIST_EXTRA_CONFIG=$(abspath $(@D))/wheel.cfg $(@D)/bin/$(PIP_INSTALL) --no-compile -r $<
 	@touch $@
 
 PYTEST_FORMATS = KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) \

@@ -11,7 +11,7 @@ $(WEED): | $(MINIO)
 	@scripts/setup s3
 
 $(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
-	@$(@D)/bin/pip install -q --disable-pip-version-check --only-binary :all: -r $<
+	@$(@D)/bin/$(PIP_INSTALL) --only-binary :all: -r $<
 	@touch $@
 
 S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEED) $(JUDGES)/installed-s3

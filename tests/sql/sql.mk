@@ -2,7 +2,7 @@
 
 DRIVERS := build/sql
 $(DRIVERS)/installed: tests/sql/requirements.txt | java
-	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check --prefer-binary -r $<
+	@python3 -m venv $(@D) && $(@D)/bin/$(PIP_INSTALL) --prefer-binary -r $<
 	@touch $@
 
 export MYSQLD := $(abspath build/mysql/bin/mysqld)
