@@ -75,7 +75,7 @@ BACKUPS  := $(call chosen,backups,$(filter-out %/test_life.py,$(wildcard tests/b
 ALONE    := tests/cli/stop.sh
 
 # A scenario with real brokers is chosen, and its differences are listed, by its file.
-file_of   = tests/kafka/$(subst -,_,$(patsubst online,broker,$(1:ledger=ledger/scenario))).py
+file_of   = $(or $(wildcard tests/kafka/$1/scenario.py),tests/kafka/$(subst -,_,$(1:online=broker)).py)
 NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tests/kafka/check.py)
 SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql,$(NAMED)), \
                  $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
@@ -103,7 +103,7 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .PHONY: check
 check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(SCRIPTS)),$(EXAMPLES)) \
        $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS)$(PYTHON),$(LIVES)) \
-       $(if $(SCENARIOS),$(EXAMPLES)) $(if $(SQL),$(POSTGRES))
+       $(if $(SCENARIOS),$(EXAMPLES) $(JOBS) $(BROKERS) $(LIVES)) $(if $(SQL),$(POSTGRES))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
