@@ -33,7 +33,7 @@ make_root() { # make_root ARCHITECTURE
 
 run_tests() { # run_tests VARIABLE=VALUE...
     CK_TIMEOUT_MULTIPLIER=10 exec make --no-print-directory BUILD="$build" WERROR=1 CFLAGS=-g0 \
-        WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 "$@" portable
+        WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 WITHOUT_PROTOBUF=1 "$@" portable
 }
 
 emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
