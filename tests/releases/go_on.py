@@ -5,6 +5,7 @@ import ast
 import contextlib
 import os
 from pathlib import Path
+from subprocess import CalledProcessError
 
 import pytest
 from _pytest.assertion import rewrite
@@ -24,11 +25,11 @@ PRIVATE = {
 # No release had these: their parameter comes from today's list of findings, and only today's tests
 # have a scene for it.
 UNRELEASED = {"test_strict_counts_a_doubt[target-weaker]"}
-test = None
+test = capture = None
 
 
-def tell_judge(place, error):
-    got = f"{type(error).__name__}: {error}".replace("\0", "")
+def tell_judge(place, error, printed=""):
+    got = f"{type(error).__name__}: {error}{printed}".replace("\0", "")
     with open(FAILED, "a", errors="backslashreplace") as out:
         out.write(f"{test} at {place}\0\0{got}\0")
 
@@ -40,7 +41,9 @@ def listed(place):
     except (Exception, pytest.fail.Exception) as error:
         if f"{test} at {place}" not in LISTED:
             raise
-        tell_judge(place, error)
+        # A program's exit status does not say which of its checks have failed.
+        is_program = isinstance(error, CalledProcessError)
+        tell_judge(place, error, f"\n{capture.read_global_capture().out}" if is_program else "")
 
 
 def guard(node, name, line):
@@ -76,7 +79,8 @@ def pytest_collection_modifyitems(items):
 
 
 def pytest_runtest_setup(item):
-    global test
+    global test, capture
+    capture = item.config.pluginmanager.get_plugin("capturemanager")
     test = os.path.relpath(item.path) + "::" + item.nodeid.partition("::")[2]
 
 
