@@ -101,9 +101,8 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .DEFAULT_GOAL := check
 .DELETE_ON_ERROR:
 .PHONY: check
-check: $(C_BIN) $(if $(strip $(SCRIPTS)),$(BROKERS)) $(if $(filter %/check.sh,$(SCRIPTS)),$(EXAMPLES)) \
-       $(if $(BUCKETS),$(CONSUMERS)) $(if $(PYTHON),$(JOBS) $(BROKERS)) $(if $(BACKUPS)$(PYTHON),$(LIVES)) \
-       $(if $(SCENARIOS),$(EXAMPLES) $(JOBS) $(BROKERS) $(LIVES)) $(if $(SQL),$(POSTGRES))
+check: $(C_BIN) $(BROKERS) $(JOBS) $(LIVES) $(if $(filter %/check.sh,$(SCRIPTS))$(SCENARIOS),$(EXAMPLES)) \
+       $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
