@@ -24,7 +24,7 @@ def check_python():
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([sys.executable, "-m", "venv", folder], check=True)
         subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,
-                        "pytest"], check=True)
+                        "-c", "tests/constraints.txt", "pytest"], check=True)
         ignored = (f"--ignore=tests/unit/python/test_{name}.py" for name in SCRIPTED)
         run_pytest(folder, "tests/kafka", f"{folder}/bin/pytest", "tests/unit/python", *ignored)
 
