@@ -15,4 +15,4 @@ check-releases: $(if $(filter formats all,$(SUITES)),$(JUDGES)/ReadParquet.class
 check-releases: $(if $(filter s3 all,$(SUITES)),$(S3_SERVERS))
 check-releases: $(if $(filter sql all,$(SUITES)),build/sql/installed $(if $(ONLY),,brokers))
 check-releases: $(if $(filter brokers all,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
-                    $(BROKERS)/mirror/libs $(if $(ONLY),,wheel $(TRANSLATE_NEEDS) $(FRAMEWORKS)))
+                    $(BROKERS)/mirror/libs $(if $(ONLY),,$(TRANSLATE_NEEDS) $(FRAMEWORKS)))

@@ -77,8 +77,10 @@ ALONE    := tests/cli/stop.sh
 # A scenario with real brokers is chosen, and its differences are listed, by its file.
 file_of   = $(or $(wildcard tests/kafka/$1/scenario.py),tests/kafka/$(subst -,_,$(1:online=broker)).py)
 NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tests/kafka/check.py)
-SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql,$(NAMED)), \
+SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql python,$(NAMED)), \
                  $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
+# The scenario "python" repeats the suite "python", and adds only this file.
+CLUSTER   := $(call chosen,brokers,tests/unit/python/test_cluster.py)
 
 export HARNESS BUILD
 export KRC      := $(BUILD)/krc
@@ -112,6 +114,7 @@ check: $(C_BIN) $(BROKERS) $(JOBS) $(LIVES) $(if $(filter %/check.sh,$(SCRIPTS))
 	    $(foreach test,$(C_TESTS),$(call judged,$(test),$(BUILD)/$(test:.c=))) \
 	    $(foreach test,$(filter-out $(ALONE),$(SCRIPTS)),$(call script,$(test))) \
 	    $(call judged,$(TYPED),mypy --strict --cache-dir $(BUILD)/mypy $(TYPED)) \
-	    $(if $(filter $(ALONE),$(SCRIPTS))$(SCENARIOS),--) \
+	    $(if $(filter $(ALONE),$(SCRIPTS))$(CLUSTER)$(SCENARIOS),--) \
+	    $(call judged,$(CLUSTER),BROKERS=build/brokers PYTHONPATH=$(PYTHONPATH):tests/kafka pytest-3 -p go_on $(CLUSTER)) \
 	    $(foreach test,$(filter $(ALONE),$(SCRIPTS)),$(call script,$(test))) \
 	    $(foreach name,$(SCENARIOS),$(call scenario,$(name)))
