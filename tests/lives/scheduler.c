@@ -93,7 +93,7 @@ void thread_before_effect(void)
 
 struct process *this_process(void)
 {
-    return running->process;
+    return running != NULL ? running->process : NULL;
 }
 
 bool process_exists(int id)

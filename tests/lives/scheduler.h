@@ -25,7 +25,7 @@ void run_until_effect(const struct process *process, int effect);
 
 /* ---- For threads ---- */
 
-struct process *this_process(void);
+struct process *this_process(void); /* NULL outside the simulation */
 bool process_exists(int id);
 
 int thread_self(void);

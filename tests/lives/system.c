@@ -142,9 +142,10 @@ static struct database {
     const struct process *owner;
 } databases[64];
 
+/* gcov asks too, when it writes its counters. */
 WRAP(getpid, void)
 {
-    return this_process()->id;
+    return this_process() != NULL ? this_process()->id : __real_getpid();
 }
 
 WRAP(kill, int id, int no_signal)
