@@ -60,8 +60,8 @@ def encode(record: object, where: str, now_ms: int) -> Encoded:
     parts.append(varint(len(headers)))
     for header in headers:
         match header:
-            case (str() | bytes()) as name, value:
-                parts += sized(name, where), sized(value, f"the header {name!r} of {where}")
+            case (str() | bytes()) as key, value:
+                parts += sized(key, where), sized(value, f"the header {key!r} of {where}")
             case _:
                 raise TypeError(
                     f"the headers of {where} must be a dict, or pairs of name and value"

@@ -12,7 +12,7 @@ def test_files_of_the_system(s: Scene, is_replay: bool) -> None:
         (s.archive / private).mkdir(mode=0)
 
     def run(*words: object) -> None:
-        for directory in [s.archive, *s.archive.glob("[a-z_]*/**")]:
+        for directory in [s.archive, *s.archive.glob("[a-z_]*/**/")]:
             for name in ".DS_Store", "._998", "Thumbs.db":
                 (directory / name).write_text("x")
         done = without_root(*words)

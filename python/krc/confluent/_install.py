@@ -63,6 +63,8 @@ def on_krc(derived: type) -> type:
     return replacements[derived]
 
 
+# Only old versions of mypy refuse the default of a TypeVar.
+# mypy: no-warn-unused-ignores
 if TYPE_CHECKING:
     from typing_extensions import TypeVar
 
