@@ -130,9 +130,9 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
 {
     int rc = KRC_OK;
     if (found->idle_exclusion != NULL) /* no warning: the topic may be hidden, or still to come */
-        KRC_TRY(krc_report(findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
-                           "%s %s matches no topic that the cluster shows", c->exclude_label,
-                           found->idle_exclusion));
+        krc_tell(findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                 "%s %s matches no topic that the cluster shows", c->exclude_label,
+                 found->idle_exclusion);
     for (size_t i = 0; i < c->included.count; i++) {
         const char *text = c->included.texts[i];
         bool is_name = c->included.patterns[i] == NULL;
