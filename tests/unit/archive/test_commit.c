@@ -433,7 +433,7 @@ END_TEST
 START_TEST(the_state_replaces_the_rows_of_its_partition)
 {
     char cluster[256], members[400];
-    const struct krc_stored position = {5, -1, 1, .account = {5, 5}};
+    const struct krc_stored position = {5, -1, 1, .account = {.from = 5, .to = 5}};
     SUCCEEDS(krc_store_open_in_memory(&store, "store", &error));
     SUCCEEDS(krc_store_begin(store, &error));
     SUCCEEDS(krc_store_put(store, "g", "t", 0, &position, &error));
