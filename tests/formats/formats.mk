@@ -45,12 +45,12 @@ check-pydantic: all $(BUILD)/python/krc/_lists.abi3.so judges $(PYDANTIC)/instal
 
 # The command finds the module beside itself, so only that is built again.
 NEW_PROTOBUF := $(abspath build/libprotobuf)
-$(NEW_PROTOBUF)/lib/libprotobuf.so:
+build/libprotobuf/lib/libprotobuf.so:
 	@micromamba create -q -y -p $(NEW_PROTOBUF) -c conda-forge 'libprotobuf=7.35' zlib
 
 .PHONY: check-editions
 check-editions: WRITER := build/editions/krc
-check-editions: all $(BUILD)/python/krc/_lists.abi3.so judges $(NEW_PROTOBUF)/lib/libprotobuf.so ## decode with a libprotobuf that knows editions; needs micromamba
+check-editions: all $(BUILD)/python/krc/_lists.abi3.so judges build/libprotobuf/lib/libprotobuf.so ## decode with a libprotobuf that knows editions; needs micromamba
 	+@$(MAKE) -s BUILD=build/editions PKG_CONFIG_PATH=$(NEW_PROTOBUF)/lib/pkgconfig \
 	    LDFLAGS=-Wl,-rpath,$(NEW_PROTOBUF)/lib build/editions/krc-protobuf.so
 	@cp $(BUILD)/krc $(WRITER)

@@ -5,7 +5,7 @@ $(DRIVERS)/installed: tests/sql/requirements.txt | java
 	@python3 -m venv $(@D) && $(@D)/bin/$(PIP_INSTALL) --prefer-binary -r $<
 	@touch $@
 
-export MYSQLD := $(abspath build/mysql/bin/mysqld)
+export MYSQLD := build/mysql/bin/mysqld
 $(MYSQLD):
 	@scripts/setup mysql
 downloads: $(BROKERS)/mirror/libs $(DRIVERS)/installed $(MYSQLD)

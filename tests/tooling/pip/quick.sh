@@ -30,7 +30,8 @@ done
 mkdir "$dir/the source" && tar -xf "$dir"/dist/*.tar.gz -C "$dir/the source" --strip-components=1
 cd "$dir/the source" || exit 1
 same 'tests and their data' '' "$(find tests bench -type f ! -name '*.mk')"
-succeeds env MAKEFLAGS= make --dry-run build/release/python/krc/_lists.abi3.so
+succeeds env -u VARIANT MAKEFLAGS= make --dry-run build/release/python/krc/_lists.abi3.so
+same 'warnings of make' '' "$(grep '^[^ ]*:[0-9]*: warning:' "$dir/log")"
 same 'headers that it lacks' '' "$(cd "$root" && find . -name '*.h' | grep -Ev '^./(build|tests|bench|docs|examples)/' |
     while read -r header; do [ -e "$dir/the source/$header" ] || echo "$header"; done)"
 
