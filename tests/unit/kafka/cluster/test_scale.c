@@ -272,7 +272,8 @@ START_TEST(twenty_thousand_topics_are_sorted_once)
         krc_metadata_refresh(&sim.cluster.metadata);
         sim_run(2000);
         ck_assert_uint_eq(sim.cluster.metadata.count, TOPICS);
-        ck_assert_uint_le(moved, TOPICS * 64);
+        /* A compiler may also copy structs with memmove.  Inserting one by one moves 40 kB for each topic. */
+        ck_assert_uint_le(moved, TOPICS * 256);
         for (int i = 0; i < TOPICS; i++) {
             snprintf(name, sizeof name, "t%05d", i);
             ck_assert_str_eq(sim.cluster.metadata.list[i]->name, name);
