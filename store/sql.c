@@ -77,6 +77,11 @@ static int fail_busy(const struct krc_store *store, krc_error *error, const char
 
 int krc_store_fail(struct krc_store *store, krc_error *error, const char *doing)
 {
+    if (!store->is_borrowed && sqlite3_extended_errcode(store->db) == SQLITE_CONSTRAINT_COMMITHOOK)
+        return krc_fail(error, KRC_E_STORE,
+                        "cannot %s in the offset store %s: SQLite has rolled back the transaction, "
+                        "because it ran out of memory or the disk failed",
+                        doing, store->path);
     switch (sqlite3_errcode(store->db) & 0xff) {
     case SQLITE_NOMEM:
         return krc_fail(error, KRC_E_NOMEM, "out of memory: cannot %s in the offset store %s",

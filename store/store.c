@@ -367,6 +367,21 @@ struct sqlite3 *krc_store_connection(struct krc_store *store)
 
 /* ---- Transactions -------------------------------------------------------------------------- */
 
+/* SQLite can roll back a transaction without an error: if it runs out of memory while it undoes an
+ * outdated statement, it runs that statement again, and would commit it alone. */
+static int refuse_commit(void *unused)
+{
+    (void)unused;
+    return 1;
+}
+
+/* The hooks of a borrowed connection are the application's. */
+static void set_commit_hook(struct krc_store *store, int (*hook)(void *))
+{
+    if (!store->is_borrowed)
+        sqlite3_commit_hook(store->db, hook, NULL);
+}
+
 /*
  * Inside the application's transaction krc uses a savepoint: after an error only krc's changes are
  * rolled back.
@@ -379,12 +394,15 @@ int krc_store_begin(struct krc_store *store, krc_error *error)
                         store->path);
     store->nested = is_open;
     store->host_rowid = sqlite3_last_insert_rowid(store->db);
-    return krc_store_execute(store, is_open ? "SAVEPOINT krc_store" : "BEGIN IMMEDIATE",
-                             "begin a transaction", error);
+    KRC_TRY(krc_store_execute(store, is_open ? "SAVEPOINT krc_store" : "BEGIN IMMEDIATE",
+                              "begin a transaction", error));
+    set_commit_hook(store, refuse_commit);
+    return KRC_OK;
 }
 
 int krc_store_commit(struct krc_store *store, krc_error *error)
 {
+    set_commit_hook(store, NULL);
     if (sqlite3_get_autocommit(store->db))
         return krc_fail(error, KRC_E_STATE, "the offset store %s has no open transaction",
                         store->path);
@@ -415,6 +433,7 @@ bool krc_store_is_in_doubt(const struct krc_store *store)
 void krc_store_rollback(struct krc_store *store)
 {
     const char *sql = store->nested ? "ROLLBACK TO krc_store; RELEASE krc_store" : "ROLLBACK";
+    set_commit_hook(store, NULL);
     if (!sqlite3_get_autocommit(store->db))
         sqlite3_exec(store->db, sql, NULL, NULL, NULL);
 }
