@@ -142,6 +142,15 @@ def test_a_file_that_is_not_published_yet_needs_no_repair(s):
     assert path.exists()
 
 
+def test_verify_reports_an_unpublished_file_that_a_point_needs(s):
+    s.back_up()
+    path, _ = leave_unpublished(s)
+    done = krc("verify", "-d", s.archive, status=3)
+    assert path.name in done.stdout + done.stderr
+    s.back_up()
+    krc("verify", "-d", s.archive, status=0)
+
+
 def test_the_commit_of_an_earlier_repair_is_lost(s):
     s.cluster.produce(A0)
     s.back_up()

@@ -1,5 +1,6 @@
 """What a replay stores about its files, in a store and in commit objects, read without krc."""
 
+import functools
 import json
 import random
 import sqlite3
@@ -7,7 +8,7 @@ import zlib
 from contextlib import closing
 
 import pytest
-from logs import TIME, Record, batch, contents, crc64, write_log
+from logs import TIME, Record, batch, contents, crc64, krc, write_log
 from servers import Mock
 from test_client import REAL, replay
 from test_commits import BY_HOUR, identify
@@ -130,6 +131,19 @@ def test_columns_are_stored_once(archive, tmp_path, registry):
         archive.to.call("put_object", f"_krc/schemas/{stored['id']}", Body=b"other")
         replay(log, archive.to, *flags)
         assert archive.rows("file_schemas") == [stored]
+
+
+def test_verify_finds_damaged_columns(prefix, tmp_path, registry):
+    log = write_log(tmp_path / "log", [Record(b"\0\0\0\0\1\2")])
+    replay(log, prefix, "--format", "parquet", "--decode", "value=avro", "--registry", registry)
+    (name,) = (name for name in prefix.names(own=True) if "/schemas/" in name)
+    verify = functools.partial(krc, "verify", "-d", prefix, text=True)
+    verify()
+    prefix.call("put_object", name, Body=b"other")
+    done = verify(status=1)
+    assert f"{name} is damaged" in done.stdout + done.stderr
+    prefix.call("delete_object", name)  # each file has its own columns
+    verify()
 
 
 def test_changed_settings_and_heads(prefix, log):

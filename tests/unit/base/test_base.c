@@ -8,6 +8,9 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "base/kind.h"
+#include "base/retry.h"
+#include "base/strbuf.h"
 #include "tests/support/run.h"
 
 START_TEST(checksums_of_the_catalogue)
@@ -159,6 +162,55 @@ START_TEST(every_number_has_a_name_and_a_text)
 }
 END_TEST
 
+START_TEST(the_first_wait_outranks_a_lower_limit)
+{
+    for (uint64_t random = 0; random < 100; random++) {
+        int64_t wait = krc_retry_wait_ms(100, 10, 3, random);
+        ck_assert(wait >= 80 && wait <= 100);
+    }
+}
+END_TEST
+
+START_TEST(a_built_text_escapes_json)
+{
+    struct krc_strbuf text = {0};
+    krc_build_json(&text, "a\n\"\\");
+    ck_assert_str_eq(krc_built(&text), "\"a\\u000a\\\"\\\\\"");
+    krc_strbuf_free(&text);
+}
+END_TEST
+
+START_TEST(a_text_that_cannot_be_formatted_is_an_error)
+{
+    struct krc_strbuf text = {0};
+    krc_build(&text, "%ls", L"\xd800");
+    ck_assert_int_lt(krc_strbuf_check(&text, NULL), 0);
+    krc_strbuf_free(&text);
+}
+END_TEST
+
+START_TEST(an_event_names_no_path_that_may_be_cut)
+{
+    struct krc_event event = {.type = KRC_EVENT_NOTE, .message = "a/b is missing"};
+    krc_event_misses_file((struct krc_path_span){0, 3}, &event);
+    ck_assert_uint_eq(krc_event_path(&event).length, 3);
+    krc_event_misses_file((struct krc_path_span){0, KRC_EVENT_PATH_MAX}, &event);
+    ck_assert_uint_eq(krc_event_path(&event).length, 0);
+    memset(event.message, 'x', sizeof event.message - 2);
+    krc_event_misses_file((struct krc_path_span){0, KRC_EVENT_PATH_MAX}, &event);
+    ck_assert_uint_eq(krc_event_path(&event).length, 0);
+    ck_assert_uint_eq(strlen(event.message), sizeof event.message - 2);
+}
+END_TEST
+
+START_TEST(being_fenced_is_a_warning)
+{
+    ck_assert_int_eq(krc_event_level(&(struct krc_event){.type = KRC_EVENT_FENCED}),
+                     KRC_LEVEL_WARNING);
+    ck_assert_int_eq(krc_error_level(&(krc_error){.code = KRC_E_FENCED}), KRC_LEVEL_WARNING);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -171,6 +223,11 @@ int main(void)
         an_arena_allocates_zeroed_memory_up_to_its_limit,
         an_arena_is_reset,
         every_number_has_a_name_and_a_text,
+        the_first_wait_outranks_a_lower_limit,
+        a_built_text_escapes_json,
+        a_text_that_cannot_be_formatted_is_an_error,
+        an_event_names_no_path_that_may_be_cut,
+        being_fenced_is_a_warning,
     };
     return run_tests("base", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
