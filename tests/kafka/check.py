@@ -60,14 +60,8 @@ def check_years():
     check("years", years.wait() or None)
 
 
-def check_standby():
-    """librdkafka is its judge."""
-    standby = start("build/judges/bin/python", "-B", "tests/kafka/standby.py")
-    check("standby", standby.wait() or None)
-
-
 def check_with_package(script):
-    """Runs a scenario that needs librdkafka and krc's package."""
+    """Runs a scenario that needs librdkafka, or also krc's package."""
     environment = {**os.environ, "PYTHONPATH": f"tests/kafka:{os.path.dirname(KRC)}/python"}
     scenario = f"tests/kafka/{script}"
     process = start("build/judges/bin/python", "-B", scenario, env=environment)
@@ -106,7 +100,7 @@ SCENARIOS = {
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,
     "restore-settings": check_restore_settings,
-    "standby": check_standby,
+    "standby": lambda: check_with_package("standby.py"),
     "changing": check_changing,
     "disasters": check_disasters,
     "drill": check_drill,
