@@ -7,6 +7,7 @@
 
 #include "admin/options.h"
 #include "base/bytes.h"
+#include "base/files.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
 
@@ -37,6 +38,25 @@ static bool is_swept(const struct sweeping *s, const struct krc_manifest_file *f
            krc_options_cover(s->request->options, row->topic, row->partition) &&
            krc_file_has_expired(krc_manifest_find(s->m, row->topic, row->partition, row->history),
                                 file);
+}
+
+/* A prune that was killed may not have flushed its last deletion.  A power cut would then bring the
+ * file back after its commit has gone, and no prune would ever delete it. */
+static int flush_earlier_deletions(const struct sweeping *s, krc_error *error)
+{
+    struct krc_bytes flushed = {0};
+    for (size_t i = 0; i < s->m->file_count; i++) {
+        const struct krc_manifest_file *file = &s->m->files[i];
+        if (file->storage != NULL || krc_is_stand_in(file) || !is_swept(s, file))
+            continue;
+        const struct krc_bytes directory = {(const uint8_t *)file->path,
+                                            (size_t)(krc_last_part(file->path) - file->path)};
+        int rc = krc_bytes_compare(directory, flushed) == 0 ? KRC_OK
+                                                            : krc_flush_parent(file->path, error);
+        KRC_TRY(rc == KRC_E_NOT_FOUND ? KRC_OK : rc);
+        flushed = directory;
+    }
+    return KRC_OK;
 }
 
 static int sweep_files(struct sweeping *s, krc_error *error)
@@ -132,6 +152,8 @@ int krc_prune_sweep(const struct krc_prune_request *request, struct krc_manifest
                     krc_error *error)
 {
     struct sweeping s = {request, .m = m};
+    if (krc_storage_has(m->storage, KRC_HAS_PATHS))
+        KRC_TRY(flush_earlier_deletions(&s, error));
     int rc = sweep_files(&s, error);
     free(s.names);
     return rc < 0 ? rc

@@ -3,6 +3,8 @@
  */
 #include "backup/prune/rows.h"
 #include "backup/prune/sweep.h"
+#include "base/files.h"
+#include "tests/support/fake.h"
 #include "tests/support/tempdir.h"
 #include "tests/unit/backup/prune/pruning.h"
 
@@ -369,6 +371,44 @@ START_TEST(only_files_that_are_chosen_and_recorded_are_deleted)
 }
 END_TEST
 
+static struct {
+    int count, result;
+} flushes;
+
+FAKE(int, krc_flush_parent, const char *path, krc_error *why)
+{
+    (void)path, (void)why;
+    flushes.count++;
+    return flushes.result;
+}
+
+START_TEST(each_directory_with_earlier_deletions_is_flushed_once)
+{
+    const struct krc_storage_ops *own = storage->ops;
+    struct krc_storage_ops ops = *own;
+    add_partition(0);
+    take_away(add_doomed(), KRC_ARCHIVED_MISSING)->path = "a/1";
+    take_away(add_doomed(), KRC_ARCHIVED_MISSING)->path = "b/2";
+    take_away(add_doomed(), KRC_ARCHIVED_MISSING)->path = "b/3";
+    take_away(add_doomed(), KRC_ARCHIVED_UNLISTED)->path = "c/4";
+    take_away(add_file(1), KRC_ARCHIVED_MISSING)->path = "d/5";
+    add_doomed()->path = "e/6";
+    take_away(add_doomed(), KRC_ARCHIVED_MISSING)->path = "beyond the list/7";
+    manifest.file_count--;
+    storage->ops = &ops;
+    ops.features |= KRC_HAS_PATHS;
+    flushes.result = KRC_E_IO;
+    ck_assert(sweep() == KRC_E_IO && calls.removals == 0);
+    flushes.count = 0;
+    flushes.result = KRC_E_NOT_FOUND;
+    ck_assert(sweep() == KRC_OK && flushes.count == 2);
+    ops.features ^= KRC_HAS_PATHS;
+    ck_assert(sweep() == KRC_OK && flushes.count == 2);
+    flushes.result = KRC_OK;
+    storage->ops = own;
+}
+END_TEST
+
 static void note_progress(void *arg, const struct krc_progress *progress)
 {
     *(struct krc_progress *)arg = *progress;
@@ -615,6 +655,7 @@ int main(void)
                                   the_last_good_points_are_spared,
                                   a_topic_in_doubt_does_not_hold_the_window,
                                   only_files_that_are_chosen_and_recorded_are_deleted,
+                                  each_directory_with_earlier_deletions_is_flushed_once,
                                   a_long_sweep_reports_and_can_be_interrupted,
                                   a_commit_goes_with_its_files_or_those_of_the_next,
                                   the_first_commit_goes_only_if_it_may_carry_records,
