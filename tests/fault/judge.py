@@ -110,6 +110,7 @@ class Judge:
 
     def check_state(self, run, state, outputs):
         ends_early = self.fault.action == "int" and "--follow" in self.command.line  # normal end
+        ends_early |= self.fault.action == "int" and "checked and pruned; a later run" in run.err
         if run.status == 0 and not ends_early and not self.fault.twice:
             self.check_success(run, state)
         ends_file = "parquet" in self.command.line and re.search(r"logs/.*Input/output", run.err)

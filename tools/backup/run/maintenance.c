@@ -477,6 +477,10 @@ static void do_last_chores(struct krc_maintenance *s)
         watch_disk(s, size);
     } else if (s->newest_point > 0) {
         report_chore(s, judge_point_at_stop(s, &error), &error);
+        if (!s->follows)
+            krc_tell(s->outcome->findings, KRC_FOUND_NOTE, KRC_NOWHERE,
+                     "stopped before the older files were checked%s; a later run does that",
+                     s->keep_ms > 0 ? " and pruned" : "");
     }
     if (has_own_verdict(s, INT64_MAX))
         (void)note_verdict(s, INT64_MAX);
