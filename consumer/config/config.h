@@ -33,7 +33,8 @@ enum { KRC_TLS_1_2 = 1, KRC_TLS_1_3 = 2 };
 #define KRC_IN_ENVIRONMENT "env:"
 
 struct krc_setting {
-    char *text; /* the value as it was set */
+    const char *text; /* the value as it was set */
+    char *copy; /* the memory of `text`, or NULL for a default, which the property table holds */
     /* Where the value came from.  A value from krc_config_set overrides a value from a file. */
     enum { KRC_BY_DEFAULT, KRC_BY_FILE, KRC_BY_CALL } by;
     const char *alias; /* the alias by which the property was set, or NULL */

@@ -22,11 +22,11 @@ static int set(krc_config *config, size_t i, const char *value, int by, krc_erro
     struct krc_setting *setting = &config->settings[i];
     if (row->parse != NULL)
         KRC_TRY(row->parse(config, row, value, error));
-    char *copy = strdup(value);
-    if (copy == NULL)
+    char *copy = NULL;
+    if (by != KRC_BY_DEFAULT && (copy = strdup(value)) == NULL)
         return krc_fail_nomem(error, strlen(value) + 1);
-    free_text(setting->text);
-    *setting = (struct krc_setting){.text = copy, .by = by};
+    free_text(setting->copy);
+    *setting = (struct krc_setting){.text = copy != NULL ? copy : value, .copy = copy, .by = by};
     return KRC_OK;
 }
 
@@ -327,7 +327,7 @@ void krc_config_free(krc_config *config)
     free(config->group_id);
     free(config->store_file);
     for (size_t i = 0; config->settings != NULL && i < krc_property_count; i++)
-        free_text(config->settings[i].text);
+        free_text(config->settings[i].copy);
     free(config->settings);
     free(config->exposed);
     krc_config_free(config->registry_tls);
