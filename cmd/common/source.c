@@ -68,13 +68,10 @@ static void forbid_core_dumps(void)
 /* A process that knows a secret leaves no core dump. */
 static void keep_secrets(const krc_config *config)
 {
-    struct krc_property property;
-    for (size_t i = 0; krc_config_property(i, &property); i++) {
-        char for_registry[128]; /* any ssl.* may have this prefix */
-        snprintf(for_registry, sizeof for_registry, "schema.registry.%s", property.name);
-        if (is_secret(config, property.name) || is_secret(config, for_registry))
+    const char *name, *value;
+    for (; config != NULL; config = config->registry_tls)
+        if (krc_config_next_secret(config, &(size_t){0}, &name, &value))
             forbid_core_dumps();
-    }
 }
 
 int cmd_set_property(void *target, const struct cmd_flag *flag, const char *typed, char *value)
