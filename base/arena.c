@@ -64,6 +64,12 @@ char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text)
     return copy == NULL || text.len == 0 ? copy : memcpy(copy, text.data, text.len);
 }
 
+int krc_arena_keep(struct krc_arena *arena, const char **kept, const char *text, krc_error *error)
+{
+    *kept = text != NULL ? krc_arena_text(arena, krc_bytes_of(text)) : NULL;
+    return *kept != NULL || text == NULL ? KRC_OK : krc_fail_nomem(error, strlen(text) + 1);
+}
+
 bool krc_arena_share_text(struct krc_arena *arena, const char **text, const char *kept)
 {
     if (*text == NULL)

@@ -4,7 +4,7 @@
 #ifndef KRC_BASE_ARENA_H
 #define KRC_BASE_ARENA_H
 
-#include <krc.h>
+#include "base/error.h"
 
 struct krc_arena {
     struct krc_arena_block *blocks; /* newest first */
@@ -21,6 +21,10 @@ void *krc_arena_take(struct krc_arena *arena, size_t size);
 
 /* Copies a text, and appends a NUL.  NULL: out of memory, or over the limit. */
 char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text);
+
+/* Sets `*kept` to a copy of `text`.  It is NULL if `text` is, and after KRC_E_NOMEM. */
+int krc_arena_keep(struct krc_arena *arena, const char **kept, const char *text,
+                   krc_error *error) KRC_MUST_USE;
 
 /*
  * Makes `*text` point into the arena: to `kept`, an earlier result, if the two are equal, and

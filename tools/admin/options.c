@@ -220,14 +220,12 @@ static int set_number(krc_options *options, int i, const char *text, krc_error *
 static int set_text(krc_options *options, int i, const char *text, krc_error *error)
 {
     struct value *value = &options->values[i];
-    const char *copy = krc_arena_text(&options->arena, krc_bytes_of(text));
-    if (copy == NULL)
-        return krc_fail_nomem(error, strlen(text));
+    KRC_TRY(krc_arena_keep(&options->arena, &text, text, error));
     if (option_rows[i].type == REPEATABLE || value->count == 0) {
         KRC_TRY(KRC_GROW(value->texts, value->count, error));
         value->count++;
     }
-    value->texts[value->count - 1] = copy;
+    value->texts[value->count - 1] = text;
     return KRC_OK;
 }
 
@@ -257,8 +255,7 @@ int krc_options_set_label(krc_options *options, const char *name, const char *la
     KRC_TRY(i);
     if (label == NULL)
         return krc_fail(error, KRC_E_INVALID, "option %s has no label: it is NULL", name);
-    options->values[i].label = krc_arena_text(&options->arena, krc_bytes_of(label));
-    return options->values[i].label == NULL ? krc_fail_nomem(error, strlen(label)) : KRC_OK;
+    return krc_arena_keep(&options->arena, &options->values[i].label, label, error);
 }
 
 int krc_options_select(krc_options *options, const char *topic, int32_t partition, krc_error *error)

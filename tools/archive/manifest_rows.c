@@ -25,13 +25,6 @@ static int fail_manifest(const struct taking *t, const char *what, const char *n
                     t->m->path, what, name);
 }
 
-static int copy_text(const struct taking *t, const char **text)
-{
-    if (*text != NULL && (*text = krc_arena_text(&t->m->texts, krc_bytes_of(*text))) == NULL)
-        return krc_fail_nomem(t->error, KRC_FILE_NAME_MAX);
-    return KRC_OK;
-}
-
 /* ---- Settings -------------------------------------------------------------------------------- */
 
 /* Whether it has another value than `no`.  If that is only `yes`, all releases have stored it. */
@@ -53,7 +46,7 @@ int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, 
     const char *other;
     int rc = krc_store_get_setting(store, "format", &s->format, error);
     KRC_TRY(rc);
-    KRC_TRY(copy_text(&t, &s->format));
+    KRC_TRY(krc_arena_keep(&m->texts, &s->format, s->format, error));
     int is_replay = krc_store_get_setting(store, "compression", &other, error);
     KRC_TRY(is_replay);
     if (rc == 0)
@@ -72,7 +65,7 @@ int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, 
     KRC_TRY(take_setting(&t, "compression", "none", NULL, &s->is_compressed));
     s->cluster_id = "";
     KRC_TRY(krc_store_get_setting(store, "cluster.id", &s->cluster_id, error));
-    KRC_TRY(copy_text(&t, &s->cluster_id));
+    KRC_TRY(krc_arena_keep(&m->texts, &s->cluster_id, s->cluster_id, error));
     KRC_TRY(take_setting(&t, "backup", "no", NULL, &s->is_backup));
     return 1;
 }
@@ -91,7 +84,7 @@ static int insert_history(struct taking *t, const char *topic, int32_t partition
         return fail_manifest(t, "histories out of order in", topic);
     if (before != NULL)
         before->is_newest = false;
-    KRC_TRY(copy_text(t, &topic));
+    KRC_TRY(krc_arena_keep(&t->m->texts, &topic, topic, t->error));
     KRC_TRY(KRC_MAKE_GAP(m->histories, m->history_count, at, t->error));
     m->history_count++;
     *added = &m->histories[at];
@@ -237,9 +230,9 @@ int krc_manifest_add_file(struct krc_manifest *m, const struct krc_manifest_file
     KRC_TRY(KRC_GROW(m->files, m->file_count, error));
     struct krc_manifest_file *copy = &m->files[m->file_count++];
     *copy = (struct krc_manifest_file){*row, m, file->span, .state = file->state};
-    KRC_TRY(copy_text(&t, &copy->row.topic));
-    KRC_TRY(copy_text(&t, &copy->row.name));
-    return copy_text(&t, &copy->row.marks);
+    KRC_TRY(krc_arena_keep(&m->texts, &copy->row.topic, copy->row.topic, error));
+    KRC_TRY(krc_arena_keep(&m->texts, &copy->row.name, copy->row.name, error));
+    return krc_arena_keep(&m->texts, &copy->row.marks, copy->row.marks, error);
 }
 
 static int keep_file(void *manifest, const struct krc_stored_file *row, krc_error *error)
@@ -321,7 +314,7 @@ int krc_manifest_defer_damage(struct krc_manifest *m, const char *topic, int32_t
 {
     struct taking t = {m, .error = error};
     struct krc_manifest_history *h = krc_manifest_find(m, topic, partition, INT32_MAX);
-    KRC_TRY(copy_text(&t, &why));
+    KRC_TRY(krc_arena_keep(&m->texts, &why, why, error));
     if (h == NULL)
         KRC_TRY(insert_history(&t, topic, partition, 1, &h));
     for (h->unreadable = why; h->cause != KRC_HISTORY_FIRST; h--)

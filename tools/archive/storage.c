@@ -61,11 +61,9 @@ int krc_listing_add(struct krc_listing *l, struct krc_entry entry, krc_error *er
     if (strncmp(entry.name, l->prefix, strlen(l->prefix)) != 0 ||
         (l->after != NULL && strcmp(entry.name, l->after) <= 0))
         return KRC_OK;
-    entry.name = krc_arena_text(&l->texts, krc_bytes_of(entry.name));
-    entry.upload =
-        entry.upload != NULL ? krc_arena_text(&l->texts, krc_bytes_of(entry.upload)) : "";
-    if (entry.name == NULL || entry.upload == NULL)
-        return krc_fail_nomem(error, KRC_FILE_NAME_MAX);
+    KRC_TRY(krc_arena_keep(&l->texts, &entry.name, entry.name, error));
+    KRC_TRY(krc_arena_keep(&l->texts, &entry.upload, entry.upload, error));
+    entry.upload = entry.upload != NULL ? entry.upload : "";
     KRC_TRY(KRC_GROW(l->entries, l->count, error));
     l->entries[l->count++] = entry;
     return KRC_OK;

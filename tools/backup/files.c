@@ -83,9 +83,7 @@ static int add_file(krc_archive_file_list *files, const struct krc_manifest_file
     };
     const char **texts[] = {&row.path, &row.name, &row.topic, &row.checksum};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        if (*texts[i] != NULL &&
-            (*texts[i] = krc_arena_text(&files->texts, krc_bytes_of(*texts[i]))) == NULL)
-            return krc_fail_nomem(error, strlen(file->path));
+        KRC_TRY(krc_arena_keep(&files->texts, texts[i], *texts[i], error));
     KRC_TRY(KRC_GROW(files->rows, files->count, error));
     files->rows[files->count++] = row;
     return KRC_OK;

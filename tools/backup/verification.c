@@ -51,9 +51,8 @@ static int add_verified(void *arg, const struct krc_archive_summary *s, krc_erro
 {
     krc_verification *v = arg;
     const struct krc_manifest_history *h = s->history;
-    const char *topic = krc_arena_text(&v->texts, krc_bytes_of(h->topic));
-    if (topic == NULL)
-        return krc_fail_nomem(error, strlen(h->topic));
+    const char *topic;
+    KRC_TRY(krc_arena_keep(&v->texts, &topic, h->topic, error));
     KRC_TRY(KRC_GROW(v->rows, v->count, error));
     v->rows[v->count++] = (struct krc_verified){.topic = topic,
                                                 .partition = h->partition,

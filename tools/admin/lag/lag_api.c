@@ -60,13 +60,11 @@ static int new_list(const krc_committed_list *offsets, krc_lag_list **out, krc_e
         return krc_fail_nomem(error, size);
     while ((row = krc_committed_at(offsets, lags->count)) != NULL) {
         struct krc_lag *lag = &lags->rows[lags->count++];
-        lag->group = krc_arena_text(&lags->texts, krc_bytes_of(row->group));
-        lag->topic = krc_arena_text(&lags->texts, krc_bytes_of(row->topic));
+        KRC_TRY(krc_arena_keep(&lags->texts, &lag->group, row->group, error));
+        KRC_TRY(krc_arena_keep(&lags->texts, &lag->topic, row->topic, error));
         lag->partition = row->partition;
         lag->topic_id = row->topic_id;
         lag->committed = row->offset;
-        if (lag->group == NULL || lag->topic == NULL)
-            return krc_fail_nomem(error, strlen(row->group));
     }
     return KRC_OK;
 }

@@ -10,10 +10,8 @@
 
 int krc_damage_add(struct krc_damage_list *list, struct krc_damaged_range range, krc_error *error)
 {
-    range.topic = krc_arena_text(&list->texts, krc_bytes_of(range.topic));
-    range.detail = krc_arena_text(&list->texts, krc_bytes_of(range.detail));
-    if (range.topic == NULL || range.detail == NULL)
-        return krc_fail_nomem(error, sizeof range);
+    KRC_TRY(krc_arena_keep(&list->texts, &range.topic, range.topic, error));
+    KRC_TRY(krc_arena_keep(&list->texts, &range.detail, range.detail, error));
     KRC_TRY(KRC_GROW(list->ranges, list->count, error));
     list->ranges[list->count++] = range;
     return KRC_OK;

@@ -27,10 +27,8 @@ static int count_topic(struct krc_known_topics *c, const char *name, krc_error *
     if (index != NULL)
         return (int)*index;
     KRC_TRY(KRC_GROW(c->topics, c->count, error));
-    c->topics[c->count] =
-        (struct krc_counted_topic){.name = krc_arena_text(&c->names, krc_bytes_of(name))};
-    if (c->topics[c->count].name == NULL)
-        return krc_fail_nomem(error, strlen(name));
+    KRC_TRY(krc_arena_keep(&c->names, &name, name, error));
+    c->topics[c->count] = (struct krc_counted_topic){.name = name};
     KRC_TRY(krc_partition_map_add(&c->by_name, name, 0, c->count, error));
     return (int)c->count++;
 }

@@ -10,9 +10,7 @@
 
 int krc_point_add_log(struct krc_saved_point *point, struct krc_point_log log, krc_error *error)
 {
-    struct krc_bytes topic = krc_bytes_of(log.topic);
-    if ((log.topic = krc_arena_text(&point->texts, topic)) == NULL)
-        return krc_fail_nomem(error, topic.len);
+    KRC_TRY(krc_arena_keep(&point->texts, &log.topic, log.topic, error));
     KRC_TRY(KRC_GROW(point->logs, point->log_count, error));
     int rc =
         krc_partition_map_add(&point->by_name, log.topic, log.partition, point->log_count, error);
@@ -43,9 +41,7 @@ bool krc_is_log_compacted(const struct krc_saved_point *point, const struct krc_
 int krc_point_add_deleted(struct krc_saved_point *point, struct krc_deleted_topic topic,
                           krc_error *error)
 {
-    struct krc_bytes name = krc_bytes_of(topic.name);
-    if ((topic.name = krc_arena_text(&point->texts, name)) == NULL)
-        return krc_fail_nomem(error, name.len);
+    KRC_TRY(krc_arena_keep(&point->texts, &topic.name, topic.name, error));
     KRC_TRY(KRC_GROW(point->deleted, point->deleted_count, error));
     size_t at = point->deleted_count++;
     for (; at > 0 && strcmp(point->deleted[at - 1].name, topic.name) > 0; at--)

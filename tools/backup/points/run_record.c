@@ -30,8 +30,7 @@ int krc_loss_tally_put(struct krc_loss_tally *t, struct krc_tallied_loss loss, k
     }
     if (loss.offsets <= 0)
         return KRC_OK;
-    if ((loss.topic = krc_arena_text(&t->names, krc_bytes_of(loss.topic))) == NULL)
-        return krc_fail_nomem(error, sizeof loss);
+    KRC_TRY(krc_arena_keep(&t->names, &loss.topic, loss.topic, error));
     KRC_TRY(KRC_GROW(t->rows, t->count, error));
     KRC_TRY(krc_partition_map_add(&t->by_name, loss.topic, loss.partition, t->count, error));
     t->rows[t->count++] = loss;

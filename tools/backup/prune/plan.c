@@ -312,8 +312,7 @@ static int plan_history(const struct prune_planner *p, struct krc_manifest_histo
     KRC_TRY(expire_files(p, h, &row));
     if (row.last_offset < 0)
         return KRC_OK;
-    if ((row.topic = krc_arena_text(&p->result->texts, krc_bytes_of(h->topic))) == NULL)
-        return krc_fail_nomem(p->error, strlen(h->topic));
+    KRC_TRY(krc_arena_keep(&p->result->texts, &row.topic, h->topic, p->error));
     KRC_TRY(KRC_GROW(p->result->rows, p->result->count, p->error));
     p->result->rows[p->result->count++] = row;
     if (p->request->retention != NULL)

@@ -7,19 +7,12 @@
 #include "base/names.h"
 #include "base/vec.h"
 
-static int keep_repair_text(struct krc_repairing *r, const char **text)
-{
-    if (*text != NULL && (*text = krc_arena_text(&r->texts, krc_bytes_of(*text))) == NULL)
-        return krc_fail_nomem(r->error, KRC_FILE_NAME_MAX);
-    return KRC_OK;
-}
-
 int krc_repair_partition(struct krc_repairing *r, const char *topic, int32_t partition,
                          struct krc_mended_partition **found)
 {
     const size_t *at = krc_partition_map_find(&r->by_name, topic, partition);
     if (at == NULL) {
-        KRC_TRY(keep_repair_text(r, &topic));
+        KRC_TRY(krc_arena_keep(&r->texts, &topic, topic, r->error));
         KRC_TRY(KRC_GROW(r->partitions, r->count, r->error));
         KRC_TRY(krc_partition_map_add(&r->by_name, topic, partition, r->count, r->error));
         r->partitions[r->count++] = (struct krc_mended_partition){topic, .partition = partition};
@@ -72,8 +65,8 @@ int krc_mended_add_row(struct krc_repairing *r, struct krc_mended_history *h,
     row.history = h->number;
     row.is_finished = true;
     row.name = name;
-    KRC_TRY(keep_repair_text(r, &row.name));
-    KRC_TRY(keep_repair_text(r, &row.marks));
+    KRC_TRY(krc_arena_keep(&r->texts, &row.name, row.name, r->error));
+    KRC_TRY(krc_arena_keep(&r->texts, &row.marks, row.marks, r->error));
     KRC_TRY(KRC_GROW(h->rows, h->row_count, r->error));
     h->rows[h->row_count++] = row;
     return KRC_OK;

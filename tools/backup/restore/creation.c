@@ -107,9 +107,8 @@ static int take_offer_result(krc_restore *r, struct negotiation *n)
         return KRC_REPORT(r, TARGET_REFUSES, KRC_IN_TOPIC(t->name), "cannot create topic %s: %s",
                           t->to_name, why->message);
     }
-    if (n->rejection == NULL &&
-        (n->rejection = krc_arena_text(&r->arena, krc_bytes_of(why->message))) == NULL)
-        return krc_fail_nomem(r->error, sizeof why->message);
+    if (n->rejection == NULL)
+        KRC_TRY(krc_arena_keep(&r->arena, &n->rejection, why->message, r->error));
     n->offer++;
     return make_offer(r, n);
 }

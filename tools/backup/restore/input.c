@@ -14,13 +14,11 @@ int krc_input_part(struct krc_restore_input *b, const char *topic, int32_t parti
         *part = &b->parts[*found];
         return KRC_OK;
     }
-    const char *name = krc_arena_text(&b->arena, krc_bytes_of(topic));
-    if (name == NULL)
-        return krc_fail_nomem(error, strlen(topic));
+    KRC_TRY(krc_arena_keep(&b->arena, &topic, topic, error));
     KRC_TRY(KRC_GROW(b->parts, b->count, error));
     KRC_TRY(krc_partition_map_add(&b->by_name, topic, partition, b->count, error));
     *part = &b->parts[b->count++];
-    **part = (struct krc_input_part){.topic = name,
+    **part = (struct krc_input_part){.topic = topic,
                                      .partition = partition,
                                      .is_selected = b->selects(b->selection, topic, partition),
                                      .from = KRC_EARLIEST,

@@ -256,8 +256,7 @@ static int add_file(struct inputs *all, struct input in, krc_error *error)
     if (rc < 0 || part == NULL)
         return rc;
     in.part = (size_t)(part - all->backup->parts);
-    if ((in.path = krc_arena_text(&all->backup->arena, krc_bytes_of(in.path))) == NULL)
-        return krc_fail_nomem(error, PATH_MAX);
+    KRC_TRY(krc_arena_keep(&all->backup->arena, &in.path, in.path, error));
     KRC_TRY(KRC_GROW(all->list, all->count, error));
     all->list[all->count++] = in;
     return KRC_OK;

@@ -66,8 +66,7 @@ static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
                         "the checksum is wrong: the file is damaged; if you have edited it, remove "
                         "\"checksum\" and \"savedName\" from it");
     saved->is_checked = true;
-    saved->topic = krc_arena_text(arena, krc_bytes_of(topic));
-    return saved->topic == NULL ? krc_fail_nomem(error, strlen(topic)) : KRC_OK;
+    return krc_arena_keep(arena, &saved->topic, topic, error);
 }
 
 /* 1: it has offsets. */

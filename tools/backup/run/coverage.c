@@ -48,9 +48,8 @@ bool krc_covers(struct krc_coverage *c, const char *topic, bool is_internal)
 static int add_covered(struct krc_covered_partitions *found, const struct krc_partition *p,
                        krc_error *error)
 {
-    const char *name = krc_arena_text(&found->names, krc_bytes_of(p->topic));
-    if (name == NULL)
-        return krc_fail_nomem(error, strlen(p->topic));
+    const char *name;
+    KRC_TRY(krc_arena_keep(&found->names, &name, p->topic, error));
     KRC_TRY(KRC_GROW(found->list, found->count, error));
     KRC_TRY(KRC_GROW(found->ids, found->count, error));
     KRC_TRY(krc_partition_map_add(&found->by_name, name, p->partition, found->count, error));

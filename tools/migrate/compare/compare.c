@@ -147,10 +147,8 @@ static int add_row(struct krc_comparing *c, const struct krc_committed *of)
     char name[KRC_TARGET_NAME_SIZE];
     struct krc_comparison *row = &c->result->list[c->result->count++].row;
     krc_name_in_target(c->options, of->topic, name);
-    row->topic = krc_arena_text(&c->result->texts, krc_bytes_of(of->topic));
-    row->to_topic = krc_arena_text(&c->result->texts, krc_bytes_of(name));
-    if (row->topic == NULL || row->to_topic == NULL)
-        return krc_fail_nomem(c->error, sizeof name);
+    KRC_TRY(krc_arena_keep(&c->result->texts, &row->topic, of->topic, c->error));
+    KRC_TRY(krc_arena_keep(&c->result->texts, &row->to_topic, name, c->error));
     row->partition = of->partition;
     row->is_in_source = krc_source_has(c->logs[KRC_ORIGINAL], of->topic, of->partition, NULL);
     row->is_in_target = krc_source_has(c->logs[KRC_COPY], name, of->partition, NULL);

@@ -89,8 +89,7 @@ int krc_compare_doubt(struct krc_comparing *c, struct krc_comparison *row, enum 
         return KRC_OK;
     snprintf(text, sizeof text, "in the %s, %.1000s", side == KRC_ORIGINAL ? "source" : "target",
              why);
-    row->doubt = krc_arena_text(&c->result->texts, krc_bytes_of(text));
-    return row->doubt == NULL ? krc_fail_nomem(c->error, sizeof text) : KRC_OK;
+    return krc_arena_keep(&c->result->texts, &row->doubt, text, c->error);
 }
 
 static int take_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)

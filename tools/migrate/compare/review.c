@@ -117,6 +117,5 @@ int krc_review_refuse(struct krc_review *review, const char *format, ...)
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    row->not_excused = krc_arena_text(&review->c->result->texts, krc_bytes_of(text));
-    return row->not_excused == NULL ? krc_fail_nomem(review->c->error, sizeof text) : KRC_OK;
+    return krc_arena_keep(&review->c->result->texts, &row->not_excused, text, review->c->error);
 }

@@ -131,10 +131,8 @@ int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset
     char hint[384];
     if (g->to->hint == NULL) {
         KRC_TRY(krc_hint_find(s, offset, hint, sizeof hint, g->error));
-        g->to->hint = krc_arena_text(g->options->texts, krc_bytes_of(hint));
+        KRC_TRY(krc_arena_keep(g->options->texts, &g->to->hint, hint, g->error));
     }
-    if (g->to->hint == NULL)
-        return krc_fail_nomem(g->error, sizeof hint);
     if (g->to->hint[0] != '\0')
         krc_remark(g, "%s", g->to->hint);
     return KRC_OK;

@@ -17,9 +17,7 @@ int krc_documents_add(struct krc_documents *all, const char *name, struct krc_do
     KRC_TRY(KRC_GROW(all->list, all->count, error));
     struct krc_document *d = *added = &all->list[all->count++];
     *d = (struct krc_document){.first_site = all->site_count};
-    if (name != NULL && (d->name = krc_arena_text(&all->texts, krc_bytes_of(name))) == NULL)
-        return krc_fail_nomem(error, strlen(name));
-    return KRC_OK;
+    return krc_arena_keep(&all->texts, &d->name, name, error);
 }
 
 int krc_documents_mention(void *documents, const struct krc_mention *mention, krc_error *error)
@@ -34,25 +32,20 @@ int krc_documents_mention(void *documents, const struct krc_mention *mention, kr
     KRC_TRY(KRC_GROW(all->sites, all->site_count, error));
     snprintf(place, sizeof place, "%s%sline %zu, column %zu", d->name != NULL ? d->name : "",
              d->name != NULL ? ", " : "", mention->line, mention->column);
-    const struct krc_site_value value = {krc_arena_text(&all->texts, krc_bytes_of(row->topic)),
-                                         row->offset, row->leader_epoch, row->topic_id};
-    const struct krc_site site = {
-        .place = krc_arena_text(&all->texts, krc_bytes_of(place)),
-        .source = "",
-        .metadata =
-            row->metadata == NULL ? NULL : krc_arena_text(&all->texts, krc_bytes_of(row->metadata)),
-        .partition = row->partition,
-        .is_json = mention->is_json,
-        .from = value,
-        .to = value,
-        .topic = mention->topic,
-        .offset = mention->offset,
-        .epoch = mention->epoch,
-        .topic_id = mention->topic_id,
-        .last_record = mention->last_record};
-    if (value.topic == NULL || site.place == NULL ||
-        (site.metadata == NULL && row->metadata != NULL))
-        return krc_fail_nomem(error, strlen(place));
+    struct krc_site_value value = {NULL, row->offset, row->leader_epoch, row->topic_id};
+    KRC_TRY(krc_arena_keep(&all->texts, &value.topic, row->topic, error));
+    struct krc_site site = {.source = "",
+                            .partition = row->partition,
+                            .is_json = mention->is_json,
+                            .from = value,
+                            .to = value,
+                            .topic = mention->topic,
+                            .offset = mention->offset,
+                            .epoch = mention->epoch,
+                            .topic_id = mention->topic_id,
+                            .last_record = mention->last_record};
+    KRC_TRY(krc_arena_keep(&all->texts, &site.place, place, error));
+    KRC_TRY(krc_arena_keep(&all->texts, &site.metadata, row->metadata, error));
     all->sites[all->site_count++] = site;
     d->site_count++;
     return KRC_OK;

@@ -195,8 +195,7 @@ static int rename_site(struct translating *g, struct krc_site *s)
     if (translates_topic(g, s->from.topic)) {
         krc_name_in_target(g->options, s->from.topic, name);
         KRC_TRY(krc_check_topic_name(name, g->error));
-        if ((s->to.topic = krc_arena_text(&all->texts, krc_bytes_of(name))) == NULL)
-            return krc_fail_nomem(g->error, sizeof name);
+        KRC_TRY(krc_arena_keep(&all->texts, &s->to.topic, name, g->error));
     } else {
         krc_admin_warn(g->source, "topic %s is not selected: its offsets stay as they are",
                        s->from.topic);

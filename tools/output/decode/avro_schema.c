@@ -128,12 +128,6 @@ static int lacks(const struct scope *s, const struct krc_avro_type *type, const 
 
 /* ---- Names --------------------------------------------------------------------------------- */
 
-static int keep_name(const struct scope *s, const char *name, const char **kept)
-{
-    *kept = krc_arena_text(s->parser->arena, krc_bytes_of(name));
-    return *kept != NULL ? KRC_OK : krc_fail_nomem(s->error, strlen(name));
-}
-
 static int keep_aliases(const struct scope *s, const struct krc_json *node,
                         struct krc_type_alias **list)
 {
@@ -141,7 +135,7 @@ static int keep_aliases(const struct scope *s, const struct krc_json *node,
     for (int i = 0; i < KRC_ALIASES_MAX && krc_json_text(item) != NULL; i++, item = item->next) {
         if ((*list = krc_arena_take(s->parser->arena, sizeof **list)) == NULL)
             return krc_fail_nomem(s->error, sizeof **list);
-        KRC_TRY(keep_name(s, item->text, &(*list)->name));
+        KRC_TRY(krc_arena_keep(s->parser->arena, &(*list)->name, item->text, s->error));
         list = &(*list)->next;
     }
     return KRC_OK;
@@ -169,7 +163,7 @@ __attribute__((noinline)) static int define(struct scope *s, const struct krc_js
     if (space != NULL)
         s->space = krc_bytes_of(space);
     KRC_TRY(qualify(s, name, full));
-    KRC_TRY(keep_name(s, full, &type->name));
+    KRC_TRY(krc_arena_keep(s->parser->arena, &type->name, full, s->error));
     KRC_TRY(keep_aliases(s, node, &type->aliases));
     const char *dot = strrchr(full, '.');
     s->space =
@@ -295,7 +289,7 @@ __attribute__((noinline)) static int set_unit(const struct scope *s, const struc
         return KRC_OK;
     snprintf(unit, sizeof unit, "scale_%s%d", decimal.scale < 0 ? "minus_" : "",
              abs(decimal.scale));
-    return keep_name(s, unit, &type->unit);
+    return krc_arena_keep(s->parser->arena, &type->unit, unit, s->error);
 }
 
 static int parse_type(struct scope s, const struct krc_json *node,
@@ -312,7 +306,7 @@ static int parse_member(struct scope at, const struct krc_json *node,
     const char *name = is_field ? text_of(node, "name") : krc_json_text(node);
     if (name == NULL)
         return lacks(s, of, is_field ? "fields" : "symbols");
-    KRC_TRY(keep_name(s, name, &member->name));
+    KRC_TRY(krc_arena_keep(s->parser->arena, &member->name, name, s->error));
     KRC_TRY(keep_aliases(s, node, &member->aliases));
     member->name_len = (uint32_t)strlen(name);
     return is_field ? parse_type(*s, attribute_of(node, "type"), &member->type) : KRC_OK;
