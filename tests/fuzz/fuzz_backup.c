@@ -88,11 +88,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct krc_bytes bytes = {data, size};
     struct krc_saved_topic saved = {0};
-    struct krc_arena arena = {0};
     krc_error error;
     read_lines(krc_cursor(data, size));
-    (void)fuzz_succeeded(krc_saved_topic_parse(&saved, bytes, &arena, &error), &error);
+    (void)fuzz_succeeded(krc_saved_topic_parse(&saved, bytes, &error), &error);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&arena);
     return 0;
 }

@@ -82,14 +82,12 @@ static int keep_deleted(const struct saving *s, const struct due_topic *due, con
                         struct krc_bytes text, krc_error *error)
 {
     struct krc_saved_topic old = {0};
-    struct krc_arena arena = {0};
-    int rc = krc_saved_topic_read(&old, name, text, &arena, error);
+    int rc = krc_saved_topic_read(&old, name, text, error);
     if (rc == KRC_E_CORRUPT || rc == KRC_E_INVALID)
         rc = KRC_OK;
     else if (rc >= 0 && krc_is_other_topic(&old.id, &due->id))
         rc = put_saved(s, krc_deleted_name(&old.id).text, text, error);
     krc_saved_topic_free(&old);
-    krc_arena_free(&arena);
     return rc;
 }
 

@@ -37,7 +37,6 @@ void krc_pruned_topics_close(struct krc_pruned_topics *t)
     krc_committed_list_free(t->offsets);
     krc_saved_point_free(&t->point);
     krc_admin_close(t->admin);
-    krc_arena_free(&t->texts);
 }
 
 static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
@@ -45,16 +44,16 @@ static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
 {
     struct krc_topic_call call = {KRC_TOPIC_DESCRIBE_LISTED, name, .settings = &topic->settings};
     KRC_TRY(krc_saved_add_offsets(topic, name, t->offsets, error));
-    KRC_TRY(krc_call_topics(t->logs->client, &call, 1, &t->texts, error));
+    KRC_TRY(krc_call_topics(t->logs->client, &call, 1, &topic->texts, error));
     return krc_return(call.refusal.code, &call.refusal, error);
 }
 
-static int read_saved_topic(struct krc_pruned_topics *t, const struct krc_manifest *m,
-                            const char *saved_as, struct krc_saved_topic *topic, krc_error *error)
+static int read_saved_topic(const struct krc_manifest *m, const char *saved_as,
+                            struct krc_saved_topic *topic, krc_error *error)
 {
     const struct krc_object_name name = krc_saved_name(saved_as);
     return krc_listing_find(&m->listing, name.text) != NULL
-               ? krc_saved_topic_get(topic, m->storage, name.text, &t->texts, error)
+               ? krc_saved_topic_get(topic, m->storage, name.text, error)
                : 0;
 }
 
@@ -69,12 +68,12 @@ int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_hist
         KRC_TRY(describe_live_topic(t, h->topic, topic, error));
         return 1;
     }
-    KRC_TRY(read_saved_topic(t, h->manifest, h->topic, topic, error));
+    KRC_TRY(read_saved_topic(h->manifest, h->topic, topic, error));
     enum krc_identity identity = krc_identity_by_ids(&topic->id, &h->topic_id);
     if (identity == KRC_LOG_SAME || (identity == KRC_LOG_UNKNOWN && h->is_newest))
         return krc_saved_add_offsets(topic, h->topic, t->point.offsets, error);
     krc_saved_topic_free(topic);
     *topic = (struct krc_saved_topic){0};
     const struct krc_deleted_name deleted = krc_deleted_name(&h->topic_id);
-    return (int)krc_least(read_saved_topic(t, h->manifest, deleted.text, topic, error), 0);
+    return (int)krc_least(read_saved_topic(h->manifest, deleted.text, topic, error), 0);
 }

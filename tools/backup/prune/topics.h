@@ -19,7 +19,6 @@ struct krc_pruned_topics {
     krc *logs;
     /* The committed offsets of all groups. */
     krc_committed_list *offsets;
-    struct krc_arena texts;
 };
 
 /*

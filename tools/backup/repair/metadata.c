@@ -57,12 +57,9 @@ static int check_saved_file(struct krc_storage *s, const char *name, krc_error *
 {
     struct krc_buffer text = {0};
     struct krc_saved_topic saved = {0};
-    struct krc_arena arena = {0};
-    int rc = is_below(name, KRC_SAVED_SCHEMAS)
-                 ? krc_saved_schema_read(s, name, &text, error)
-                 : krc_saved_topic_get(&saved, s, name, &arena, error);
+    int rc = is_below(name, KRC_SAVED_SCHEMAS) ? krc_saved_schema_read(s, name, &text, error)
+                                               : krc_saved_topic_get(&saved, s, name, error);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&arena);
     krc_buffer_free(&text);
     return rc == KRC_E_INVALID || rc == KRC_E_STORE ? KRC_E_CORRUPT : rc;
 }

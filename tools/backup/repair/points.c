@@ -270,11 +270,8 @@ static int print_from_point(const struct krc_saved_point *point, const struct kr
                             char **text, krc_error *error)
 {
     struct krc_saved_topic saved = {log->topic, log->partitions, .id = log->topic_id,
-                                    .settings = *krc_point_settings(point, log),
-                                    .offsets = krc_committed_list_new()};
-    int rc = saved.offsets == NULL
-                 ? krc_fail_nomem(error, sizeof saved)
-                 : krc_saved_add_offsets(&saved, log->topic, point->offsets, error);
+                                    .settings = *krc_point_settings(point, log)};
+    int rc = krc_saved_add_offsets(&saved, log->topic, point->offsets, error);
     if (rc >= 0)
         rc = krc_saved_topic_print(&saved, text, error);
     krc_committed_list_free(saved.offsets);

@@ -56,7 +56,7 @@ int krc_saved_topic_print(const struct krc_saved_topic *saved, char **text, krc_
 
 /* Either member demands the other, so that damage to one cannot make the file an unchecked one. */
 static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
-                     struct krc_bytes text, struct krc_arena *arena, krc_error *error)
+                     struct krc_bytes text, krc_error *error)
 {
     const char *topic = krc_json_text_of(root, "savedName");
     if (topic == NULL && krc_json_member(root, "checksum") == NULL)
@@ -66,12 +66,11 @@ static int read_seal(struct krc_saved_topic *saved, const struct krc_json *root,
                         "the checksum is wrong: the file is damaged; if you have edited it, remove "
                         "\"checksum\" and \"savedName\" from it");
     saved->is_checked = true;
-    return krc_arena_keep(arena, &saved->topic, topic, error);
+    return krc_arena_keep(&saved->texts, &saved->topic, topic, error);
 }
 
 /* 1: it has offsets. */
-static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root,
-                      struct krc_arena *arena, krc_error *error)
+static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root, krc_error *error)
 {
     int64_t version = krc_json_natural_of(root, "version", INT32_MAX);
     const struct krc_json *offsets = krc_json_member(root, "offsets");
@@ -93,7 +92,7 @@ static int read_topic(struct krc_saved_topic *saved, const struct krc_json *root
         return krc_fail(
             error, KRC_E_CORRUPT,
             "version, partitionCount, replicationFactor or offsets is missing, or not valid");
-    KRC_TRY(krc_settings_read_json(&saved->settings, root, arena, error));
+    KRC_TRY(krc_settings_read_json(&saved->settings, root, &saved->texts, error));
     return offsets->count > 0;
 }
 
@@ -111,14 +110,13 @@ int krc_saved_add_offsets(struct krc_saved_topic *saved, const char *topic,
     return KRC_OK;
 }
 
-int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
-                          struct krc_arena *arena, krc_error *error)
+int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text, krc_error *error)
 {
     struct krc_json *root;
     KRC_TRY(krc_json_parse(&root, text, error));
-    int rc = read_seal(saved, root, text, arena, error);
+    int rc = read_seal(saved, root, text, error);
     if (rc >= 0)
-        rc = read_topic(saved, root, arena, error);
+        rc = read_topic(saved, root, error);
     krc_json_free(root);
     return rc <= 0 ? rc
                    : krc_committed_from_text(&saved->offsets, (const char *)text.data, text.len,
@@ -126,9 +124,9 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
 }
 
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
-                         struct krc_arena *arena, krc_error *error)
+                         krc_error *error)
 {
-    int rc = krc_saved_topic_parse(saved, text, arena, error);
+    int rc = krc_saved_topic_parse(saved, text, error);
     if (rc >= 0 && saved->is_checked && strcmp(name, krc_saved_name(saved->topic).text) != 0 &&
         strcmp(name, krc_saved_name(krc_deleted_name(&saved->id).text).text) != 0)
         rc = krc_fail(error, KRC_E_CORRUPT,
@@ -139,13 +137,12 @@ int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct
 }
 
 int krc_saved_topic_get(struct krc_saved_topic *saved, struct krc_storage *storage,
-                        const char *name, struct krc_arena *arena, krc_error *error)
+                        const char *name, krc_error *error)
 {
     struct krc_buffer text = {0};
     int found = krc_storage_get(storage, name, &text, error), rc = found;
     if (found == 1)
-        rc = krc_saved_topic_read(saved, name, (struct krc_bytes){text.data, text.len}, arena,
-                                  error);
+        rc = krc_saved_topic_read(saved, name, (struct krc_bytes){text.data, text.len}, error);
     krc_buffer_free(&text);
     return rc < 0 ? rc : found;
 }
@@ -155,4 +152,5 @@ void krc_saved_topic_free(struct krc_saved_topic *saved)
     free(saved->epochs);
     free(saved->settings.list);
     krc_committed_list_free(saved->offsets);
+    krc_arena_free(&saved->texts);
 }

@@ -24,8 +24,9 @@ struct krc_saved_topic {
     size_t epoch_count;
     struct krc_topic_settings settings; /* includes the settings inherited from the brokers */
     krc_committed_list *offsets;
-    bool may_lack_groups; /* missing permissions may have hidden some groups */
-    bool is_checked;      /* the file has a checksum; the oldest format has none */
+    bool may_lack_groups;   /* missing permissions may have hidden some groups */
+    bool is_checked;        /* the file has a checksum; the oldest format has none */
+    struct krc_arena texts; /* holds the name and the settings of a file that was read */
 };
 
 /* Returns whether the topic is a repartition topic of Kafka Streams, whose application deletes what
@@ -53,18 +54,18 @@ int krc_saved_add_offsets(struct krc_saved_topic *saved, const char *topic,
  * example.
  */
 int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text,
-                          struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+                          krc_error *error) KRC_MUST_USE;
 
 /*
  * Like krc_saved_topic_parse, for an archive's file with a KRC_SAVED_NAME.  It refuses the file of
  * another topic, and its errors name the file.
  */
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,
-                         struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+                         krc_error *error) KRC_MUST_USE;
 
 /* Like krc_saved_topic_read, from a storage.  Returns 1, or 0 if the file does not exist. */
 int krc_saved_topic_get(struct krc_saved_topic *saved, struct krc_storage *storage,
-                        const char *name, struct krc_arena *arena, krc_error *error) KRC_MUST_USE;
+                        const char *name, krc_error *error) KRC_MUST_USE;
 void krc_saved_topic_free(struct krc_saved_topic *saved);
 
 #endif

@@ -64,12 +64,9 @@ int krc_input_seems_compacted(const struct krc_restore_input *b, const struct kr
     if (text == NULL)
         return 0;
     struct krc_saved_topic saved = {0};
-    struct krc_arena arena = {0};
-    int rc =
-        krc_saved_topic_parse(&saved, (struct krc_bytes){text->data, text->len}, &arena, error);
+    int rc = krc_saved_topic_parse(&saved, (struct krc_bytes){text->data, text->len}, error);
     if (rc != KRC_E_NOMEM)
         rc = krc_settings_compact(&saved.settings);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&arena);
     return rc;
 }

@@ -40,8 +40,7 @@ int krc_input_read_saved(struct krc_restore_input *b, const char *name,
     struct krc_buffer text = {0};
     int found = load_named(b, name, &text, error), rc = found;
     if (found == 1)
-        rc = krc_saved_topic_read(saved, name, (struct krc_bytes){text.data, text.len}, &b->arena,
-                                  error);
+        rc = krc_saved_topic_read(saved, name, (struct krc_bytes){text.data, text.len}, error);
     krc_buffer_free(&text);
     return rc < 0 ? rc : found;
 }

@@ -13,12 +13,10 @@ static int note_if_reused(struct krc_reused_names *names, struct krc_storage *st
                           const char *file, const struct krc_uuid *id, krc_error *error)
 {
     struct krc_saved_topic saved = {0};
-    struct krc_arena arena = {0};
-    int rc = krc_saved_topic_get(&saved, storage, file, &arena, error);
+    int rc = krc_saved_topic_get(&saved, storage, file, error);
     if (rc >= 0 && saved.topic != NULL && (id == NULL || krc_is_other_topic(&saved.id, id)))
         rc = krc_partition_map_add(&names->topics, saved.topic, 0, 0, error);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&arena);
     return rc == KRC_E_CORRUPT || rc == KRC_E_INVALID ? KRC_OK : rc;
 }
 

@@ -45,14 +45,12 @@ static int read_saved_policy(struct krc_cleanup_policy *policy,
                              const struct krc_manifest_history *history, krc_error *error)
 {
     struct krc_saved_topic saved = {0};
-    struct krc_arena texts = {0};
     char name[KRC_FILE_NAME_MAX];
     snprintf(name, sizeof name, KRC_SAVED_NAME, history->topic);
-    int rc = krc_saved_topic_get(&saved, history->manifest->storage, name, &texts, error);
+    int rc = krc_saved_topic_get(&saved, history->manifest->storage, name, error);
     if (rc > 0 && !krc_uuid_differs(&saved.id, &history->topic_id))
         take_cleanup_settings(policy, &saved.settings);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&texts);
     return rc;
 }
 

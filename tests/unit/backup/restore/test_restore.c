@@ -541,11 +541,8 @@ END_TEST
 static int read_saved(const char *name, struct krc_buffer text)
 {
     struct krc_saved_topic saved = {0};
-    struct krc_arena arena = {0};
-    int rc =
-        krc_saved_topic_read(&saved, name, (struct krc_bytes){text.data, text.len}, &arena, &error);
+    int rc = krc_saved_topic_read(&saved, name, (struct krc_bytes){text.data, text.len}, &error);
     krc_saved_topic_free(&saved);
-    krc_arena_free(&arena);
     return rc < 0 ? rc : saved.is_checked;
 }
 
