@@ -47,7 +47,7 @@ static bool is_sealed(struct krc_bytes head, struct krc_bytes rest, int version)
     return len == rest.data - at && memcmp(at, expected, (size_t)len) == 0;
 }
 
-int krc_sealed_parse(struct krc_bytes text, struct krc_json **head, krc_error *error)
+static int parse_sealed(struct krc_bytes text, struct krc_json **head, krc_error *error)
 {
     const uint8_t *newline = memchr(text.data, '\n', text.len);
     struct krc_bytes line = {text.data,
@@ -71,8 +71,7 @@ int krc_sealed_get(struct krc_storage *s, const char *name, struct krc_buffer *t
 {
     *head = NULL;
     int rc = krc_storage_get(s, name, text, error);
-    if (rc > 0 &&
-        (rc = krc_sealed_parse((struct krc_bytes){text->data, text->len}, head, error)) < 0)
+    if (rc > 0 && (rc = parse_sealed((struct krc_bytes){text->data, text->len}, head, error)) < 0)
         krc_error_in(error, "cannot use %s/%s", s->location, name);
     return rc;
 }

@@ -27,14 +27,8 @@ int krc_sealed_put_as(int version, struct krc_storage *storage, const char *name
                       enum krc_put_condition condition, krc_error *error) KRC_MUST_USE;
 
 /*
- * Parses a sealed object, and returns its version.  Free the head even after an error.
- * KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT.
- */
-int krc_sealed_parse(struct krc_bytes text, struct krc_json **head, krc_error *error) KRC_MUST_USE;
-
-/*
- * Reads an object, and parses it like krc_sealed_parse.  Errors name the object. 0: there is no
- * such object.
+ * Reads and parses a sealed object.  Returns its version, or 0 if there is no such object.  Free the
+ * head even after an error.  KRC_E_UNSUPPORTED: a later krc has written it.  KRC_E_CORRUPT.
  */
 int krc_sealed_get(struct krc_storage *storage, const char *name, struct krc_buffer *text,
                    struct krc_json **head, krc_error *error) KRC_MUST_USE;
