@@ -4,7 +4,9 @@
 #include "base/arena.h"
 
 #include <stdalign.h>
+#include <stdarg.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,6 +70,22 @@ int krc_arena_keep(struct krc_arena *arena, const char **kept, const char *text,
 {
     *kept = text != NULL ? krc_arena_text(arena, krc_bytes_of(text)) : NULL;
     return *kept != NULL || text == NULL ? KRC_OK : krc_fail_nomem(error, strlen(text) + 1);
+}
+
+int krc_arena_format(struct krc_arena *arena, const char **kept, krc_error *error,
+                     const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    size_t size = (size_t)vsnprintf(NULL, 0, format, arguments) + 1;
+    va_end(arguments);
+    char *text = size > 0 ? krc_arena_take(arena, size) : NULL; /* 0: vsnprintf has failed */
+    if ((*kept = text) == NULL)
+        return krc_fail_nomem(error, size);
+    va_start(arguments, format);
+    vsnprintf(text, size, format, arguments);
+    va_end(arguments);
+    return KRC_OK;
 }
 
 bool krc_arena_share_text(struct krc_arena *arena, const char **text, const char *kept)

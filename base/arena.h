@@ -26,6 +26,10 @@ char *krc_arena_text(struct krc_arena *arena, struct krc_bytes text);
 int krc_arena_keep(struct krc_arena *arena, const char **kept, const char *text,
                    krc_error *error) KRC_MUST_USE;
 
+/* Like krc_arena_keep, for the text that printf would write. */
+int krc_arena_format(struct krc_arena *arena, const char **kept, krc_error *error,
+                     const char *format, ...) KRC_PRINTF(4, 5) KRC_MUST_USE;
+
 /*
  * Makes `*text` point into the arena: to `kept`, an earlier result, if the two are equal, and
  * otherwise to a new copy.  Either may be NULL.  Returns false, and leaves `*text` unchanged, if

@@ -85,13 +85,9 @@ bool krc_file_has_expired(const struct krc_manifest_history *h,
 int krc_manifest_path(struct krc_manifest *m, const struct krc_storage *storage, const char *name,
                       const char **path, krc_error *error)
 {
-    const char *location = storage != NULL ? storage->location : "";
-    size_t size = strlen(location) + strlen(name) + 2;
-    char *text = krc_arena_take(&m->texts, size);
-    if ((*path = text) == NULL)
-        return krc_fail_nomem(error, size);
-    snprintf(text, size, "%s%s%s", location, storage != NULL ? "/" : "", name);
-    return KRC_OK;
+    if (storage == NULL)
+        return krc_arena_keep(&m->texts, path, name, error);
+    return krc_arena_format(&m->texts, path, error, "%s/%s", storage->location, name);
 }
 
 int krc_manifest_place_file(struct krc_manifest_file *file, struct krc_storage *storage,

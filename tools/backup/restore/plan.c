@@ -16,17 +16,6 @@
 #include "backup/restore/services.h"
 #include "base/names.h"
 
-static int join(krc_restore *r, const char *prefix, const char *name, const char **joined)
-{
-    size_t size = strlen(prefix) + strlen(name) + 1;
-    char *text = krc_arena_take(&r->arena, size);
-    if (text == NULL)
-        return krc_fail_nomem(r->error, size);
-    snprintf(text, size, "%s%s", prefix, name);
-    *joined = text;
-    return KRC_OK;
-}
-
 /* ---- Topics and partitions ------------------------------------------------------------------- */
 
 static bool is_written_by_brokers(const char *topic)
@@ -50,10 +39,11 @@ static int name_topic(krc_restore *r, struct krc_restore_topic *t)
             return krc_fail(r->error, KRC_E_INVALID,
                             "topics %s and %s would both be %s in the target", other->name, t->name,
                             name);
-    KRC_TRY(join(r, "", name, &t->to_name));
+    KRC_TRY(krc_arena_keep(&r->arena, &t->to_name, name, r->error));
     return krc_option_number(r->options, KRC_OPTION_NO_TRANSACTIONS)
                ? KRC_OK
-               : join(r, prefix != NULL ? prefix : "krc-restore-", name, &t->transactional_id);
+               : krc_arena_format(&r->arena, &t->transactional_id, r->error, "%s%s",
+                                  prefix != NULL ? prefix : "krc-restore-", name);
 }
 
 /* A broker's directory has internal topics anyway, but an archive has what somebody chose to save. */
@@ -369,21 +359,24 @@ static int check_targets(krc_restore *r, struct krc_restore_topic *topics, size_
     return KRC_OK;
 }
 
+static int keep_label(krc_restore *r, enum krc_option option, const char **label)
+{
+    return krc_arena_keep(&r->arena, label, krc_option_label(r->options, option), r->error);
+}
+
 int krc_restore_make_plan(krc_restore *r)
 {
     const char *store = krc_option_text(r->options, KRC_OPTION_STORE);
     r->forces = krc_option_number(r->options, KRC_OPTION_FORCE);
-    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_FORCE), &r->force_label));
-    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_EXCLUDE), &r->exclude_label));
+    KRC_TRY(keep_label(r, KRC_OPTION_FORCE, &r->force_label));
+    KRC_TRY(keep_label(r, KRC_OPTION_EXCLUDE, &r->exclude_label));
     r->wants_saved_retention = krc_option_number(r->options, KRC_OPTION_SAVED_RETENTION);
-    KRC_TRY(
-        join(r, "", krc_option_label(r->options, KRC_OPTION_SAVED_RETENTION), &r->retention_label));
+    KRC_TRY(keep_label(r, KRC_OPTION_SAVED_RETENTION, &r->retention_label));
     r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
-    KRC_TRY(
-        join(r, "", krc_option_label(r->options, KRC_OPTION_DROP_METADATA), &r->metadata_label));
-    KRC_TRY(join(r, "", krc_option_label(r->options, KRC_OPTION_STANDBY), &r->standby_label));
+    KRC_TRY(keep_label(r, KRC_OPTION_DROP_METADATA, &r->metadata_label));
+    KRC_TRY(keep_label(r, KRC_OPTION_STANDBY, &r->standby_label));
     if (store != NULL)
-        KRC_TRY(join(r, "", store, &r->store_path));
+        KRC_TRY(krc_arena_keep(&r->arena, &r->store_path, store, r->error));
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_load_checkpoints(r));
     KRC_TRY(krc_input_survey(&r->backup, r->error));

@@ -114,11 +114,8 @@ static int propose(krc_restore *r, struct krc_topic_settings *to, const char *na
 static int propose_number(krc_restore *r, struct krc_topic_settings *to, const char *name,
                           int64_t number)
 {
-    enum { NUMBER_SIZE = 24 };
-    char *text = krc_arena_take(&r->arena, NUMBER_SIZE);
-    if (text == NULL)
-        return krc_fail_nomem(r->error, NUMBER_SIZE);
-    snprintf(text, NUMBER_SIZE, "%lld", (long long)number);
+    const char *text;
+    KRC_TRY(krc_arena_format(&r->arena, &text, r->error, "%lld", (long long)number));
     return propose(r, to, name, text);
 }
 

@@ -84,12 +84,10 @@ static void unassign_all(struct pair_set *set)
 int krc_compare_doubt(struct krc_comparing *c, struct krc_comparison *row, enum krc_side side,
                       const char *why)
 {
-    char text[1024];
     if (row->doubt != NULL)
         return KRC_OK;
-    snprintf(text, sizeof text, "in the %s, %.1000s", side == KRC_ORIGINAL ? "source" : "target",
-             why);
-    return krc_arena_keep(&c->result->texts, &row->doubt, text, c->error);
+    return krc_arena_format(&c->result->texts, &row->doubt, c->error, "in the %s, %.1000s",
+                            side == KRC_ORIGINAL ? "source" : "target", why);
 }
 
 static int take_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
