@@ -91,6 +91,22 @@ expect 1 '' "krc: sasl.jaas.config: option 1 is not valid for IAMLoginModule; us
     read -X security.protocol=SASL_SSL -X sasl.mechanism=AWS_MSK_IAM -b $nobody -t txns \
     -X sasl.jaas.config='software.amazon.msk.auth.iam.IAMLoginModule required profile=x;'
 
+# ---- Core dumps
+# dumps PROPERTY: Linux gives the files in /proc of a process without core dumps to the group root.
+dumps() {
+    python3 - "$KRC" read -X "$1" -F "$dir/pipe" <<'END'
+import os, subprocess, sys
+with subprocess.Popen(sys.argv[1:], group=os.getgid() or 1) as krc, open(sys.argv[-1], "w"):
+    print(os.stat(f"/proc/{krc.pid}/status").st_gid != 0)
+    krc.kill()
+END
+}
+mkfifo "$dir/pipe"
+same 'a core dump without a secret' True "$(dumps sasl.username=a)"
+for secret in sasl.password=a schema.registry.ssl.key.password=a schema.registry.url=http://a:b@127.0.0.1; do
+    same "no core dump with $secret" False "$(dumps $secret)"
+done
+
 # ---- The list
 run 0 read -X list
 same '-X list has what is documented' "$(sed -n 's/^| `\([^`]*\)`.*/\1/p' docs/reference/properties.md)" \
