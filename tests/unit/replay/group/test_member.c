@@ -3,6 +3,7 @@
  */
 #include <check.h>
 #include <pthread.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -101,19 +102,40 @@ BOTH(commits_that_are_always_lost)
     (void)is_classic;
 }
 
+static void *fork_replay(void *arg)
+{
+    pid_t *child = arg;
+    serve_lock(); /* else the child may inherit a lock that the broker's thread holds */
+    *child = fork();
+    serve_unlock();
+    if (*child != 0)
+        return NULL;
+    joined.options.stop = NULL; /* the test controls the group here */
+    _exit(krc_replay(joined.config, &joined.options, &joined.error) == 0 ? 0 : 1);
+}
+
+/* A new thread forks.  Otherwise, qemu 7.2 gives a thread of the child the number that the broker's
+ * thread had, and aborts. */
+static pid_t start_replay(void)
+{
+    pid_t child = -1;
+    pthread_t thread;
+    pthread_attr_t attributes;
+    pthread_attr_init(&attributes);
+    pthread_attr_setstacksize(&attributes, 8 << 20); /* musl's default is too small */
+    ck_assert_int_eq(pthread_create(&thread, &attributes, fork_replay, &child), 0);
+    pthread_attr_destroy(&attributes);
+    pthread_join(thread, NULL);
+    ck_assert_int_gt(child, 0);
+    return child;
+}
+
 /* Replays in another process, which is killed when it has sent a request of that kind. */
 static void replay_and_kill(enum krc_api_name api)
 {
     int status;
     serve_hold(api);
-    serve_lock(); /* else the child may inherit a lock that the broker's thread holds */
-    pid_t child = fork();
-    serve_unlock();
-    ck_assert_int_ge(child, 0);
-    if (child == 0) {
-        joined.options.stop = NULL; /* the test controls the group here */
-        _exit(krc_replay(joined.config, &joined.options, &joined.error) == 0 ? 0 : 1);
-    }
+    pid_t child = start_replay();
     for (int i = 0; i < JOINED_LOOKS && serve_requests(api) == 0; i++) {
         joined_look(NULL);
         usleep(10000);
