@@ -4,6 +4,7 @@ difference, the test goes on with the next statement."""
 import ast
 import contextlib
 import os
+import tarfile
 from pathlib import Path
 from subprocess import CalledProcessError
 
@@ -71,6 +72,16 @@ def guard_and_rewrite(module, source, path, config, rewrite_asserts=rewrite.rewr
 
 rewrite.rewrite_asserts = guard_and_rewrite
 pytest.register_assert_rewrite(*{Path(name).stem for name, _ in PLACES})
+
+
+def extract_unfiltered(archive, *args, extract=tarfile.TarFile.extractall, **options):
+    """Debian 12's Python lacks the option `filter`.  The archives are this repository's own."""
+    options.pop("filter", None)
+    extract(archive, *args, **options)
+
+
+if not hasattr(tarfile, "data_filter"):
+    tarfile.TarFile.extractall = extract_unfiltered
 
 
 def pytest_collection_modifyitems(items):

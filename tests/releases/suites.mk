@@ -77,7 +77,10 @@ ALONE    := tests/cli/stop.sh
 # A scenario with real brokers is chosen, and its differences are listed, by its file.
 file_of   = $(or $(wildcard tests/kafka/$1/scenario.py),tests/kafka/$(subst -,_,$(1:online=broker)).py)
 NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tests/kafka/check.py)
-SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql python,$(NAMED)), \
+# This one fails when the broker closes an idle connection of the test's own client.  The next release has
+# the same checks without that race.
+RACY_c7e29447 := years
+SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql python $(RACY_$(RELEASE)),$(NAMED)), \
                  $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
 # The scenario "python" repeats the suite "python", and adds only this file.
 CLUSTER   := $(call chosen,brokers,tests/unit/python/test_cluster.py)
