@@ -29,6 +29,11 @@ static inline bool krc_bytes_are(struct krc_bytes bytes, const char *text)
     return krc_bytes_compare(bytes, krc_bytes_of(text)) == 0;
 }
 
+static inline bool krc_has_prefix(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
 static inline int64_t krc_least(int64_t a, int64_t b)
 {
     return a < b ? a : b;

@@ -132,6 +132,27 @@ START_TEST(an_arena_allocates_zeroed_memory_up_to_its_limit)
 }
 END_TEST
 
+START_TEST(an_arena_keeps_texts)
+{
+    struct krc_arena arena = {.limit = 100};
+    char text[] = "orders";
+    const char *kept = text;
+    krc_error why;
+    ck_assert_int_eq(krc_arena_keep(&arena, &kept, kept, &why), KRC_OK);
+    text[0] = 'X';
+    ck_assert_int_eq(krc_arena_format(&arena, &kept, &why, "%s-%d", kept, 12), KRC_OK);
+    ck_assert_str_eq(kept, "orders-12");
+    ck_assert_int_eq(krc_arena_keep(&arena, &kept, NULL, &why), KRC_OK);
+    ck_assert_ptr_null(kept);
+    arena.limit = arena.total;
+    ck_assert_int_eq(krc_arena_keep(&arena, &kept, text, &why), KRC_E_NOMEM);
+    ck_assert_int_eq(krc_arena_format(&arena, &kept, &why, "%s!", text), KRC_E_NOMEM);
+    ck_assert_str_eq(why.message, "out of memory: cannot allocate 8 bytes");
+    ck_assert_ptr_null(kept);
+    krc_arena_free(&arena);
+}
+END_TEST
+
 START_TEST(an_arena_is_reset)
 {
     struct krc_arena arena = {0};
@@ -222,6 +243,7 @@ int main(void)
         a_buffer_grows_and_shrinks,
         an_arena_allocates_zeroed_memory_up_to_its_limit,
         an_arena_is_reset,
+        an_arena_keeps_texts,
         every_number_has_a_name_and_a_text,
         the_first_wait_outranks_a_lower_limit,
         a_built_text_escapes_json,

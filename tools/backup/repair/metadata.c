@@ -14,11 +14,6 @@
 #include "base/bytes.h"
 #include "store/snapshot.h"
 
-static bool is_below(const char *name, const char *directory)
-{
-    return strncmp(name, directory, strlen(directory)) == 0;
-}
-
 /* ---- Single objects -------------------------------------------------------------------------- */
 
 static int check_sealed(struct krc_storage *s, const char *name, krc_error *error)
@@ -57,8 +52,8 @@ static int check_saved_file(struct krc_storage *s, const char *name, krc_error *
 {
     struct krc_buffer text = {0};
     struct krc_saved_topic saved = {0};
-    int rc = is_below(name, KRC_SAVED_SCHEMAS) ? krc_saved_schema_read(s, name, &text, error)
-                                               : krc_saved_topic_get(&saved, s, name, error);
+    int rc = krc_has_prefix(name, KRC_SAVED_SCHEMAS) ? krc_saved_schema_read(s, name, &text, error)
+                                                     : krc_saved_topic_get(&saved, s, name, error);
     krc_saved_topic_free(&saved);
     krc_buffer_free(&text);
     return rc == KRC_E_INVALID || rc == KRC_E_STORE ? KRC_E_CORRUPT : rc;
@@ -66,18 +61,18 @@ static int check_saved_file(struct krc_storage *s, const char *name, krc_error *
 
 static int check_object(struct krc_storage *s, const char *name, krc_error *error)
 {
-    const char *series = is_below(name, KRC_EXPIRY) ? KRC_EXPIRY : KRC_RUNS;
+    const char *series = krc_has_prefix(name, KRC_EXPIRY) ? KRC_EXPIRY : KRC_RUNS;
     char topic[KRC_TOPIC_NAME_MAX + 1];
     if (krc_is_staged_name(name) ||
-        (is_below(name, "_krc/") && krc_is_system_name(krc_last_part(name))))
+        (krc_has_prefix(name, "_krc/") && krc_is_system_name(krc_last_part(name))))
         return KRC_OK;
-    if (is_below(name, KRC_COMMITS))
+    if (krc_has_prefix(name, KRC_COMMITS))
         return check_commit(s, name, error);
-    if (is_below(name, series))
+    if (krc_has_prefix(name, series))
         return krc_series_number(series, name) > 0 ? check_sealed(s, name, error) : KRC_E_CORRUPT;
     if (krc_point_id_of(name) > 0)
         return check_point_file(s, krc_point_id_of(name), error);
-    if (is_below(name, KRC_SAVED_SCHEMAS) || is_below(name, KRC_SAVED_DELETED) ||
+    if (krc_has_prefix(name, KRC_SAVED_SCHEMAS) || krc_has_prefix(name, KRC_SAVED_DELETED) ||
         krc_topic_of_saved_name(name, topic))
         return check_saved_file(s, name, error);
     return strcmp(name, KRC_SETTINGS_OBJECT) == 0 ? check_sealed(s, name, error) : KRC_OK;
@@ -116,7 +111,7 @@ static bool is_of_selection(const struct krc_repairing *r, const char *name)
 {
     struct krc_commit_object c;
     char topic[KRC_TOPIC_NAME_MAX + 1];
-    if (is_below(name, KRC_COMMITS) && krc_commit_parse_name(&c, r->storage, name))
+    if (krc_has_prefix(name, KRC_COMMITS) && krc_commit_parse_name(&c, r->storage, name))
         return krc_options_cover(r->options, c.topic, c.partition);
     return !krc_topic_of_saved_name(name, topic) || krc_options_cover(r->options, topic, 0);
 }

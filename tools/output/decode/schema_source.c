@@ -63,11 +63,6 @@ static int save(struct krc_schema_source *c, const char *path, const char *answe
 
 enum { PATH_SIZE = 10000 };
 
-static bool begins(const char *text, const char *prefix)
-{
-    return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static int describe(struct krc_buffer *answer, const char *schema, const char *references,
                     krc_error *error)
 {
@@ -92,7 +87,7 @@ static int ask_apicurio(struct krc_registry *registry, const char *path, int64_t
     char full[PATH_SIZE];
     int version = strstr(registry->urls, "/apis/registry/v3") != NULL ? 3 : 2;
     snprintf(full, sizeof full, "/apis/registry/v%d%s%s", version, path,
-             version == 3 && begins(path, "/groups/") ? "/content" : "");
+             version == 3 && krc_has_prefix(path, "/groups/") ? "/content" : "");
     struct krc_registry_query query = {full, KRC_SCHEMA_TEXT, doubt_ms, false};
     int rc = krc_registry_get(registry, &query, &schema, error);
     if (rc == KRC_REGISTRY_HAS_IT) {
@@ -122,10 +117,10 @@ static int ask(struct krc_registry *registry, const char *path, int64_t doubt_ms
                struct krc_buffer *answer, krc_error *error)
 {
     char plain[PATH_SIZE];
-    if (begins(path, "/ids/") || begins(path, "/groups/"))
+    if (krc_has_prefix(path, "/ids/") || krc_has_prefix(path, "/groups/"))
         return ask_apicurio(registry, path, doubt_ms, answer, error);
     struct krc_registry_query query = {path, KRC_SCHEMA_OBJECT, doubt_ms,
-                                       begins(path, "/schemas/guids/")};
+                                       krc_has_prefix(path, "/schemas/guids/")};
     int rc = krc_registry_get(registry, &query, answer, error);
     if (rc == KRC_REGISTRY_LACKS_IT && drop_subject(path, plain))
         return krc_registry_get(registry, &(struct krc_registry_query){.path = plain}, answer,
