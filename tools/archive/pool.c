@@ -7,11 +7,10 @@
 #include "archive/pool.h"
 
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 
 enum { WATCH_MS = 50, ERRAND_STACK_BYTES = 1 << 20 };
 
@@ -59,19 +58,10 @@ static void *work(void *arg)
     return NULL;
 }
 
-/* Signals are for the application's threads. */
 static void add_thread(struct krc_pool *p)
 {
-    pthread_attr_t attributes;
-    sigset_t all, before;
-    if (pthread_attr_init(&attributes) != 0)
-        return;
-    pthread_attr_setstacksize(&attributes, ERRAND_STACK_BYTES);
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before);
-    p->started += pthread_create(&p->threads[p->started], &attributes, work, p) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
+    if (krc_thread_start_sized(&p->threads[p->started], ERRAND_STACK_BYTES, work, p, NULL) >= 0)
+        p->started++;
 }
 
 int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), void *arg,
@@ -85,7 +75,9 @@ int krc_pool_new(struct krc_pool **pool, int threads, void (*watch)(void *arg), 
     pthread_cond_init(&p->submitted, NULL);
     pthread_cond_init(&p->ended, NULL);
     add_thread(p);
-    return p->started > 0 ? KRC_OK : krc_fail(error, KRC_E_NOMEM, "cannot start a thread for S3");
+    return p->started > 0 ? KRC_OK
+                          : krc_fail(error, KRC_E_NOMEM,
+                                     "cannot start a thread (out of memory, or too many threads)");
 }
 
 void krc_pool_free(struct krc_pool *p)

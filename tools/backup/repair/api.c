@@ -32,7 +32,7 @@ static int lock_out_replays(struct krc_repairing *r, struct krc_lock *lock)
                  ? r->storage->ops->stat(r->storage, KRC_LOCK_NAME, &bytes, r->error)
                  : 0;
     return rc <= 0 ? rc
-                   : krc_lock_take(lock, krc_repair_path(r, KRC_LOCK_NAME), "in",
+                   : krc_lock_take(lock, krc_repair_path(r, KRC_LOCK_NAME).text, "in",
                                    r->storage->location, r->error);
 }
 

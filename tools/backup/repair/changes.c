@@ -22,13 +22,11 @@ int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *f
     return KRC_REPAIR_FINDS(r, REPAIR_STEP, spot, "%s%s", r->executes ? "" : "would ", text);
 }
 
-const char *krc_repair_path(struct krc_repairing *r, const char *name)
+struct krc_repair_path krc_repair_path(const struct krc_repairing *r, const char *name)
 {
-    size_t size = strlen(r->storage->location) + strlen(name) + 2;
-    char *path = krc_arena_take(&r->texts, size);
-    if (path != NULL)
-        snprintf(path, size, "%s/%s", r->storage->location, name);
-    return path != NULL ? path : r->storage->location;
+    struct krc_repair_path path;
+    snprintf(path.text, sizeof path.text, "%s/%s", r->storage->location, name);
+    return path;
 }
 
 /* ---- Copying --------------------------------------------------------------------------------- */
@@ -150,10 +148,10 @@ static int put_aside(struct krc_repairing *r, const char *name, enum removal rem
 
 static int report_aside(struct krc_repairing *r, const char *name, const char *why)
 {
-    const char *path = krc_repair_path(r, name);
-    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path),
-                           "set %s aside, in " KRC_DAMAGED "%lld/: %s", path, (long long)r->number,
-                           why);
+    const struct krc_repair_path path = krc_repair_path(r, name);
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path.text),
+                           "set %s aside, in " KRC_DAMAGED "%lld/: %s", path.text,
+                           (long long)r->number, why);
 }
 
 int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why)
@@ -186,12 +184,12 @@ static int truncate_in_place(struct krc_repairing *r, const char *name, int64_t 
 /* The sound part never leaves its place, so that the next repair finds it if this one is killed. */
 int krc_repair_shorten(struct krc_repairing *r, const char *name, int64_t bytes, const char *why)
 {
-    const char *path = krc_repair_path(r, name);
+    const struct krc_repair_path path = krc_repair_path(r, name);
     bool truncates = r->storage->ops->truncate != NULL && bytes > 0;
     KRC_TRY(put_aside(r, name, KEEPS_FILE));
     KRC_TRY(report_aside(r, name, why));
     KRC_TRY(truncates ? truncate_in_place(r, name, bytes)
                       : copy_as(KRC_FILE_REPLACING, r, r->storage, name, bytes, name));
-    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "put the first %lld bytes of %s back",
-                           (long long)bytes, path);
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path.text),
+                           "put the first %lld bytes of %s back", (long long)bytes, path.text);
 }

@@ -4,6 +4,8 @@
 #ifndef KRC_BACKUP_REPAIR_CHANGES_H
 #define KRC_BACKUP_REPAIR_CHANGES_H
 
+#include <limits.h>
+
 #include "backup/repair/repair.h"
 
 /* Where damaged files are moved to.  Each repair creates a subdirectory with the next number. */
@@ -19,8 +21,11 @@ static inline const char *krc_rebuilding(const struct krc_repairing *r)
     return r->executes ? "rebuilt" : "rebuild";
 }
 
-/* Returns a file's full path, for messages.  The string is valid until the repair ends. */
-const char *krc_repair_path(struct krc_repairing *r, const char *name);
+/* The full path of a file in the backup. */
+struct krc_repair_path {
+    char text[PATH_MAX + KRC_FILE_NAME_MAX];
+};
+struct krc_repair_path krc_repair_path(const struct krc_repairing *r, const char *name);
 
 /* Moves a file out of the way, and reports that step.  `why` is a sentence about it. */
 int krc_repair_set_aside(struct krc_repairing *r, const char *name, const char *why) KRC_MUST_USE;

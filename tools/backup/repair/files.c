@@ -105,9 +105,10 @@ static int adopt_piece(void *arg, struct krc_salvaged_piece *piece)
 static int salvage_orphan(const struct history_walk *w, struct adoption *a,
                           const struct krc_scan_request *q, struct krc_offset_range rest)
 {
+    const struct krc_repair_path path = krc_repair_path(w->r, q->entry->name);
     const struct krc_manifest_file file = {
         {w->h->topic, w->h->partition, w->h->number, q->first_offset, -1, .bytes = q->entry->bytes},
-        .path = krc_repair_path(w->r, q->entry->name),
+        .path = path.text,
         .name = q->entry->name,
         .size = q->entry->bytes};
     return krc_salvage(w->r, &file, rest, adopt_piece, &(struct orphan_rest){w, a, q, file.path});

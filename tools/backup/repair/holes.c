@@ -13,11 +13,10 @@
 #include "backup/repair/source.h"
 #include "base/bytes.h"
 
-static struct krc_spot spot_of_hole(struct krc_repairing *r, const struct krc_hole *hole)
+static struct krc_spot spot_of_hole(const struct krc_hole *hole)
 {
-    return KRC_IN_OFFSETS(
-        hole->history->topic, hole->history->partition, hole->offsets.from, hole->offsets.to,
-        .file = hole->file != NULL ? krc_repair_path(r, hole->file->row.name) : NULL);
+    return KRC_IN_OFFSETS(hole->history->topic, hole->history->partition, hole->offsets.from,
+                          hole->offsets.to, .file = hole->file != NULL ? hole->file->path : NULL);
 }
 
 static bool is_in_newest(const struct krc_hole *hole)
@@ -65,8 +64,8 @@ static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole
     if (rc < 0 || !is_carried)
         return rc;
     KRC_TRY(krc_mended_add_row(r, hole->history, *row));
-    KRC_TRY(krc_repair_step(r, spot_of_hole(r, hole), "put %s back, from the copy in its commit",
-                            krc_repair_path(r, row->name)));
+    KRC_TRY(krc_repair_step(r, spot_of_hole(hole), "put %s back, from the copy in its commit",
+                            krc_repair_path(r, row->name).text));
     return 1;
 }
 
@@ -205,7 +204,7 @@ static int fill_from_cluster(struct krc_repairing *r, const struct krc_hole *hol
     if (rc < 0 || !is_filled)
         return rc < 0 ? rc : 0;
     KRC_TRY(krc_repair_step(
-        r, spot_of_hole(r, hole), "read offsets %lld to %lld of %s-%d from the cluster again%s",
+        r, spot_of_hole(hole), "read offsets %lld to %lld of %s-%d from the cluster again%s",
         (long long)from, (long long)hole->offsets.to - 1, h->topic, (int)h->partition,
         is_unchecked ? "; krc could not check that they are the records that were saved" : ""));
     return 1;
@@ -227,7 +226,7 @@ static int leave_open(struct krc_repairing *r, const struct krc_hole *hole)
                                             hole->offsets, KRC_DAMAGED_FILE, ""};
     KRC_TRY(krc_repair_note_damage(r, &r->damage, hole->partition, range));
     KRC_TRY(krc_mended_add_row(r, hole->history, hole->file != NULL ? hole->file->row : unknown));
-    return KRC_REPAIR_FINDS(r, FILE_MISSING, spot_of_hole(r, hole),
+    return KRC_REPAIR_FINDS(r, FILE_MISSING, spot_of_hole(hole),
                             "%s-%d lacks offsets %lld to %lld, which the cluster may still have: "
                             "repair again with its brokers (-b)",
                             hole->history->topic, (int)hole->history->partition,

@@ -226,13 +226,14 @@ static int read_archive_settings(struct journal_writing *w)
 static int put_settings_object(const struct journal_writing *w)
 {
     struct krc_repairing *r = w->r;
-    const char *path = krc_repair_path(r, KRC_SETTINGS_OBJECT);
+    const struct krc_repair_path path = krc_repair_path(r, KRC_SETTINGS_OBJECT);
     if (krc_is_sound_object(r, KRC_SETTINGS_OBJECT))
         return KRC_OK;
     if (r->executes)
         KRC_TRY(krc_sealed_put_as(w->version, r->storage, KRC_SETTINGS_OBJECT, &w->settings, "",
                                   KRC_REPLACE, r->error));
-    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path), "%s %s", krc_rebuilding(r), path);
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = path.text), "%s %s", krc_rebuilding(r),
+                           path.text);
 }
 
 static int set_store_aside(struct krc_repairing *r)

@@ -167,15 +167,18 @@ static int check_is_backup(const struct krc_repairing *r, const char *store)
     return KRC_OK;
 }
 
-/* A store gives the same error if a later release has written it. */
-static int is_store_damaged(const struct krc_repairing *r)
+/* Excuses KRC_E_STORE if the store is damaged.  One that a later release has written gives it, too. */
+static int excuse_damaged_store(const struct krc_repairing *r)
 {
     enum { VERSION_AT = 60, LAST_VERSION = 3, PLAUSIBLE_VERSIONS = 16 };
     struct krc_buffer header = {0};
-    int rc = r->storage->ops->read_at(r->storage, KRC_STORE_NAME, VERSION_AT, 4, &header, NULL);
+    krc_error why;
+    int rc = r->storage->ops->read_at(r->storage, KRC_STORE_NAME, VERSION_AT, 4, &header, &why);
     uint32_t version = rc == 1 && header.len == 4 ? krc_be32(header.data) : 0;
     krc_buffer_free(&header);
-    return rc == 1 && (version <= LAST_VERSION || version > PLAUSIBLE_VERSIONS);
+    KRC_TRY(krc_return(rc, &why, r->error));
+    return rc == 1 && (version <= LAST_VERSION || version > PLAUSIBLE_VERSIONS) ? KRC_OK
+                                                                                : KRC_E_STORE;
 }
 
 static int load_filtered_manifest(struct krc_repairing *r, const char *store)
@@ -185,9 +188,8 @@ static int load_filtered_manifest(struct krc_repairing *r, const char *store)
     struct krc_storage *filtered = NULL;
     KRC_TRY(krc_filtered_storage_open(&filtered, r->storage, &r->damaged, r->error));
     int rc = krc_manifest_open_in(&r->manifest, filtered, store, r->config, &all, r->error);
-    if (rc == KRC_E_STORE && store == NULL && !has_name_below(r, KRC_COMMITS) &&
-        is_store_damaged(r))
-        return KRC_OK;
+    if (rc == KRC_E_STORE && store == NULL && !has_name_below(r, KRC_COMMITS))
+        return excuse_damaged_store(r);
     return rc == KRC_E_NOT_FOUND && store == NULL ? KRC_OK : rc;
 }
 

@@ -183,7 +183,7 @@ static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, 
         rc = krc_repair_put(r, name.text, krc_bytes_of(text));
     free(text);
     KRC_TRY(rc);
-    KRC_TRY(krc_repair_step(r, KRC_IN_TOPIC(first, .file = krc_repair_path(r, name.text)),
+    KRC_TRY(krc_repair_step(r, KRC_IN_TOPIC(first, .file = krc_repair_path(r, name.text).text),
                             "put a note into point %lld that it lacks records of topic %s",
                             (long long)point->id, first));
     return 0;
@@ -239,9 +239,9 @@ static int mend_mark(struct krc_repairing *r)
     snprintf(text, sizeof text, "%s\nthe later point %lld was damaged or lost",
              sound > 0 ? krc_point_name(sound).text : "", (long long)newest);
     KRC_TRY(krc_repair_put(r, KRC_NEWEST_POINT, krc_bytes_of(text)));
-    return krc_repair_step(r, KRC_IN_TOPIC("", .file = krc_repair_path(r, KRC_NEWEST_POINT)),
+    return krc_repair_step(r, KRC_IN_TOPIC("", .file = krc_repair_path(r, KRC_NEWEST_POINT).text),
                            "put a note into %s that point %lld is gone",
-                           krc_repair_path(r, KRC_NEWEST_POINT), (long long)newest);
+                           krc_repair_path(r, KRC_NEWEST_POINT).text, (long long)newest);
 }
 
 static int report_lost_points(struct krc_repairing *r)
@@ -293,9 +293,9 @@ static int restore_saved_file(struct krc_repairing *r, const struct krc_saved_po
         rc = krc_repair_put(r, name, krc_bytes_of(text));
     free(text);
     KRC_TRY(rc);
-    return krc_repair_step(r, KRC_IN_TOPIC(log->topic, .file = krc_repair_path(r, name)),
-                           "%s %s from point %lld", krc_rebuilding(r), krc_repair_path(r, name),
-                           (long long)point->id);
+    return krc_repair_step(r, KRC_IN_TOPIC(log->topic, .file = krc_repair_path(r, name).text),
+                           "%s %s from point %lld", krc_rebuilding(r),
+                           krc_repair_path(r, name).text, (long long)point->id);
 }
 
 static int restore_saved_files(struct krc_repairing *r, struct krc_saved_point *point,
