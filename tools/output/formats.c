@@ -15,22 +15,32 @@ static const struct krc_encoder_ops *const encoders[] = {KRC_FORMATS(ADDRESS)};
 
 extern const struct krc_target_ops krc_directory_target;
 
-/* A backup gives a directory journals, unless a replay has begun it with a store. */
-static bool gets_journals(const krc_config *config, const char *directory)
+/* The copy of a bucket keeps its journals in a directory, too.  A backup gives a directory journals,
+ * unless a replay has begun it with a store. */
+static int uses_journals(const krc_config *config, const char *to, krc_error *error)
 {
-    return krc_policy_of(config)->prefers_journals && config->store_file[0] == '\0' &&
-           krc_has_file(directory, KRC_STORE_NAME, NULL) == 0;
+    int rc = krc_location_has(to, KRC_HAS_MANY_WRITERS) ? 1 : krc_has_journals(to, error);
+    if (rc != 0 || !krc_policy_of(config)->prefers_journals || config->store_file[0] != '\0')
+        return rc;
+    rc = krc_has_file(to, KRC_STORE_NAME, error);
+    return rc < 0 ? rc : !rc;
 }
 
-/* The copy of a bucket keeps its journals in a directory, too. */
-static struct krc_output_kind kind_of_place(const krc_config *config, const char *to)
+static int kind_of_place(struct krc_output_kind *kind, const krc_config *config, const char *to,
+                         krc_error *error)
 {
-    if (strncmp(to, "sqlite:", strlen("sqlite:")) == 0)
-        return (struct krc_output_kind){"sqlite:", &krc_table_sink, .format = &krc_table_format};
-    if (krc_location_has(to, KRC_HAS_MANY_WRITERS) || krc_has_journals(to, NULL) == 1 ||
-        gets_journals(config, to))
-        return (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_journals_target};
-    return (struct krc_output_kind){"", &krc_growing_sink, .target = &krc_directory_target};
+    const char *path = krc_has_prefix(to, "sqlite:") ? to + strlen("sqlite:") : to;
+    int rc = KRC_OK;
+    if (*path == '\0' || strlen(path) >= 4096)
+        return krc_fail(error, KRC_E_INVALID, "\"%s\" is neither a directory nor a SQLite file",
+                        to);
+    if (path != to)
+        *kind = (struct krc_output_kind){"sqlite:", &krc_table_sink, .format = &krc_table_format};
+    else if ((rc = uses_journals(config, to, error)) == 1)
+        *kind = (struct krc_output_kind){"", &krc_whole_sink, .target = &krc_journals_target};
+    else
+        *kind = (struct krc_output_kind){"", &krc_growing_sink, .target = &krc_directory_target};
+    return rc;
 }
 
 static const struct krc_output_compression compressions[] = {
@@ -41,18 +51,18 @@ static const struct krc_output_compression compressions[] = {
     [KRC_REPLAY_UNCOMPRESSED] = {"none", "", KRC_NONE, 0},
 };
 
-struct krc_output_kind krc_output_kind_of(const krc_config *config,
-                                          const krc_replay_options *options)
+int krc_output_kind_of(struct krc_output_kind *kind, const krc_config *config,
+                       const krc_replay_options *options, krc_error *error)
 {
-    struct krc_output_kind kind = kind_of_place(config, options->to);
-    kind.compression = &compressions[options->compression];
-    if (kind.target != NULL) {
-        kind.encoder = encoders[options->format];
-        kind.format = &kind.encoder->format;
-        if (!kind.encoder->is_appendable || config->partition_by != KRC_BY_NOTHING)
-            kind.sink = &krc_whole_sink;
+    KRC_TRY(kind_of_place(kind, config, options->to, error));
+    kind->compression = &compressions[options->compression];
+    if (kind->target != NULL) {
+        kind->encoder = encoders[options->format];
+        kind->format = &kind->encoder->format;
+        if (!kind->encoder->is_appendable || config->partition_by != KRC_BY_NOTHING)
+            kind->sink = &krc_whole_sink;
     }
-    if (kind.format->compresses && options->compression == KRC_REPLAY_PLAIN)
-        kind.compression = &compressions[KRC_REPLAY_ZSTD];
-    return kind;
+    if (kind->format->compresses && options->compression == KRC_REPLAY_PLAIN)
+        kind->compression = &compressions[KRC_REPLAY_ZSTD];
+    return KRC_OK;
 }

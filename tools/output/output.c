@@ -50,13 +50,13 @@ static void choose_commits(struct krc_output *out)
     out->commit_interval = rotate > 0 ? krc_least(rotate, bytes) : bytes;
 }
 
-static void init(struct krc_output *out, const krc_config *config,
+static void init(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
                  const krc_replay_options *options)
 {
     int64_t hours = options->rotate_hours;
     *out = (struct krc_output){.config = config,
                                .options = *options,
-                               .kind = krc_output_kind_of(config, options),
+                               .kind = kind,
                                .period_ms =
                                    hours > 0 ? hours * 3600 * 1000 : config->rotate_interval_ms,
                                .lock.fd = -1};
@@ -71,9 +71,6 @@ static void init(struct krc_output *out, const krc_config *config,
 static int name_store(struct krc_output *out, krc_error *error)
 {
     const char *named = out->kind.sink->is_in_store ? out->path : out->config->store_file;
-    if (*out->path == '\0' || strlen(out->path) >= 4096)
-        return krc_fail(error, KRC_E_INVALID, "\"%s\" is neither a directory nor a SQLite file",
-                        out->options.to);
     snprintf(out->store, sizeof out->store, *named ? "%s" : "%s/krc.db",
              *named ? named : out->path);
     if (!out->options.recover || access(out->store, F_OK) == 0)
@@ -155,11 +152,11 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     return krc_journals_change_setting(out->journals, KRC_CLUSTER_SETTING, out->cluster_id, error);
 }
 
-int krc_output_open(struct krc_output *out, const krc_config *config,
+int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error)
 {
-    init(out, config, options);
+    init(out, kind, config, options);
     out->decoder = decoder;
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(krc_selection_new(&out->selection, config, error));

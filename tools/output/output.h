@@ -23,8 +23,8 @@ struct krc_output_kind {
     const struct krc_target_ops *target;
     const struct krc_output_compression *compression;
 };
-struct krc_output_kind krc_output_kind_of(const krc_config *config,
-                                          const krc_replay_options *options);
+int krc_output_kind_of(struct krc_output_kind *kind, const krc_config *config,
+                       const krc_replay_options *options, krc_error *error) KRC_MUST_USE;
 
 static inline bool krc_output_is_shared(const struct krc_output_kind *kind)
 {
@@ -84,7 +84,7 @@ struct krc_output {
  * Creates the output if necessary, takes the lock, opens the store, and compares this run's
  * settings with those of the first run.  Call krc_output_close even after a failure.
  */
-int krc_output_open(struct krc_output *out, const krc_config *config,
+int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 

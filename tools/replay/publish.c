@@ -83,10 +83,9 @@ static int publish_directory(const struct krc_replay_run *run, krc_error *error)
 
 int krc_replay_publish(struct krc_replay_run *run, krc_error *error)
 {
-    struct krc_output_kind kind = krc_output_kind_of(run->config, run->options);
-    if (krc_output_is_shared(&kind))
+    if (krc_output_is_shared(&run->kind))
         return publish_journals(run, error);
     bool asks_group = run->options->join && *run->config->bootstrap_servers != '\0' &&
                       *run->config->group_id != '\0';
-    return kind.target != NULL && !asks_group ? publish_directory(run, error) : 0;
+    return run->kind.target != NULL && !asks_group ? publish_directory(run, error) : 0;
 }

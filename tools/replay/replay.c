@@ -117,9 +117,8 @@ static int check_partitions(const struct krc_replay_run *run, krc_error *error)
 }
 
 static int check_options(const krc_config *config, const krc_replay_options *options,
-                         krc_error *error)
+                         struct krc_output_kind kind, krc_error *error)
 {
-    struct krc_output_kind kind = krc_output_kind_of(config, options);
     const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
     bool has_jobs = options->jobs > 1, joins = options->join,
          is_shared = krc_output_is_shared(&kind);
@@ -202,7 +201,8 @@ static struct krc_cluster_here cluster_of_run(const struct krc_replay_run *run)
 static int open_output(struct krc_replay_run *run, krc_error *error)
 {
     const struct krc_cluster_here here = cluster_of_run(run);
-    int rc = krc_output_open(&run->output, run->config, run->options, run->decoder, &here, error);
+    int rc = krc_output_open(&run->output, run->kind, run->config, run->options, run->decoder,
+                             &here, error);
     if (run->output.upgrade_note[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
     KRC_TRY(rc);
@@ -303,7 +303,7 @@ static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_field_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, .arg = run};
     KRC_TRY(krc_field_decoder_open(&run->decoder, &owner, error));
-    if (run->decoder != NULL && !krc_output_kind_of(run->config, run->options).format->decodes)
+    if (run->decoder != NULL && !run->kind.format->decodes)
         return krc_fail(error, KRC_E_INVALID,
                         "--decode needs JSON lines, Parquet or a SQLite table");
     return run->config->saves_schemas
@@ -385,12 +385,13 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
 
 static int check_and_run(struct krc_replay_run *run, krc_error *error)
 {
+    KRC_TRY(krc_output_kind_of(&run->kind, run->config, run->options, error));
     int is_done = run->options->recover ? krc_replay_publish(run, error) : 0;
     if (is_done != 0)
         return is_done < 0 ? is_done : KRC_OK;
     KRC_TRY(check_source(run->config, run->options, error));
     KRC_TRY(check_names(run->options, error));
-    KRC_TRY(check_options(run->config, run->options, error));
+    KRC_TRY(check_options(run->config, run->options, run->kind, error));
     KRC_TRY(open_decoder(run, error));
     KRC_TRY(find_source(run, error));
     return run_all(run, error);

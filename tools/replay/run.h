@@ -43,6 +43,7 @@ struct krc_replay_run {
     struct krc_field_decoder *decoder;
     /* Copies the records' schemas into the archive, or is NULL if schemas are not saved. */
     struct krc_schema_saver *schema_saver;
+    struct krc_output_kind kind; /* is chosen once, before the output is opened */
     struct krc_output output;
     /* Detects topics whose names differ only in case.  `mutex` guards it. */
     struct krc_topic_spellings spellings;

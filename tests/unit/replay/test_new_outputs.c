@@ -193,20 +193,22 @@ static int publish(const struct krc_target *t, struct krc_file *files, krc_error
     return before(CONTINUING, error);
 }
 
-struct krc_output_kind
-test_kind_of(const krc_config *config,
-             const krc_replay_options *options) __asm__("__wrap_krc_output_kind_of");
+int test_kind_of(struct krc_output_kind *kind, const krc_config *config,
+                 const krc_replay_options *options,
+                 krc_error *error) __asm__("__wrap_krc_output_kind_of");
 
-struct krc_output_kind test_kind_of(const krc_config *config, const krc_replay_options *options)
+int test_kind_of(struct krc_output_kind *kind, const krc_config *config,
+                 const krc_replay_options *options, krc_error *error)
 {
     static const struct krc_output_compression none = {"none", "", KRC_NONE, 0};
     static struct krc_target_ops interrupted;
-    (void)config, (void)options;
+    (void)config, (void)options, (void)error;
     interrupted = *target;
     interrupted.prepare = prepare;
     interrupted.publish = publish;
-    return (struct krc_output_kind){"",      &krc_whole_sink, &encoder->format,
-                                    encoder, &interrupted,    &none};
+    *kind = (struct krc_output_kind){"",      &krc_whole_sink, &encoder->format,
+                                     encoder, &interrupted,    &none};
+    return KRC_OK;
 }
 
 /* ---- Replays ----------------------------------------------------------------------------------- */

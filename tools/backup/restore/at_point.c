@@ -332,9 +332,11 @@ int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
             "%s needs a restore point: choose one with %s, and do not set a start or an end",
             krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
             krc_option_label(b->options, KRC_OPTION_POINT));
-    if (b->keeps_to_point && b->archives->count == 0 &&
-        krc_has_file(b->archives->others[0], KRC_POINTS, NULL) == 1)
-        KRC_TRY(krc_storage_open_directory(&b->unlisted, b->archives->others[0], error));
+    if (b->keeps_to_point && b->archives->count == 0) {
+        const char *directory = b->archives->others[0];
+        int rc = krc_has_file(directory, KRC_POINTS, error);
+        KRC_TRY(rc == 1 ? krc_storage_open_directory(&b->unlisted, directory, error) : rc);
+    }
     if (b->given_point > 0 || b->archives->count != 1) /* the early point may be the wrong one */
         krc_saved_point_free(&b->point);
     if (b->given_point > 0)

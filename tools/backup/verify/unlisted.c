@@ -58,8 +58,11 @@ int krc_verify_unlisted(const krc *handle, const struct krc_archive_checks *chec
     const struct krc_archives *a = krc_archives_of(handle);
     const struct krc_point_evidence evidence = {checks->selects, checks->selection,
                                                 .find = find_unlisted_log, .logs = &handle->places};
-    for (size_t i = 0; i < a->other_count; i++)
-        if (krc_has_file(a->others[i], KRC_POINTS, NULL) == 1)
-            KRC_TRY(compare_with_newest_point(a->others[i], &evidence, checks->findings, error));
+    for (size_t i = 0; i < a->other_count; i++) {
+        int rc = krc_has_file(a->others[i], KRC_POINTS, error);
+        KRC_TRY(rc == 1
+                    ? compare_with_newest_point(a->others[i], &evidence, checks->findings, error)
+                    : rc);
+    }
     return KRC_OK;
 }
