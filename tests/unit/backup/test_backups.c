@@ -535,6 +535,23 @@ START_TEST(a_standby_without_its_filter_is_told_that_it_is_behind)
 }
 END_TEST
 
+static void delete_output(void)
+{
+    strcpy(out->name, "another");
+}
+
+/* A backup tries again only after this error. */
+START_TEST(a_topic_that_is_deleted_before_its_settings_are_saved_is_not_found)
+{
+    LOCKED(add_output());
+    back_up_without_point();
+    LOCKED(world_fail(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 2),
+           awaited = KRC_API_DESCRIBE_CONFIGS, change = delete_output);
+    ck_assert_int_eq(krc_admin_save_groups(admin, archive, options, &error), KRC_E_NOT_FOUND);
+    ck_assert_str_eq(error.message, "topic out: it was deleted meanwhile");
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -545,6 +562,7 @@ int main(void)
         a_topic_that_appears_before_the_point_spoils_it_unless_it_is_empty,
         the_latest_point_is_not_whole_after_runs_that_failed_in_another_topic,
         a_point_has_the_settings_of_its_time,
+        a_topic_that_is_deleted_before_its_settings_are_saved_is_not_found,
         a_run_gives_the_records_of_another_no_stricter_retention,
         holds_stay_while_another_partition_is_being_written,
         a_rejected_policy_is_reported_until_a_run_can_set_it,

@@ -311,7 +311,8 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
                             error));
     for (size_t i = 0; i < sent; i++) {
         krc_error *why = &calls[i].asked->refusal;
-        if (requests[i].api == &krc_describe_configs_api && calls[i].body.describe.failure.code < 0)
+        if (requests[i].api->id == KRC_API_DESCRIBE_CONFIGS &&
+            calls[i].body.describe.failure.code < 0)
             *why = calls[i].body.describe.failure;
         int rc = requests[i].rc < 0 ? krc_request_explain(&requests[i], why) : why->code;
         if (rc < 0 && rc != KRC_E_INVALID && rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED) {
