@@ -8,7 +8,7 @@ import zlib
 from collections import Counter, namedtuple
 
 from machine import EMPTY, Wrong, read, write
-from results import records, without_boundaries
+from results import records, unpruned, without_boundaries
 from tables import CHANGES, LIBRARY_CRASHES, SQLITE_REASONS
 
 # start, trace: the state before the command, and how it was written
@@ -110,7 +110,6 @@ class Judge:
 
     def check_state(self, run, state, outputs):
         ends_early = self.fault.action == "int" and "--follow" in self.command.line  # normal end
-        ends_early |= self.fault.action == "int" and "checked and pruned; a later run" in run.err
         if run.status == 0 and not ends_early and not self.fault.twice:
             self.check_success(run, state)
         ends_file = "parquet" in self.command.line and re.search(r"logs/.*Input/output", run.err)
@@ -142,6 +141,10 @@ class Judge:
         result = self.command.result(state)
         if "no longer committed to group" in run.err:  # the store decides; the rerun catches up
             result["group"] = self.plan.result["group"]
+        if self.fault.action == "int" and "checked and pruned; a later run" in run.err:
+            must_equal(unpruned(self.plan.result, self.plan.result),
+                       unpruned(result, self.plan.result), "after status 0")
+            return
         must_equal(self.plan.result, result, "after status 0")
         view = records if self.prints_records else lambda out: {"the output": out}
         must_equal(view(self.plan.out), view(run.out), "after status 0")

@@ -121,6 +121,11 @@ def pruned(state):
     return {**result, "expired": newest_first[:1]}
 
 
+def unpruned(result, pruned_result):
+    """Leaves out what the pruning would have deleted, and its record of expiry."""
+    return {key: result.get(key, "nothing") for key in pruned_result if "expired" not in key}
+
+
 def objections(state, *lines):
     """What an undisturbed krc has against a copy of the disk."""
     put_files(state, "judged")
