@@ -62,7 +62,7 @@ FAKE(const struct krc_log_place *, krc_log_places_get, const struct krc_log_plac
 }
 
 FAKE(int, krc_saved_topic_get, struct krc_saved_topic *saved, struct krc_storage *storage,
-     const char *name, struct krc_arena *arena, krc_error *why)
+     const char *name, krc_error *why)
 {
     *saved = (struct krc_saved_topic){.id = {{1}}, .settings = settings_of(&source)};
     KRC_TRY(step(why, "read"));
