@@ -3,6 +3,10 @@
 CHECK_CFLAGS := $(shell $(PKG) --cflags check 2>/dev/null)
 CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 
+# Up to gcc 13, LeakSanitizer guesses the bounds of a loaded library's thread-local memory, and crashes at
+# some addresses.  Without the guess, it still finds that memory, because the loader has allocated it.
+export LSAN_OPTIONS ?= intercept_tls_get_addr=0
+
 UNIT_SRC    := $(sort $(wildcard tests/unit/*/test_*.c tests/unit/*/*/test_*.c \
                                  tests/unit/*/*/*/test_*.c tests/fault/test_*.c))
 UNIT_BIN    := $(UNIT_SRC:%.c=$(BUILD)/%)

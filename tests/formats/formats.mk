@@ -21,7 +21,7 @@ $(SPARK)/installed $(ENGINES)/installed $(PYDANTIC)/installed: build/%/installed
 	@DIST_EXTRA_CONFIG=$(abspath $(@D))/wheel.cfg $(@D)/bin/$(PIP_INSTALL) --no-compile -r $<
 	@touch $@
 
-PYTEST_FORMATS = KRC=$(WRITER) PYTHONPATH=$(abspath $(BUILD)/python) \
+PYTEST_FORMATS = KRC=$(WRITER) BUILD=$(abspath $(BUILD)) PYTHONPATH=$(abspath $(BUILD)/python) \
     CLASSPATH='$(JUDGES):$(BROKERS)/parquet/libs/*' $(JUDGES)/bin/python -B -m pytest
 
 .PHONY: judges check-formats check-engines
