@@ -84,6 +84,13 @@ class Judge:
         self.machine, self.plan, self.fault, self.command = machine, plan, fault, plan.command
         self.prints_records = self.command.line.startswith("read")
 
+    def result_of(self, state):
+        result = self.command.result(state)
+        has_rival = self.fault.action == "stop" and self.command.line.startswith("replay")
+        if has_rival and result.get("point 1") == result.get("point 0"):
+            result.pop("point 1", None)
+        return result
+
     def try_at(self, kind, number):
         """Returns how the run has ended, or raises Wrong."""
         machine, fault = self.machine, self.fault
@@ -138,7 +145,7 @@ class Judge:
         return "failed"
 
     def check_success(self, run, state):
-        result = self.command.result(state)
+        result = self.result_of(state)
         if "no longer committed to group" in run.err:  # the store decides; the rerun catches up
             result["group"] = self.plan.result["group"]
         if self.fault.action == "int" and "checked and pruned; a later run" in run.err:
@@ -159,7 +166,7 @@ class Judge:
         if not os.path.exists(known):
             self.machine.restore(self.command.mode, state, b"")
             run = must_succeed(self.run_again(), "the rerun")
-            result = self.command.result(self.machine.state())
+            result = self.result_of(self.machine.state())
             must_equal(view(self.plan.result), view(result), "after the rerun")
             write("output", run.out if self.prints_records else b"")
             os.rename("output", known)
