@@ -61,15 +61,9 @@ static void note_if_unlisted(struct krc_manifest *m, const char *name, const str
 
 static int note_surplus(struct krc_manifest *m, const struct krc_surplus *x, krc_error *error)
 {
-    static const char part[] = "the end of ";
     const char *name = x->name;
-    if (x->committed > 0) {
-        char *text = krc_arena_take(&m->texts, sizeof part + strlen(name));
-        if (text == NULL)
-            return krc_fail_nomem(error, sizeof part + strlen(name));
-        stpcpy(stpcpy(text, part), name);
-        name = text;
-    }
+    if (x->committed > 0)
+        KRC_TRY(krc_arena_format(&m->texts, &name, error, "the end of %s", name));
     return krc_manifest_add_stray(m, name, &x->id, error);
 }
 

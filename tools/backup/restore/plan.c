@@ -375,8 +375,7 @@ int krc_restore_make_plan(krc_restore *r)
     r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
     KRC_TRY(keep_label(r, KRC_OPTION_DROP_METADATA, &r->metadata_label));
     KRC_TRY(keep_label(r, KRC_OPTION_STANDBY, &r->standby_label));
-    if (store != NULL)
-        KRC_TRY(krc_arena_keep(&r->arena, &r->store_path, store, r->error));
+    KRC_TRY(krc_arena_keep(&r->arena, &r->store_path, store, r->error));
     KRC_TRY(krc_restore_open_store(r, false));
     KRC_TRY(krc_restore_load_checkpoints(r));
     KRC_TRY(krc_input_survey(&r->backup, r->error));

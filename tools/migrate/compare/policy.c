@@ -45,9 +45,8 @@ static int read_saved_policy(struct krc_cleanup_policy *policy,
                              const struct krc_manifest_history *history, krc_error *error)
 {
     struct krc_saved_topic saved = {0};
-    char name[KRC_FILE_NAME_MAX];
-    snprintf(name, sizeof name, KRC_SAVED_NAME, history->topic);
-    int rc = krc_saved_topic_get(&saved, history->manifest->storage, name, error);
+    const struct krc_object_name name = krc_saved_name(history->topic);
+    int rc = krc_saved_topic_get(&saved, history->manifest->storage, name.text, error);
     if (rc > 0 && !krc_uuid_differs(&saved.id, &history->topic_id))
         take_cleanup_settings(policy, &saved.settings);
     krc_saved_topic_free(&saved);

@@ -26,15 +26,14 @@ static struct krc_type *append_variant(struct krc_types *types, struct krc_type 
 {
     const char *name = krc_field_name_of(owner.member);
     struct krc_type_label label = krc_label_of(field);
-    size_t size = strlen(name) + sizeof "__" + strlen(label.text);
-    char *text = krc_arena_take(&types->arena, size);
+    const char *text;
     struct krc_type **end = &record->first;
-    types->has_failed |= text == NULL;
+    types->has_failed |=
+        krc_arena_format(&types->arena, &text, NULL, "%s__%s", name, label.text) < 0;
     while (*end != NULL)
         end = &(*end)->next;
     if (text == NULL || (*end = krc_types_new(types, 1)) == NULL)
         return NULL;
-    snprintf(text, size, "%s__%s", name, label.text);
     (*end)->name = text;
     (*end)->is_branch = owner.member->is_branch;
     (*end)->variant_of = (uint32_t)owner.index + 1;
