@@ -394,6 +394,7 @@ START_TEST(stored_damage_keeps_its_cause)
         "{\"topic\":\"t\",\"partition\":0,\"history\":1,\"from\":12,\"to\":14}]";
     struct krc_strbuf again = {0};
     ck_assert_int_eq(parse_damage(stored), 1);
+    ck_assert_str_eq(damage.ranges[1].detail, "");
     FINDS("file loss");
     krc_build(&again, "[");
     for (size_t i = 0; i < damage.count; i++)
