@@ -3,7 +3,6 @@
  */
 #include <check.h>
 #include <pthread.h>
-#include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
