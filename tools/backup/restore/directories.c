@@ -7,10 +7,10 @@
 
 #include <limits.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "backup/restore/replicas.h"
 #include "archive/reading/unproven.h"
+#include "base/files.h"
 #include "base/vec.h"
 #include "consumer/source/places.h"
 #include "kafka/logdir/log.h"
@@ -53,9 +53,11 @@ static int add_unlisted(struct krc_restore_input *b, struct krc_input_part *part
     if ((place->is_unproven ? b->keeps_to_point : place->lacks_manifest) && place->file == NULL &&
         history == 1)
         KRC_TRY(report_lacking_manifest(b, place, error));
-    snprintf(second, sizeof second, "%s/../%s-%d.h2", place->folder, part->topic,
-             (int)part->partition);
-    part->is_doubtful = history > 1 || access(second, F_OK) == 0;
+    snprintf(second, sizeof second, "../%s-%d.h2", part->topic, (int)part->partition);
+    bool can_exist = strlen(krc_last_part(second)) <= NAME_MAX;
+    int has_second = can_exist ? krc_has_file(place->folder, second, error) : 0;
+    KRC_TRY(has_second);
+    part->is_doubtful = history > 1 || has_second;
     return !part->is_doubtful
                ? KRC_OK
                : krc_report(

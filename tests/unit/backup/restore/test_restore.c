@@ -1,6 +1,7 @@
 /*
  * Restores into the scripted cluster.  Faults in any order are left to tests/simulation/.
  */
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -220,6 +221,21 @@ START_TEST(a_deleted_topic_keeps_its_groups)
     OK(run_restore());
     ck_assert_int_eq(krc_restore_at(restore, 0)->restored, 10);
     ck_assert(created->count == 2 && target->committed == 3);
+}
+END_TEST
+
+/* The link cannot be followed, not even by root. */
+START_TEST(a_history_that_cannot_be_looked_up_does_not_count_as_absent)
+{
+    char too_long[NAME_MAX + 2] = "";
+    memset(too_long, 'x', NAME_MAX + 1);
+    replay(KRC_REPLAY_SEGMENT, KRC_EARLIEST);
+    ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
+    with("log-dir", tempdir_path("archive/t-0"), "map-topic", "t=new", NULL);
+    ck_assert_int_eq(planned_records(), 10);
+    ck_assert_int_eq(symlink(too_long, tempdir_path("archive/t-0.h2")), 0);
+    ck_assert_int_eq(make_plan(), KRC_E_IO);
+    ck_assert_ptr_nonnull(strstr(error.message, "t-0.h2"));
 }
 END_TEST
 
@@ -941,6 +957,7 @@ int main(void)
                                   a_part_of_an_archive_has_its_losses,
                                   a_recreated_topic_is_restored_as_it_is_now,
                                   a_deleted_topic_keeps_its_groups,
+                                  a_history_that_cannot_be_looked_up_does_not_count_as_absent,
                                   groups_of_another_topic_are_left_out,
                                   a_truncated_log_is_put_together,
                                   the_log_before_a_truncation_gets_no_later_offset,
