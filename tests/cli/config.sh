@@ -95,7 +95,8 @@ expect 1 '' "krc: sasl.jaas.config: option 1 is not valid for IAMLoginModule; us
 # dumps PROPERTY: Linux gives the files in /proc of a process without core dumps to the group root.
 dumps() {
     python3 - "$KRC" read -X "$1" -F "$dir/pipe" <<'END'
-import os, subprocess, sys
+import os, signal, subprocess, sys
+signal.alarm(120)  # krc may end before it opens the pipe
 with subprocess.Popen(sys.argv[1:], group=os.getgid() or 1) as krc, open(sys.argv[-1], "w"):
     print(os.stat(f"/proc/{krc.pid}/status").st_gid != 0)
     krc.kill()
