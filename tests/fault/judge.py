@@ -83,6 +83,9 @@ class Judge:
     def __init__(self, machine, plan, fault):
         self.machine, self.plan, self.fault, self.command = machine, plan, fault, plan.command
         self.prints_records = self.command.line.startswith("read")
+        # Hundreds of SQLite's allocations in a row fail the same statement.  If those runs seem to
+        # happen at one moment, they leave the same bytes, and share a rerun.
+        self.moment = time.time_ns() // 10**6 if fault.kinds == "sqlite" else 0
 
     def result_of(self, state):
         result = self.command.result(state)
@@ -96,7 +99,8 @@ class Judge:
         machine, fault = self.machine, self.fault
         seed = zlib.crc32(f"{kind}:{number}".encode())
         machine.restore(self.command.mode, self.plan.start, self.plan.trace)
-        run = machine.run(self.command.line, f"{fault.action}:{number}:{kind}", self.while_stopped)
+        run = machine.run(self.command.line, f"{fault.action}:{number}:{kind}", self.while_stopped,
+                          moment=self.moment)
         ending = self.ending(run, kind)
         outputs = [run.out, self.kill_again(seed)] if fault.twice else [run.out]
         for state, loss in self.states_after(seed).items():

@@ -107,12 +107,13 @@ class Machine:
         """Also ends all connections and sessions, so that the state cannot change later."""
         return State(tuple(files_below("disk")), self.ask("expire"))
 
-    def run(self, line, fault=None, while_stopped=None, name="run"):
+    def run(self, line, fault=None, while_stopped=None, name="run", moment=0):
         """With a fault, the changes on the disk are appended to the trace."""
         environment = dict(ENVIRONMENT, TMPDIR="tmp")
         if fault:
             environment.update(LD_PRELOAD=SHIM, KRC_FAULT=fault, KRC_FAULT_BELOW="disk",
-                               KRC_FAULT_LOG=f"{name}.calls", KRC_FAULT_TRACE="trace")
+                               KRC_FAULT_LOG=f"{name}.calls", KRC_FAULT_TRACE="trace",
+                               KRC_FAULT_MOMENT=str(moment))
             write(f"{name}.calls", b"")
         streams = [(os.POSIX_SPAWN_OPEN, fd, f"{name}.{fd}", os.O_RDWR | os.O_CREAT | os.O_TRUNC,
                     0o600) for fd in range(3)]

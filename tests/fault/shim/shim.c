@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
-#include <time.h>
 #include <unistd.h>
 
 enum action { NONE, COUNT, FAIL, INTERRUPT, SHORT, FULL, ROOM, KILL, STOP, INT, HALF };
@@ -157,13 +156,9 @@ bool shim_allows(enum kind kind, size_t *bytes)
     return number == 0;
 }
 
-/* SIGSTOP seems to have lasted two seconds longer. */
-int clock_gettime(clockid_t clock, struct timespec *now)
+bool shim_was_stopped(void)
 {
-    int rc = REAL(clock_gettime)(clock, now);
-    if (rc == 0 && shim.action == STOP && shim.has_struck && clock != CLOCK_REALTIME)
-        now->tv_sec += 2;
-    return rc;
+    return shim.action == STOP && shim.has_struck;
 }
 
 /* If a lock could not be released, SQLite waits ten seconds for itself. */

@@ -18,6 +18,9 @@
  *
  *   make PATH | folder PATH | cut LENGTH PATH | write OFFSET LENGTH PATH, then the bytes and a
  *   newline | flush PATH | rename FROM TO | remove PATH
+ *
+ * With KRC_FAULT_MOMENT=MS, the time of day stays at MS milliseconds after 1970, random numbers
+ * depend only on MS, and the process id is always the same.
  */
 #ifndef KRC_TESTS_SHIM_H
 #define KRC_TESTS_SHIM_H
@@ -61,6 +64,9 @@ bool shim_watches(enum kind first, enum kind last);
 
 /* Counts a call.  true: make it, with `*bytes` bytes if it has any; false: it fails with errno. */
 bool shim_allows(enum kind kind, size_t *bytes);
+
+/* Whether the action `stop` has taken place. */
+bool shim_was_stopped(void);
 
 /* To be called after a change was made and traced. */
 void shim_changed(void);
