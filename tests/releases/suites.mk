@@ -82,6 +82,11 @@ NAMED     := $(shell sed -n '/^SCENARIOS = /,/^}/s/^ *"\([a-z-]*\)":.*/\1/p' tes
 RACY_c7e29447 := years
 SCENARIOS := $(strip $(foreach name,$(filter-out static versions sql python $(RACY_$(RELEASE)),$(NAMED)), \
                  $(if $(call chosen,brokers,$(call file_of,$(name))),$(name))))
+# In the part replaced_leader, Java's clients may wait for a suspended broker before krc has run.
+# Today's scenario has the same checks without that race.
+ifneq ($(filter $(RELEASE),a43ab9e3 6632b9bf c7e29447 414b8e9b c47c2c46 81b824fe),)
+WITH_elections := PARTS=two_unclean\ hidden_abort\ asleep
+endif
 # The scenario "python" repeats the suite "python", and adds only this file.
 CLUSTER   := $(call chosen,brokers,tests/unit/python/test_cluster.py)
 
@@ -97,7 +102,7 @@ export AWS_ENDPOINT_URL := http://127.0.0.1:0
 # $(call judged,FILES,COMMAND)
 judged = $(if $(strip $1),"python3 $(HARNESS)/judge.py $(RELEASE) . '$(strip $2)' $1")
 script = $(call judged,$1,EXAMPLES=$(BUILD)/examples sh $1)
-scenario = $(call judged,$(call file_of,$1),BROKERS=build/brokers python3 $(HARNESS)/scenario.py $1)
+scenario = $(call judged,$(call file_of,$1),$(WITH_$1) BROKERS=build/brokers python3 $(HARNESS)/scenario.py $1)
 JUDGES := build/judges/bin/python -m pytest -q -p no:cacheprovider -p go_on
 IN_FORMATS := CLASSPATH=build/judges:build/brokers/parquet/libs/\*
 IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seaweedfs/bin/weed \
