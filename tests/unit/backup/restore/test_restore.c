@@ -234,8 +234,7 @@ START_TEST(a_history_that_cannot_be_looked_up_does_not_count_as_absent)
     with("log-dir", tempdir_path("archive/t-0"), "map-topic", "t=new", NULL);
     ck_assert_int_eq(planned_records(), 10);
     ck_assert_int_eq(symlink(too_long, tempdir_path("archive/t-0.h2")), 0);
-    ck_assert_int_eq(make_plan(), KRC_E_IO);
-    ck_assert_ptr_nonnull(strstr(error.message, "t-0.h2"));
+    FAILS(make_plan(), KRC_E_IO, "t-0.h2");
 }
 END_TEST
 
