@@ -238,6 +238,19 @@ START_TEST(a_history_that_cannot_be_looked_up_does_not_count_as_absent)
 }
 END_TEST
 
+/* Kafka's longest name, with "-100.h2", is one byte too long for a directory. */
+START_TEST(a_history_that_cannot_be_named_is_absent)
+{
+    char name[NAME_MAX + 1];
+    snprintf(name, sizeof name, "t%0248d-100", 0);
+    replay(KRC_REPLAY_SEGMENT, KRC_EARLIEST);
+    ck_assert_int_eq(rename(tempdir_path("archive/t-0"), tempdir_path("%s", name)), 0);
+    with("log-dir", tempdir_path("%s", name), NULL);
+    OK(make_plan());
+    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "several histories"));
+}
+END_TEST
+
 START_TEST(groups_of_another_topic_are_left_out)
 {
     archive_and_recreate(KRC_REPLAY_SEGMENT);
@@ -957,6 +970,7 @@ int main(void)
                                   a_recreated_topic_is_restored_as_it_is_now,
                                   a_deleted_topic_keeps_its_groups,
                                   a_history_that_cannot_be_looked_up_does_not_count_as_absent,
+                                  a_history_that_cannot_be_named_is_absent,
                                   groups_of_another_topic_are_left_out,
                                   a_truncated_log_is_put_together,
                                   the_log_before_a_truncation_gets_no_later_offset,
