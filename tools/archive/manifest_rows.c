@@ -193,12 +193,12 @@ static bool fits_its_name(const struct krc_stored_file *row)
     const char *last = krc_last_part(row->name);
     char name[KRC_FILE_NAME_MAX];
     krc_format_file_name(&(struct krc_naming){.pattern = KRC_STEM_DIRECTORY}, &id, name);
-    if (strncmp(row->name, name, strlen(name)) == 0)
+    if (krc_has_prefix(row->name, name))
         return true;
     size_t stem = strcspn(name, "/");
     name[stem] = '.';
     return strncmp(last, name, stem + 1) == 0 &&
-           (last[stem + 1] != '0' || strncmp(last, name, strlen(name)) == 0);
+           (last[stem + 1] != '0' || krc_has_prefix(last, name));
 }
 
 static bool is_valid_row(const struct krc_stored_file *row)

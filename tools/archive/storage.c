@@ -58,7 +58,7 @@ const char *krc_upload_of(const struct krc_file *file)
 
 int krc_listing_add(struct krc_listing *l, struct krc_entry entry, krc_error *error)
 {
-    if (strncmp(entry.name, l->prefix, strlen(l->prefix)) != 0 ||
+    if (!krc_has_prefix(entry.name, l->prefix) ||
         (l->after != NULL && strcmp(entry.name, l->after) <= 0))
         return KRC_OK;
     KRC_TRY(krc_arena_keep(&l->texts, &entry.name, entry.name, error));

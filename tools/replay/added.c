@@ -56,8 +56,7 @@ static int count_stored(void *run, const char *group, const char *topic, int32_t
     if (c == NULL)
         return 0;
     c->stored = krc_greatest(c->stored, (int64_t)partition + 1);
-    if (c->first <= 0 &&
-        strncmp(row->metadata, FIRST_COUNT_PREFIX, strlen(FIRST_COUNT_PREFIX)) == 0) {
+    if (c->first <= 0 && krc_has_prefix(row->metadata, FIRST_COUNT_PREFIX)) {
         c->first = strtoll(row->metadata + strlen(FIRST_COUNT_PREFIX), NULL, 10);
         c->is_upper_bound = strstr(row->metadata, UPPER_BOUND_SUFFIX) != NULL;
     }

@@ -251,7 +251,7 @@ static int judge(struct s3_attempt *a, int status, krc_error *error)
     struct krc_s3_request *r = a->request;
     struct krc_bytes body = krc_built_bytes(&r->response.body);
     char reason[KRC_AWS_REASON_SIZE], server[32];
-    if (krc_s3_header(r, "server", server, sizeof server) && strncmp(server, "MinIO", 5) == 0)
+    if (krc_s3_header(r, "server", server, sizeof server) && krc_has_prefix(server, "MinIO"))
         a->s3->is_minio = true;
     bool is_read = strcmp(r->method, "GET") == 0 && r->result == NULL;
     bool is_whole = r->result != NULL

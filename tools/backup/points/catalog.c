@@ -117,7 +117,7 @@ static int find_oldest(struct krc_storage *storage, const struct krc_listing *di
     *oldest = 0;
     for (size_t i = directories->count; *oldest == 0 && i-- > 0;) {
         const char *name = directories->entries[i].name;
-        if (has_hint && strncmp(hint.text, name, strlen(name)) == 0)
+        if (has_hint && krc_has_prefix(hint.text, name))
             KRC_TRY(find_oldest_in(storage, name, hint.text, oldest, error));
         if (*oldest == 0)
             KRC_TRY(find_oldest_in(storage, name, NULL, oldest, error));

@@ -316,7 +316,7 @@ int krc_archive_measure(struct krc_archive_size *size, struct krc_storage *s, in
         size_t count = l.count;
         for (size_t i = 0; i < count; i++) {
             sum.bytes += l.entries[i].bytes;
-            if (strncmp(l.entries[i].name, KRC_RUNS, strlen(KRC_RUNS)) != 0)
+            if (!krc_has_prefix(l.entries[i].name, KRC_RUNS))
                 sum.lasting_bytes += l.entries[i].bytes;
         }
         sum.files += (int64_t)count;

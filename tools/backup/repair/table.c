@@ -151,8 +151,7 @@ static int take_listed_name(struct krc_repairing *r, const char *name)
     struct krc_mended_history *h;
     struct krc_commit_object c;
     struct krc_file_id id;
-    if (strncmp(name, KRC_COMMITS, strlen(KRC_COMMITS)) == 0 &&
-        krc_commit_parse_name(&c, r->storage, name)) {
+    if (krc_has_prefix(name, KRC_COMMITS) && krc_commit_parse_name(&c, r->storage, name)) {
         KRC_TRY(krc_repair_partition(r, c.topic, c.partition, &p));
         p->last_commit = krc_greatest(p->last_commit, c.number);
     } else if (krc_is_own_name(&r->naming, name, &id) &&

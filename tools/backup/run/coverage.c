@@ -36,7 +36,7 @@ bool krc_covers(struct krc_coverage *c, const char *topic, bool is_internal)
     pthread_mutex_lock(&c->mutex);
     bool is_included =
         c->included.count == 0
-            ? strncmp(topic, "__", 2) != 0
+            ? !krc_has_prefix(topic, "__")
             : krc_topic_filter_matches(&c->included, topic, is_internal && c->skips_internal);
     bool result = is_included && !krc_topic_filter_matches(&c->excluded, topic, false);
     pthread_mutex_unlock(&c->mutex);

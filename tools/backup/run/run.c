@@ -257,7 +257,7 @@ static int adopt_cluster(struct backup_run *run, krc_error *error)
 /* Only large uploads need a scratch file, so a trial would not show that they fail. */
 static void check_scratch_directory(const struct backup_run *run)
 {
-    if (strncmp(run->replay.to, "s3://", 5) == 0 &&
+    if (krc_has_prefix(run->replay.to, "s3://") &&
         access(krc_scratch_directory(), W_OK | X_OK) != 0)
         krc_tell(run->outcome.findings, KRC_FOUND_WARNING, KRC_NOWHERE,
                  "cannot write to %s, so a run with more records than fit in memory will fail; set "
@@ -330,7 +330,7 @@ static int check_backup_call(const krc_config *config, const char *archive,
                                   KRC_USES(KEEP_MS) | KRC_USES(FULL_EVERY_MS) | KRC_USES(JOBS) |
                                   KRC_USES(FOLLOW) | KRC_USES(JOIN) | KRC_USES(PROGRESS),
                               "krc_run_backup", error));
-    if (archive == NULL || archive[0] == '\0' || strncmp(archive, "sqlite:", 7) == 0)
+    if (archive == NULL || archive[0] == '\0' || krc_has_prefix(archive, "sqlite:"))
         return krc_fail(
             error, KRC_E_INVALID,
             "a backup needs a place to write to: name a directory, or s3://BUCKET/PREFIX");

@@ -359,7 +359,7 @@ static int check_topics_without_parts(struct proving *v, struct krc_restore_inpu
     for (size_t i = 0; i < m->listing.count; i++) {
         struct krc_saved_topic saved = {0};
         const char *name = m->listing.entries[i].name;
-        bool is_deleted = strncmp(name, prefix, strlen(prefix)) == 0 && !krc_is_staged_name(name);
+        bool is_deleted = krc_has_prefix(name, prefix) && !krc_is_staged_name(name);
         if (!is_deleted && !(m->is_whole && krc_topic_of_saved_name(name, topic) &&
                              krc_input_lacks_topic(b, topic)))
             continue;

@@ -48,7 +48,7 @@ static int add_if_selected(struct krc_comparing *c, const char *topic, int32_t p
 {
     const krc_committed_list *selection = krc_options_selection(c->options);
     bool is_selected = selection == NULL
-                           ? strncmp(topic, "__", 2) != 0
+                           ? !krc_has_prefix(topic, "__")
                            : krc_committed_find(selection, "", topic, KRC_ALL_PARTITIONS) != NULL ||
                                  krc_committed_find(selection, "", topic, partition) != NULL;
     return is_selected ? add_name(c->names[KRC_ORIGINAL], topic, partition, NULL, c->error)

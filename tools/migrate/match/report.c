@@ -462,7 +462,7 @@ int krc_report_open(struct krc_report *report, krc_error *error)
         return krc_fail_nomem(error, REPORT_BUFFER_BYTES);
     setvbuf(report->out, buffer, _IOFBF, REPORT_BUFFER_BYTES);
     KRC_TRY(read_file(report, &text, &len, error));
-    if (len > 0 && text[0] != '\0' && strncmp(text, beginning, sizeof beginning - 1) != 0)
+    if (len > 0 && text[0] != '\0' && !krc_has_prefix(text, beginning))
         return krc_fail(error, KRC_E_MISMATCH, "%s is not a migration report; use another file",
                         report->path); /* appending would damage it */
     bool is_cut_short = len > 0 && text[len - 1] != '\n';

@@ -77,7 +77,7 @@ static const struct krc_json_documents *find_document(struct krc_schema_reading 
     char joined[4096], path[4096];
     const char *slash = *reference != '/' ? strrchr(from, '/') : NULL;
     bool is_file = r->files > 0 && strchr(reference, ':') == NULL;
-    reference += strncmp(reference, "./", 2) == 0 ? 2 : 0;
+    reference += krc_has_prefix(reference, "./") ? 2 : 0;
     snprintf(joined, sizeof joined, "%.*s%s", slash != NULL ? (int)(slash + 1 - from) : 0, from,
              reference);
     const char *file = is_file && realpath(joined, path) != NULL ? path : joined;
@@ -119,7 +119,7 @@ static const char *as_local_path(const struct krc_json_documents *from, const ch
         strncmp(reference, id, (size_t)(slash + 1 - id)) == 0)
         return reference + (slash + 1 - id);
     for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (strncmp(reference, prefixes[i], strlen(prefixes[i])) == 0)
+        if (krc_has_prefix(reference, prefixes[i]))
             return reference + strlen(prefixes[i]);
     return reference;
 }

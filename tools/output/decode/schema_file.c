@@ -59,9 +59,9 @@ static const char *fault_of_json(const struct krc_json *root, enum krc_schema_fo
 
 static const char *fault_of_text(const char *text, enum krc_schema_format wanted)
 {
-    if (strncmp(text, "Obj\1", 4) == 0)
+    if (krc_has_prefix(text, "Obj\1"))
         return "it is an Avro data file; save its schema, as avro-tools getschema prints it";
-    if (strncmp(text, "HTTP/", 5) == 0)
+    if (krc_has_prefix(text, "HTTP/"))
         return "it begins with the head of an HTTP response; save only the body";
     text += strspn(text, " \t\r\n");
     if (*text == '<')
