@@ -74,6 +74,8 @@ def hidden_abort(scene):
         scene.wait_for_leader("hidden", 1, ["1"])
         scene.helper("abort-twice", "hidden", 0)
         scene.helper("send", "hidden", 0, 0, 245, 1000)
+        # The next batch needs an entry in the offset index, which takes 4 KiB before it.
+        scene.helper("send", "hidden", 0, 245, 1, 5000)
         scene.helper("open", "hidden", 0, 1)
     finally:
         resume(brokers[2])

@@ -11,6 +11,7 @@ FOLDER = re.compile(r"/[\w/.-]*/tmp\w{8}\b")
 
 sys.path.insert(0, "tests/kafka")
 common = importlib.import_module("common")
+kafka = importlib.import_module("kafka")
 
 
 def check(what, problem, count=common.check):
@@ -21,6 +22,13 @@ def check(what, problem, count=common.check):
         out.write(FOLDER.sub("DIR", f"{os.environ['TEST_FILE']}::{what}\0\0{problem}\0"))
 
 
+def tell_helper(helper, *words, tell=kafka.Helper.__call__):
+    """`elections` needs a last batch of over 4 KiB, which releases have left to chance."""
+    answer = tell(helper, *words)
+    return tell(helper, *words[:3], 245, 1, 5000) if words[:2] == ("send", "hidden") else answer
+
+
 common.check = check
+kafka.Helper.__call__ = tell_helper
 os.environ.setdefault("SEED", "1")  # differences are listed for this one
 runpy.run_path("tests/kafka/check.py", run_name="__main__")
