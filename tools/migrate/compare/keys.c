@@ -280,15 +280,18 @@ static int check_copy_without_gaps(struct key_review *k)
     if (row->is_behind || review->logs[KRC_COPY].has_gaps || has_copy_expired(review) ||
         !krc_admin_has_cluster(review->c->admins[KRC_ORIGINAL]))
         return KRC_OK;
-    bool has_start = krc_review_start(review, KRC_COPY) == 0 && !review->policy->retention.deletes;
+    bool has_start = krc_review_start(review, KRC_COPY) == 0;
     bool knows_origins = row->extra <= KRC_LONE_COPIES_MAX &&
                          row->missing + row->before_start + row->not_copied < KRC_LONE_RANGES_MAX;
     int64_t misaligned = knows_origins ? row->reordered + row->changed : row->extra;
-    int64_t lacking = row->missing + (has_start ? row->before_start : 0) - misaligned;
-    if (lacking <= 0 || (!has_start && row->extra > 0))
-        return KRC_OK;
-    return krc_review_refuse(review, "the copy lacks records, but has no gaps in its offsets, so "
-                                     "compaction has not removed them");
+    bool lacks_any = has_start && row->missing + row->before_start > misaligned;
+    /* A changed record may be a false pair within an expired prefix. */
+    bool lacks_inside =
+        review->compared->missing_inside > misaligned && (row->changed == 0 || row->extra == 0);
+    if (lacks_inside || (lacks_any && !review->policy->retention.deletes))
+        return krc_review_refuse(review, "the copy lacks records, but has no gaps in its offsets, "
+                                         "so compaction has not removed them");
+    return lacks_any ? krc_review_overdue(review, review->compared->last_before_start) : KRC_OK;
 }
 
 static void count_excused(const struct key_review *k)

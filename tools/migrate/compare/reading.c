@@ -296,6 +296,7 @@ static int compare_set(struct pair_set *set)
     KRC_TRY(read_origins(set, KRC_READ_UNCOMMITTED));
     for (struct partition_pair *pair = set->pairs; pair < set->pairs + set->count; pair++) {
         struct krc_comparison *row = &pair->compared->row;
+        pair->compared->missing_inside = row->missing;
         krc_counts_finish(&pair->aligner.counts, pair->compared->logs);
         row->is_sound = row->is_equal =
             row->first_difference < 0 && row->doubt == NULL && row->error.code == KRC_OK;

@@ -19,6 +19,7 @@ struct krc_compared {
     struct krc_log_offsets logs[KRC_SIDES];
     bool has_aborted;          /* in the source */
     int64_t last_before_start; /* the last source offset that `row.before_start` counts */
+    int64_t missing_inside;    /* how many of `row.missing` are between two records of the copy */
 };
 
 struct krc_comparison_list {

@@ -105,6 +105,8 @@ static const struct {
     {MIXED, "X1 | . . # c1 . .", "A1 B1 c1", .result = "none in the source"},
     {MIXED, "X1 Y1 | . b1 . c1", "X1 Y1 | a1 b1 c1", .result = "none in the source"},
     {MIXED, "x1 y1 | . b1 a2", "x1 | y1 a1 b1 a2", .result = "sound"},
+    {MIXED, "a1 | c1 a2 b1 a3", "a1 c1 b1 a3", .result = "no gaps"},
+    {MIXED, "a1 b1 a2 b2", "a2 b2", .result = "must still keep offset 1"},
     {MIXED, "a1 | a2 b1", "a1 b1", .result = "ends with another"},
 };
 

@@ -193,10 +193,19 @@ static enum answer judge_uncompacted_copy(void)
     for (int at = copy->start; at < copy->end; at++)
         if (copy->slots[at].kind == GONE)
             return SOUND;
-    for (int at = source->start; at < source->end; at++)
-        if (source->slots[at].kind == DATA && !has(copy, at) && m.has_fault)
-            return m.deletes ? EITHER : FAULTY;
-    return SOUND;
+    enum answer answer = SOUND;
+    bool is_inside = false;
+    for (int at = source->start; at < source->end; at++) {
+        if (source->slots[at].kind != DATA)
+            continue;
+        if (has(copy, at))
+            is_inside = true;
+        else if (m.has_fault && (!m.deletes || (is_inside && row.changed + row.reordered == 0)))
+            return FAULTY;
+        else if (m.has_fault)
+            answer = EITHER;
+    }
+    return answer;
 }
 
 /* Whether a prefix ends at a shared record that a later one replaces is left open. */

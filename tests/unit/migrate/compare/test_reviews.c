@@ -31,6 +31,7 @@ static const struct review_case {
     int bytes; /* retention.bytes; 0: none, unless `keeps_nothing` */
     bool keeps_nothing, is_archive, is_inferred;
     int before_start, missing, not_copied, changed, extra, earlier, duplicates, reordered;
+    int leading; /* of the missing records */
 } *given;
 
 static int readings, warnings;
@@ -137,7 +138,8 @@ static void check_case(const struct review_case *g)
                                      .earlier = g->earlier,
                                      .duplicates = g->duplicates,
                                      .reordered = g->reordered},
-                                    .last_before_start = g->before_start - 1};
+                                    .last_before_start = g->before_start - 1,
+                                    .missing_inside = g->missing - g->leading};
     struct krc_cleanup_policy policy = {
         "t",
         g->is_inferred ? KRC_SETTINGS_INFERRED : KRC_SETTINGS_OF_SOURCE,
@@ -318,10 +320,14 @@ START_TEST(a_copy_without_gaps_has_all_records_of_a_cluster)
     CASE(COMPACT, "a1 a2", "a2", "sound", .before_start = 1, .is_archive = true);
     CASE(COMPACT, "a1 a2 b1", "a2", "behind", .before_start = 1);
     CASE(COMPACT, "a1 a2", ". | a2", "sound", .before_start = 1);
-    CASE(MIXED, "a1 a2", "a2", "sound", .before_start = 1);
+    CASE(MIXED, "a1 a2", "a2", "must still keep", .before_start = 1);
+    CASE(MIXED, "A1 a2", "a2", "sound", .before_start = 1);
     CASE(MIXED, "A1", ". |", "sound", .missing = 1);
     CASE(MIXED, "a1", "a1", "no gaps", .missing = 1);
-    CASE(MIXED, "a1", "a1", "sound", .missing = 1, .extra = 1);
+    CASE(MIXED, "a1", "a1", "no gaps", .missing = 1, .extra = 1);
+    CASE(MIXED, "a1", ". | a1", "sound", .missing = 1, .leading = 1, .extra = 1);
+    CASE(MIXED, "a1", ". | a1", "sound", .missing = 2, .changed = 1, .extra = 1);
+    CASE(MIXED, "a1", ". | a1", "no gaps", .missing = 2, .changed = 1);
     CASE(COMPACT, "a1", "a1", "sound", .missing = 1, .reordered = 1);
     CASE(COMPACT, "a1", "a1", "no gaps", .missing = 1, .extra = COPIES);
     CASE(COMPACT, "a1", "a1", "sound", .missing = 1, .extra = COPIES + 1);
