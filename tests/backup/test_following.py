@@ -246,6 +246,19 @@ def test_a_group_is_rewound_into_an_earlier_copy(s):
         assert_equal(s)
 
 
+def test_a_group_that_would_skip_records_fails_a_strict_run(s):
+    s.cluster.configure("a", "retention.bytes", 10**9)
+    s.cluster.produce(A0)
+    s.cluster.commit(A0, 3)
+    update(s, "--saved-retention")
+    s.target.tell("trim", *A0, 2)
+    update(s, "--saved-retention", "--strict")
+    s.cluster.commit(A0, 0)
+    assert "retention has deleted" in update(s, "--saved-retention", "--strict", status=3)
+    s.cluster.commit(A0, 3)
+    update(s, "--saved-retention", "--strict")
+
+
 def test_a_group_is_rewound_only_to_the_log_start(s):
     s.cluster.produce(A0)
     s.cluster.commit(A0, 3)

@@ -218,7 +218,7 @@ static int report_deleted_unread(krc_restore *r, const struct krc_restore_group 
     if (g->next_offset == translate(g) || (log != NULL && g->saved->offset < log->start))
         return KRC_OK;
     return KRC_REPORT(
-        r, GROUP_OFFSET, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),
+        r, TARGET_WEAKER, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),
         "group %s has not read records of topic %s that the standby's retention has "
         "deleted, and continues after them; to get them back, delete the topic in the "
         "standby cluster",
