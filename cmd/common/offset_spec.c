@@ -134,13 +134,20 @@ static void warn_of_finer_unit(int64_t number, int64_t per_ms, const char *unit)
                 number, unit, number / per_ms);
 }
 
+/* The date may be followed by HHMM or HHMMSS. */
 static void warn_of_compact_date(int64_t number)
 {
-    int64_t year = number / 10000, month = number / 100 % 100, day = number % 100;
-    if (year >= 2000 && year < 2100 && month >= 1 && month <= 12 && day >= 1 && day <= 31)
-        cmd_say("warning: @%" PRId64
-                " is in milliseconds, which is on 1970-01-01; for a date, use @%d-%02d-%02d",
-                number, (int)year, (int)month, (int)day);
+    int64_t date = number / (number >= 10000000000000 ? 1000000
+                             : number >= 100000000000 ? 10000
+                                                      : 1);
+    int64_t year = date / 10000, month = date / 100 % 100, day = date % 100;
+    char text[40];
+    if (year < 2000 || year >= 2100 || month < 1 || month > 12 || day < 1 || day > 31)
+        return;
+    cmd_format_datetime(number, text);
+    cmd_say("warning: @%" PRId64
+            " is in milliseconds, which is %s; for a date, use @%d-%02d-%02d%s",
+            number, text, (int)year, (int)month, (int)day, date == number ? "" : "THH:MM:SS");
 }
 
 void cmd_warn_of_time_unit(const struct cmd_offset_spec *where)
