@@ -19,7 +19,8 @@ struct krc_txn_piece {
     int64_t from, to; /* the offset range of the transaction's batches */
     int64_t marker;   /* the offset of the commit or abort marker; INT64_MAX: none yet */
     enum krc_txn_fate fate;
-    bool is_in; /* result: the restore point includes this piece */
+    bool is_in;      /* result: the restore point includes this piece */
+    int64_t time_ms; /* of its first record; the choice does not depend on it */
 };
 
 /* An offset of a group that a transaction commits. */

@@ -74,9 +74,14 @@ static int extend_piece(struct krc_observer *o, struct krc_observed_log *log,
     if (open == NULL) {
         KRC_TRY(KRC_GROW(e->pieces, e->piece_count, o->error));
         KRC_TRY(krc_index_put_number(&log->open, (uint64_t)h->producer_id, *piece, o->error));
-        e->pieces[e->piece_count++] =
-            (struct krc_txn_piece){(size_t)(log - o->logs), h->producer_id, .marker_epoch = -1,
-                                   .from = item->from, .marker = INT64_MAX};
+        e->pieces[e->piece_count++] = (struct krc_txn_piece){
+            (size_t)(log - o->logs),
+            h->producer_id,
+            .marker_epoch = -1,
+            .from = item->from,
+            .marker = INT64_MAX,
+            .time_ms =
+                h->timestamp_type == KRC_LOG_APPEND_TIME ? h->max_timestamp : h->base_timestamp};
     }
     e->pieces[*piece].epoch = h->producer_epoch;
     e->pieces[*piece].to = item->to;

@@ -32,6 +32,9 @@ struct krc_point_log {
         int64_t producer, from;
     } *later;
     size_t later_count;
+    /* The highest first offset, and the lowest first timestamp, of the transactions that the point
+     * leaves out.  `open_ms` is 0 if none is known. */
+    int64_t open, open_ms;
 
     int64_t absent;           /* offsets that were compacted before the archive got to them */
     bool may_lack_tombstones; /* the `absent` offsets may have had tombstones for saved keys */

@@ -71,6 +71,8 @@ static void write_point_log(const struct krc_point_log *log, FILE *out)
         fprintf(out, ",\"copied\":%" PRId64, log->copied_ms);
     if (log->unchecked_ms > 0)
         fprintf(out, ",\"unchecked\":%" PRId64, log->unchecked_ms);
+    if (log->open_ms > 0)
+        fprintf(out, ",\"open\":%" PRId64 ",\"openSince\":%" PRId64, log->open, log->open_ms);
     if (log->tail.len > 0)
         write_point_tail(log, out);
     fputc('}', out);
@@ -172,6 +174,8 @@ static int read_point_log(struct krc_saved_point *point, const struct krc_json *
         .settings = (size_t)(krc_json_natural_of(from, "config", INT32_MAX) + 1),
         .partitions = (int32_t)krc_greatest(krc_json_natural_of(from, "partitions", INT32_MAX), 0),
         .copied_ms = krc_greatest(krc_json_natural_of(from, "copied", INT64_MAX), 0),
+        .open = krc_json_natural_of(from, "open", INT64_MAX),
+        .open_ms = krc_greatest(krc_json_natural_of(from, "openSince", INT64_MAX), 0),
         .unchecked_ms = krc_greatest(krc_json_natural_of(from, "unchecked", INT64_MAX), 0),
     };
     if (log.settings > point->settings_count || log.topic == NULL || log.partition < 0 ||

@@ -218,9 +218,13 @@ static int put_point_logs(const struct taking *t)
     }
     for (size_t i = 0; i < pieces; i++) {
         const struct krc_txn_piece *p = &e->pieces[i];
-        if (p->log < count && !p->is_in && p->fate != KRC_TXN_ABORTED)
-            KRC_TRY(krc_point_leave_out(&logs[p->log],
-                                        (struct krc_later_txns){p->producer, p->from}, t->o.error));
+        if (p->log >= count || p->is_in || p->fate == KRC_TXN_ABORTED)
+            continue;
+        struct krc_point_log *log = &logs[p->log];
+        log->open = krc_greatest(log->open, p->from);
+        log->open_ms = log->open_ms > 0 ? krc_least(log->open_ms, p->time_ms) : p->time_ms;
+        KRC_TRY(
+            krc_point_leave_out(log, (struct krc_later_txns){p->producer, p->from}, t->o.error));
     }
     return KRC_OK;
 }
