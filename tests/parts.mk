@@ -18,7 +18,7 @@ LONG := $(BUILD)/tests/fault/test_alloc \
             replay/group/test_member replay/test_new_outputs) \
         $(patsubst %,tests/cli/%.sh,decode files filters flags gaps growth guesses hostile https \
             releases sequences stop terminal) \
-        $(patsubst %,tests/unit/python/test_%.py,all_groups findings ordinary_copies saver sql_life sql_life_model times windows work_model) \
+        $(patsubst %,tests/unit/python/test_%.py,all_groups backup_windows findings ordinary_copies saver sql_life sql_life_model times windows work_model) \
         tests/tooling/pip/quick.sh \
         $(filter-out $(QUICK_BACKUPS),$(wildcard tests/backup/test_*.py))
 

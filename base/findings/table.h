@@ -94,10 +94,10 @@
       "topic is compacted, an old file may have the only value of a key.", \
       "Name the cluster with -b, so that krc can ask.") \
     X(WINDOW_UNPROVEN, "window-unproven", UNPROVEN, \
-      "A range of time may lack records: an open transaction still hides some, or retention has " \
-      "deleted records that may have belonged to it.", \
-      "Repeat the range when the transaction has ended, or read its start from an archive. For " \
-      "regular exports, continue one replay instead.") \
+      "A range of time may lack records: an open transaction still hides some, retention has " \
+      "deleted records that may have belonged to it, or a backup has not saved all of it.", \
+      "Read the range into a new output when the transaction has ended, from an archive, or " \
+      "after the backup's next run. For regular exports, continue one replay instead.") \
     \
     X(OFFSETS_LOST, "offsets-lost", INCOMPLETE, \
       "Records were deleted before krc could read them, usually by retention. A gap also counts " \

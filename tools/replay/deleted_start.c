@@ -153,7 +153,7 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
             is_known ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_OTHER, s->topic->name, s->partition,
             s->log_start,
             is_known
-                ? "read them from an archive, or start within the topic's retention"
+                ? "to get them, read the range from an archive into a new output"
                 : "to compare that time with the topic's retention, krc needs DescribeConfigs");
         report(arg, &note);
     }

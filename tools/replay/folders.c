@@ -4,6 +4,7 @@
 #include "consumer/source/folder_source.h"
 #include "consumer/source/places.h"
 #include "replay/starts.h"
+#include "replay/window_start.h"
 
 enum { READ_WITH_HELPERS = 4 << 20 }; /* helpers only see the batches that were read at once */
 
@@ -13,6 +14,7 @@ static int read_all(struct krc_replay_job *job, struct krc_partition_writer *wri
     const struct krc_folder_source *folder = krc_folder_source_of(writer->tracker.source);
     struct krc_item item = {.type = KRC_ITEM_WAIT};
     int64_t committed = writer->committed.to;
+    krc_check_window_in_files(writer);
     krc_explain_start_in_files(writer);
     while (item.type != KRC_ITEM_END && !krc_run_is_stopped(job->run)) {
         KRC_TRY(krc_writer_next(writer, &job->scratch, &item, error));

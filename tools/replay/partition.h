@@ -50,7 +50,7 @@ struct krc_partition_writer {
     bool has_noted, cannot_note;
     /* The group's committed offset when the run began (replay/starts.h); 0 or -1: unknown. */
     int64_t group_offset;
-    char deleted_start[80]; /* the metadata that keeps this finding (replay/starts.c), or "" */
+    char doubted_start[80]; /* the metadata that keeps a doubt (replay/window_start.h), or "" */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
     struct krc_sink sink;

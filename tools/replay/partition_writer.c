@@ -9,7 +9,7 @@
 #include "replay/anchor_check.h"
 #include "replay/move.h"
 #include "replay/policy.h"
-#include "replay/starts.h"
+#include "replay/window_start.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -478,7 +478,7 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     krc_trace_loaded(out->config, place, has_offset, start, error);
     KRC_TRY(has_offset);
     KRC_TRY(krc_writer_load_anchors(writer, error));
-    KRC_TRY(krc_writer_load_deleted_start(writer, error));
+    KRC_TRY(krc_writer_load_doubted_start(writer, error));
     if (has_moved && start->found)
         krc_writer_move(writer, start);
     start->is_of_other_log |= krc_writer_is_renewed(writer);

@@ -14,6 +14,7 @@
 #include "replay/move_check.h"
 #include "replay/publish.h"
 #include "replay/reported.h"
+#include "replay/window_start.h"
 #include "store/filtered.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
@@ -319,7 +320,7 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
     krc_use_archives();
     KRC_TRY(krc_places_open(&run->places, config, error));
     krc_log_places_report(&run->places, krc_run_note, run);
-    return KRC_OK;
+    return krc_find_deleted_starts(run, error);
 }
 
 static int work_until_done(struct krc_replay_run *run, krc_error *error)
@@ -416,6 +417,7 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_schema_saver_close(run.schema_saver);
     krc_client_close(run.client); /* before the run that its callbacks use */
     krc_places_close(&run.places);
+    krc_partition_map_free(&run.deleted_starts);
     free(run.member_id);
     free(run.first_counts.list);
     krc_partition_map_free(&run.first_counts.indexes);

@@ -37,6 +37,7 @@ struct krc_replay_run {
     size_t partition_count;
     /* The partitions that were found, if the source is log directories. */
     struct krc_log_places places;
+    struct krc_partition_map deleted_starts; /* the places that may lack a window's first records */
     /* The first job's connections to the cluster, or NULL if the source is log directories. */
     struct krc_client *client;
     /* The decoder of keys and values, or NULL if they are not decoded. */

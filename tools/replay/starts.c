@@ -11,7 +11,7 @@
 
 #include "output/policy.h"
 #include "replay/added.h"
-#include "replay/deleted_start.h"
+#include "replay/window_start.h"
 
 enum { START_QUERIES_MS = 5000 };
 
@@ -161,85 +161,9 @@ static bool needs_start_queries(const struct krc_replay_job *job)
     return false;
 }
 
-/* An offset's metadata keeps that finding: this prefix, the start and end times, and the log start. */
-#define DELETED_START_PREFIX "krc-deleted-start "
-
-static size_t print_window(const struct krc_partition_writer *w, char *text)
-{
-    return (size_t)snprintf(text, sizeof w->deleted_start, DELETED_START_PREFIX "%lld %lld ",
-                            (long long)w->run->config->replay_start_ms,
-                            (long long)krc_until_time(w->until));
-}
-
-static void keep_deleted_start(const struct krc_window_start *s)
-{
-    struct krc_partition_writer *w = s->owner;
-    if (!s->retention.is_known || !krc_until_is_time(w->until))
-        return;
-    size_t len = print_window(w, w->deleted_start);
-    snprintf(w->deleted_start + len, sizeof w->deleted_start - len, "%lld",
-             (long long)s->log_start);
-}
-
-int krc_writer_load_deleted_start(struct krc_partition_writer *w, krc_error *error)
-{
-    const struct krc_output *out = &w->run->output;
-    struct krc_stored row;
-    if (w->run->config->replay_start_ms < 0)
-        return KRC_OK;
-    int rc = krc_store_load(out->db, krc_store_group(out->config), w->place.topic,
-                            w->place.partition, &row, error);
-    if (rc == 1 && strncmp(row.metadata, DELETED_START_PREFIX, strlen(DELETED_START_PREFIX)) == 0)
-        snprintf(w->deleted_start, sizeof w->deleted_start, "%s", row.metadata);
-    return rc;
-}
-
-const char *krc_writer_start_metadata(const struct krc_partition_writer *w)
-{
-    const char *count = krc_run_metadata_of(w->run, w->place.topic);
-    return *count != '\0' ? count : w->deleted_start;
-}
-
-/* A scheduler's second try of a window lacks the same records as its first one. */
-static void repeat_deleted_start(const struct krc_partition_writer *w)
-{
-    char window[sizeof w->deleted_start];
-    size_t len = krc_until_is_time(w->until) ? print_window(w, window) : 0;
-    if (len == 0 || strncmp(w->deleted_start, window, len) != 0)
-        return;
-    const struct krc_event note = krc_deleted_start_note(
-        KRC_KIND_WINDOW_UNPROVEN, w->place.topic, w->place.partition,
-        strtoll(w->deleted_start + len, NULL, 10),
-        "they were gone at this output's first run, so read them from an archive");
-    krc_run_report(w->run, &note);
-}
-
-/* A partition that the output already has ignores the start time. */
-static int check_start_time(struct krc_replay_job *job, krc_error *error)
-{
-    struct krc_window_start *starts = calloc(job->count + 1, sizeof *starts);
-    size_t count = 0;
-    if (starts == NULL)
-        return krc_fail_nomem(error, job->count * sizeof *starts);
-    for (size_t i = 0; i < job->count; i++) {
-        struct krc_partition_writer *w = job->writers[i];
-        repeat_deleted_start(w);
-        if (w->rewrite == NULL && !w->tracker.stored.found)
-            starts[count++] =
-                (struct krc_window_start){w->policy.topic, w->place.partition,
-                                          job->run->config->replay_start_ms, w->start, .owner = w};
-    }
-    int rc = krc_check_deleted_starts(job->client, starts, count, krc_run_report, job->run, error);
-    for (int i = 0; i < rc; i++)
-        keep_deleted_start(&starts[i]);
-    free(starts);
-    return rc;
-}
-
 int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error)
 {
-    if (job->run->config->replay_start_ms >= 0)
-        KRC_TRY(check_start_time(job, error));
+    KRC_TRY(krc_check_window_in_cluster(job, error));
     int64_t deadline_ms =
         krc_loop_now_ms() + krc_least(START_QUERIES_MS, job->run->config->api_timeout_ms / 4);
     if (!needs_start_queries(job))

@@ -18,11 +18,4 @@ int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error) 
 /* Warns if this offset, which is being committed to the group, rewinds the group. */
 void krc_warn_if_group_moves_back(const struct krc_partition_writer *writer, int64_t offset);
 
-/* Loads an earlier run's finding that retention had reached its start time. */
-int krc_writer_load_deleted_start(struct krc_partition_writer *writer,
-                                  krc_error *error) KRC_MUST_USE;
-
-/* Returns what the metadata of the writer's offset says about its start, or "". */
-const char *krc_writer_start_metadata(const struct krc_partition_writer *writer);
-
 #endif

@@ -11,8 +11,8 @@
 #include "consumer/config/derive.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
+#include "replay/backup_window.h"
 #include "replay/deleted_start.h"
-#include "window/backups.h"
 
 static bool has_found_time(const struct krc_offset_query *q)
 {
@@ -185,12 +185,12 @@ static int find_start_in_archive(krc *handle, const struct krc_log_place *place,
     return rc;
 }
 
-/* Files do not have the topic's settings, so deleted records get only a note, and only the first one. */
+/* A replay warns of deleted records by itself, unless it continues its output.  Without the topic's
+ * settings, they get only a note, and only in the first partition. */
 static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, size_t count,
-                                 int64_t until, enum krc_kind doubt, krc_error *error)
+                                 struct krc_backup_window *window, krc_error *error)
 {
-    struct krc_backup_window window = {until, doubt, tell_of_window, .arg = handle};
-    bool is_noted = false;
+    size_t unknown = 0;
     for (struct krc_offset_query *q = queries; q < queries + count; q++) {
         if (!has_found_time(q))
             continue;
@@ -198,16 +198,16 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
             krc_log_places_get(&handle->places, q->topic, q->partition);
         if (place->provider != NULL &&
             krc_beginning_of(krc_archived(place)->history) == KRC_BEGAN_AS_FULL_COPY)
-            KRC_TRY(find_start_in_archive(handle, place, q, until, error));
-        if (place->provider != NULL)
-            KRC_TRY(krc_check_backup_window(&window, krc_archived(place), q->timestamp_ms, error));
-        if (is_noted || q->offset == 0 || q->offset != place->log_start_offset)
-            continue;
+            KRC_TRY(find_start_in_archive(handle, place, q, window->until, error));
+        KRC_TRY(krc_check_backup_end(window, place, q->timestamp_ms, error));
+        int verdict = krc_judge_backup_start(window, place, q->timestamp_ms, q->offset, error);
+        KRC_TRY(verdict);
+        bool warns = verdict == KRC_OVERDUE_YES && handle->config->replay_start_ms < 0;
         const struct krc_event note =
-            krc_deleted_start_note(KRC_KIND_OTHER, q->topic, q->partition, q->offset,
-                                   "only the cluster knows the topic's retention");
-        tell_of_window(handle, &note);
-        is_noted = true;
+            krc_deleted_start_note(warns ? window->kind : KRC_KIND_OTHER, q->topic, q->partition,
+                                   q->offset, KRC_BACKUP_START_ADVICE);
+        if (warns || (verdict == KRC_OVERDUE_UNKNOWN && unknown++ == 0))
+            tell_of_window(handle, &note);
     }
     return KRC_OK;
 }
@@ -219,10 +219,13 @@ static int list_window_starts(krc *handle, struct krc_offset_query *queries, siz
     bool waits = handle->client != NULL && krc_until_is_time(until) && config->window_wait_ms > 0 &&
                  !config->read_uncommitted;
     KRC_TRY((waits ? list_settled_starts : krc_list_offsets)(handle, queries, count, error));
-    if (handle->client == NULL)
-        return check_starts_in_files(handle, queries, count, until, doubt, error);
-    return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
-                                       : KRC_OK;
+    if (handle->client != NULL)
+        return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
+                                           : KRC_OK;
+    struct krc_backup_window window = {until, doubt, tell_of_window, .arg = handle};
+    int rc = check_starts_in_files(handle, queries, count, &window, error);
+    krc_backup_window_free(&window);
+    return rc;
 }
 
 int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,

@@ -1,0 +1,211 @@
+/* Compares a window with a backup's record of runs, its restore points, and the times of its files. */
+#include "replay/backup_window.h"
+
+#include <stdio.h>
+
+#include "backup/points/catalog.h"
+#include "backup/points/run_record.h"
+#include "consumer/private.h"
+
+#define AFTER_NEXT_RUN "to get them, read the range into a new output after the backup's next run"
+
+static int64_t window_end_ms(const struct krc_backup_window *w)
+{
+    return krc_until_is_time(w->until) ? krc_until_time(w->until) : INT64_MAX;
+}
+
+static void doubt_window(const struct krc_backup_window *w, const struct krc_manifest_history *h,
+                         const char *text)
+{
+    struct krc_event note = krc_note_event(w->kind, h != NULL ? h->topic : "", text);
+    note.partition = h != NULL ? h->partition : -1;
+    w->report(w->arg, &note);
+}
+
+/* ---- What the backup has recorded ------------------------------------------------------------ */
+
+void krc_backup_window_free(struct krc_backup_window *w)
+{
+    for (int i = 0; i < KRC_NEAR_POINTS; i++)
+        krc_saved_point_free(&w->points[i]);
+}
+
+/* The ids are times, and descend. */
+static int choose_near_point(void *arg, int64_t id, krc_error *error)
+{
+    struct krc_backup_window *w = arg;
+    (void)error;
+    w->points[KRC_NEWEST].id = krc_greatest(w->points[KRC_NEWEST].id, id);
+    if (id >= window_end_ms(w))
+        w->points[KRC_AFTER_END].id = id;
+    w->points[id < w->start_ms ? KRC_BEFORE_START : KRC_AFTER_START].id = id;
+    return id < w->start_ms;
+}
+
+static int read_runs_and_points(struct krc_backup_window *w, krc_error *error)
+{
+    struct krc_storage *storage = w->backup->storage;
+    struct krc_run_record run;
+    int rc = krc_run_record_read(&run, storage, error);
+    bool has_succeeded = run.ended_ms > 0 && run.failure[0] == '\0';
+    w->saved_ms = rc == 1 ? krc_greatest(run.confirmed_ms, has_succeeded ? run.begun_ms : 0) : -1;
+    krc_run_record_free(&run);
+    if (rc != 1 || w->kind != KRC_KIND_WINDOW_UNPROVEN)
+        return rc;
+    KRC_TRY(krc_points_each(storage, KRC_LAST_POINT, choose_near_point, w, error));
+    for (struct krc_saved_point *p = w->points; p < w->points + KRC_NEAR_POINTS; p++)
+        KRC_TRY(p->id > 0 ? krc_point_try_logs(p, storage, p->id, error) : KRC_OK);
+    return KRC_OK;
+}
+
+/* Returns 1 if the place is in an archive of segments.  Its records stay readable without the runs
+ * and points, so a failure to read those is only a note. */
+static int enter_backup(struct krc_backup_window *w, const struct krc_log_place *place,
+                        int64_t start_ms, krc_error *error)
+{
+    const struct krc_manifest *backup =
+        place->provider != NULL ? krc_archived(place)->history->manifest : NULL;
+    krc_error why = {0};
+    if (backup == NULL || !backup->settings.has_segments)
+        return 0;
+    if (w->backup == backup && w->start_ms == start_ms)
+        return 1;
+    krc_backup_window_free(w);
+    w->backup = backup;
+    w->start_ms = start_ms;
+    int rc = read_runs_and_points(w, &why);
+    if (rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED)
+        return krc_return(rc, &why, error);
+    if (rc < 0) {
+        krc_error_in(&why, "cannot check whether the backup has all of the range of time");
+        const struct krc_event note = krc_note_event(KRC_KIND_OTHER, "", why.message);
+        w->report(w->arg, &note);
+    }
+    return 1;
+}
+
+static const struct krc_point_log *log_in_point(const struct krc_saved_point *point,
+                                                const struct krc_manifest_history *h)
+{
+    const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
+    return log != NULL && krc_same_or_unknown(&log->topic_id, &h->topic_id) ? log : NULL;
+}
+
+/* ---- The start ------------------------------------------------------------------------------- */
+
+/* Retention counts as it was when the backup first saw the log. */
+int krc_judge_backup_start(struct krc_backup_window *w, const struct krc_log_place *place,
+                           int64_t start_ms, int64_t offset, krc_error *error)
+{
+    if (offset == 0 || offset != place->log_start_offset)
+        return KRC_OVERDUE_NO;
+    int rc = enter_backup(w, place, start_ms, error);
+    for (int i = 0; rc == 1 && i < KRC_NEAR_POINTS; i++) {
+        const struct krc_point_log *log = log_in_point(&w->points[i], krc_archived(place)->history);
+        if (log == NULL)
+            continue;
+        if (i == KRC_BEFORE_START && log->until >= offset)
+            return KRC_OVERDUE_NO;
+        if (krc_archived(place)->expired.count > 0)
+            return KRC_OVERDUE_YES;
+        const struct krc_topic_settings *settings = krc_point_settings(&w->points[i], log);
+        if (settings == NULL || i == KRC_BEFORE_START)
+            continue;
+        const struct krc_topic_retention r = krc_retention_of(settings);
+        if (krc_retention_judge(&r, start_ms, krc_bytes_of_offsets(&r, log->until - offset),
+                                w->points[i].time_ms) == KRC_OVERDUE_NO)
+            return KRC_OVERDUE_NO;
+        return r.is_known ? KRC_OVERDUE_YES : KRC_OVERDUE_UNKNOWN;
+    }
+    return rc < 0 ? rc : KRC_OVERDUE_UNKNOWN;
+}
+
+/* ---- The end --------------------------------------------------------------------------------- */
+
+static bool has_files_within(const struct krc_manifest_history *h, int64_t start_ms, int64_t end_ms)
+{
+    for (size_t i = 0; i < h->file_count; i++)
+        if (h->files[i].span.max_time_ms >= start_ms && h->files[i].span.min_time_ms < end_ms)
+            return true;
+    return false;
+}
+
+/* A reader follows the full copies of its log, but no other kind of history. */
+static void check_later_histories(const struct krc_backup_window *w,
+                                  const struct krc_manifest_history *h)
+{
+    char text[200];
+    for (bool is_read = true; !h->is_newest;) {
+        h++;
+        is_read &= krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY;
+        if (is_read || !has_files_within(h, w->start_ms, window_end_ms(w)))
+            continue;
+        snprintf(text, sizeof text,
+                 "the range of time reaches into history %d, which is not read; to get its "
+                 "records, read the range into a new output with -X archive.history=%d",
+                 (int)h->number, (int)h->number);
+        doubt_window(w, h, text);
+    }
+}
+
+static bool is_deleted_at(const struct krc_saved_point *point, const struct krc_manifest_history *h)
+{
+    const struct krc_point_log *namesake = krc_point_find_log(point, h->topic, 0);
+    if (namesake == NULL)
+        return krc_point_find_deleted(point, h->topic) != NULL;
+    return namesake->history > h->number && !krc_same_or_unknown(&namesake->topic_id, &h->topic_id);
+}
+
+/* A backup stops at an open transaction.  Points of earlier releases do not have its time. */
+static bool is_held_up(const struct krc_backup_window *w, const struct krc_point_log *log,
+                       const struct krc_archived_partition *saved)
+{
+    if (log->history != saved->history->number)
+        return false;
+    return log->open_ms > 0 ? saved->end <= log->open && log->open_ms < window_end_ms(w)
+                            : saved->end < log->until;
+}
+
+/* A complete run has followed the window, but it may not have read this log to its end. */
+static void check_end_of_log(const struct krc_backup_window *w,
+                             const struct krc_archived_partition *saved)
+{
+    const struct krc_manifest_history *h = saved->history;
+    const struct krc_saved_point *newest = &w->points[KRC_NEWEST];
+    const struct krc_point_log *log = log_in_point(&w->points[KRC_AFTER_END], h);
+    if (log != NULL || (log = log_in_point(newest, h)) != NULL) {
+        if (is_held_up(w, log, saved))
+            doubt_window(w, h,
+                         "the backup has stopped at an open transaction, so the range of "
+                         "time may lack its last records; " AFTER_NEXT_RUN);
+    } else if (is_deleted_at(newest, h)) {
+        if (!is_deleted_at(&w->points[KRC_BEFORE_START], h))
+            doubt_window(w, h,
+                         "the topic was deleted, and its last restore point is from before "
+                         "the end time, so the range may lack the topic's last records");
+    } else if (newest->omits_topics) {
+        doubt_window(w, h,
+                     "the backup's last run has left this topic out, so the range of time "
+                     "may lack its last records; " AFTER_NEXT_RUN " with this topic");
+    }
+}
+
+int krc_check_backup_end(struct krc_backup_window *w, const struct krc_log_place *place,
+                         int64_t start_ms, krc_error *error)
+{
+    const struct krc_manifest *previous = w->backup;
+    int rc = enter_backup(w, place, start_ms, error);
+    if (rc <= 0)
+        return rc;
+    const struct krc_archived_partition *saved = krc_archived(place);
+    int64_t end_ms = window_end_ms(w);
+    if (saved->is_default_history)
+        check_later_histories(w, saved->history);
+    if (end_ms <= w->saved_ms && !has_files_within(saved->history, end_ms, INT64_MAX))
+        check_end_of_log(w, saved);
+    if (end_ms > w->saved_ms && w->saved_ms >= 0 && w->until < 0 && w->backup != previous)
+        doubt_window(w, NULL,
+                     "the range of time ends after the backup's last complete run (see "
+                     "krc status), so it lacks any later records; " AFTER_NEXT_RUN);
+    return KRC_OK;
+}

@@ -1,0 +1,129 @@
+/* Keeps a doubt about a window's start in the metadata of the output's offset. */
+#include "replay/window_start.h"
+
+#include <stdio.h>
+
+#include "replay/added.h"
+#include "replay/backup_window.h"
+#include "replay/deleted_start.h"
+
+/* It is followed by the start and end times, and the log start offset or ENDED_BEFORE_START. */
+#define DOUBTED_START_PREFIX "krc-doubted-start "
+enum { ENDED_BEFORE_START = 0 };
+
+static size_t print_window(const struct krc_partition_writer *w, char *text)
+{
+    return (size_t)snprintf(text, sizeof w->doubted_start, DOUBTED_START_PREFIX "%lld %lld ",
+                            (long long)w->run->config->replay_start_ms,
+                            (long long)krc_until_time(w->until));
+}
+
+static void keep_doubted_start(struct krc_partition_writer *w, long long log_start)
+{
+    if (!krc_until_is_time(w->until))
+        return;
+    size_t len = print_window(w, w->doubted_start);
+    snprintf(w->doubted_start + len, sizeof w->doubted_start - len, "%lld", log_start);
+}
+
+int krc_writer_load_doubted_start(struct krc_partition_writer *w, krc_error *error)
+{
+    const struct krc_output *out = &w->run->output;
+    struct krc_stored row;
+    if (w->run->config->replay_start_ms < 0)
+        return KRC_OK;
+    int rc = krc_store_load(out->db, krc_store_group(out->config), w->place.topic,
+                            w->place.partition, &row, error);
+    if (rc == 1 && krc_has_prefix(row.metadata, DOUBTED_START_PREFIX))
+        snprintf(w->doubted_start, sizeof w->doubted_start, "%s", row.metadata);
+    return rc;
+}
+
+const char *krc_writer_start_metadata(const struct krc_partition_writer *w)
+{
+    const char *count = krc_run_metadata_of(w->run, w->place.topic);
+    return *count != '\0' ? count : w->doubted_start;
+}
+
+static void report_doubted_start(const struct krc_partition_writer *w)
+{
+    char window[sizeof w->doubted_start];
+    size_t len = krc_until_is_time(w->until) ? print_window(w, window) : 0;
+    if (len == 0 || !krc_has_prefix(w->doubted_start, window))
+        return;
+    int64_t log_start = strtoll(w->doubted_start + len, NULL, 10);
+    struct krc_event note = krc_note_event(
+        KRC_KIND_WINDOW_UNPROVEN, w->place.topic,
+        "the source had not reached the start time at this output's first run, so the output "
+        "begins too early; to get only the range of time, replay it into a new output");
+    note.partition = w->place.partition;
+    if (log_start != ENDED_BEFORE_START)
+        note = krc_deleted_start_note(
+            KRC_KIND_WINDOW_UNPROVEN, w->place.topic, w->place.partition, log_start,
+            w->tracker.stored.found ? "they were gone at this output's first run, so read the "
+                                      "range from an archive into a new output"
+                                    : KRC_BACKUP_START_ADVICE);
+    else if (!w->tracker.stored.found || w->start <= w->committed.from)
+        return;
+    krc_run_report(w->run, &note);
+}
+
+static bool is_new_to_output(const struct krc_partition_writer *w)
+{
+    return w->rewrite == NULL && !w->tracker.stored.found;
+}
+
+int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
+{
+    struct krc_backup_window window = {0, KRC_KIND_WINDOW_UNPROVEN, krc_run_report, .arg = run};
+    int64_t start_ms = run->config->is_start_moving ? -1 : run->config->replay_start_ms;
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && start_ms >= 0 && i < run->options->partition_count; i++) {
+        const struct krc_replay_partition *p = &run->options->partitions[i];
+        const struct krc_log_place *at = krc_log_places_get(&run->places, p->topic, p->partition);
+        window.until = p->until;
+        if (at != NULL && krc_until_is_time(p->until) &&
+            (rc = krc_judge_backup_start(&window, at, start_ms, p->start, error)) ==
+                KRC_OVERDUE_YES)
+            rc = krc_partition_map_add(&run->deleted_starts, p->topic, p->partition, i, error);
+    }
+    krc_backup_window_free(&window);
+    return rc;
+}
+
+void krc_check_window_in_files(struct krc_partition_writer *w)
+{
+    struct krc_log_offsets log;
+    if (w->run->config->replay_start_ms < 0)
+        return;
+    w->tracker.source->ops->log_offsets(w->tracker.source, &log);
+    bool is_deleted =
+        krc_partition_map_find(&w->run->deleted_starts, w->place.topic, w->place.partition) != NULL;
+    if (is_new_to_output(w) && (is_deleted || w->start == log.log_end_offset))
+        keep_doubted_start(w, is_deleted ? w->start : ENDED_BEFORE_START);
+    report_doubted_start(w);
+}
+
+int krc_check_window_in_cluster(struct krc_replay_job *job, krc_error *error)
+{
+    int64_t start_ms = job->run->config->replay_start_ms;
+    size_t count = 0;
+    if (start_ms < 0)
+        return KRC_OK;
+    struct krc_window_start *starts = calloc(job->count + 1, sizeof *starts);
+    if (starts == NULL)
+        return krc_fail_nomem(error, job->count * sizeof *starts);
+    for (size_t i = 0; i < job->count; i++) {
+        struct krc_partition_writer *w = job->writers[i];
+        report_doubted_start(w);
+        if (is_new_to_output(w))
+            starts[count++] = (struct krc_window_start){w->policy.topic, w->place.partition,
+                                                        start_ms, w->start, .owner = w};
+    }
+    int rc = krc_check_deleted_starts(job->client, starts, count, krc_run_report, job->run, error);
+    for (int i = 0; i < rc; i++)
+        if (starts[i].retention.is_known)
+            keep_doubted_start(starts[i].owner, starts[i].log_start);
+    free(starts);
+    return rc;
+}
