@@ -40,6 +40,21 @@ static inline void *krc_find_sorted(const void *key, void *members, size_t count
     return count > 0 ? bsearch(key, members, count, size, order) : NULL;
 }
 
+/* Counts the first members of a sorted array, for which `order(member, key)` is negative. */
+static inline size_t krc_count_before(const void *key, const void *members, size_t count,
+                                      size_t size, krc_order_fn *order)
+{
+    size_t low = 0;
+    for (size_t high = count; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (order((const char *)members + middle * size, key) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
 static inline int krc_order_int64(const void *left, const void *right)
 {
     const int64_t *a = left, *b = right;

@@ -179,6 +179,18 @@ int krc_store_each(struct krc_store *store, const char *group, krc_store_each_fn
     return rc;
 }
 
+static int stop_at_first_offset(void *arg, const char *group, const char *topic, int32_t partition,
+                                const struct krc_stored *stored)
+{
+    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
+    return 1;
+}
+
+int krc_store_has_offsets(struct krc_store *store, krc_error *error)
+{
+    return krc_store_each(store, NULL, stop_at_first_offset, NULL, error);
+}
+
 /* ---- Leader epochs -------------------------------------------------------------------------- */
 
 int krc_store_load_epochs(struct krc_store *store, const char *group, const char *topic,

@@ -186,6 +186,9 @@ typedef int krc_store_each_fn(void *arg, const char *group, const char *topic, i
 int krc_store_each(struct krc_store *store, const char *group, krc_store_each_fn *each, void *arg,
                    krc_error *error) KRC_MUST_USE;
 
+/* Returns 1 if any group has an offset. */
+int krc_store_has_offsets(struct krc_store *store, krc_error *error) KRC_MUST_USE;
+
 /* An offset reset, which is stored in the same transaction as the next committed offset. */
 struct krc_store_reset {
     int64_t time_ms;

@@ -190,12 +190,8 @@ struct krc_manifest_file *krc_archives_identify(const struct krc_archives *a,
 {
     const struct krc_manifest_file wanted = {.row.name = entry->name}, *key = &wanted;
     struct krc_manifest_file *found = NULL;
-    size_t low = 0;
-    for (size_t high = a->file_count; low < high;)
-        if (by_last_part(&a->by_name[low + (high - low) / 2], &key) < 0)
-            low += (high - low) / 2 + 1;
-        else
-            high = low + (high - low) / 2;
+    size_t low = krc_count_before(&key, a->by_name, a->file_count,
+                                  sizeof(struct krc_manifest_file *), by_last_part);
     for (; low < a->file_count && by_last_part(&a->by_name[low], &key) == 0; low++)
         if (is_copy_of(a->by_name[low], entry) && (found == NULL || krc_file_lack(found) == NULL))
             found = a->by_name[low];

@@ -11,13 +11,8 @@
 /* The index of the first range that does not end before the offset. */
 static size_t first_expired(const struct krc_expired *e, int64_t offset)
 {
-    size_t low = 0;
-    for (size_t high = e->count; low < high;)
-        if (e->list[low + (high - low) / 2].to < offset)
-            low += (high - low) / 2 + 1;
-        else
-            high = low + (high - low) / 2;
-    return low;
+    return krc_count_below(offset, e->list, e->count, sizeof *e->list,
+                           offsetof(struct krc_expired_range, to));
 }
 
 int64_t krc_expired_skip(const struct krc_expired *e, int64_t offset)

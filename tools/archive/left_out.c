@@ -9,16 +9,13 @@
 
 #include "archive/manifest_rows.h"
 #include "base/findings/findings.h"
+#include "base/vec.h"
 
 static const struct krc_manifest_file *file_with_id(const struct krc_manifest_history *h,
                                                     const struct krc_file_id *id)
 {
-    size_t low = 0;
-    for (size_t high = h->file_count; low < high;)
-        if (h->files[low + (high - low) / 2].row.first_offset < id->first_offset)
-            low += (high - low) / 2 + 1;
-        else
-            high = low + (high - low) / 2;
+    size_t low = krc_count_below(id->first_offset, h->files, h->file_count, sizeof *h->files,
+                                 offsetof(struct krc_manifest_file, row.first_offset));
     return low < h->file_count &&
                    (id->first_offset < 0 || h->files[low].row.first_offset == id->first_offset)
                ? &h->files[low]

@@ -65,18 +65,11 @@ static int pass_older(const struct finding *f, struct krc_storage *storage)
     return rc < 0 ? rc : KRC_OK;
 }
 
-static int stop_at_first(void *arg, const char *group, const char *topic, int32_t partition,
-                         const struct krc_stored *stored)
-{
-    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
-    return 1;
-}
-
 int krc_each_unlisted_file(struct krc_store *store, struct krc_storage *storage,
                            krc_stored_file_fn *each, void *arg, krc_error *error)
 {
     struct finding f = {store, each, arg, .error = error};
-    int rc = krc_store_each(store, NULL, stop_at_first, NULL, error);
+    int rc = krc_store_has_offsets(store, error);
     if (rc <= 0)
         return rc;
     KRC_TRY(krc_load_naming(store, &f.naming, error));

@@ -115,17 +115,10 @@ static int compare(struct krc_output *out, const struct setting *now,
     return now->value[0] == '\0' ? KRC_OK : change_cluster(out, now, then, here, error);
 }
 
-static int stop_at_first(void *arg, const char *group, const char *topic, int32_t partition,
-                         const struct krc_stored *stored)
-{
-    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
-    return 1;
-}
-
 /* Refuses a store with offsets of a reader: going on from them would leave records out. */
 static int store(const struct krc_output *out, const struct setting *settings, krc_error *error)
 {
-    int has_offsets = krc_store_each(out->db, NULL, stop_at_first, NULL, error);
+    int has_offsets = krc_store_has_offsets(out->db, error);
     KRC_TRY(has_offsets);
     if (has_offsets)
         return krc_fail(error, KRC_E_MISMATCH,

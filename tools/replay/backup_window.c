@@ -153,7 +153,7 @@ static bool is_deleted_at(const struct krc_saved_point *point, const struct krc_
     const struct krc_point_log *namesake = krc_point_find_log(point, h->topic, 0);
     if (namesake == NULL)
         return krc_point_find_deleted(point, h->topic) != NULL;
-    return namesake->history > h->number && !krc_same_or_unknown(&namesake->topic_id, &h->topic_id);
+    return namesake->history > h->number && krc_is_other_topic(&namesake->topic_id, &h->topic_id);
 }
 
 /* A backup stops at an open transaction.  Points of earlier releases do not have its time. */

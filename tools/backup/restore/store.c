@@ -11,13 +11,6 @@
 
 #define STORE_FORMAT "restore 1"
 
-static int is_any(void *arg, const char *group, const char *topic, int32_t partition,
-                  const struct krc_stored *stored)
-{
-    (void)arg, (void)group, (void)topic, (void)partition, (void)stored;
-    return 1;
-}
-
 /* A plan does not create it.  But it opens it for writing, as a kill may have left it half made. */
 int krc_restore_open_store(krc_restore *r, bool writes)
 {
@@ -30,7 +23,7 @@ int krc_restore_open_store(krc_restore *r, bool writes)
         return rc;
     KRC_TRY(krc_store_open_as_it_is(&r->store, r->store_path, KRC_STORE_CREATE,
                                     &r->config->interrupt, r->error));
-    int has_offsets = krc_store_each(r->store, NULL, is_any, NULL, r->error);
+    int has_offsets = krc_store_has_offsets(r->store, r->error);
     KRC_TRY(has_offsets);
     KRC_TRY(krc_store_get_setting(r->store, "format", &format, r->error));
     if (has_offsets || strcmp(format, STORE_FORMAT) != 0)

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "base/vec.h"
+
 size_t krc_count_types(const struct krc_type *first)
 {
     size_t count = 0;
@@ -131,8 +133,9 @@ struct matching {
     bool *is_taken;
 };
 
-static int order_of_keys(const struct member_key *a, const struct member_key *b)
+static int order_of_keys(const void *left, const void *right)
 {
+    const struct member_key *a = left, *b = right;
     return a->number != b->number ? (a->number > b->number) - (a->number < b->number)
                                   : strcasecmp(a->name, b->name);
 }
@@ -194,14 +197,7 @@ static bool is_evidence(enum match_round round, const struct member_key *key,
 static struct krc_field_match claim_member(struct matching *m, enum match_round round,
                                            const struct krc_type *field, struct member_key wanted)
 {
-    size_t low = 0;
-    for (size_t high = m->count; low < high;) {
-        size_t middle = low + (high - low) / 2;
-        if (order_of_keys(&m->keys[middle], &wanted) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    size_t low = krc_count_before(&wanted, m->keys, m->count, sizeof *m->keys, order_of_keys);
     for (; low < m->count && order_of_keys(&m->keys[low], &wanted) == 0; low++) {
         const struct member_key *key = &m->keys[low];
         if (!m->is_taken[key->match.index] && is_evidence(round, key, field, wanted.name)) {
