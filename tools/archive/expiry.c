@@ -59,8 +59,10 @@ static int take_expired(const struct krc_json *row, krc_expired_fn *find, void *
     if (key.topic == NULL || key.origin == NULL || r.from < 0 || r.to < r.from || r.reach < r.to)
         return 0;
     struct krc_expired *expired = find(arg, &key);
-    if (expired != NULL)
+    if (expired != NULL) {
+        expired->newest_ms = krc_greatest(krc_json_natural_of(row, "newest", INT64_MAX), 0);
         KRC_TRY(krc_expired_add(expired, r.from, r.to, r.reach, error));
+    }
     return 1;
 }
 
@@ -119,6 +121,8 @@ void krc_expiry_print(struct krc_strbuf *ranges, const struct krc_expiry_key *ke
                   "{\"topic\":\"%s\",\"partition\":%d,\"history\":%d,\"origin\":", key->topic,
                   (int)key->partition, (int)key->history);
         krc_build_json(ranges, key->origin);
+        if (e->newest_ms > 0)
+            krc_build(ranges, ",\"newest\":%lld", (long long)e->newest_ms);
         krc_build(ranges, ",\"from\":%lld,\"to\":%lld,\"reach\":%lld}", (long long)e->list[i].from,
                   (long long)e->list[i].to, (long long)e->list[i].reach);
     }

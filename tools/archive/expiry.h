@@ -21,6 +21,7 @@ struct krc_expired_range {
 struct krc_expired {
     struct krc_expired_range *list;
     size_t count;
+    int64_t newest_ms; /* the highest timestamp that is known to have expired; 0: none */
 };
 
 /* Returns the first offset at or after `offset` at which an unexpired file may begin. */

@@ -588,7 +588,7 @@ START_TEST(a_carried_file_is_due_until_it_exists_or_has_expired)
         krc_carried_state(&writer, &(struct krc_listing){.entries = &entry, 1}, &error),
         KRC_CARRIED_SETTLED);
     krc_expiry_print(&ranges, &(struct krc_expiry_key){"t", 0, 1, "first"},
-                     &(struct krc_expired){&(struct krc_expired_range){0, 1, 1}, 1});
+                     &(struct krc_expired){&(struct krc_expired_range){0, 1, 1}, .count = 1});
     SUCCEEDS(krc_expiry_write(storage, 1, &ranges, &error));
     krc_strbuf_free(&ranges);
     ck_assert_int_eq(krc_carried_state(&writer, NULL, &error), KRC_CARRIED_EXPIRED);

@@ -85,6 +85,22 @@ static int read_record(int64_t number)
     return krc_expiry_read(storage, number, find_history, NULL, &error);
 }
 
+START_TEST(a_record_has_the_newest_timestamp_if_it_is_known)
+{
+    add(0, 4, 6);
+    for (int64_t ms = 0; ms < 2; ms++) {
+        struct krc_strbuf text = {0};
+        expired.newest_ms = ms;
+        krc_expiry_print(&text, &key, &expired);
+        ck_assert_int_eq(strstr(krc_built(&text), "newest") != NULL, ms > 0);
+        krc_strbuf_free(&text);
+        ck_assert_int_ge(write_record(1 + ms), 0);
+        ck_assert_int_ge(read_record(1 + ms), 0);
+        ck_assert_int_eq(loaded.newest_ms, ms);
+    }
+}
+END_TEST
+
 START_TEST(a_record_is_written_once)
 {
     add(0, 4, 6);
@@ -160,8 +176,11 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {
-        any_ranges_in_any_order, a_range_ends_at_a_file_that_is_kept, a_record_is_written_once,
-        one_history_is_looked_up_in_a_later_record, an_invalid_record_is_refused};
+    const TTest *const tests[] = {any_ranges_in_any_order,
+                                  a_range_ends_at_a_file_that_is_kept,
+                                  a_record_has_the_newest_timestamp_if_it_is_known,
+                                  a_record_is_written_once,
+                                  one_history_is_looked_up_in_a_later_record,
+                                  an_invalid_record_is_refused};
     return run_tests("archive/expiry", tests, sizeof tests / sizeof *tests, open_watched, teardown);
 }

@@ -243,6 +243,7 @@ static int add_extents(struct krc_archived_partition *p, const struct krc_manife
 static int add_expired(struct krc_archived_partition *p, const struct krc_expired *e,
                        struct krc_offset_range read, krc_error *error)
 {
+    p->expired.newest_ms = krc_greatest(p->expired.newest_ms, e->newest_ms);
     for (size_t i = 0; i < e->count; i++) {
         struct krc_offset_range in =
             common_range(read, (struct krc_offset_range){e->list[i].from, e->list[i].reach});

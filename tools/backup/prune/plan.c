@@ -250,6 +250,7 @@ static int expire_together(struct krc_manifest_history *h, struct expiring_files
             h->files[i].is_doomed = true;
             count_pruned(row, &h->files[i], reach_of_file(h, i));
             reach = krc_greatest(reach, reach_of_file(h, i));
+            h->expired.newest_ms = krc_greatest(h->expired.newest_ms, h->files[i].row.max_time_ms);
         }
     return reach < 0
                ? KRC_OK
