@@ -7,7 +7,8 @@
 #include "backup/points/run_record.h"
 #include "consumer/private.h"
 
-#define AFTER_NEXT_RUN "to get them, read the range into a new output after the backup's next run"
+#define READ_AGAIN_LATER \
+    "to get them, read the range into a new output once the backup has caught up"
 
 static int64_t window_end_ms(const struct krc_backup_window *w)
 {
@@ -48,13 +49,18 @@ static int read_runs_and_points(struct krc_backup_window *w, krc_error *error)
     struct krc_run_record run;
     int rc = krc_run_record_read(&run, storage, error);
     bool has_succeeded = run.ended_ms > 0 && run.failure[0] == '\0';
-    w->saved_ms = rc == 1 ? krc_greatest(run.confirmed_ms, has_succeeded ? run.begun_ms : 0) : -1;
+    int64_t saved_ms =
+        krc_greatest(run.point > 0 ? run.confirmed_ms : 0, has_succeeded ? run.begun_ms : 0);
     krc_run_record_free(&run);
-    if (rc != 1 || w->kind != KRC_KIND_WINDOW_UNPROVEN)
+    w->saved_ms = -1;
+    if (rc < 0 || (rc == 0 && !w->backup->settings.is_backup))
         return rc;
-    KRC_TRY(krc_points_each(storage, KRC_LAST_POINT, choose_near_point, w, error));
+    w->saved_ms = saved_ms;
+    if (w->kind == KRC_KIND_WINDOW_UNPROVEN)
+        KRC_TRY(krc_points_each(storage, KRC_LAST_POINT, choose_near_point, w, error));
     for (struct krc_saved_point *p = w->points; p < w->points + KRC_NEAR_POINTS; p++)
         KRC_TRY(p->id > 0 ? krc_point_try_logs(p, storage, p->id, error) : KRC_OK);
+    w->saved_ms = krc_greatest(saved_ms, w->points[KRC_NEWEST].time_ms);
     return KRC_OK;
 }
 
@@ -84,11 +90,14 @@ static int enter_backup(struct krc_backup_window *w, const struct krc_log_place 
     return 1;
 }
 
+/* A point also lists the logs that its run could not read, with a doubt and without a start. */
 static const struct krc_point_log *log_in_point(const struct krc_saved_point *point,
                                                 const struct krc_manifest_history *h)
 {
     const struct krc_point_log *log = krc_point_find_log(point, h->topic, h->partition);
-    return log != NULL && krc_same_or_unknown(&log->topic_id, &h->topic_id) ? log : NULL;
+    if (log == NULL || krc_is_other_topic(&log->topic_id, &h->topic_id))
+        return NULL;
+    return log->start >= 0 || krc_point_doubt_of(point, h->topic) == NULL ? log : NULL;
 }
 
 /* ---- The start ------------------------------------------------------------------------------- */
@@ -104,12 +113,13 @@ int krc_judge_backup_start(struct krc_backup_window *w, const struct krc_log_pla
         const struct krc_point_log *log = log_in_point(&w->points[i], krc_archived(place)->history);
         if (log == NULL)
             continue;
+        const struct krc_expired *pruned = &krc_archived(place)->expired;
+        if (pruned->newest_ms > 0)
+            return pruned->newest_ms >= start_ms ? KRC_OVERDUE_YES : KRC_OVERDUE_NO;
         if (i == KRC_BEFORE_START && log->until >= offset)
             return KRC_OVERDUE_NO;
-        if (krc_archived(place)->expired.count > 0)
-            return KRC_OVERDUE_YES;
         const struct krc_topic_settings *settings = krc_point_settings(&w->points[i], log);
-        if (settings == NULL || i == KRC_BEFORE_START)
+        if (settings == NULL || pruned->count > 0 || i == KRC_BEFORE_START)
             continue;
         const struct krc_topic_retention r = krc_retention_of(settings);
         if (krc_retention_judge(&r, start_ms, krc_bytes_of_offsets(&r, log->until - offset),
@@ -166,7 +176,7 @@ static bool is_held_up(const struct krc_backup_window *w, const struct krc_point
                             : saved->end < log->until;
 }
 
-/* A complete run has followed the window, but it may not have read this log to its end. */
+/* A run has followed the window, but it may not have read this log to its end. */
 static void check_end_of_log(const struct krc_backup_window *w,
                              const struct krc_archived_partition *saved)
 {
@@ -177,16 +187,16 @@ static void check_end_of_log(const struct krc_backup_window *w,
         if (is_held_up(w, log, saved))
             doubt_window(w, h,
                          "the backup has stopped at an open transaction, so the range of "
-                         "time may lack its last records; " AFTER_NEXT_RUN);
+                         "time may lack its last records; " READ_AGAIN_LATER);
     } else if (is_deleted_at(newest, h)) {
         if (!is_deleted_at(&w->points[KRC_BEFORE_START], h))
             doubt_window(w, h,
                          "the topic was deleted, and its last restore point is from before "
                          "the end time, so the range may lack the topic's last records");
-    } else if (newest->omits_topics) {
+    } else if (newest->omits_topics || (newest->id > 0 && h->file_count > 0)) {
         doubt_window(w, h,
-                     "the backup's last run has left this topic out, so the range of time "
-                     "may lack its last records; " AFTER_NEXT_RUN " with this topic");
+                     "the backup's last restore point lacks this partition, so the range of time "
+                     "may lack its last records; " READ_AGAIN_LATER);
     }
 }
 
@@ -206,6 +216,6 @@ int krc_check_backup_end(struct krc_backup_window *w, const struct krc_log_place
     if (end_ms > w->saved_ms && w->saved_ms >= 0 && w->until < 0 && w->backup != previous)
         doubt_window(w, NULL,
                      "the range of time ends after the backup's last complete run (see "
-                     "krc status), so it lacks any later records; " AFTER_NEXT_RUN);
+                     "krc status), so it lacks any later records; " READ_AGAIN_LATER);
     return KRC_OK;
 }

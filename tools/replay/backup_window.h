@@ -22,7 +22,8 @@ struct krc_backup_window {
     void *arg;
     /* The checks use the remaining fields, which describe the last backup and start that they got. */
     const struct krc_manifest *backup;
-    int64_t start_ms, saved_ms; /* `saved_ms` is the last complete run's time; -1: unknown */
+    int64_t start_ms;
+    int64_t saved_ms; /* the time of the last complete run or point; -1: unknown */
     struct krc_saved_point points[KRC_NEAR_POINTS]; /* empty if there is no such point */
 };
 

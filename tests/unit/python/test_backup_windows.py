@@ -2,6 +2,7 @@
 
 import itertools
 import random
+import shutil
 import time
 
 import pytest
@@ -116,7 +117,7 @@ def test_a_pruned_start_is_a_warning_unless_the_output_has_it(t, way, tmp_path):
     t.back_up()
     command("prune", t.backup, f"--before=@{T0 + 1}", "--ignore-points", "--execute")
     assert t.saved(way, T0, end) == ([1], True)
-    assert t.saved(way, start, end) == ([1], False)
+    assert t.saved(way, start, end) == t.saved(way, T0 + 1, end) == ([1], False)
     assert way == "read" or t.saved(way, T0, end, tmp_path / "out") == ([0, 1], False)
 
 
@@ -144,6 +145,34 @@ def test_a_second_try_warns_if_the_first_one_began_too_early(t, earlier, tmp_pat
     for _ in range(2):
         assert t.saved("replay", start, end, tmp_path / "out") == ([*t.times][1:], earlier > 0)
     assert t.saved("replay", start, end) == ([1 + earlier], False)
+
+
+@pytest.mark.parametrize("is_first_run", [True, False])
+def test_a_run_that_has_not_reached_its_point_proves_nothing(t, is_first_run):
+    t.produce(T0)
+    if not is_first_run:
+        t.back_up("-tother")
+    finished = [*t.backup.glob("_krc/points/*/*")]
+    t.back_up()
+    shutil.rmtree(t.backup / "_krc/runs")
+    assert t.saved("read", T0, T0 + 1) == ([0], False)
+    for point in {*t.backup.glob("_krc/points/*/*")} - {*finished}:
+        point.unlink()
+    (t.backup / "_krc/newest-point").unlink()
+    assert t.saved("read", T0, T0 + 1) == ([0], True)
+
+
+@pytest.mark.parametrize("right", ["DescribeConfigs t", "Read other", "Read t"])
+def test_a_missing_right_matters_only_if_it_hides_the_records(t, right):
+    t.produce(T0)
+    t.tell("produce other 0 0", T0, "k v")
+    t.back_up()
+    t.tell("deny", right)
+    t.produce(tick())
+    t.tell("produce other 0 0", T0, "k v")
+    end = tick()
+    t.back_up()
+    assert t.saved("read", T0, end) == (([0], True) if right == "Read t" else ([0, 1], False))
 
 
 def test_records_are_read_although_the_record_of_runs_is_damaged(t):
