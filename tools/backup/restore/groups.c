@@ -217,8 +217,11 @@ static int report_deleted_unread(krc_restore *r, const struct krc_restore_group 
     const struct krc_point_log *log = g->partition->part->in_point;
     if (g->next_offset == translate(g) || (log != NULL && g->saved->offset < log->start))
         return KRC_OK;
+    KRC_TRY(KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(g->topic->name),
+                       "topic %s lacks records in the standby that a group still needs",
+                       g->topic->to_name));
     return KRC_REPORT(
-        r, TARGET_WEAKER, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),
+        r, GROUP_OFFSET, KRC_IN_TOPIC(g->topic->name, .group = g->change.group),
         "group %s has not read records of topic %s that the standby's retention has "
         "deleted, and continues after them; to get them back, delete the topic in the "
         "standby cluster",
