@@ -1,11 +1,13 @@
 """What a restore, verify and a prune make of metadata that is old, or of another topic."""
 
 import shutil
+import time
 import uuid
 
 import pytest
 from archived import files_of, put, rows, run
 from logs import TIME, Record, krc, write_log
+from servers import error
 from test_disasters import Target
 
 SEGMENTS = ["--format", "segment"]
@@ -120,3 +122,15 @@ def test_a_store_elsewhere(cluster, tmp_path, format, flag):
         (archive / "krc.lock").write_text(lock)
         assert target.plan(flag, archive) == 100 and "cannot tell" in target.said
         target.plan(flag, archive, "--strict", status=3)
+
+
+def test_a_range_is_read_without_the_right_to_read_points(cluster, prefix, proxy, tmp_path):
+    topic = Topic(cluster, tmp_path)
+    topic.fill(3)
+    window = "-o@1", f"--until=@{int(time.time() * 1000) + 1}"
+    run("backup", *topic.servers, "-t", topic.name, "--to", prefix)
+    proxy.answer = lambda r: (
+        error(403, "AccessDenied") if "/_krc/points/" in r.path else proxy.forward(r)
+    )
+    done = krc("read", "-d", prefix, *window, "--strict", "-f%o ", text=True)
+    assert done.stdout == "0 1 2 " and "cannot check whether" in done.stderr
