@@ -286,9 +286,15 @@ static const char *cut_of(int64_t ongoing, const struct case_piece *given, size_
     struct krc_evidence e = {count, LOOKS, ends, .pieces = pieces, .piece_count = count};
     for (size_t i = 0; i < count; i++) {
         const struct case_piece *g = &given[i];
-        pieces[i] = (struct krc_txn_piece){
-            i,       g->producer, g->epoch, g->marker_epoch, 0, 1, g->ended < NEVER ? 1 : INT64_MAX,
-            g->fate, true};
+        pieces[i] = (struct krc_txn_piece){i,
+                                           g->producer,
+                                           g->epoch,
+                                           g->marker_epoch,
+                                           0,
+                                           1,
+                                           g->ended < NEVER ? 1 : INT64_MAX,
+                                           g->fate,
+                                           .is_in = true};
         for (int look = 0; look < LOOKS; look++)
             krc_ends_at(&e, look)[i] = (look >= g->began) + (look >= g->ended);
     }
