@@ -34,7 +34,7 @@ def save(db, batches):
 
 
 def compile_the_page(folder):
-    code = "\n".join(re.findall(r"^> ?(?!END)(?! END)(.*)", Path(PAGE).read_text(), re.MULTILINE))
+    code = re.search(r"(?ms)^```c\n(.*?)^```", Path(PAGE).read_text())[1]
     line = f"cc -xc - examples/saver/saver.c -Iexamples/saver -o {folder}/service"
     line += " $(pkg-config --cflags --libs krc libpq)"
     variables = os.environ | with_pkg_config(folder)

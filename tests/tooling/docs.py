@@ -6,6 +6,11 @@
 
 "..." stands for any text, in a line of its own for any lines.  The shell begins in an empty folder; the
 project is in ~/krc, as the pages say, and KRC is the command krc.
+
+A block of any other language is saved as a file if its caption, the paragraph before it, is one of these:
+
+    **`service.py`**
+    **`settings.py`** (append)
 """
 import os
 import re
@@ -14,6 +19,7 @@ import sys
 import tempfile
 
 BLOCK = re.compile(r"^```console\n(.*?)^```\n", re.M | re.S)
+FILE = re.compile(r"^\*\*`([^`\n]+)`\*\*( \(append\))?\n\n```\w+\n(.*?)^```\n", re.M | re.S)
 END = "=== end of output ==="
 
 
@@ -28,6 +34,15 @@ def parts(block):
         else:
             found[-1][1].append(line)
     return found
+
+
+def steps(text):
+    """The commands of a page with their outputs, among them one that saves each file."""
+    found = {block.start(): parts(block[1]) for block in BLOCK.finditer(text)}
+    for file in FILE.finditer(text):
+        name, append, content = file.groups()
+        found[file.start()] = [[f"cat {'>>' if append else '>'} {name} <<'{END}'\n{content}{END}", []]]
+    return dict(sorted(found.items()))
 
 
 def run(commands, krc, home):
@@ -51,7 +66,7 @@ def pattern(lines):
 
 def check(page, krc):
     with open(page) as file:
-        shown = [part for block in BLOCK.findall(file.read()) for part in parts(block)]
+        shown = [part for block in steps(file.read()).values() for part in block]
     failed = 0
     with tempfile.TemporaryDirectory() as home:
         outputs = run([command for command, _ in shown], krc, home)
@@ -65,13 +80,13 @@ def check(page, krc):
 def write(page, krc):
     with open(page) as file:
         text = file.read()
-    blocks = [parts(block) for block in BLOCK.findall(text)]
+    blocks = steps(text)
     with tempfile.TemporaryDirectory() as home:
-        outputs = iter(run([command for block in blocks for command, _ in block], krc, home))
-    made = iter(["".join("$ " + re.sub("\n(.*)", lambda m: f"\n> {m[1]}".rstrip(" "), command) + "\n" + "".join(f"{line}\n" for line in next(outputs))
-                         for command, _ in block) for block in blocks])
+        outputs = iter(run([command for block in blocks.values() for command, _ in block], krc, home))
+    made = {start: "".join("$ " + re.sub("\n(.*)", lambda m: f"\n> {m[1]}".rstrip(" "), command) + "\n" + "".join(f"{line}\n" for line in next(outputs))
+                           for command, _ in block) for start, block in blocks.items()}
     with open(page, "w") as file:
-        file.write(BLOCK.sub(lambda _: f"```console\n{next(made)}```\n", text))
+        file.write(BLOCK.sub(lambda block: f"```console\n{made[block.start()]}```\n", text))
 
 
 def main():
