@@ -219,7 +219,9 @@ enum krc_level {
     X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
     X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \
     X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_WARNING, "a range of time may lack records")           \
-    X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")
+    X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")   \
+    X(KRC_KIND_UNUSABLE_SCHEMA, KRC_LEVEL_ERROR, "krc cannot use a record's schema")             \
+    X(KRC_KIND_SCHEMA_WARNING, KRC_LEVEL_WARNING, "a schema is unusable, or encrypts fields")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -1632,8 +1634,9 @@ KRC_API void krc_decoder_free(krc_decoder *decoder);
  * NULL for a null key or value, and after an error.  The text belongs to the decoder, and is valid until
  * the same function is called again.
  *
- * Only KRC_E_CORRUPT means that the record cannot be decoded.  After any other error the record may be
- * sound, so do not skip it; a later call tries again:
+ * KRC_E_CORRUPT means that the record is bad, unless krc_error_kind is KRC_KIND_UNUSABLE_SCHEMA.  Then
+ * every record of that schema fails, also a sound one, so stop instead of skipping it.  After any other
+ * error the record may be sound, too, and a later call tries again:
  *
  *   - KRC_E_TIMEOUT: the registry is down;
  *   - KRC_E_REFUSED: the registry rejects the login or the request;

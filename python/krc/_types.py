@@ -108,6 +108,8 @@ class Kind(enum.Enum):
     IDLE = 31
     WINDOW_UNPROVEN = 32
     OPEN_TRANSACTION = 33
+    UNUSABLE_SCHEMA = 34
+    SCHEMA_WARNING = 35
 
 
 @dataclass(frozen=True)

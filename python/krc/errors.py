@@ -125,6 +125,11 @@ class DecodeError(CorruptError, ValueError):
     """This key or value cannot be decoded.  Trying again would not help."""
 
 
+class SchemaError(DecodeError):
+    """krc cannot use a record's schema.  The record may be sound, so do not set it aside."""
+    kind = Kind.UNUSABLE_SCHEMA
+
+
 class UnknownSchemaError(NotFoundError):
     """The registry does not know a record's schema.  The record may be sound."""
 
