@@ -24,7 +24,7 @@ fi
 for built in krc krc-protobuf.so libkrc.so libkrc.so.0 python bench/assign tests/cli/comparisons.so; do
     ln -sfn "$TODAY/$built" "$tree/build/release/$built"
 done
-for tool in brokers judges spark minio seaweedfs arroyo quixstreams unchanged sql; do
+for tool in brokers judges spark minio seaweedfs arroyo quixstreams unchanged sql mysql; do
     ln -sfn "$PWD/build/$tool" "$tree/build/$tool"
 done
 
