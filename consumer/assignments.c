@@ -74,7 +74,7 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;
     assigned->log_offsets = (struct krc_log_offsets){-1, -1, -1, -1};
     krc_offsets_init(&assigned->tracker.offsets);
-    krc_work_init(&assigned->work, &assigned->tracker.offsets);
+    krc_work_init(&assigned->work, &assigned->tracker.offsets, &handle->spare_deliveries);
     krc_history_init(&assigned->history, &assigned->place);
     append(handle, assigned);
     *out = assigned;
@@ -101,10 +101,7 @@ static void free_assigned(struct krc_assigned_partition *assigned)
     if (assigned->state == KRC_ASSIGNED_OPEN)
         krc_tracker_close(&assigned->tracker);
     unmark_changed(assigned);
-    for (struct krc_delivery *d = krc_work_close(&assigned->work), *next; d != NULL; d = next) {
-        next = d->next;
-        free(d);
-    }
+    krc_work_close(&assigned->work);
     krc_history_free(&assigned->history);
     free(assigned->staged.metadata);
     krc_origin_free(&assigned->origin);
@@ -117,6 +114,10 @@ void krc_free_assigned(krc *handle)
     for (struct krc_assigned_partition *assigned; (assigned = handle->assigned) != NULL;) {
         handle->assigned = assigned->next;
         free_assigned(assigned);
+    }
+    for (struct krc_delivery *spare; (spare = handle->spare_deliveries) != NULL;) {
+        handle->spare_deliveries = spare->next;
+        free(spare);
     }
 }
 

@@ -30,8 +30,6 @@ int64_t krc_count_records(const void *records, int64_t from, int64_t to)
 {
     const struct krc_batch *batch = records;
     const struct krc_dropped *dropped = batch->dropped;
-    if (!krc_delivery_has_gaps(batch->delivery))
-        return to - from;
     int64_t count = dropped != NULL
                         ? (int64_t)(count_below(dropped, to) - count_below(dropped, from))
                         : krc_records_count_between(&batch->item.records, from, to);
@@ -53,15 +51,25 @@ static struct krc_dropped *list_offsets_of(const struct krc_batch *batch)
     return dropped;
 }
 
+/* Keeps what krc_count_records needs.  Without memory, the batch can only be counted as a whole. */
+static void keep_offsets(struct krc_batch *batch)
+{
+    struct krc_delivery *part = batch->delivery;
+    while (part != NULL && !krc_delivery_has_gaps(part))
+        part = part->next_part;
+    if (part == NULL || (batch->dropped = list_offsets_of(batch)) != NULL)
+        return;
+    for (; part != NULL; part = part->next_part)
+        part->records = NULL;
+}
+
 /* The batch's decompression buffer moves to a spare batch, for reuse. */
 void krc_drop_records(krc_batch *batch)
 {
     KRC_HOLD(batch->krc);
     struct krc_batch *heir = krc_batch_new(batch->krc);
-    struct krc_delivery *delivery = batch->delivery;
-    if (delivery != NULL && batch->item.count > 0 && krc_delivery_has_gaps(delivery) &&
-        (batch->dropped = list_offsets_of(batch)) == NULL)
-        delivery->records = NULL;
+    if (batch->item.count > 0)
+        keep_offsets(batch);
     krc_batch_drop_memory(batch);
     batch->item.records.left = batch->item.records.viewed = batch->item.count = 0;
     if (heir != NULL) {

@@ -58,7 +58,8 @@ void krc_batch_hand_out(struct krc_batch *batch)
     batch->retried_from = INT64_MAX;
     KRC_LIST_INSERT(&handle->out, batch, next, back);
     if (handle->client != NULL)
-        handle->client->cluster.link.frames->held += batch->counted = batch->scratch.capacity;
+        handle->client->cluster.link.frames->held += batch->counted =
+            batch->scratch.capacity + batch->copies.capacity;
 }
 
 bool krc_batch_is_stale(const struct krc_batch *batch)
@@ -66,8 +67,19 @@ bool krc_batch_is_stale(const struct krc_batch *batch)
     return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
 }
 
+/* The next merge reuses the buffer, except with ASan, which then reports any use after a release. */
+static void drop_copies(struct krc_batch *batch)
+{
+#if !defined(__SANITIZE_ADDRESS__)
+    krc_buffer_swap(&batch->copies, &batch->krc->merger.copies);
+#endif
+    krc_buffer_free(&batch->copies);
+}
+
 void krc_batch_drop_memory(struct krc_batch *batch)
 {
+    if (batch->copies.data != NULL)
+        drop_copies(batch);
     krc_chunk_drop(batch->item.batch.chunk);
     batch->item.batch.chunk = NULL;
     if (batch->krc->client != NULL)
@@ -78,7 +90,10 @@ void krc_batch_drop_memory(struct krc_batch *batch)
 void krc_batch_release(struct krc_batch *batch)
 {
     struct krc_assigned_partition *assigned = batch->assigned;
-    if (batch->delivery != NULL)
+    /* Only an offset store needs the account of an offset inside a released batch. */
+    if (batch->delivery != NULL && batch->delivery->next_part != NULL && batch->krc->store == NULL)
+        krc_work_join_parts(&assigned->work, batch->delivery);
+    while (batch->delivery != NULL)
         krc_work_release(&assigned->work, batch->delivery, assigned->revocation != KRC_REVOKE_NONE);
     batch->krc->has_released = true;
     krc_batch_drop_memory(batch);

@@ -9,6 +9,7 @@
 #include "consumer/cluster_check.h"
 #include "consumer/commit/state.h"
 #include "consumer/driver/client.h"
+#include "consumer/merge.h"
 #include "consumer/origin.h"
 #include "consumer/pace.h"
 #include "consumer/source/folder_source.h"
@@ -103,10 +104,11 @@ struct krc_batch {
     struct krc_topic_partition place;
     struct krc_item item;
     struct krc_buffer scratch;
-    size_t counted; /* bytes of `scratch` that count for buffered.max.bytes */
-    uint32_t seeks; /* the partition's `seeks` when the batch was read */
+    struct krc_buffer copies; /* the records of a merged batch; otherwise empty */
+    size_t counted;           /* bytes of both buffers that count for buffered.max.bytes */
+    uint32_t seeks;           /* the partition's `seeks` when the batch was read */
     /* The batch's entry among the unacknowledged batches in assigned->work, or NULL if the entry
-     * was removed. */
+     * was removed.  A merged batch has a list of entries. */
     struct krc_delivery *delivery;
     /* The lowest offset that a krc_retry has rewound to since this batch was delivered, or
      * INT64_MAX. */
@@ -209,6 +211,8 @@ struct krc {
     /* Batches and events. */
     struct krc_batch *out, *reuse;
     int reuse_count;
+    struct krc_delivery *spare_deliveries; /* the partitions share them */
+    struct krc_merger merger;
     /* The batches that worker threads have returned, newest first. */
     _Atomic(struct krc_batch *) returned;
     atomic_int retries_due; /* how many of `returned` came from krc_retry */

@@ -61,6 +61,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     int rc = KRC_OK;
     handle->last_assigned = &handle->assigned;
     handle->pace.records_max = config->max_poll_records;
+    handle->merger.records = config->merge_records;
     handle->config = krc_config_copy(config);
     handle->codecs = krc_codecs_new();
     handle->event_capacity = KRC_EVENTS_KEPT;
@@ -131,6 +132,9 @@ static void free_batches(krc *handle)
         krc_buffer_free(&batch->scratch);
         free(batch);
     }
+    krc_buffer_free(&handle->merger.copies);
+    krc_buffer_free(&handle->merger.views);
+    krc_buffer_free(&handle->merger.scratch);
 }
 
 /* Closes everything except the client and the resources that it needs. */

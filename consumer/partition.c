@@ -179,7 +179,7 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
  * counts up to any committed offset, so with a store more batches are tracked separately before
  * their entries are merged.
  */
-static int reserve_delivery(const krc *handle, struct krc_work *work, krc_error *error)
+static inline int reserve_delivery(const krc *handle, struct krc_work *work, krc_error *error)
 {
     enum { KEPT_FOR_STORE = 65536 };
     size_t kept = handle->store != NULL ? KEPT_FOR_STORE / handle->assigned_count : 0;
@@ -190,6 +190,12 @@ static int reserve_delivery(const krc *handle, struct krc_work *work, krc_error 
         return krc_fail_nomem(error, sizeof *memory);
     krc_work_give(work, memory);
     return KRC_OK;
+}
+
+static struct krc_work_mark mark_before_item(const struct krc_tracker *tracker)
+{
+    const struct krc_commit_position *before = &tracker->before;
+    return (struct krc_work_mark){before->offset, before->epoch, before->account};
 }
 
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
@@ -213,12 +219,24 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         batch->place = assigned->place;
         batch->seeks = assigned->seeks;
         krc_chunk_hold(item->batch.chunk);
-        const struct krc_commit_position *before = &assigned->tracker.before;
-        krc_work_deliver(&assigned->work,
-                         &(struct krc_work_mark){before->offset, before->epoch, before->account},
-                         batch, &batch->delivery);
+        const struct krc_work_mark before = mark_before_item(&assigned->tracker);
+        krc_work_deliver(&assigned->work, &before, batch, &batch->delivery);
     }
     return (int)item->type;
+}
+
+bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_sequel *sequel,
+                            struct krc_buffer *scratch, struct krc_item *item,
+                            struct krc_delivery *last)
+{
+    krc *handle = assigned->krc;
+    if (handle->spare_deliveries == NULL && reserve_delivery(handle, &assigned->work, NULL) < 0)
+        return false;
+    if (!krc_tracker_next_sequel(&assigned->tracker, sequel, scratch, item))
+        return false;
+    const struct krc_work_mark before = mark_before_item(&assigned->tracker);
+    krc_work_deliver_part(&assigned->work, &before, last);
+    return true;
 }
 
 void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused)

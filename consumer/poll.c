@@ -102,6 +102,16 @@ static bool is_stopped(const krc *handle)
     return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
 }
 
+/* Completes a batch for the application.  Returns the chunk of its last stored batch. */
+static const struct krc_chunk *merge_and_hand_out(krc *handle, struct krc_batch *batch)
+{
+    const struct krc_chunk *last = batch->item.batch.chunk;
+    if (batch->item.count < handle->merger.records)
+        last = krc_merge(&handle->merger, batch);
+    krc_batch_hand_out(batch);
+    return last;
+}
+
 /* Gets the next batch from log directories, reading one unpaused partition after the other. */
 static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *error)
 {
@@ -114,7 +124,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
         KRC_TRY(krc_assigned_open_or_end(assigned, error));
         int rc = krc_assigned_next(assigned, batch, error);
         if (rc == KRC_ITEM_RECORDS) {
-            krc_batch_hand_out(batch);
+            merge_and_hand_out(handle, batch);
             return 1;
         }
         if (rc == KRC_E_INTERRUPTED)
@@ -148,8 +158,7 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
             continue;
         }
         if (rc == KRC_ITEM_RECORDS) {
-            krc_batch_hand_out(batch);
-            bool rotated = krc_fetch_rotate(fetch, batch->item.batch.chunk);
+            bool rotated = krc_fetch_rotate(fetch, merge_and_hand_out(handle, batch));
             if (!handle->is_embedded && rotated)
                 krc_loop_run(handle->client->loop, 0);
             return 1;

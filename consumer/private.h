@@ -9,6 +9,7 @@
  *     attach.c                       a store in the application's database
  *     late_start.c                   whether a start at the end skips records by mistake
  *     partition.c                    an assigned partition is opened, read, ended
+ *     merge.c                        stored batches are merged into one
  *     commit/                        all commits; commit/commits.h is their interface
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
@@ -55,7 +56,7 @@ void krc_batch_hand_out(struct krc_batch *batch);
 /* Returns whether a callback has seeked or unassigned the partition since the batch was read. */
 bool krc_batch_is_stale(const struct krc_batch *batch);
 
-/* Drops the batch's reference to the response that holds its records. */
+/* Drops the response that holds the batch's records, or their copies if it is merged. */
 void krc_batch_drop_memory(struct krc_batch *batch);
 
 /* Releases a batch.  Unlike krc_release, it also accepts a batch that a worker has returned. */
@@ -181,6 +182,12 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
  */
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
                       krc_error *error) KRC_MUST_USE;
+
+/* Reads the next stored batch if it is at hand and fits `sequel`, and records it as the part after
+ * `last`.  The item's records are valid until the partition is read again. */
+bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_sequel *sequel,
+                            struct krc_buffer *scratch, struct krc_item *item,
+                            struct krc_delivery *last);
 
 void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused);
 

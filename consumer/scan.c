@@ -168,8 +168,10 @@ int krc_scan_step(struct krc_scan *scan, krc_error *error)
     krc_error failure;
     scan->handle->passed.take = scan->ops->passed != NULL ? pass_passed : NULL;
     scan->handle->passed.scan = scan;
-    scan->handle->pace.records_max = INT32_MAX; /* tools look at whole batches */
+    scan->handle->pace.records_max = INT32_MAX; /* tools look at batches as they are stored */
+    scan->handle->merger.records = 0;
     int polled = await_batch(scan, &batch, &failure);
+    scan->handle->merger.records = scan->handle->config->merge_records;
     scan->handle->passed.take = NULL;
     int rc = pass_events(scan, error);
     if (rc >= 0 && polled != 0)

@@ -807,7 +807,10 @@ KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 typedef struct krc_batch krc_batch;
 
 /*
- * Returns the next batch of records, or the next part of one that exceeds "max.poll.records".
+ * Returns the next batch of records.  By default, that is what a producer has sent at once, which
+ * is often a single record.  If you commit or do other work for each batch, set
+ * "batch.merge.records", so that a poll merges the stored batches that it has already fetched.
+ * A stored batch that exceeds "max.poll.records" comes in several parts.
  *   1         a batch
  *   0         no records within `timeout_ms` (-1: no limit); or krc_wakeup was called; or every
  *             assigned partition has ended (krc_ended), as log directories always do, and no
@@ -845,7 +848,7 @@ struct krc_batch_info {
     const char *topic; /* valid until krc_close */
     int32_t partition;
     int32_t leader_epoch; /* -1: none */
-    int64_t base_offset;  /* of the stored batch, of which krc_next may return only a part */
+    int64_t base_offset;  /* of the first stored batch, which krc_next may return in part */
     int64_t next_offset;  /* pass this to krc_ack when all records are processed */
     int32_t records;      /* how many krc_next returns */
     enum krc_timestamp_type timestamp_type;

@@ -10,10 +10,11 @@ enum { MERGE_AT = 32 };
 
 static const struct krc_account no_account = {.from = -1, .to = -1};
 
-void krc_work_init(struct krc_work *work, struct krc_offsets *offsets)
+void krc_work_init(struct krc_work *work, struct krc_offsets *offsets, struct krc_delivery **spare)
 {
     *work = (struct krc_work){.offsets = offsets,
                               .last = &work->current,
+                              .spare = spare,
                               .merge_at = MERGE_AT,
                               .limit.offset = -1,
                               .base = no_account,
@@ -35,10 +36,12 @@ const char *krc_work_check(const struct krc_work *work)
 {
     const char *why = NULL;
     size_t count = 0, abandoned = 0;
-    for (const struct krc_delivery *d = work->current; d != NULL && !why; d = d->next, count++)
+    for (const struct krc_delivery *d = work->current; d != NULL && !why; d = d->next) {
+        count += d->next_part == NULL;
         why = !krc_delivery_is_current(d) || (d->next != NULL && d->to > d->next->from)
                   ? "current deliveries follow each other"
                   : check_delivery(d);
+    }
     for (const struct krc_delivery *d = work->overtaken; d != NULL && !why; d = d->next) {
         abandoned += d->state == KRC_DELIVERY_ABANDONED;
         why = krc_delivery_is_current(d)                   ? "overtaken deliveries are not current"
@@ -56,26 +59,32 @@ static void unlink_delivery(struct krc_work *work, struct krc_delivery *d)
 {
     if (work->last == &d->next)
         work->last = d->back;
-    work->count -= krc_delivery_is_current(d);
+    work->count -= krc_delivery_is_current(d) && d->next_part == NULL;
     work->abandoned -= d->state == KRC_DELIVERY_ABANDONED;
     KRC_LIST_REMOVE(d, next, back);
 }
 
 void krc_work_give(struct krc_work *work, struct krc_delivery *memory)
 {
-    memory->next = work->spare;
-    work->spare = memory;
+    memory->next = *work->spare;
+    *work->spare = memory;
+}
+
+static void unlink_part(struct krc_delivery *d)
+{
+    KRC_LIST_REMOVE(d, next_part, holder);
+    d->next_part = NULL;
 }
 
 void krc_work_remove(struct krc_work *work, struct krc_delivery *d)
 {
     unlink_delivery(work, d);
     if (d->holder != NULL)
-        *d->holder = NULL;
+        unlink_part(d);
     krc_work_give(work, d);
 }
 
-static void remove_all(struct krc_work *work)
+void krc_work_close(struct krc_work *work)
 {
     while (work->current != NULL)
         krc_work_remove(work, work->current);
@@ -83,10 +92,21 @@ static void remove_all(struct krc_work *work)
         krc_work_remove(work, work->overtaken);
 }
 
-struct krc_delivery *krc_work_close(struct krc_work *work)
+/* Extends a current delivery by the one after it. */
+static void absorb_next(struct krc_work *work, struct krc_delivery *d)
 {
-    remove_all(work);
-    return work->spare;
+    d->to = d->next->to;
+    d->epoch = d->next->epoch;
+    d->delivered += d->next->delivered;
+    krc_work_remove(work, d->next);
+}
+
+void krc_work_join_parts(struct krc_work *work, struct krc_delivery *first)
+{
+    size_t count = work->count;
+    while (krc_delivery_is_current(first) && first->next_part != NULL)
+        absorb_next(work, first);
+    work->count = count;
 }
 
 /* Merges adjacent released batches with offset ranges of similar size.  If the application holds no
@@ -96,14 +116,10 @@ static void merge_released(struct krc_work *work)
     int64_t width = (work->offsets->delivered_to - work->current->from) / (MERGE_AT / 4);
     for (struct krc_delivery *d = work->current, *next; (next = d->next) != NULL;) {
         if (d->holder != NULL || next->holder != NULL || d->state != next->state ||
-            next->to - d->from > width) {
+            next->to - d->from > width)
             d = next;
-            continue;
-        }
-        d->to = next->to;
-        d->epoch = next->epoch;
-        d->delivered += next->delivered;
-        krc_work_remove(work, next);
+        else
+            absorb_next(work, d);
     }
     if (work->count > work->merge_at / 4 * 3)
         work->merge_at *= 2;
@@ -114,7 +130,7 @@ bool krc_work_needs_memory(struct krc_work *work, size_t kept)
     KRC_CHECK(krc_work_check(work));
     if (work->count >= work->merge_at && work->count > kept)
         merge_released(work);
-    return work->spare == NULL;
+    return *work->spare == NULL;
 }
 
 /* ---- Events --------------------------------------------------------------------------------- */
@@ -156,9 +172,10 @@ void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
                       const void *records, struct krc_delivery **holder)
 {
     const struct krc_offsets *o = work->offsets;
-    struct krc_delivery *d = *holder = work->spare;
-    work->spare = d->next;
+    struct krc_delivery *d = *holder = *work->spare;
+    *work->spare = d->next;
     d->holder = holder; /* set each field: clearing the struct first is slow */
+    d->next_part = NULL;
     d->records = records;
     d->state = KRC_DELIVERY_OUT;
     d->epoch = o->epoch;
@@ -175,11 +192,18 @@ void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
     work->gapless.to = krc_delivery_has_gaps(d) ? -1 : d->to;
 }
 
+void krc_work_deliver_part(struct krc_work *work, const struct krc_work_mark *before,
+                           struct krc_delivery *last)
+{
+    krc_work_deliver(work, before, last->records, &last->next_part);
+    work->count--;
+}
+
 void krc_work_release(struct krc_work *work, struct krc_delivery *d, bool is_revoked)
 {
     int64_t start = work->offsets->start;
-    *d->holder = NULL;
-    d->holder = NULL;
+    work->count += d->next_part != NULL && krc_delivery_is_current(d); /* it now stands alone */
+    unlink_part(d);
     d->records = NULL;
     if (!krc_delivery_is_current(d) && start >= 0 && d->unfinished >= start)
         krc_work_remove(work, d); /* the batch's unfinished records will be delivered again */
@@ -235,7 +259,7 @@ void krc_work_truncated(struct krc_work *work, const struct krc_account *read)
 
 void krc_work_recreated(struct krc_work *work)
 {
-    remove_all(work);
+    krc_work_close(work);
     work->finished = (struct krc_finished){0};
     begin_history(work);
 }

@@ -8,6 +8,9 @@
  * acknowledged; work_table.h lists a delivery's states.  Only this module sends acknowledgements to
  * the position's state machine.
  *
+ * A merged batch has a delivery for each of its stored batches, because the markers and aborted
+ * records between these *parts* belong in the account of an offset inside the batch.
+ *
  *     work.c          deliver, release, jumps: what every reader needs
  *     work_finish.c   acknowledge, done, seek, retry
  *     work_commit.c   what may be committed, and what holds commits back
@@ -41,9 +44,10 @@ struct krc_work_mark {
 
 struct krc_delivery {
     struct krc_delivery *next, **back;
-    /* The address of the batch's pointer to this struct, which is cleared when the struct is
-     * removed.  It is NULL once the application has released the batch. */
+    /* The address of the pointer to this struct, in the batch or in the previous part.  It is NULL
+     * once the application has released the batch. */
     struct krc_delivery **holder;
+    struct krc_delivery *next_part; /* NULL unless the application holds a merged batch */
     const void *records; /* the argument for krc_count_fn, or NULL once the batch is released */
     enum krc_delivery_state state;
     int32_t epoch;
@@ -56,7 +60,7 @@ struct krc_delivery {
     struct krc_work_mark marked;
 };
 
-/* How many of the offsets in [from, to) have records. */
+/* How many of the offsets in [from, to) have records.  It is called only for a batch with gaps. */
 typedef int64_t krc_count_fn(const void *records, int64_t from, int64_t to);
 
 /* What krc may commit without being asked. */
@@ -77,8 +81,8 @@ struct krc_work {
     struct krc_delivery *current, **last;
     /* The unfinished batches from before the last seek, retry or truncation, sorted by `from`. */
     struct krc_delivery *overtaken;
-    struct krc_delivery *spare;
-    /* The length of `current`, and the length at which its released batches are merged. */
+    struct krc_delivery **spare; /* the owner's list of unused entries */
+    /* The number of batches in `current`, and the number at which the released ones are merged. */
     size_t count, merge_at;
     size_t abandoned; /* how many of `overtaken` the application has released */
     enum krc_progress_state progress;
@@ -119,7 +123,7 @@ struct krc_work {
 /* ---- work.c --------------------------------------------------------------------------------- */
 
 /* Initializes the struct, which must not move afterwards. */
-void krc_work_init(struct krc_work *work, struct krc_offsets *offsets);
+void krc_work_init(struct krc_work *work, struct krc_offsets *offsets, struct krc_delivery **spare);
 
 /* Returns a description of the violated invariant, or NULL if all invariants hold. */
 const char *krc_work_check(const struct krc_work *work);
@@ -132,8 +136,8 @@ const char *krc_work_check(const struct krc_work *work);
 bool krc_work_needs_memory(struct krc_work *work, size_t kept);
 void krc_work_give(struct krc_work *work, struct krc_delivery *memory);
 
-/* Stops tracking all batches, and returns their entries as a list for the caller to free. */
-struct krc_delivery *krc_work_close(struct krc_work *work);
+/* Stops tracking all batches, and moves their entries to the list of unused ones. */
+void krc_work_close(struct krc_work *work);
 
 /*
  * Records the delivery of a batch that began at `before`, and that the position has just passed.
@@ -142,6 +146,14 @@ struct krc_delivery *krc_work_close(struct krc_work *work);
 void krc_work_deliver(struct krc_work *work, const struct krc_work_mark *before,
                       const void *records, struct krc_delivery **holder);
 
+/* Like krc_work_deliver, for the stored batch that follows the part `last` in a merged batch. */
+void krc_work_deliver_part(struct krc_work *work, const struct krc_work_mark *before,
+                           struct krc_delivery *last);
+
+/* Saves memory before a merged batch is released: one entry then stands for all of its parts. */
+void krc_work_join_parts(struct krc_work *work, struct krc_delivery *first);
+
+/* Releases a batch's first part.  The batch then points to its next part, or to NULL. */
 void krc_work_release(struct krc_work *work, struct krc_delivery *delivery, bool is_revoked);
 
 /* Handles the move of the position after a log truncation.  `read` is the account from before the

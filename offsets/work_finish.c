@@ -18,11 +18,12 @@ static void finish_part(struct krc_delivery *d, int64_t offset, krc_count_fn *co
     if (offset <= d->unfinished)
         return;
     d->unfinished = offset;
-    if (d->records != NULL)
-        krc_work_mark_move(&d->marked, offset, d->epoch,
-                           count(d->records, d->marked.offset, offset));
-    else if (!krc_delivery_is_current(d) && !krc_delivery_has_gaps(d))
-        krc_work_mark_move(&d->marked, offset, d->epoch, offset - d->marked.offset);
+    bool has_gaps = krc_delivery_has_gaps(d);
+    if (d->records == NULL && (has_gaps || krc_delivery_is_current(d)))
+        return;
+    int64_t from = d->marked.offset;
+    krc_work_mark_move(&d->marked, offset, d->epoch,
+                       has_gaps ? count(d->records, from, offset) : offset - from);
 }
 
 /* Removes the finished batches at the head of the list, and acknowledges up to the finished part of
@@ -136,11 +137,14 @@ int krc_work_done(struct krc_work *work, struct krc_delivery *d, krc_error *erro
     if (d == NULL)
         return KRC_OK;
     bool is_oldest = d == work->current;
-    if (!krc_delivery_is_current(d))
-        count_overtaken(work, d, d->to);
-    else if (!is_oldest)
-        krc_interval_add(&work->finished.ahead, d->from, d->to);
-    krc_work_step(work, d, KRC_DELIVERY_ON_FINISH);
+    for (struct krc_delivery *next; d != NULL; d = next) {
+        next = d->next_part;
+        if (!krc_delivery_is_current(d))
+            count_overtaken(work, d, d->to);
+        else if (!is_oldest)
+            krc_interval_add(&work->finished.ahead, d->from, d->to);
+        krc_work_step(work, d, KRC_DELIVERY_ON_FINISH);
+    }
     return is_oldest ? advance(work, error) : KRC_OK;
 }
 
@@ -178,12 +182,31 @@ static bool keeps_limit(const struct krc_work *work)
            (work->limit.offset < work->offsets->start || work->offsets->position < 0);
 }
 
+/* Returns the first part of the newest current batch, or NULL. */
+static struct krc_delivery *newest_batch(const struct krc_work *work)
+{
+    struct krc_delivery *newest = work->current;
+    for (const struct krc_delivery *d = newest; d != NULL; d = d->next)
+        if (d->next != d->next_part)
+            newest = d->next;
+    return newest;
+}
+
+/* Assumes that only the variable of a loop still refers to the batch. */
+static void forget_batch(struct krc_delivery *first, int64_t target)
+{
+    const struct krc_delivery *last = first;
+    while (last->next_part != NULL)
+        last = last->next_part;
+    bool is_inside = target > first->from && target <= last->to;
+    for (struct krc_delivery *d = first; d != NULL; d = d->next_part)
+        d->state = is_inside ? KRC_DELIVERY_FORGOTTEN : KRC_DELIVERY_DOUBTFUL;
+}
+
 void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collected)
 {
     const struct krc_offsets *o = work->offsets;
-    struct krc_delivery *newest = work->current;
-    while (newest != NULL && newest->next != NULL)
-        newest = newest->next;
+    struct krc_delivery *newest = newest_batch(work);
     bool forgets =
         is_garbage_collected && !work->has_workers && newest != NULL && newest->holder != NULL;
     if (!keeps_limit(work))
@@ -196,8 +219,7 @@ void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collec
     }
     krc_work_jump(work, &o->account, KRC_DELIVERY_ON_SEEK);
     if (forgets)
-        newest->state = target > newest->from && target <= newest->to ? KRC_DELIVERY_FORGOTTEN
-                                                                      : KRC_DELIVERY_DOUBTFUL;
+        forget_batch(newest, target);
     work->pinned = work->retried.to = -1;
     work->base = (struct krc_account){.from = -1, .to = -1};
 }

@@ -81,6 +81,16 @@ struct krc_filter_ops {
     void (*explain)(struct krc_source *source, krc_error *error);
 };
 
+/* What a stored batch must be like to continue a merged batch. */
+struct krc_sequel {
+    int32_t epoch;
+    uint8_t timestamp_type;
+    int64_t records_left;
+    size_t bytes_left;
+    /* Has the last word on records that meet these conditions. */
+    bool (*make_room)(struct krc_sequel *sequel, const struct krc_item *item);
+};
+
 struct krc_filter {
     const struct krc_filter_ops *ops;
     struct krc_codecs *codecs;
@@ -96,20 +106,36 @@ struct krc_filter {
     /* Consume only batches that have nothing to deliver.  Any other batch stays, and yields a WAIT
      * item. */
     bool only_passes;
+    /* If it is set, consume only records that fit it, and offsets that pass without an event.
+     * Anything else stays, also an error, and yields a WAIT item. */
+    struct krc_sequel *sequel;
     int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
     /* Selects the records that count towards `records_left`.  If it is NULL, all records count. */
     const struct krc_selection *selection;
     bool (*is_selected)(const struct krc_selection *selection, const struct krc_record *record);
 };
 
+/* The two cases of krc_item_of_batch: without and with a `sequel`. */
+typedef int krc_classify_fn(struct krc_filter *filter, struct krc_source *source,
+                            const struct krc_batch_view *batch, int64_t until,
+                            struct krc_buffer *scratch, struct krc_item *item, bool *taken,
+                            krc_error *error);
+krc_classify_fn krc_classify_batch, krc_classify_sequel;
+
 /*
  * Classifies a batch.  On entry, `item` must be an END at the position.  Sets `*taken` if the batch
  * is consumed; otherwise call this again with the same batch.  Returns KRC_ANSWERED, KRC_NOT_YET or
  * an error.
  */
-int krc_item_of_batch(struct krc_filter *filter, struct krc_source *source,
-                      const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,
-                      struct krc_item *item, bool *taken, krc_error *error) KRC_MUST_USE;
+KRC_MUST_USE static inline int krc_item_of_batch(struct krc_filter *filter,
+                                                 struct krc_source *source,
+                                                 const struct krc_batch_view *batch, int64_t until,
+                                                 struct krc_buffer *scratch, struct krc_item *item,
+                                                 bool *taken, krc_error *error)
+{
+    krc_classify_fn *classify = filter->sequel == NULL ? krc_classify_batch : krc_classify_sequel;
+    return classify(filter, source, batch, until, scratch, item, taken, error);
+}
 
 void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate);
 

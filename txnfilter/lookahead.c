@@ -164,10 +164,13 @@ static int decide(struct krc_lookahead *ahead, int64_t producer_id, int64_t offs
 int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_header *header,
                        enum krc_txn_fate *fate, krc_error *error)
 {
-    if (ahead->scanner == NULL)
-        KRC_TRY(seek_scanner(ahead, header->base_offset, error));
+    int rc = ahead->scanner == NULL ? seek_scanner(ahead, header->base_offset, error) : KRC_OK;
     krc_markers_forget_below(&ahead->markers, header->base_offset);
-    return decide(ahead, header->producer_id, header->base_offset, fate, error);
+    if (rc >= 0)
+        rc = decide(ahead, header->producer_id, header->base_offset, fate, error);
+    if (rc < 0) /* the scanner may have passed a marker, which a second attempt must not miss */
+        close_scanner(ahead);
+    return rc;
 }
 
 /* ---- Transactions that began before the reading does --------------------------------------- */

@@ -100,7 +100,7 @@ struct krc_config {
     /* The properties commit.async.queue, commit.manual and rebalance.sets, each 0 or 1. */
     int64_t queues_commits, commits_manually, reports_sets;
     int64_t is_garbage_collected; /* garbage.collected: 0 or 1 */
-    int64_t max_poll_records;
+    int64_t max_poll_records, merge_records;
     int64_t works_between_polls; /* work.between.polls: 0 or 1 */
     int64_t heartbeat_thread;    /* enum krc_heartbeat_thread */
     int64_t group_protocol;      /* 0 classic, 1 consumer */

@@ -66,6 +66,10 @@ enum {
         "schema.registry.url, or in the settings of SASL; empty: in one of the first two"), \
     P_SECRET("basic.auth.user.info", "USER:PASSWORD", \
         "credentials for schema.registry.url; a secret, see sasl.password"), \
+    P_NUMBER("batch.merge.records", "records", "0", krc_value_number, merge_records, 0, \
+        INT32_MAX, "a poll merges the stored batches of a partition that are already fetched, " \
+        "until it has this many records or about 1 MB. It never waits for more, and " \
+        "max.poll.records stays the limit. 0: each stored batch is delivered alone"), \
     P_NUMBER("bearer.auth.cache.expiry.buffer.seconds", "seconds", "300", krc_value_seconds, \
         bearer_buffer_ms, 0, INT16_MAX, \
         "replaces sasl.login.refresh.buffer.seconds for the schema registry's tokens"), \

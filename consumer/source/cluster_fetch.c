@@ -473,17 +473,31 @@ static bool is_at_end(const struct krc_cluster_source *s, int64_t position)
            s->base.filter.records_left <= 0;
 }
 
-const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position)
+/* Returns whether a valid, stable batch before the reader's end has arrived. */
+static bool has_batch_at_hand(struct krc_cluster_source *s, int64_t position)
 {
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
     krc_error ignored; /* the next fetch reports the error */
     note_discarded(s);
-    bool has_one = s->end > position && !awaits_time(s) && !s->fetch->new_epoch &&
+    bool has_one = s->end > position && !s->fetch->new_epoch &&
                    krc_uuid_equal(&s->fetch->topic->id, &s->fetch->seen_topic_id) &&
                    have_batch(s, position, &ignored) > 0 && !is_unstable(s);
     bool may_end = has_one && s->watches_time && !s->header.control &&
-                   s->header.max_timestamp >= krc_until_time(source->until);
-    return has_one && !may_end ? &s->header : NULL;
+                   s->header.max_timestamp >= krc_until_time(s->base.until);
+    return has_one && !may_end;
+}
+
+const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    return !awaits_time(s) && has_batch_at_hand(s, position) ? &s->header : NULL;
+}
+
+/* The marker of a transaction that the broker's list has decided may raise an event. */
+bool krc_cluster_source_has_next(struct krc_source *source, int64_t position)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    return has_batch_at_hand(s, position) && !skips_to_the_end(s, position) &&
+           !(s->header.control && krc_index_number(&s->fates.unseen, s->header.producer_id));
 }
 
 static inline int fetch_item(struct krc_cluster_source *s, int64_t position,
@@ -496,7 +510,7 @@ static inline int fetch_item(struct krc_cluster_source *s, int64_t position,
     item->type = KRC_ITEM_WAIT;
     drop_frame(s);
     note_discarded(s);
-    if (awaits_time(s) && krc_source_ms_to_end(s) <= 0)
+    if (awaits_time(s) && s->base.filter.sequel == NULL && krc_source_ms_to_end(s) <= 0)
         s->end = s->fetch->high_watermark = -1; /* the last fetch may be older than the end time */
     if (s->end < 0) {
         int rc = krc_source_find_end(s, position, error);

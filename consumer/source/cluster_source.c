@@ -249,6 +249,7 @@ static const struct krc_source_ops ops = {
     .where = where,
     .fetch = krc_cluster_source_fetch,
     .peek = krc_cluster_source_peek,
+    .has_next = krc_cluster_source_has_next,
     .log_offsets = log_offsets,
     .undecided = undecided,
     .settled = settled,

@@ -186,6 +186,7 @@ void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
 /* These functions implement struct krc_source_ops (source.h). */
+bool krc_cluster_source_has_next(struct krc_source *source, int64_t position);
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position);
 int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
                              struct krc_buffer *scratch, struct krc_item *item,

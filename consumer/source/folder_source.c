@@ -393,12 +393,24 @@ static int fetch(struct krc_source *source, int64_t position, bool settled,
     return KRC_ANSWERED;
 }
 
+static bool is_before_end(const struct krc_folder_source *s, int64_t position)
+{
+    return position == s->expected && position < krc_least(until_of(&s->base), s->log_end) &&
+           position < s->stable;
+}
+
+static bool has_next_in_folder(struct krc_source *source, int64_t position)
+{
+    struct krc_folder_source *s = krc_folder_source_of(source);
+    krc_error ignored; /* the reader has not moved, so the next fetch reports the error */
+    return is_before_end(s, position) && have_batch(s, position, &ignored) > 0;
+}
+
 static const struct krc_batch_header *peek(struct krc_source *source, int64_t position)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
     krc_error ignored; /* the next fetch reports the error */
-    if (position != s->expected || position >= krc_least(until_of(source), s->log_end) ||
-        position >= s->stable)
+    if (!is_before_end(s, position))
         return NULL;
     int rc = have_batch(s, position, &ignored);
     if (rc <= 0)
@@ -532,6 +544,7 @@ static const struct krc_source_ops ops = {
     .where = where,
     .fetch = fetch,
     .peek = peek,
+    .has_next = has_next_in_folder,
     .log_offsets = log_offsets,
     .undecided = undecided,
     .settled = settled,

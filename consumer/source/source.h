@@ -129,6 +129,12 @@ struct krc_source_ops {
      */
     const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position);
 
+    /*
+     * Returns whether `fetch` would at once pass a valid batch to the filter, and has nothing to
+     * report itself.  `position` must be the end of the last item.
+     */
+    bool (*has_next)(struct krc_source *source, int64_t position);
+
     /* Gets the known offsets of the log.  Unknown offsets are -1. */
     void (*log_offsets)(const struct krc_source *source, struct krc_log_offsets *log);
 

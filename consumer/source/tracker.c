@@ -444,6 +444,21 @@ KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
     return rc < 0 ? rc : t->todo.ask == KRC_ASK_FETCH;
 }
 
+bool krc_tracker_next_sequel(struct krc_tracker *t, struct krc_sequel *sequel,
+                             struct krc_buffer *scratch, struct krc_item *item)
+{
+    struct krc_source *source = t->source;
+    krc_error ignored; /* the position stays, so krc_tracker_next reports the error */
+    bool has_item;
+    source->filter.sequel = sequel;
+    do
+        has_item = source->ops->has_next(source, t->offsets.position) &&
+                   fetch(t, scratch, item, &ignored) > 0;
+    while (has_item && item->type == KRC_ITEM_PASSED);
+    source->filter.sequel = NULL;
+    return has_item && item->type == KRC_ITEM_RECORDS;
+}
+
 static bool pass_one(struct krc_tracker *t, bool or_aborted)
 {
     struct krc_source *source = t->source;

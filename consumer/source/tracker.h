@@ -104,6 +104,14 @@ int krc_tracker_start_over(struct krc_tracker *tracker, enum krc_reset_cause cau
 int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;
 
+/*
+ * Right after an item with records: gets the next records if the source has them at hand, and if they
+ * fit `sequel`.  It passes markers, aborted batches and compacted offsets, but leaves every event and
+ * error to krc_tracker_next.
+ */
+bool krc_tracker_next_sequel(struct krc_tracker *tracker, struct krc_sequel *sequel,
+                             struct krc_buffer *scratch, struct krc_item *item);
+
 /* Looks up the position if it is unknown, without reading records.  Returns 1 if the position is
  * known, and 0 if the lookup continues.  After an error, krc_tracker_next repeats the lookup. */
 int krc_tracker_locate(struct krc_tracker *tracker, krc_error *error) KRC_MUST_USE;

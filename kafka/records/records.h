@@ -41,4 +41,14 @@ int32_t krc_records_count_between(const struct krc_records *records, int64_t fro
 /* Makes krc_records_next start at the first record again. */
 void krc_records_rewind(struct krc_records *records);
 
+/* Makes the walk return `views`, at least one, in place of the batch's own records. */
+static inline void krc_records_replace(struct krc_records *records, const struct krc_record *views,
+                                       int32_t count)
+{
+    records->views = views;
+    records->count = records->viewed = records->left = count;
+    records->first_offset = views[0].offset;
+    records->last_offset = views[count - 1].offset;
+}
+
 #endif

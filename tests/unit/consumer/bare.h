@@ -52,7 +52,7 @@ static inline void begin_bare(void)
                                                    .state = KRC_ASSIGNED_OPEN,
                                                    .opening = 1};
         krc_offsets_init(&parts[i].tracker.offsets);
-        krc_work_init(&parts[i].work, &parts[i].tracker.offsets);
+        krc_work_init(&parts[i].work, &parts[i].tracker.offsets, &handle.spare_deliveries);
         krc_history_init(&parts[i].history, &parts[i].place);
     }
     pass_time(100000);

@@ -31,7 +31,7 @@ enum { BATCH = 10, EPOCH = 20, DELIVERIES = 256 };
 
 static struct krc_offsets offsets;
 static struct krc_work work;
-static struct krc_delivery memory[DELIVERIES], *batches[26];
+static struct krc_delivery memory[DELIVERIES], *batches[26], *spare;
 static size_t given, kept;
 static bool is_garbage_collected;
 static int64_t compacted_from, cut_at;
@@ -181,9 +181,8 @@ static void do_collected(void)
 
 static void release(struct krc_delivery **batch, bool is_revoked)
 {
-    if (*batch != NULL)
+    while (*batch != NULL)
         krc_work_release(&work, *batch, is_revoked);
-    EXPECT(*batch == NULL);
 }
 
 static void do_release(void)
@@ -370,7 +369,8 @@ static void begin_story(const char *text)
 {
     story = text;
     krc_offsets_init(&offsets);
-    krc_work_init(&work, &offsets);
+    spare = NULL;
+    krc_work_init(&work, &offsets, &spare);
     memset(batches, 0, sizeof batches);
     given = kept = 0;
     is_garbage_collected = false;
@@ -394,7 +394,8 @@ static void go_on(const char *text)
 /* All memory comes back, and no batch refers to it. */
 static void end_story(void)
 {
-    for (const struct krc_delivery *d = krc_work_close(&work); d != NULL; d = d->next)
+    krc_work_close(&work);
+    for (const struct krc_delivery *d = spare; d != NULL; d = d->next)
         given--;
     take_step("known");
     EXPECT(given == 0 && answer[0] == '\0');

@@ -49,6 +49,7 @@ static void close_files(struct archive_source *s)
     s->batches = NULL;
     s->window = NULL;
     s->has_batch = false;
+    s->postponed.code = KRC_OK;
 }
 
 static const struct krc_archived_partition *known_files(const struct archive_source *s)
@@ -180,6 +181,9 @@ static int read_item(struct archive_source *s, struct krc_buffer *scratch, struc
 {
     int64_t change;
     int rc = s->batches != NULL && krc_archived_was_read(s->partition, item->from, &change);
+    if (s->postponed.code < 0)
+        rc = krc_return(s->postponed.code, &s->postponed, error);
+    s->postponed.code = KRC_OK;
     while (rc == 1 && (!s->has_batch || s->batch.header.last_offset < item->from)) {
         rc = s->batches->ops->next(s->batches, &s->batch, error);
         s->has_batch = rc == 1;
@@ -352,6 +356,23 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
     return KRC_ANSWERED;
 }
 
+/* It looks only at bytes that are loaded already, because the next ones may need a download. */
+static bool has_next_archived(struct krc_source *source, int64_t position)
+{
+    struct archive_source *s = archive_of(source);
+    const struct krc_batch_view *last = &s->batch;
+    int64_t change;
+    if (position >= krc_least(s->limit, s->stable) ||
+        !krc_archived_was_read(s->partition, position, &change))
+        return false;
+    if (!s->has_batch && last->bytes + last->header.size < last->end) {
+        int rc = s->batches->ops->next(s->batches, &s->batch, &s->postponed);
+        s->postponed.code = rc < 0 ? rc : KRC_OK;
+        s->has_batch = rc == 1;
+    }
+    return s->has_batch && s->batch.header.last_offset >= position;
+}
+
 /* ---- Questions ------------------------------------------------------------------------------- */
 
 static int find_stable(const struct krc_archived_partition *p, int64_t *stable, krc_error *error)
@@ -516,6 +537,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
         .range = range_of_archive,
         .where = where_in_archive,
         .fetch = fetch_archived,
+        .has_next = has_next_archived,
         .log_offsets = offsets_of_archive,
         .undecided = undecided_in_archive,
         .settled = is_settled_in_archive,

@@ -31,6 +31,7 @@ struct archive_source {
     struct krc_batches *batches;       /* NULL: no file has offsets from `expected` to `limit` */
     int64_t expected, limit;           /* -1: the files have to be opened again */
     bool has_batch;                    /* `batch` was read and is not finished */
+    krc_error postponed; /* the error of reading ahead for a merged batch; its code may be 0 */
     struct krc_batch_view batch;
 
     struct krc_lookahead ahead; /* with a log of its own, if markers decide */
