@@ -385,6 +385,10 @@ KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *ar
 typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
 KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
 
+/* Returns the function of krc_config_set_log, or NULL, and writes its argument to `*arg`.  With it,
+ * code that is given a configuration can write to the application's log. */
+KRC_API krc_log_fn *krc_config_get_log(const krc_config *config, void **arg);
+
 /*
  * Sets a function that receives the lines that the property "trace" selects: one for each
  * connection, request, response and change of state.  A line begins with the time of day in UTC and
@@ -1099,7 +1103,8 @@ KRC_API int krc_locate(krc *krc, const char *topic, int32_t partition, int64_t *
 struct krc_checkpoint {
     int64_t next_offset;
     /* Printable ASCII with the ids of the cluster and the topic, the leader epochs, and the offset that
-     * they belong to.  Store it unchanged; every later version of krc reads it. */
+     * they belong to.  Store it unchanged; every later version of krc reads it.
+     * docs/reference/checkpoints.md names the three fields that a program may read. */
     char text[1024];
 };
 

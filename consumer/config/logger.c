@@ -26,3 +26,9 @@ void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg)
 {
     config->logger = (struct krc_logger){log_event, log_error, log, arg};
 }
+
+krc_log_fn *krc_config_get_log(const krc_config *config, void **arg)
+{
+    *arg = config->logger.arg;
+    return config->logger.write;
+}

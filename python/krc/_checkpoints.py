@@ -12,7 +12,7 @@ class Checkpoint(NamedTuple):
     """A partition's position, as a value that any database can store."""
 
     next_offset: int
-    text: str = ""  # opaque, and at most 1,023 characters of ASCII
+    text: str = ""  # at most 1,023 characters of ASCII; store it unchanged
 
 
 def native_checkpoint(checkpoint: tuple[int, str | None]) -> _native.Checkpoint:
