@@ -8,17 +8,10 @@
 
 int main(int argc, char **argv)
 {
-    const char *const own[] = {NULL};
-    int status = 1;
+    const char *const own[] = {"batch.merge.records=500", NULL};
     if (argc < 3) {
         fprintf(stderr, "usage: %s TOPIC DATABASE_URL NAME=VALUE...\n", argv[0]);
         return 2;
     }
-    PGconn *db = PQsetdbLogin(NULL, NULL, NULL, NULL, argv[2], NULL, NULL);
-    if (PQstatus(db) == CONNECTION_OK)
-        status = count_records(db, argv[1], own, argv + 3);
-    else
-        fputs(PQerrorMessage(db), stderr);
-    PQfinish(db);
-    return status;
+    return count_records(argv[2], argv[1], own, argv + 3);
 }

@@ -1,7 +1,10 @@
 /*
  * Counts each record exactly once in the table `totals`, with the loop of saver/saver.h.
  *
- * Only count_batch is needed for that.  The rest keeps a copy of each checkpoint in `totals`, where older
+ * Only count_batch is needed for that.  It reads no record, so it takes whole batches; a program that
+ * saves records is simpler with `save`, as in docs/consume/saver.md.
+ *
+ * The rest keeps a copy of each checkpoint in `totals`, where older
  * versions of these programs have their positions, so that they can be replaced one by one.
  */
 #ifndef EXAMPLES_TOTALS_H
@@ -88,10 +91,10 @@ static void copy_loss(saver *s, const struct krc_event *loss, void *unused)
 /* ---- The program ----------------------------------------------------------------------------- */
 
 /* Counts until a signal or the end, with the program's own properties, and then the user's. */
-static int count_records(saver_connection *db, char *topic, const char *const *own, char **users)
+static int count_records(const char *database, char *topic, const char *const *own, char **users)
 {
     krc_error error;
-    struct saver_options options = {.db = db,
+    struct saver_options options = {.database = database,
                                     .config = krc_config_new(),
                                     .topics = (const char *[]){topic, NULL},
                                     .handle = count_batch,

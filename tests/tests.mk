@@ -36,6 +36,12 @@ $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
 $(BUILD)/tests/unit/cmd/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
 
+# The saver's parts, compiled one by one for SQLite.
+SAVER_SRC := $(wildcard examples/saver_src/*.c)
+$(BUILD)/examples/saver_src/%.o: ALL_CFLAGS += -DSAVER_SQLITE
+$(BUILD)/tests/unit/saver/test_saver: $(SAVER_SRC:%.c=$(BUILD)/%.o)
+-include $(SAVER_SRC:%.c=$(BUILD)/%.d)
+
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \
                                                 -Wl,--wrap=strdup,--wrap=strndup
@@ -160,7 +166,7 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 # ---- Generated pages, public header --------------------------------------------------------------
 
 GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin) \
-             docs/internals/states.md
+             docs/internals/states.md examples/saver/saver.c
 GENERATOR := $(BUILD)/docs/generate
 .SECONDARY: $(patsubst %.c,$(BUILD)/%.o,$(wildcard docs/generate/*.c))
 -include $(wildcard $(GENERATOR)/*.d)
@@ -180,6 +186,9 @@ $(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%
 $(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md $(GENERATOR)/commits.md \
                                    $(GENERATOR)/health.md
 	@mkdir -p $(@D) && awk 'BEGIN { print "# State tables" } FNR == 1 { print "" } { sub(/^#/, "##"); print }' $^ > $@
+
+$(BUILD)/examples/saver/saver.c: packaging/amalgamate-saver $(wildcard examples/saver_src/*)
+	@mkdir -p $(@D) && $< > $@
 
 .PHONY: docs
 docs: $(GENERATED:%=$(BUILD)/%) ## write the generated pages

@@ -1,16 +1,17 @@
 /*
- * Saves each record once in PostgreSQL or SQLite, as a member of a group.  You write the handler, and
- * the saver calls it in a transaction that also moves the partition's checkpoint.
+ * Saves each record once in PostgreSQL or SQLite, as a member of a group.  You write a handler for one
+ * record, and the saver calls it in a transaction that also moves the partition's checkpoint.
  *
  * Copy this file and saver.c into your program.  They use libpq, or SQLite with -DSAVER_SQLITE.  The
  * saver shares its tables with Python's krc.sql, so members in both languages can share a group.
  * docs/consume/saver.md is the guide.
+ *
+ * In a C++ program, compile saver.c as C, and let no exception leave a function that the saver calls.
  */
 #ifndef SAVER_H
 #define SAVER_H
 
 #include <krc.h>
-#include <stdatomic.h>
 #include <string.h>
 
 #ifdef SAVER_SQLITE
@@ -21,87 +22,175 @@ typedef sqlite3 saver_connection;
 typedef PGconn saver_connection;
 #endif
 
+#ifdef __cplusplus
+#include <atomic>
+#include <initializer_list>
+typedef std::atomic<bool> saver_flag;
+extern "C" {
+#else
+#include <stdatomic.h>
+typedef atomic_bool saver_flag;
+#endif
+
 typedef struct saver saver;
 
-/* ---- For the handler ------------------------------------------------------------------------- */
+/* ---- Statements ------------------------------------------------------------------------------ */
+
+enum saver_type { SAVER_END, SAVER_INTEGER, SAVER_TEXT, SAVER_BLOB };
 
 /* The value of $1, $2 and so on.  Bytes without data, such as a tombstone's value, are NULL. */
 struct saver_value {
-    enum { SAVER_END, SAVER_INTEGER, SAVER_TEXT, SAVER_BLOB } type;
+    enum saver_type type;
     int64_t integer;
     struct krc_bytes bytes;
 };
 
 static inline struct saver_value saver_integer(int64_t integer)
 {
-    return (struct saver_value){SAVER_INTEGER, .integer = integer};
+    struct saver_value value = {SAVER_INTEGER, integer, {NULL, 0}};
+    return value;
 }
 
 static inline struct saver_value saver_text(struct krc_bytes bytes)
 {
-    return (struct saver_value){SAVER_TEXT, .bytes = bytes};
+    struct saver_value value = {SAVER_TEXT, 0, bytes};
+    return value;
 }
 
 static inline struct saver_value saver_blob(struct krc_bytes bytes)
 {
-    return (struct saver_value){SAVER_BLOB, .bytes = bytes};
+    struct saver_value value = {SAVER_BLOB, 0, bytes};
+    return value;
 }
 
 static inline struct saver_value saver_string(const char *string)
 {
-    return saver_text(
-        (struct krc_bytes){(const uint8_t *)string, string != NULL ? strlen(string) : 0});
+    struct krc_bytes bytes = {(const uint8_t *)string, string != NULL ? strlen(string) : 0};
+    return saver_text(bytes);
 }
 
+#ifdef __cplusplus /* here the list is a temporary, so write it inside the call */
+#define SAVER_VALUES(...) (std::initializer_list<saver_value>{__VA_ARGS__, saver_value()}.begin())
+#else
 #define SAVER_VALUES(...) ((const struct saver_value[]){__VA_ARGS__, {.type = SAVER_END}})
+#endif
 
 enum { SAVER_VALUES_MAX = 64 }; /* of a statement, and of a row */
+enum { SAVER_QUEUED = -2 };     /* neither a count nor a failure */
 
-/* Gets a row's columns as strings, or NULL.  It must not run statements. */
+/* Gets a row's columns as strings, or NULL.  It may run further statements. */
 typedef void saver_row_fn(saver *s, const char *const *columns, void *arg);
 
 /*
- * These run one statement, and return how many rows it has returned or else changed, or -1.  `values`
- * may be NULL.
+ * These run one statement, and return how many rows it has returned or else changed, or -1.  But
+ * inside `save`, saver_execute does not wait for the database, and always returns SAVER_QUEUED.
+ * `values` and `each` may be NULL.  The SQL and the values need not outlive the call.
  *
  * You need not check the result.  After a failure, all later statements do nothing, and the saver
- * rolls back.  It tries again after a deadlock, a lock, a timeout or a lost connection.  Any other
- * failure ends saver_run.
+ * undoes the writes.  It tries again after a deadlock, a lock, a timeout or a lost connection.  Invalid
+ * data or a violated constraint makes the record a bad one.  Any other failure ends saver_run.
  */
 long saver_execute(saver *s, const char *sql, const struct saver_value *values);
 long saver_query(saver *s, const char *sql, const struct saver_value *values, saver_row_fn *each,
                  void *arg);
 
-/* These fail the transaction for a reason of your own: for good, or to be tried again. */
-void saver_fail(saver *s, const char *why);
+/* ---- What became of a record ----------------------------------------------------------------- */
+
+/* If a call of the saver has failed in the handler, that failure counts instead of the result. */
+enum saver_result {
+    SAVER_DONE,  /* the record is saved, or needs no saving */
+    SAVER_BAD,   /* it can never be saved: undo its writes, and pass it to `bad` */
+    SAVER_AGAIN, /* it cannot be saved now: roll back, and try again for `retry_seconds` */
+    SAVER_STOP,  /* roll back, and end the run with 1; the next run gets the record again */
+};
+
+/* These have the effect of SAVER_BAD, SAVER_AGAIN and SAVER_STOP, with a reason of your own. */
+enum saver_result saver_bad(saver *s, const char *why); /* returns SAVER_BAD */
 void saver_retry(saver *s, const char *why);
+void saver_fail(saver *s, const char *why);
+
+/* ---- Decoding -------------------------------------------------------------------------------- */
+
+/* Only for the two functions below.  A program that calls neither needs no decoder in its libkrc. */
+struct saver_decoding {
+    int (*create)(krc_decoder **, const krc_config *, krc_error *);
+    int (*decode)(krc_decoder *, const struct krc_batch_info *, const struct krc_record *,
+                  const char **, krc_error *);
+    void (*destroy)(krc_decoder *);
+};
+const char *saver_decode_with(saver *s, const struct saver_decoding *calls,
+                              const struct krc_batch_info *info, const struct krc_record *record);
+
+/*
+ * These return a value or a key as JSON, by the properties "decode.value" and "decode.key".  The text
+ * is valid until the same function is called again.  It is NULL for a null, and after a failure.
+ *
+ * The saver deals with the failure.  A record that cannot be decoded is bad.  A schema registry that
+ * is down is tried again.  Anything else ends the run, such as a schema that krc cannot use.
+ */
+static inline const char *saver_decode_value(saver *s, const struct krc_batch_info *info,
+                                             const struct krc_record *record)
+{
+    struct saver_decoding calls = {krc_decoder_new, krc_decode_value, krc_decoder_free};
+    return saver_decode_with(s, &calls, info, record);
+}
+
+static inline const char *saver_decode_key(saver *s, const struct krc_batch_info *info,
+                                           const struct krc_record *record)
+{
+    struct saver_decoding calls = {krc_decoder_new, krc_decode_key, krc_decoder_free};
+    return saver_decode_with(s, &calls, info, record);
+}
 
 /* ---- For main -------------------------------------------------------------------------------- */
 
+/* Set `database`, `config`, `topics` and `save`.  The rest is optional.  The struct may grow. */
 struct saver_options {
-    saver_connection *db;      /* open, and outside a transaction; the saver reconnects it */
+    /* In place of `database`: your own connection, outside a transaction.  The saver reconnects it. */
+    saver_connection *db;
     krc_config *config;        /* the saver changes some of its properties */
     const char *const *topics; /* NULL ends the list */
-    /* It may get a record several times, but only one of those transactions commits. */
+    /*
+     * In place of `save`: gets a whole batch, and each statement waits for the database.  The saver owns
+     * the batch, so never pass it to krc_release, krc_done or krc_retry.  When `handle` returns, all its
+     * records count as saved, also unread ones, unless it has called saver_retry or saver_fail.
+     */
     void (*handle)(saver *s, krc_batch *batch, void *arg);
 
-    /* The rest is optional. */
     void *arg;
-    const atomic_bool *stop; /* a signal handler or another thread sets it */
-    int records;             /* a transaction is full at this many; 0: 500 */
-    int retry_seconds;       /* how long a temporary failure may last; 0: 60 */
+    const saver_flag *stop; /* a signal handler or another thread sets it */
+    int records;            /* a transaction is full at this many; 0: 500 */
+    int retry_seconds;      /* how long a temporary failure may last; 0: 60 */
     /* It runs in a transaction at the start, and every few seconds, before the rows are read. */
     void (*prepare)(saver *s, void *arg);
     /* These run in each transaction that writes a checkpoint, or records a loss. */
     void (*moved)(saver *s, const char *topic, int32_t partition, const struct krc_checkpoint *to,
                   void *arg);
     void (*lost)(saver *s, const struct krc_event *loss, void *arg);
+
+    /* The handler.  It may get a record several times, but the writes of only one call are committed.
+     * The record is valid until it returns. */
+    enum saver_result (*save)(saver *s, const struct krc_batch_info *info,
+                              const struct krc_record *record, void *arg);
+    /* Gets a bad record after its writes are undone, in the transaction that passes it.  `why` is one
+     * line of UTF-8.  Without this function, or if it fails, a bad record ends the run. */
+    void (*bad)(saver *s, const struct krc_batch_info *info, const struct krc_record *record,
+                const char *why, void *arg);
+    int max_bad_in_a_row; /* so many bad records without a good one end the run; 0: 20; -1: no limit */
+    const char *database; /* libpq's connection string, or SQLite's path */
+    /* It runs outside a transaction, at the start and after each reconnection: for SET and PRAGMA. */
+    void (*connected)(saver *s, void *arg);
 };
 
 /*
- * Joins the group, and saves until `stop` is set, or a log directory ends.  Messages go to stderr.
+ * Joins the group, and saves until `stop` is set, or a log directory ends.  Messages go to the function
+ * of krc_config_set_log, or else to stderr; with `handle`, the saver's own always go to stderr.
  * Returns an exit status: 0; 1 after a failure; or 3 if records were lost, as krc_losses then says.
  */
 int saver_run(const struct saver_options *options);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

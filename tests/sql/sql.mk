@@ -22,7 +22,14 @@ $(SAVERS): tests/sql/member.c $(wildcard examples/saver/*) $(BUILD)/$(SHARED) | 
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(ALL_CFLAGS) $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) -DSAVER_$(@F) $(filter %.c,$^) -o $@ \
 	    -fsanitize=address,undefined -fno-sanitize-recover=all -L$(BUILD) -lkrc -lpq -lsqlite3 -Wl,-rpath,$(abspath $(BUILD))
-check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(BROKERS)/mirror/libs)
+
+# The program of the saver's guide, for each database.
+GUIDES_SAVER := $(BUILD)/tests/sql/service
+$(GUIDES_SAVER)-%: docs/consume/saver.md $(wildcard examples/saver/*) $(BUILD)/$(SHARED)
+	@mkdir -p $(@D) && sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@.c
+	$(Q)$(CC) -O2 -Iinclude -Iexamples/saver $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) -DSAVER_$* $@.c examples/saver/saver.c -o $@ \
+	    -L$(BUILD) -lkrc $(if $(filter SQLITE,$*),-lsqlite3,-lpq) -Wl,-rpath,$(abspath $(BUILD))
+check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(GUIDES_SAVER)-POSTGRES $(BROKERS)/mirror/libs)
 
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)
 

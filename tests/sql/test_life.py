@@ -6,17 +6,15 @@ After each step, the manual's member in C joins it.  The rows in PostgreSQL are 
 import contextlib
 import json
 import os
-import re
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import confluent_kafka
 import psycopg
 import pytest
 from kafka import CLUSTER, Broker
-from logs import KRC, krc
+from logs import BUILD, KRC, krc
 from mirror import MirrorMaker
 from pages import with_pkg_config
 from processes import PATIENCE, start, wait_until
@@ -25,20 +23,13 @@ from stacks import url_of
 from krc import sql
 
 PAGE = "docs/consume/saver.md"
+IN_C = BUILD / "tests/sql/service-POSTGRES"
 PARTITIONS = 4
 
 
 def save(db, batches):
     values = [[value] for batch in batches for value in batch.value_bytes()]
     db.cursor().executemany("INSERT INTO events VALUES (0, %s)", values)
-
-
-def compile_the_page(folder):
-    code = re.search(r"(?ms)^```c\n(.*?)^```", Path(PAGE).read_text())[1]
-    line = f"cc -xc - examples/saver/saver.c -Iexamples/saver -o {folder}/service"
-    line += " $(pkg-config --cflags --libs krc libpq)"
-    variables = os.environ | with_pkg_config(folder)
-    subprocess.run(line, shell=True, input=code, text=True, env=variables, check=True)
 
 
 class Service(contextlib.ExitStack):
@@ -125,8 +116,9 @@ class Service(contextlib.ExitStack):
     def goes_on(self, **options):
         """Afterwards, some records are unread."""
         file = self.folder / "properties"
-        file.write_text("".join(f"{name}={value}\n" for name, value in self.properties.items()))
-        in_c = self.folder / "service", f"{self.url}?application_name=C", file, self.topic
+        properties = self.properties | {"decode.value": "json"}
+        file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
+        in_c = IN_C, f"{self.url}?application_name=C", file, self.topic
         with self.new_member(**options):
             self.is_saved_by("Python")
             with self.running(*in_c):
@@ -195,7 +187,6 @@ def url(request, servers):
 
 
 def test_a_life(broker, url, tmp_path):
-    compile_the_page(tmp_path)
     broker.helper("create", "sales", PARTITIONS)
     new = Broker(tmp_path / "new")
     new.node.format[new.node.format.index(CLUSTER)] = "YW5vdGhlciBjbHVzdGVyIQ"
