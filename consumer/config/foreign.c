@@ -252,7 +252,9 @@ static int refuse_unknown(const char *name, krc_error *error)
 {
     char tidied[NAME_SIZE];
     tidy(tidied, name);
-    struct krc_nearest nearest = find_nearest(tidied);
+    /* A registry's own client calls its address just "url". */
+    bool is_registry = strcmp(tidied, "url") == 0 || strcmp(tidied, "registry.url") == 0;
+    struct krc_nearest nearest = find_nearest(is_registry ? KRC_REGISTRY "url" : tidied);
     bool is_near = krc_nearest_is_near(&nearest) || has_same_letters(tidied, &nearest);
     if (name[strspn(name, KRC_PROPERTY_LETTERS)] != '\0' && !krc_is_near_miss(name))
         return krc_fail(error, KRC_E_INVALID,

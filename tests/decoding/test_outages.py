@@ -3,13 +3,14 @@
 import json
 import os
 import signal
+import ssl
 import subprocess
 import sys
 import threading
 import weakref
 from concurrent.futures import ThreadPoolExecutor
 
-import krc
+import krc.confluent
 import pytest
 from krc import errors
 from krc._decoding import open_decoder
@@ -98,6 +99,31 @@ def test_a_short_outage_is_only_a_warning(topic, caplog):
 def test_wrong_settings(topic, properties, advice):
     batch = topic.batch([topic.avro("int")(1)], **properties)
     assert advice in str(failure_of(batch.decoded_values))
+
+
+@pytest.mark.parametrize("name", ["url", "registry.url"])
+def test_the_url_of_a_registrys_own_client(name):
+    with pytest.raises(errors.InvalidError, match="the nearest is schema.registry.url"):
+        krc.Consumer({name: "http://127.0.0.1:1"})
+
+
+def test_krc_confluent_says_that_it_does_not_decode(topic, caplog):
+    properties = topic.write([b"1"]).properties(group_id="g", decode_key="bytes")
+    krc.confluent.Consumer(properties).close()
+    assert "decode.value is ignored" in caplog.text and "decode.key" not in caplog.text
+
+
+def test_the_advice_for_a_refused_certificate(topic):
+    pem, key = topic.work / "registry.pem", topic.work / "registry.key"
+    req = "openssl req -x509 -newkey ed25519 -nodes -subj /CN=r -addext subjectAltName=IP:127.0.0.1"
+    subprocess.run([*req.split(), "-out", pem, "-keyout", key], check=True, capture_output=True)
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(pem, key)
+    with Registry(context=context) as topic.registry:
+        values = [topic.avro("int")(1)]
+        error = failure_of(topic.batch(values, ssl_ca_location=pem).decoded_values)
+        assert "schema.registry.ssl.ca.location" in str(error)
+        assert topic.batch(values, schema_registry_ssl_ca_location=pem).decoded_values() == [1]
 
 
 def test_a_record_of_another_format_is_bad(topic):

@@ -46,6 +46,10 @@ class Settings:
                 del self._rest[name]
                 advice = "%s is ignored, so messages have bytes: use DeserializingConsumer"
                 self.logger.log(logging.WARNING, advice, name)
+        for name in "decode.key", "decode.value":
+            if self._rest.get(name, "bytes") != "bytes":
+                advice = "%s is ignored, so messages have bytes: use krc.Consumer to decode them"
+                self.logger.log(logging.WARNING, advice, name)
         self.commits = self._flag("enable.auto.commit", True)
         self.stores = self._flag("enable.auto.offset.store", True)
         self.reports_ends = self._flag("enable.partition.eof", False)

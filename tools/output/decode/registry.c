@@ -139,7 +139,14 @@ static int send_get(struct krc_registry *r, const char *url, const char *target,
     krc_buffer_free(answer);
     if (krc_url_same_origin(url, target))
         KRC_TRY(krc_credentials_add(&r->credentials, &request, error));
-    return krc_https_send(request, &r->tls, answer, error);
+    krc_error why;
+    int rc = krc_https_send(request, &r->tls, answer, &why);
+    if (rc != KRC_E_REFUSED)
+        return krc_return(rc, &why, error);
+    return krc_fail(error, rc,
+                    "%.300s; check that schema.registry.ssl.ca.location has the CA of the "
+                    "registry's certificate, and that the certificate names this host",
+                    why.message);
 }
 
 static bool is_redirect(int status)
