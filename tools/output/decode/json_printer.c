@@ -3,14 +3,11 @@
  */
 #include "output/decode/json_printer.h"
 
-#include <float.h>
-#include <math.h>
-#include <stdio.h>
-
 #include "base/calendar.h"
 #include "base/json.h"
 #include "base/json_string.h"
 #include "output/decode/decoding.h"
+#include "output/decode/reals.h"
 
 /* ---- Numbers; each function writes into room that was made, and returns the end -------------- */
 
@@ -28,27 +25,6 @@ static char *put_integer(char *out, int64_t number)
 {
     return put_digits(out, number < 0 ? "-" : "", number < 0 ? -(uint64_t)number : (uint64_t)number,
                       1);
-}
-
-/* With as many digits as it takes to read the same number back. */
-static char *put_real(char *out, double number, bool is_float)
-{
-    if (!isfinite(number))
-        return stpcpy(out, isnan(number) ? "\"NaN\""
-                           : number < 0  ? "\"-Infinity\""
-                                         : "\"Infinity\"");
-    for (int digits = is_float ? FLT_DIG : DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++) {
-        snprintf(out, 40, "%.*g", digits, number);
-        if ((is_float ? strtof(out, NULL) : strtod(out, NULL)) == number)
-            break;
-    }
-    char *point = out + strspn(out, "0123456789+-e"); /* as the application's locale has it */
-    const char *fraction = strpbrk(point, "0123456789");
-    if (fraction != NULL) {
-        *point = '.';
-        memmove(point + 1, fraction, strlen(fraction) + 1);
-    }
-    return out + strlen(out);
 }
 
 static void negate(uint8_t *number, size_t len)
@@ -159,7 +135,7 @@ static char *put_short(char *out, const struct krc_value *value)
         return stpcpy(out, value->integer ? "true" : "false");
     case KRC_VALUE_FLOAT:
     case KRC_VALUE_DOUBLE:
-        return put_real(out, value->real, value->type == KRC_VALUE_FLOAT);
+        return krc_put_real(out, value->real, value->type == KRC_VALUE_FLOAT);
     case KRC_VALUE_INTEGER:
         return put_integer(out, value->integer);
     case KRC_VALUE_UNSIGNED:
