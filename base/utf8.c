@@ -1,8 +1,6 @@
 /* Encodes UTF-8, and parses the \u escapes of JSON and Java. */
 #include "base/utf8.h"
 
-#include <stdlib.h>
-
 enum { ESCAPE_LEN = 6 };
 
 size_t krc_utf8_encode(char *out, uint32_t character)
@@ -16,13 +14,19 @@ size_t krc_utf8_encode(char *out, uint32_t character)
 }
 
 /* Returns the code unit of a \u escape, or -1 if the text does not begin with such an escape. */
-static long unit_at(const char *text, size_t len)
+static inline long unit_at(const char *text, size_t len)
 {
-    char hex[5] = "";
-    if (len < ESCAPE_LEN || text[0] != '\\' || text[1] != 'u')
+    /* Each digit's value plus 1.  A table avoids branches that cannot be predicted. */
+    /* clang-format off */
+    static const uint8_t digits[256] = {['0'] = 1, 2, 3, 4, 5, 6, 7, 8, 9, 10,
+                                        ['A'] = 11, 12, 13, 14, 15, 16,
+                                        ['a'] = 11, 12, 13, 14, 15, 16};
+    /* clang-format on */
+    const uint8_t *at = (const uint8_t *)text;
+    if (len < ESCAPE_LEN || at[0] != '\\' || at[1] != 'u')
         return -1;
-    memcpy(hex, text + 2, 4);
-    return strspn(hex, "0123456789abcdefABCDEF") == 4 ? strtol(hex, NULL, 16) : -1;
+    int a = digits[at[2]] - 1, b = digits[at[3]] - 1, c = digits[at[4]] - 1, d = digits[at[5]] - 1;
+    return (a | b | c | d) < 0 ? -1 : a << 12 | b << 8 | c << 4 | d;
 }
 
 size_t krc_utf16_unescape(const char *text, size_t len, uint32_t *character)

@@ -1,5 +1,5 @@
 /*
- * The visitor that turns decoded values into Python's objects, of the types that fastavro returns.
+ * The visitor that turns decoded values into Python's objects, as fastavro and json.loads make them.
  */
 #include "python/extension.h"
 
@@ -46,17 +46,34 @@ static PyObject *string_of(struct krc_bytes text)
     return PyUnicode_DecodeUTF8((const char *)text.data, (Py_ssize_t)text.len, NULL);
 }
 
-/* A field's name stays at one address in its schema, so all records can share one string, whose hash is
- * then known.  Another decoder may reuse the address, so the bytes are compared. */
+static uint64_t hash_of(struct krc_bytes text)
+{
+    const uint64_t golden_ratio = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = text.len, word = 0;
+    for (size_t i = 0; i + sizeof word < text.len; i += sizeof word) {
+        memcpy(&word, text.data + i, sizeof word);
+        hash = (hash ^ word) * golden_ratio;
+        hash ^= hash >> 32;
+    }
+    if (text.len >= sizeof word)
+        memcpy(&word, text.data + text.len - sizeof word, sizeof word);
+    else
+        for (size_t i = 0; i < text.len; i++)
+            word = word << 8 | text.data[i];
+    hash = (hash ^ word) * golden_ratio;
+    return (hash ^ hash >> 32) * golden_ratio;
+}
+
+/* The names of fields repeat, so all records share one string for each, whose hash Python then knows. */
 static PyObject *field_name_of(struct krc_bytes name)
 {
-    enum { SLOTS = 4096, NAME_BYTES_MAX = 256 };
+    enum { SLOT_BITS = 12, NAME_BYTES_MAX = 256 };
     static struct shared_name {
         PyObject *text;
         const char *bytes; /* owned by `text` */
         Py_ssize_t len;
-    } shared[SLOTS];
-    struct shared_name *slot = &shared[(uintptr_t)name.data / 16 % SLOTS];
+    } shared[1 << SLOT_BITS];
+    struct shared_name *slot = &shared[hash_of(name) >> (64 - SLOT_BITS)];
     if (slot->bytes != NULL && (size_t)slot->len == name.len &&
         memcmp(slot->bytes, name.data, name.len) == 0)
         return Py_NewRef(slot->text);
@@ -190,6 +207,8 @@ static PyObject *object_of(const struct krc_value *value)
         return PyFloat_FromDouble(value->real);
     case KRC_VALUE_INTEGER:
         return PyLong_FromLongLong(value->integer);
+    case KRC_VALUE_UNSIGNED:
+        return PyLong_FromUnsignedLongLong((uint64_t)value->integer);
     case KRC_VALUE_BOOLEAN:
         return Py_NewRef(value->integer != 0 ? Py_True : Py_False);
     case KRC_VALUE_DATE:
@@ -215,7 +234,7 @@ static PyObject *object_of(const struct krc_value *value)
         return uuid_of_text(value->bytes);
     case KRC_VALUE_DURATION:
         return call_with(parts.duration, bytes_or_none(value->bytes), NULL);
-    case KRC_VALUE_INVALID: /* Avro's reasons are string literals */
+    case KRC_VALUE_INVALID: /* a consumer's reasons are string literals */
         return PyErr_Format(PyExc_ValueError, "%s", (const char *)value->bytes.data);
     default:
         return PyErr_Format(PyExc_SystemError, "unexpected type of value: %d", (int)value->type);
@@ -233,7 +252,7 @@ struct object_builder {
     struct {
         PyObject *object;
         bool is_record;
-    } open[KRC_AVRO_DEPTH_MAX];
+    } open[KRC_VALUE_DEPTH_MAX];
 };
 
 /* Takes over the reference. */
@@ -241,6 +260,10 @@ static bool attach(struct object_builder *b, PyObject *object)
 {
     if (b->depth == 0) {
         b->root = object;
+        return true;
+    }
+    if (b->key == NULL && b->open[b->depth - 1].is_record) { /* JSON in place of a FIELD */
+        b->key = object;
         return true;
     }
     PyObject *parent = b->open[b->depth - 1].object;
@@ -279,18 +302,20 @@ static bool add_value(struct object_builder *b, const struct krc_value *value)
     return true;
 }
 
-/* libkrc passes KRC_E_INTERRUPTED on without reading the error.  Python has the exception. */
-static int visit(struct krc_visitor *visitor, const struct krc_value *value,
-                 krc_error *Py_UNUSED(error))
+/* libkrc passes KRC_E_INTERRUPTED on.  Python has the exception, so the message is empty. */
+static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
 {
-    return add_value((struct object_builder *)visitor, value) ? KRC_OK : KRC_E_INTERRUPTED;
+    if (add_value((struct object_builder *)visitor, value))
+        return KRC_OK;
+    error->message[0] = '\0';
+    return KRC_E_INTERRUPTED;
 }
 
 PyObject *decode_object(krc_decoder *decoder, const struct krc_encoded_field *field,
                         krc_error *error)
 {
     struct object_builder b; /* `open` is too large to be zeroed for each record */
-    b.visitor = (struct krc_visitor){visit, .dialect = KRC_DIALECT_FASTAVRO};
+    b.visitor = (struct krc_visitor){visit, .dialect = KRC_DIALECT_PYTHON};
     b.root = b.key = NULL;
     b.text_left = krc_decoded_max(krc_encoded_bytes(field).len);
     b.depth = 0;

@@ -23,7 +23,7 @@ from ._native import lib
 if TYPE_CHECKING:
     from ._batch import Batch
 
-# Programs set a record aside after a ValueError, so only a bad record may raise one.
+# Programs set a record aside after a ValueError, so a failure that may pass must not raise one.
 DECODING_ERRORS = ERRORS | {
     errors.CorruptError.code: errors.DecodeError,
     errors.NotFoundError.code: errors.UnknownSchemaError,
@@ -31,6 +31,7 @@ DECODING_ERRORS = ERRORS | {
     errors.InvalidError.code: errors.StateError,
 }
 REGISTRY_FAILURES = errors.RegistryDownError.code, errors.RefusedError.code
+Outcome = tuple[int, int, object]  # an error's code or 0, its kind, and its reason
 
 
 def duration_of(data: bytes) -> datetime.timedelta:
@@ -61,7 +62,7 @@ class Decoder(DecoderBase):
         self.field, self.pid, self.on_failure = field, os.getpid(), config.on_registry_failure
         self.interrupt = ctypes.create_string_buffer(2)  # as Config.flag, which close() sets
         self.fetching = threading.Lock()
-        self.last_fetch = 0, ""  # its error code and its message
+        self.last_fetch: Outcome = 0, 0, ""
         pointer = ctypes.c_void_p()
         when_freed(self, lib.krc_decoder_free, pointer, keeping=(config, self.interrupt))
         settings = {"decode.key": "bytes", "decode.value": "bytes", f"decode.{field}": type}
@@ -86,33 +87,33 @@ class Decoder(DecoderBase):
             return work()
         Worker(work).finish(lambda: setattr(self.interrupt, "value", b"!"))
 
-    def fetch(self, topic: str, record: Record) -> tuple[int, str]:
-        """Returns the error code and the message.  Threads that have waited during an outage share
-        its error, because their waits must not add up."""
+    def fetch(self, topic: str, record: Record) -> Outcome:
+        """Threads that wait during an outage share its error, so their waits do not add up."""
 
         def ask() -> None:
             self.last_fetch = self._fetch_schema(topic, record)
 
         if os.getpid() != self.pid:
-            return errors.StateError.code, "a forked process needs a consumer of its own"
+            return errors.StateError.code, 0, "a forked process needs a consumer of its own"
         earlier = self.last_fetch
         with self.fetching:
             if self.last_fetch is earlier or self.last_fetch[0] != errors.TimedOutError.code:
                 self.wait_for(ask)
             return self.last_fetch
 
-    def recover(self, batch: "Batch", topic: str, index: int, code: int, why: object) -> None:
+    def recover(self, batch: "Batch", topic: str, index: int, outcome: Outcome) -> None:
         """python/decoder.c calls this after a failure, and tries again if it returns."""
-        if code == errors.BusyError.code:
-            code, why = self.fetch(topic, batch[index])
-        if code in REGISTRY_FAILURES and self.on_failure is not None:
+        if outcome[0] == errors.BusyError.code:
+            outcome = self.fetch(topic, batch[index])
+        if outcome[0] in REGISTRY_FAILURES and self.on_failure is not None:
             # It gets an exception of its own, because a traceback would keep the batch alive.
-            self.on_failure(self.error_for(batch[index], code, why))
-        if code < 0:
-            raise self.error_for(batch[index], code, why)
+            self.on_failure(self.error_for(batch[index], *outcome))
+        if outcome[0] < 0:
+            raise self.error_for(batch[index], *outcome)
 
-    def error_for(self, record: Record, code: int, why: object) -> errors.Error:
-        error = DECODING_ERRORS[code](
+    def error_for(self, record: Record, code: int, kind: int, why: object) -> errors.Error:
+        is_of_schema = kind == errors.SchemaError.kind.value
+        error = (errors.SchemaError if is_of_schema else DECODING_ERRORS[code])(
             f"{record.topic}-{record.partition}: cannot decode the {self.field} at offset "
             f"{record.offset}: {why}"
         )

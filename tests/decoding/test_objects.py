@@ -157,6 +157,22 @@ def test_connect_types(topic):
 
 
 @pytest.mark.parametrize(
+    "schema, first, last",
+    [
+        (of_debezium("int", "Date"), -719162, 2932896),
+        (of_debezium("long", "MicroTime"), 0, 86_399_999_999),
+        (of_debezium("long", "Timestamp"), -62135596800_000, 253402300799_999),
+        (of_debezium("long", "MicroTimestamp"), -62135596800_000000, 253402300799_999999),
+    ],
+)
+def test_a_time_of_connect_beyond_pythons_range_is_its_number(topic, schema, first, last):
+    beyond = [first - 1, last + 1, 9223372036825200000 if schema["type"] == "long" else 2**31 - 1]
+    values = [*map(topic.avro(schema), [first, last, *beyond])]
+    least, most, *rest = topic.batch(values, decode_connect_types=True).decoded_values()
+    assert least == least.min < most and rest == beyond
+
+
+@pytest.mark.parametrize(
     "type, good, bad",
     [
         ("json", b' {"a": [1, 1.0, 1e400, "\\u00df", 123456789012345678901]}', b"NaN"),

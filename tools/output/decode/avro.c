@@ -9,6 +9,8 @@
  */
 #include "output/decode/avro.h"
 
+#include "base/calendar.h"
+
 enum { RUN_MIN = 3 }; /* a shorter run does not pay */
 
 static const enum krc_value_type integer_types[] = {
@@ -26,7 +28,7 @@ static inline struct krc_bytes take_bytes(struct krc_decoding *d)
 
 static inline bool is_like_fastavro(const struct krc_decoding *d)
 {
-    return d->visitor->dialect == KRC_DIALECT_FASTAVRO;
+    return d->visitor->dialect == KRC_DIALECT_PYTHON;
 }
 
 static void decode_boolean(struct krc_decoding *d)
@@ -37,13 +39,28 @@ static void decode_boolean(struct krc_decoding *d)
     KRC_VISIT(d, BOOLEAN, .integer = byte);
 }
 
+/* Databases have times that Python lacks, such as PostgreSQL's infinity and 24:00.  Times in nanoseconds
+ * are always numbers there. */
+static bool is_time_in_python(const struct krc_avro_type *type, int64_t ticks)
+{
+    int64_t per_day =
+        type->logical == KRC_AVRO_DATE ? 1 : INT64_C(86400) * (type->scale == 3 ? 1000 : 1000000);
+    if (type->logical == KRC_AVRO_TIME)
+        return ticks >= 0 && ticks < per_day;
+    return ticks >= KRC_FIRST_DAY * per_day && ticks < (KRC_LAST_DAY + 1) * per_day;
+}
+
 __attribute__((always_inline)) static inline void decode_integer(struct krc_decoding *d,
                                                                  const struct krc_avro_type *type)
 {
     int64_t number = krc_decoding_take_varlong(d);
     if (type->kind == KRC_AVRO_INT && number != (int32_t)number)
         krc_decoding_refuse(d, "an int has more than 32 bits");
-    krc_visit(d, &(struct krc_value){integer_types[type->logical], type->scale, .integer = number});
+    bool stays_number =
+        type->is_of_connect && is_like_fastavro(d) && !is_time_in_python(type, number);
+    krc_visit(d,
+              &(struct krc_value){stays_number ? KRC_VALUE_INTEGER : integer_types[type->logical],
+                                  type->scale, .integer = number});
 }
 
 const char *const krc_avro_duration_fields[3] = {"months", "days", "milliseconds"};
@@ -247,7 +264,7 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
 {
     enum krc_avro_kind kind = type->kind;
-    if (++depth >= KRC_AVRO_DEPTH_MAX)
+    if (++depth >= KRC_VALUE_DEPTH_MAX)
         krc_decoding_refuse(d, "values are nested 500 deep");
     else if (kind == KRC_AVRO_NULL)
         KRC_VISIT(d, NULL);

@@ -23,15 +23,16 @@ static inline struct krc_bytes krc_encoded_bytes(const struct krc_encoded_field 
 /* Errors are those of krc_decode_value, but they do not name the record. */
 struct krc_decoder_binding {
     /*
-     * Passes a field that is not null to the visitor: Avro and strings as values, and other types as one
-     * valid KRC_VALUE_JSON.  Any thread may call it at any time, and it never waits.  KRC_E_BUSY: call
-     * `fetch` first.
+     * Passes a field that is not null to the visitor: Avro, Protobuf, JSON and strings as values, and
+     * other types as one valid KRC_VALUE_JSON.  Any thread may call it at any time, and it never waits.
+     * KRC_E_BUSY: call `fetch` first.
      */
     int (*visit)(krc_decoder *decoder, const struct krc_encoded_field *field,
                  struct krc_visitor *visitor, krc_error *error);
     /* Gets the field's schema from the registry.  Only one thread may call it at a time. */
     int (*fetch)(krc_decoder *decoder, const struct krc_encoded_field *field, krc_error *error);
 
+    enum krc_kind (*error_kind)(const krc_error *error);
     krc_config *(*copy_config)(const krc_config *config);
     struct krc_date (*date_of)(int day);
     char *(*put_decimal)(char *out, const struct krc_value *decimal);

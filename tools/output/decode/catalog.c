@@ -7,25 +7,24 @@
 #include "output/decode/catalog.h"
 
 #include <pthread.h>
-#include <stdio.h>
 
 #include "base/clock.h"
 #include "base/index.h"
 #include "base/vec.h"
 #include "output/decode/decoding.h"
+#include "output/decode/encryption.h"
 #include "output/decode/fingerprint.h"
 #include "output/decode/json_schema.h"
 #include "output/decode/protobuf.h"
+#include "output/decode/references.h"
 #include "output/decode/schema_cache.h"
 #include "output/decode/schema_source.h"
-#include "output/decode/urls.h"
 
 enum {
     SCHEMAS_BYTES = 64 << 20,
     UNKNOWN_MAX = 10000,
     REFERENCES_MAX = 1000,
     REFERENCE_DEPTH = 32,
-    NAME_MAX_BYTES = 1000,
     SPREAD_MS = 3000, /* a new schema may take this long to reach all servers of a registry */
 };
 
@@ -35,6 +34,7 @@ struct krc_catalog {
     struct krc_schema_source source;
     bool sends_subject[2]; /* for values, for keys */
     bool has_noted_subject;
+    struct krc_partition_map warned;  /* ids, each with a checksum of its warning */
     struct krc_partition_map unknown; /* indexes of `asked_ms` */
     int64_t *asked_ms;
     size_t unknown_count;
@@ -101,6 +101,7 @@ void krc_catalog_free(struct krc_catalog *c)
     krc_registry_free(&c->source.registry);
     krc_schema_cache_free(&c->cache);
     forget_unknown(c);
+    krc_partition_map_free(&c->warned);
     krc_index_free(&c->types);
     krc_arena_free(&c->schemas);
     krc_protobuf_free_all(&c->pools);
@@ -129,58 +130,34 @@ struct assembly {
     struct krc_partition_map seen; /* names of references, with checksums of their paths */
     int references, depth;
     int64_t doubt_ms;
-    bool only_gathers; /* the texts, into the store */
-    const void *type;  /* the last one that was parsed */
+    enum krc_encryption encryption; /* by the rules of the record's own schema */
+    bool only_gathers;              /* the texts, into the store */
+    const void *type;               /* the last one that was parsed */
 };
 
-static int append(struct krc_buffer *path, const char *plain, const char *escaped, krc_error *error)
-{
-    if (escaped == NULL || strlen(escaped) > NAME_MAX_BYTES)
-        return krc_fail(error, KRC_E_CORRUPT, "a reference is not valid");
-    KRC_TRY(krc_buffer_append(path, plain, strlen(plain), error));
-    return krc_url_append_escaped(path, escaped, strlen(escaped), error);
-}
-
-/* The length of ":.CONTEXT:" before a subject; 0: it is in the default context. */
-static size_t context_length(const char *subject)
-{
-    const char *end =
-        subject != NULL && strncmp(subject, ":.", 2) == 0 ? strchr(subject + 2, ':') : NULL;
-    return end != NULL && end - subject < NAME_MAX_BYTES ? (size_t)(end + 1 - subject) : 0;
-}
-
-static int append_artifact(const struct krc_json *reference, struct krc_buffer *path,
-                           krc_error *error)
-{
-    const char *group = krc_json_text_of(reference, "groupId");
-    KRC_TRY(append(path, "/groups/", group != NULL ? group : "default", error));
-    KRC_TRY(append(path, "/artifacts/", krc_json_text_of(reference, "artifactId"), error));
-    KRC_TRY(append(path, "/versions/", krc_json_text_of(reference, "version"), error));
-    return krc_buffer_append(path, "", 1, error);
-}
-
-/* Appends the name and the path, each with a NUL.  A subject without a context is in its parent's.
- * Records may still use a deleted version. */
+/* Appends the name and the path, each with a NUL. */
 static int append_reference(struct assembly *a, const char *parent,
                             const struct krc_json *reference, struct krc_buffer *out,
                             krc_error *error)
 {
     const char *name = krc_json_text_of(reference, "name");
-    const char *subject = krc_json_text_of(reference, "subject");
-    int version = (int)krc_json_natural_of(reference, "version", INT32_MAX);
-    char end[40];
     if (++a->references > REFERENCES_MAX || a->depth > REFERENCE_DEPTH)
         return krc_fail(error, KRC_E_CORRUPT, "too many references");
     name = name != NULL ? name : "";
     KRC_TRY(krc_buffer_append(out, name, strlen(name) + 1, error));
-    if (!krc_schema_id_is_confluent(a->query->frame))
-        return append_artifact(reference, out, error);
-    KRC_TRY(append(out, "/subjects/", "", error));
-    if (context_length(subject) == 0)
-        KRC_TRY(krc_url_append_escaped(out, parent, context_length(parent), error));
-    KRC_TRY(append(out, "", version < 0 ? NULL : subject, error));
-    snprintf(end, sizeof end, "/versions/%d?deleted=true", version);
-    return krc_buffer_append(out, end, strlen(end) + 1, error);
+    return krc_append_reference(out, a->query->frame, parent, reference, error);
+}
+
+static int check_format(const struct assembly *a, const struct krc_json *description,
+                        krc_error *error)
+{
+    const char *format = krc_json_text_of(description, "schemaType");
+    const char *wanted = (const char *[]){"AVRO", "PROTOBUF", "JSON"}[a->query->format];
+    if (format == NULL) /* Apicurio does not say */
+        format = krc_schema_id_is_confluent(a->query->frame) ? "AVRO" : wanted;
+    if (strcmp(format, wanted) != 0 && a->catalog->source.copy_to == NULL)
+        return krc_fail(error, KRC_E_CORRUPT, "its type is %s, not %s", format, wanted);
+    return KRC_OK;
 }
 
 /* Writes the schema and its references.  Trees are too large to keep one for each level. */
@@ -188,13 +165,8 @@ static int flatten(struct assembly *a, const struct krc_json *description, struc
                    krc_error *error)
 {
     const char *schema = krc_json_text_of(description, "schema");
-    const char *format = krc_json_text_of(description, "schemaType");
     const char *subject = krc_json_text_of(description, "subject");
-    const char *wanted = (const char *[]){"AVRO", "PROTOBUF", "JSON"}[a->query->format];
-    if (format == NULL) /* Apicurio does not say */
-        format = krc_schema_id_is_confluent(a->query->frame) ? "AVRO" : wanted;
-    if (strcmp(format, wanted) != 0 && a->catalog->source.copy_to == NULL)
-        return krc_fail(error, KRC_E_CORRUPT, "its type is %s, not %s", format, wanted);
+    KRC_TRY(check_format(a, description, error));
     KRC_TRY(krc_buffer_append(text, schema, strlen(schema) + 1, error));
     for (const struct krc_json *reference =
              krc_json_items(krc_json_member(description, "references"));
@@ -210,7 +182,7 @@ static void note_other_subject(struct assembly *a, const char *path, const char 
     struct krc_catalog *c = a->catalog;
     size_t len = strlen(a->query->topic);
     krc_error text;
-    if (c->has_noted_subject || subject == NULL || context_length(subject) > 0 ||
+    if (c->has_noted_subject || subject == NULL || krc_context_length(subject) > 0 ||
         strstr(path, "?subject=") == NULL ||
         (strncmp(subject, a->query->topic, len) == 0 && subject[len] == '-'))
         return;
@@ -242,6 +214,10 @@ static int resolve(struct assembly *a, const char *name, const char *path, krc_e
         return KRC_OK;
     KRC_TRY(krc_partition_map_add(&a->seen, *name != '\0' ? name : path, 0, checksum, error));
     int rc = assemble(a, name, path, error);
+    /* Archives from before 0.8.0 lack the latest versions, and the command must still read them. */
+    if ((rc == 0 || rc == KRC_E_NOT_FOUND) && krc_is_path_of_latest(path) &&
+        a->query->asking != KRC_ASK_AGAIN)
+        return krc_fail(error, KRC_E_CORRUPT, "a reference is not valid");
     return rc != 0 ? rc
                    : krc_fail(error,
                               a->catalog->source.copy_to != NULL ? KRC_E_CORRUPT : KRC_E_NOT_FOUND,
@@ -299,24 +275,29 @@ static int parse_or_share(struct assembly *a, const char *name, const struct krc
     return 1;
 }
 
-/* 1: parsed; 0: there is no such schema. */
+/* 1: parsed; 0: there is no such schema.  Only a schema of another format is the record's fault. */
 static int assemble(struct assembly *a, const char *name, const char *path, krc_error *error)
 {
     struct krc_buffer text = {0};
     struct krc_json *description;
     int rc = krc_schema_source_get(&a->catalog->source, path, a->doubt_ms, &description, error);
-    a->depth++;
+    bool is_of_other_format = rc == 1 && check_format(a, description, NULL) < 0;
+    if (++a->depth == 1 && !a->only_gathers)
+        a->encryption = krc_encryption_of(description);
     if (rc == 1) {
         note_other_subject(a, path, krc_json_text_of(description, "subject"));
         rc = flatten(a, description, &text, error);
     }
     krc_json_free(description);
+    if (rc == 1 && a->encryption == KRC_ENCRYPTS_PAYLOAD)
+        rc = krc_fail(error, KRC_E_CORRUPT,
+                      "its rule ENCRYPT_PAYLOAD encrypts the records, and krc does not decrypt");
     if (rc == 1)
         rc = (a->depth == 1 && !a->only_gathers ? parse_or_share
                                                 : parse_with_references)(a, name, &text, error);
     a->depth--;
     krc_buffer_free(&text);
-    return rc;
+    return is_of_other_format ? rc : krc_blame_schema(rc, error);
 }
 
 /* Parsing uses memory for good, so it must not begin while a text may still fail to arrive. */
@@ -418,6 +399,32 @@ static bool is_still_unknown(const struct krc_catalog *c, const char *path, int6
     return asked != NULL && (timestamp_ms <= c->asked_ms[*asked] || is_future);
 }
 
+/* Topics may share a schema, which still gets only one warning.  Without memory, it is repeated. */
+static void warn_of_schema(const struct assembly *a, const char *fault, const char *detail)
+{
+    const struct krc_field_decoder_owner *owner = a->catalog->source.registry.owner;
+    char id[KRC_UUID_TEXT_SIZE];
+    krc_error text;
+    (void)krc_fail(&text, KRC_E_CORRUPT, "schema %s %s: %s",
+                   krc_schema_id_text(a->query->frame, id), fault, detail);
+    int32_t checksum =
+        (int32_t)(krc_fingerprint(KRC_FINGERPRINT_EMPTY, detail, strlen(detail)) & INT32_MAX);
+    if (krc_partition_map_add(&a->catalog->warned, id, checksum, 0, NULL) != 1)
+        owner->note(owner->arg, KRC_KIND_SCHEMA_WARNING, a->query->topic, text.message);
+}
+
+/* `rc` is the result of the assembly.  JSON is still decoded if its schema is unusable. */
+static void warn_if_due(const struct assembly *a, int rc, const krc_error *error)
+{
+    if (rc == KRC_E_CORRUPT && krc_error_kind(error) == KRC_KIND_UNUSABLE_SCHEMA &&
+        (a->query->format != KRC_SCHEMA_JSON || a->encryption == KRC_ENCRYPTS_PAYLOAD))
+        warn_of_schema(a, "is unusable, so even its sound records cannot be decoded",
+                       error->message);
+    else if (rc == 1 && a->encryption == KRC_ENCRYPTS_FIELDS)
+        warn_of_schema(a, "has a rule ENCRYPT",
+                       "krc does not decrypt, so the encrypted fields arrive as ciphertext");
+}
+
 static int learn(struct krc_catalog *c, const struct krc_schema_query *query, const char *path,
                  krc_error *error)
 {
@@ -428,6 +435,7 @@ static int learn(struct krc_catalog *c, const struct krc_schema_query *query, co
     int rc = may_fail_often ? gather_texts(a, path, error) : 1;
     if (rc == 1)
         rc = assemble(&a, "the schema", path, error);
+    warn_if_due(&a, rc, error);
     free_assembly(&a);
     if (rc == KRC_E_NOT_FOUND && query->format == KRC_SCHEMA_JSON &&
         *c->source.registry.urls == '\0')
@@ -450,14 +458,11 @@ static int write_path(const struct krc_catalog *c, const struct krc_schema_query
                                         [KRC_ID_GUID] = "/schemas/guids/",
                                         [KRC_ID_GLOBAL] = "/ids/globalIds/",
                                         [KRC_ID_CONTENT] = "/ids/contentIds/"};
-    if (query->frame->kind == KRC_ID_GUID)
-        krc_uuid_text(id, query->frame->bytes);
-    else
-        snprintf(id, KRC_UUID_TEXT_SIZE, "%lld", (long long)query->frame->id);
-    KRC_TRY(append(path, prefixes[query->frame->kind], id, error));
+    KRC_TRY(krc_append_to_path(path, prefixes[query->frame->kind],
+                               krc_schema_id_text(query->frame, id), error));
     if (query->frame->kind == KRC_ID_CONFLUENT && c->sends_subject[query->is_key]) {
-        KRC_TRY(append(path, "?subject=", query->topic, error));
-        KRC_TRY(append(path, query->is_key ? "-key" : "-value", "", error));
+        KRC_TRY(krc_append_to_path(path, "?subject=", query->topic, error));
+        KRC_TRY(krc_append_to_path(path, query->is_key ? "-key" : "-value", "", error));
     }
     return krc_buffer_append(path, "", 1, error);
 }
@@ -500,7 +505,9 @@ static int find(struct krc_catalog *c, const struct krc_schema_query *query, con
     if (schema == NULL)
         return krc_fail(error, KRC_E_CORRUPT, "the registry has no schema %s", id);
     if ((*type = schema->type) == NULL)
-        return krc_fail(error, KRC_E_CORRUPT, "cannot use schema %s: %s", id, schema->why);
+        return krc_error_set_kind(
+            schema->kind,
+            krc_fail(error, KRC_E_CORRUPT, "cannot use schema %s: %s", id, schema->why), error);
     return KRC_OK;
 }
 

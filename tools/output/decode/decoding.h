@@ -30,6 +30,12 @@ static inline bool krc_decoding_ok(const struct krc_decoding *d)
 
 void krc_decoding_refuse(struct krc_decoding *d, const char *why);
 
+/* Returns `rc`.  If that is KRC_E_CORRUPT, it marks the error as a fault of the schema, not of the record. */
+static inline int krc_blame_schema(int rc, krc_error *error)
+{
+    return rc == KRC_E_CORRUPT ? krc_error_set_kind(KRC_KIND_UNUSABLE_SCHEMA, rc, error) : rc;
+}
+
 /* Takes `len` bytes.  The result is empty after a failure. */
 static inline struct krc_bytes krc_decoding_take(struct krc_decoding *d, int64_t len)
 {

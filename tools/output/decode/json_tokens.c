@@ -3,48 +3,66 @@
  */
 #include "output/decode/json_tokens.h"
 
-#include <float.h>
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/utf8.h"
+#include "output/decode/reals.h"
 
 enum { NUMBER_DIGITS_MAX = 990, MANTISSA_DIGITS = 19 };
 
-/* ---- Strings --------------------------------------------------------------------------------- */
-
-/* After the opening quote.  Returns whether the string has escapes. */
-static inline bool pass_string(struct krc_cursor *in)
+static bool take_letter(struct krc_cursor *in, uint8_t c)
 {
-    bool has_escapes = false;
-    while ((in->p = krc_json_end_of_plain_text(in->p, in->end)) < in->end - 1 && *in->p == '\\') {
-        has_escapes = true;
-        in->p += 2;
-    }
-    if (in->p < in->end && *in->p == '"')
-        in->p++;
-    else
-        in->failed = true;
-    return has_escapes;
+    if (in->p == in->end || *in->p != c)
+        return false;
+    in->p++;
+    return true;
 }
 
-/* Returns the end; NULL: an escape is not valid. */
-static char *unescape_string(char *out, const char *at, const char *end)
+/* ---- Strings --------------------------------------------------------------------------------- */
+
+/* After the opening quote. */
+static inline void pass_string(struct krc_cursor *in)
 {
-    static const char names[] = "\"\\/bfnrt", letters[] = "\"\\/\b\f\n\r\t";
-    for (size_t len; at < end; at += len) {
-        const char *name = *at == '\\' ? memchr(names, at[1], sizeof names - 1) : NULL;
-        uint32_t character;
-        if (*at != '\\' || name != NULL) {
-            *out++ = name != NULL ? letters[name - names] : *at;
-            len = name != NULL ? 2 : 1;
-        } else if ((len = krc_utf16_unescape(at, (size_t)(end - at), &character)) > 0) {
-            out += krc_utf8_encode(out, character);
-        } else {
-            return NULL;
-        }
+    while ((in->p = krc_json_end_of_plain_text(in->p, in->end)) < in->end - 1 && *in->p == '\\')
+        in->p += 2;
+    in->failed |= !take_letter(in, '"');
+}
+
+/* Writes the character of the escape at the cursor, and returns the end. */
+static inline uint8_t *unescape_character(struct krc_cursor *in, uint8_t *out)
+{
+    static const uint8_t letters[256] = {['"'] = '"',  ['\\'] = '\\', ['/'] = '/',  ['b'] = '\b',
+                                         ['f'] = '\f', ['n'] = '\n',  ['r'] = '\r', ['t'] = '\t'};
+    uint32_t character;
+    if (letters[in->p[1]] != 0) {
+        *out = letters[in->p[1]];
+        in->p += 2;
+        return out + 1;
     }
+    size_t len = krc_utf16_unescape((const char *)in->p, krc_left(in), &character);
+    in->p += len;
+    in->failed |= len == 0;
+    return len > 0 ? out + krc_utf8_encode((char *)out, character) : out;
+}
+
+/* Copies a string up to its closing quote, and returns the end of the copy.  `out` has room for the rest
+ * of the input. */
+static uint8_t *unescape_string(struct krc_cursor *in, uint8_t *out)
+{
+    struct krc_cursor at = *in;
+    while (!at.failed && krc_left(&at) >= 2 && *at.p != '"' && *at.p >= ' ') {
+        if (*at.p == '\\') {
+            out = unescape_character(&at, out);
+            continue;
+        }
+        size_t len = (size_t)(krc_json_end_of_plain_text(at.p, at.end) - at.p);
+        memcpy(out, at.p, len);
+        out += len;
+        at.p += len;
+    }
+    *in = at;
     return out;
 }
 
@@ -53,15 +71,17 @@ int krc_json_take_string(struct krc_cursor *in, struct krc_buffer *scratch,
 {
     in->failed |= !krc_json_take(in, '"');
     const uint8_t *first = in->p;
-    bool has_escapes = pass_string(in);
-    *string = (struct krc_bytes){first, in->failed ? 0 : (size_t)(in->p - 1 - first)};
-    if (!has_escapes || in->failed)
-        return KRC_OK;
-    KRC_TRY(krc_buffer_reserve(scratch, string->len, error));
-    char *out = (char *)scratch->data;
-    const char *end = unescape_string(out, (const char *)first, (const char *)first + string->len);
-    in->failed = end == NULL;
-    *string = (struct krc_bytes){scratch->data, end != NULL ? (size_t)(end - out) : 0};
+    in->p = krc_json_end_of_plain_text(first, in->end);
+    *string = (struct krc_bytes){first, (size_t)(in->p - first)};
+    if (in->p < in->end && *in->p == '\\') {
+        KRC_TRY(krc_buffer_reserve(scratch, (size_t)(in->end - first), error));
+        memcpy(scratch->data, first, string->len);
+        const uint8_t *end = unescape_string(in, scratch->data + string->len);
+        *string = (struct krc_bytes){scratch->data, (size_t)(end - scratch->data)};
+    }
+    in->failed |= !take_letter(in, '"');
+    if (in->failed)
+        string->len = 0;
     return KRC_OK;
 }
 
@@ -75,21 +95,13 @@ struct krc_bytes krc_json_take_value(struct krc_cursor *in)
             break;
         in->p++;
         if (c == '"')
-            (void)pass_string(in);
+            pass_string(in);
         depth = depth + (c == '{' || c == '[') - (c == '}' || c == ']');
     }
     return (struct krc_bytes){first, (size_t)(in->p - first)};
 }
 
 /* ---- Numbers --------------------------------------------------------------------------------- */
-
-static bool take_letter(struct krc_cursor *in, uint8_t c)
-{
-    if (in->p == in->end || *in->p != c)
-        return false;
-    in->p++;
-    return true;
-}
 
 struct krc_json_number krc_json_take_number(struct krc_cursor *in)
 {
@@ -135,11 +147,17 @@ static bool to_magnitude(struct krc_json_number n, uint64_t *magnitude)
     return !overflows;
 }
 
+bool krc_json_to_magnitude(const struct krc_json_number *n, uint64_t *magnitude)
+{
+    *magnitude = n->mantissa;
+    return (n->exponent == 0 && n->count <= MANTISSA_DIGITS) ||
+           to_magnitude(without_zeros(*n), magnitude);
+}
+
 bool krc_json_to_integer(const struct krc_json_number *n, int64_t *integer)
 {
-    uint64_t magnitude = n->mantissa;
-    if ((n->exponent != 0 || n->count > MANTISSA_DIGITS) &&
-        !to_magnitude(without_zeros(*n), &magnitude))
+    uint64_t magnitude;
+    if (!krc_json_to_magnitude(n, &magnitude))
         return false;
     *integer = (int64_t)(n->is_negative ? -magnitude : magnitude);
     return magnitude <= (uint64_t)INT64_MAX + n->is_negative;
@@ -156,17 +174,21 @@ static double parse_real(const struct krc_json_number *n, bool is_float)
     return is_float ? strtof(text, NULL) : strtod(text, NULL);
 }
 
-/* One division of two exact doubles is rounded correctly. */
+/* Leading zeros, as in 0.001, do not make the mantissa wrap around. */
+static bool has_whole_mantissa(const struct krc_json_number *n)
+{
+    size_t count = n->count;
+    for (const uint8_t *at = n->digits.data; count > MANTISSA_DIGITS && *at <= '0'; at++)
+        count -= *at == '0';
+    return count <= MANTISSA_DIGITS;
+}
+
 bool krc_json_to_real(const struct krc_json_number *n, bool is_float, double *real)
 {
-    static const double powers[] = {1,   1e1, 1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
-                                    1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15};
     if (n->count > NUMBER_DIGITS_MAX)
         return false;
-    bool is_short = n->count <= DBL_DIG && n->exponent <= 0 && n->exponent >= -DBL_DIG;
-    *real = FLT_EVAL_METHOD == 0 && is_short && !is_float
-                ? (double)n->mantissa / powers[-n->exponent]
-                : parse_real(n, is_float);
+    *real = !is_float && has_whole_mantissa(n) ? krc_nearest_double(n->mantissa, n->exponent)
+                                               : parse_real(n, is_float);
     *real = n->is_negative ? -*real : *real;
     return isfinite(*real);
 }

@@ -113,6 +113,7 @@ bool krc_json_is_kept(const struct krc_json_number *number, double real);
  * These convert a number.  False: it is out of range, or is not whole.  A decimal is written into
  * `room`.
  */
+bool krc_json_to_magnitude(const struct krc_json_number *number, uint64_t *magnitude);
 bool krc_json_to_integer(const struct krc_json_number *number, int64_t *integer);
 bool krc_json_to_real(const struct krc_json_number *number, bool is_float, double *real);
 bool krc_json_to_decimal(const struct krc_json_number *number, uint8_t room[KRC_DECIMAL_BYTES_MAX],

@@ -10,10 +10,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/base64.h"
 #include "base/crc.h"
 #include "base/library.h"
 #include "base/vec.h"
 #include "output/decode/fingerprint.h"
+#include "output/decode/reals.h"
 
 #define MODULE_FILE "krc-protobuf.so"
 
@@ -165,12 +167,47 @@ const struct krc_proto_message *krc_message_like(const struct krc_proto_pool *po
     return module->like(pool, name);
 }
 
+/* Converts a consumer's values to those that their JSON has, without printing and parsing it. */
+struct json_converter {
+    struct krc_visitor visitor, *next;
+    struct krc_buffer base64;
+};
+
+static int convert_like_json(struct krc_visitor *visitor, const struct krc_value *value,
+                             krc_error *error)
+{
+    struct json_converter *c = (struct json_converter *)visitor;
+    if (value->type == KRC_VALUE_FLOAT || value->type == KRC_VALUE_DOUBLE) {
+        const struct krc_value number =
+            krc_real_as_printed(value->real, value->type == KRC_VALUE_FLOAT);
+        return c->next->visit(c->next, &number, error);
+    }
+    if (value->type != KRC_VALUE_BYTES)
+        return c->next->visit(c->next, value, error);
+    size_t len = krc_base64_size(value->bytes.len);
+    KRC_TRY(krc_buffer_reserve(&c->base64, len + 1, error));
+    krc_base64_encode(c->base64.data, value->bytes);
+    return c->next->visit(
+        c->next, &(struct krc_value){KRC_VALUE_STRING, .bytes = {c->base64.data, len}}, error);
+}
+
+static int decode_for_python(const struct krc_proto_message *message, struct krc_bytes data,
+                             struct krc_visitor *visitor, krc_error *error)
+{
+    struct json_converter c = {{convert_like_json, .dialect = KRC_DIALECT_CONSUMER},
+                               .next = visitor};
+    int rc = module->decode(message, data, &c.visitor, error);
+    krc_buffer_free(&c.base64);
+    return rc;
+}
+
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message)
 {
     krc_error why;
     if (!krc_decoding_ok(d))
         return false;
-    int rc = module->decode(message, krc_decoding_take_rest(d), d->visitor, &why);
+    int rc = (d->visitor->dialect == KRC_DIALECT_PYTHON ? decode_for_python : module->decode)(
+        message, krc_decoding_take_rest(d), d->visitor, &why);
     d->rc = pass_on(rc, &why, d->error);
     return rc == 1;
 }

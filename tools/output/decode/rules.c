@@ -9,6 +9,7 @@
 #include "base/utf8.h"
 #include "output/decode/avro.h"
 #include "output/decode/fingerprint.h"
+#include "output/decode/json_document.h"
 #include "output/decode/json_omissions.h"
 #include "output/decode/json_schema.h"
 #include "output/decode/json_values.h"
@@ -79,7 +80,11 @@ static void decode_pack(struct krc_decode_task *t)
 static void decode_json(struct krc_decode_task *t)
 {
     take_frame(t);
-    if (begin_value(t, t->rule->setting))
+    if (!begin_value(t, t->rule->setting))
+        return;
+    if (t->d.visitor->dialect == KRC_DIALECT_PYTHON)
+        krc_visit_document(&t->d);
+    else
         KRC_VISIT(&t->d, JSON, .bytes = krc_decoding_take_rest(&t->d));
 }
 
@@ -116,8 +121,10 @@ static const void *find_avro(struct krc_decode_task *t)
     else if (schema == NULL && t->frame.kind >= KRC_ID_FINGERPRINT)
         krc_decoding_refuse(&t->d, "the frame is AWS Glue's or Avro's own; decode it as avro:FILE");
     else if (has_other_fingerprint(t))
-        krc_decoding_refuse(&t->d,
-                            "the data has the fingerprint of another schema than the file's");
+        t->d.rc = krc_blame_schema(
+            krc_fail(t->d.error, KRC_E_CORRUPT,
+                     "the data has the fingerprint of another schema than the file's"),
+            t->d.error);
     else if (schema == NULL)
         schema = ask_catalog(t);
     return schema;
@@ -414,8 +421,8 @@ int krc_rule_set(struct krc_field_decoder *d, struct krc_decode_rule *rule, cons
                         "string, uuid, bytes, or letters for numbers such as i or q",
                         rule->name, text);
     rule->is_text = rule->row->decode == decode_string || rule->row->decode == decode_uuid;
-    rule->has_objects =
-        rule->row->decode == decode_string || rule->row->describe == krc_describe_avro;
+    rule->has_objects = rule->row->decode == decode_string || rule->row->decode == decode_json ||
+                        rule->row->schema != KRC_NO_SCHEMA;
     if (rule->row->schema == KRC_NO_SCHEMA)
         return KRC_OK;
     bool is_protobuf = rule->row->format == KRC_SCHEMA_PROTOBUF;

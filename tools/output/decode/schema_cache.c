@@ -40,8 +40,9 @@ int krc_schema_cache_add(struct krc_schema_cache *c, struct krc_arena *arena,
     const char *topic = krc_arena_text(arena, krc_bytes_of(query->topic));
     if (schema == NULL || why == NULL || topic == NULL)
         return krc_fail_nomem(error, sizeof *schema);
-    *schema = (struct krc_known_schema){
-        schema_key_of(query), strstr(path, "?subject=") != NULL ? topic : NULL, type, why};
+    *schema = (struct krc_known_schema){schema_key_of(query),
+                                        strstr(path, "?subject=") != NULL ? topic : NULL, type, why,
+                                        type != NULL ? KRC_KIND_OTHER : krc_error_kind(error)};
     pthread_mutex_lock(&c->mutex);
     int rc = KRC_GROW(c->list, c->count, error);
     if (rc >= 0) {

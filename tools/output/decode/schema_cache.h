@@ -24,7 +24,9 @@ struct krc_known_schema {
     struct krc_schema_key key;
     const char *topic; /* NULL: the id means the same in all topics */
     const void *type;
-    const char *why; /* explains a `type` of NULL */
+    /* If `type` is NULL, these are the message and the kind of the error. */
+    const char *why;
+    enum krc_kind kind;
 };
 
 enum { KRC_RECENT_SCHEMAS = 1024 };

@@ -11,6 +11,7 @@
  */
 #include "output/decode/schema_id.h"
 
+#include <stdio.h>
 #include <zlib.h>
 
 #include "base/bytes.h"
@@ -110,6 +111,15 @@ void krc_schema_id_take(struct krc_schema_id *frame, struct krc_decoding *d,
         frame->may_be_apicurio = found[CONTENT].data != NULL || found[GLOBAL].data != NULL ||
                                  (frame->id == 0 && krc_left(&d->in) >= 4);
     }
+}
+
+const char *krc_schema_id_text(const struct krc_schema_id *frame, char text[KRC_UUID_TEXT_SIZE])
+{
+    if (frame->kind == KRC_ID_GUID)
+        krc_uuid_text(text, frame->bytes);
+    else
+        snprintf(text, KRC_UUID_TEXT_SIZE, "%lld", (long long)frame->id);
+    return text;
 }
 
 void krc_schema_id_inflate(struct krc_decoding *d, struct krc_buffer *plain)

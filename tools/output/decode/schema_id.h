@@ -71,6 +71,9 @@ static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
     return frame->kind == KRC_ID_CONFLUENT || frame->kind == KRC_ID_GUID;
 }
 
+/* Writes the id or the GUID, and returns `text`. */
+const char *krc_schema_id_text(const struct krc_schema_id *frame, char text[KRC_UUID_TEXT_SIZE]);
+
 /* Reads the schema id from the start of the data, unless a header names the schema.  An invalid
  * header is refused. */
 void krc_schema_id_take(struct krc_schema_id *frame, struct krc_decoding *d,

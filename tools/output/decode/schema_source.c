@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/json_string.h"
+#include "output/decode/references.h"
 #include "store/schemas.h"
 
 /* ---- The store ----------------------------------------------------------------------------- */
@@ -214,6 +215,8 @@ static bool is_path_of_schema(const char *path)
 static int compare(struct krc_schema_source *c, const char *path, krc_error *error)
 {
     struct krc_buffer then = {0}, now = {0};
+    if (krc_is_path_of_latest(path)) /* the same registry may have a newer version now */
+        return KRC_OK;
     if (!is_path_of_schema(path))
         return krc_fail(
             error, KRC_E_STORE,

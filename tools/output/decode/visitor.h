@@ -33,8 +33,8 @@ enum krc_value_type {
     KRC_VALUE_JSON,      /* a document that has no schema */
     KRC_VALUE_DECIMAL,   /* a big-endian two's complement number, divided by 10^scale */
     KRC_VALUE_UUID,      /* 16 bytes, or 36 characters */
-    KRC_VALUE_DURATION,  /* Avro's 12 bytes; only in KRC_DIALECT_FASTAVRO */
-    KRC_VALUE_UUID_TEXT, /* a text that was not checked; only in KRC_DIALECT_FASTAVRO */
+    KRC_VALUE_DURATION,  /* Avro's 12 bytes; only in KRC_DIALECT_PYTHON */
+    KRC_VALUE_UUID_TEXT, /* a text that was not checked; only in KRC_DIALECT_PYTHON */
     KRC_VALUE_INVALID,   /* replaces an undecodable value, and says why; decoding continues */
 };
 
@@ -42,7 +42,8 @@ enum krc_value_type {
 enum { KRC_DECIMAL_BYTES_MAX = 416, KRC_DECIMAL_SCALE_MAX = 1000 };
 enum { KRC_DECIMAL_TEXT_SIZE = 3 * KRC_DECIMAL_BYTES_MAX + KRC_DECIMAL_SCALE_MAX };
 
-enum { KRC_AVRO_DEPTH_MAX = 500 };
+/* No decoder nests lists, maps and records deeper than this. */
+enum { KRC_VALUE_DEPTH_MAX = 500 };
 
 struct krc_value {
     enum krc_value_type type;
@@ -60,10 +61,12 @@ struct krc_value {
 /* Some data can be presented in several ways. */
 enum krc_value_dialect {
     KRC_DIALECT_COMMAND,
-    /* Protobuf's fields without presence have their defaults, and its 64-bit integers are numbers. */
+    /* Protobuf's fields without presence have their defaults, and its 64-bit integers are numbers.
+     * A field that has no canonical form gets another one, and is never INVALID. */
     KRC_DIALECT_CONSUMER,
-    /* Avro's unions do not name their branches, and the logical types are those that fastavro knows. */
-    KRC_DIALECT_FASTAVRO,
+    /* Avro's unions do not name their branches, and the logical types are those that fastavro knows.
+     * JSON, and the Protobuf of a consumer, have the values that json.loads makes of their text. */
+    KRC_DIALECT_PYTHON,
 };
 
 struct krc_json_shape;

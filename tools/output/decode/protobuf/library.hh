@@ -32,6 +32,11 @@ inline bool has_closed_enum(const pb::FieldDescriptor *field)
     return field->enum_type() != nullptr && field->legacy_enum_field_treated_as_closed();
 }
 
+inline bool requires_utf8(const pb::FieldDescriptor *field)
+{
+    return field->requires_utf8_validation();
+}
+
 #else
 
 #include <google/protobuf/stubs/strutil.h>
@@ -46,6 +51,11 @@ inline bool has_closed_enum(const pb::FieldDescriptor *field)
 {
     return field->enum_type() != nullptr &&
            field->file()->syntax() != pb::FileDescriptor::SYNTAX_PROTO3;
+}
+
+inline bool requires_utf8(const pb::FieldDescriptor *field)
+{
+    return field->file()->syntax() == pb::FileDescriptor::SYNTAX_PROTO3;
 }
 
 #endif

@@ -48,6 +48,7 @@ struct krc_proto_message {
         bool is_long = descriptor->cpp_type() == pb::FieldDescriptor::CPPTYPE_INT64 ||
                        descriptor->cpp_type() == pb::FieldDescriptor::CPPTYPE_UINT64;
         bool is_closed = has_closed_enum(descriptor);
+        bool is_lax_string = type == pb::FieldDescriptor::TYPE_STRING && !requires_utf8(descriptor);
     };
     std::vector<Field> fields;
     std::vector<const Field *> by_number, without_presence; /* both sorted */

@@ -6,8 +6,10 @@
 #include <google/protobuf/util/field_mask_util.h>
 #include <google/protobuf/util/time_util.h>
 
+#include <chrono>
 #include <ctime>
 
+#include "base/utf8.h"
 #include "output/decode/protobuf/walk.hh"
 
 namespace
@@ -49,43 +51,44 @@ krc_value number_of(const Node &n, const pb::FieldDescriptor *f, int i)
     }
 }
 
-std::string text_of(const krc_value &integer)
+bool is_utf8(std::string_view text)
 {
-    if (integer.type == KRC_VALUE_BOOLEAN)
-        return integer.integer != 0 ? "true" : "false";
-    return integer.type == KRC_VALUE_UNSIGNED
-               ? std::to_string(static_cast<uint64_t>(integer.integer))
-               : std::to_string(integer.integer);
+    const auto *bytes = reinterpret_cast<const uint8_t *>(text.data());
+    for (size_t i = 0, len = 0; i < text.size(); i += len)
+        if ((len = bytes[i] < 0x80 ? 1 : krc_utf8_sequence(bytes + i, text.size() - i)) == 0)
+            return false;
+    return true;
 }
 
 /* ---- Well-known messages --------------------------------------------------------------------- */
 
-template <typename Time> std::string time_text(const Node &n, bool is_valid)
+std::string mask_text(const Node &n)
 {
-    Time time;
-    n.require(is_valid && n.int32(1) > -NANOS && n.int32(1) < NANOS);
-    time.set_seconds(n.seconds());
-    time.set_nanos(n.int32(1));
-    return TimeUtil::ToString(time);
+    pb::FieldMask mask;
+    std::string text;
+    n.require(mask.ParseFromString(n.data.SerializeAsString()) &&
+              pb::util::FieldMaskUtil::ToJsonString(mask, &text));
+    return text;
 }
 
-std::string canonical_text(const Node &n)
+std::string duration_text(const Node &n)
 {
-    if (n.type.form == Form::MASK) {
-        pb::FieldMask mask;
-        std::string text;
-        n.require(mask.ParseFromString(n.data.SerializeAsString()) &&
-                  pb::util::FieldMaskUtil::ToJsonString(mask, &text));
-        return text;
-    }
-    int64_t seconds = n.seconds(), nanos = n.int32(1);
-    if (n.type.form == Form::TIMESTAMP)
-        return time_text<pb::Timestamp>(n, seconds >= TimeUtil::kTimestampMinSeconds &&
-                                               seconds <= TimeUtil::kTimestampMaxSeconds &&
-                                               nanos >= 0);
-    return time_text<pb::Duration>(
-        n, seconds >= TimeUtil::kDurationMinSeconds && seconds <= TimeUtil::kDurationMaxSeconds &&
-               (seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0)));
+    pb::Duration duration;
+    int64_t seconds = n.seconds();
+    int nanos = n.int32(1);
+    n.require(seconds >= TimeUtil::kDurationMinSeconds &&
+              seconds <= TimeUtil::kDurationMaxSeconds && nanos > -NANOS && nanos < NANOS &&
+              (seconds == 0 || nanos == 0 || (seconds < 0) == (nanos < 0)));
+    duration.set_seconds(seconds);
+    duration.set_nanos(nanos);
+    return TimeUtil::ToString(duration);
+}
+
+/* Writes the number over the zeros before `end`. */
+void put_before(char *end, int64_t number)
+{
+    for (; number > 0; number /= 10)
+        *--end = static_cast<char>('0' + number % 10);
 }
 
 krc_value date_of(const Node &n)
@@ -112,6 +115,15 @@ krc_value time_of(const Node &n)
 }
 
 } // namespace
+
+std::string text_of(const krc_value &integer)
+{
+    if (integer.type == KRC_VALUE_BOOLEAN)
+        return integer.integer != 0 ? "true" : "false";
+    return integer.type == KRC_VALUE_UNSIGNED
+               ? std::to_string(static_cast<uint64_t>(integer.integer))
+               : std::to_string(integer.integer);
+}
 
 /* Nanoseconds reach only from 1678 to 2261. */
 krc_value timestamp_of(int64_t seconds, int nanos)
@@ -170,6 +182,47 @@ void Walk::long_integer(const krc_value &value) const
                                            : visit(value_of(KRC_VALUE_STRING, text_of(value)));
 }
 
+/* False: the time is out of range.  TimeUtil::ToString takes as long as all the rest of a usual message. */
+bool Walk::timestamp_text(int64_t seconds, int nanos) const
+{
+    namespace chrono = std::chrono;
+    if (seconds < TimeUtil::kTimestampMinSeconds || seconds > TimeUtil::kTimestampMaxSeconds ||
+        nanos < 0 || nanos >= NANOS)
+        return false;
+    const chrono::sys_seconds moment{chrono::seconds{seconds}};
+    const auto day = chrono::floor<chrono::days>(moment);
+    const chrono::year_month_day date{day};
+    const chrono::hh_mm_ss time{moment - day};
+    char text[] = "0000-00-00T00:00:00.000000000Z";
+    put_before(text + 4, static_cast<int>(date.year()));
+    put_before(text + 7, static_cast<unsigned>(date.month()));
+    put_before(text + 10, static_cast<unsigned>(date.day()));
+    put_before(text + 13, time.hours().count());
+    put_before(text + 16, time.minutes().count());
+    put_before(text + 19, time.seconds().count());
+    put_before(text + 29, nanos);
+    size_t end = nanos == 0 ? 19 : nanos % 1'000'000 == 0 ? 23 : nanos % 1000 == 0 ? 26 : 29;
+    text[end] = 'Z';
+    visit(value_of(KRC_VALUE_STRING, std::string_view(text, end + 1)));
+    return true;
+}
+
+/* A consumer gets this object for bytes that cannot be interpreted. */
+void Walk::opaque(std::string_view bytes, const std::string *type_url) const
+{
+    begin_record(type_url);
+    visit(value_of(KRC_VALUE_FIELD, "valueBase64"));
+    visit(value_of(KRC_VALUE_BYTES, bytes));
+    visit(value_of(KRC_VALUE_END_RECORD));
+}
+
+/* proto2 allows any bytes in a string. */
+void Walk::lax_string(std::string_view bytes) const
+{
+    return is_for_consumer() && !is_utf8(bytes) ? opaque(bytes)
+                                                : visit(value_of(KRC_VALUE_STRING, bytes));
+}
+
 void Walk::item(const Node &n, const Field &field, int i)
 {
     const pb::FieldDescriptor *f = field.descriptor;
@@ -180,6 +233,8 @@ void Walk::item(const Node &n, const Field &field, int i)
     case pb::FieldDescriptor::CPPTYPE_ENUM:
         return symbol(f->enum_type(), GET(EnumValue));
     case pb::FieldDescriptor::CPPTYPE_STRING:
+        if (field.is_lax_string)
+            return lax_string(GET(String));
         return visit(value_of(f->type() == pb::FieldDescriptor::TYPE_BYTES ? KRC_VALUE_BYTES
                                                                            : KRC_VALUE_STRING,
                               i < 0 ? n.r->GetStringReference(n.data, f, &spare)
@@ -225,13 +280,18 @@ void Walk::field(const Node &n, const Field &field)
     visit(value_of(KRC_VALUE_END_LIST));
 }
 
-void Walk::record(const Node &n, bool with_defaults, const std::string *type_url)
+void Walk::begin_record(const std::string *type_url) const
 {
     visit(value_of(KRC_VALUE_RECORD));
     if (type_url != nullptr) {
         visit(value_of(KRC_VALUE_FIELD, "@type"));
         visit(value_of(KRC_VALUE_STRING, *type_url));
     }
+}
+
+void Walk::record(const Node &n, bool with_defaults, const std::string *type_url)
+{
+    begin_record(type_url);
     if (type_url != nullptr && n.type.form >= Form::WRAPPER && n.type.form <= Form::JSON) {
         visit(value_of(KRC_VALUE_FIELD, "value"));
         message(n);
@@ -251,6 +311,8 @@ void Walk::any(const Node &n)
     if (url.empty() && bytes.empty())
         return record(n, false);
     const krc_proto_message *type = pool->named(url.substr(url.rfind('/') + 1));
+    if (type == nullptr && is_for_consumer())
+        return opaque(bytes, &url);
     if (type == nullptr)
         return visit(value_of(KRC_VALUE_INVALID,
                               "an Any holds \"" + url + "\", which the schema does not import"));
@@ -263,9 +325,11 @@ void Walk::canonical(const Node &n)
 {
     switch (n.type.form) {
     case Form::TIMESTAMP:
+        return n.require(timestamp_text(n.seconds(), n.int32(1)));
     case Form::DURATION:
+        return visit(value_of(KRC_VALUE_STRING, duration_text(n)));
     case Form::MASK:
-        return visit(value_of(KRC_VALUE_STRING, canonical_text(n)));
+        return visit(value_of(KRC_VALUE_STRING, mask_text(n)));
     case Form::ANY:
         return any(n);
     case Form::WRAPPER:
@@ -301,6 +365,15 @@ void Walk::typed(const Node &n)
     }
 }
 
+/* Google's deserializers do not look into a well-known message, so its record is sound. */
+void Walk::uninterpreted(const Node &n)
+{
+    if (n.type.form != Form::ANY)
+        return record(n, true);
+    const std::string url = n.text(0);
+    opaque(n.text(1), &url);
+}
+
 void Walk::message(const Node &n)
 {
     if (n.depth > DEPTH_MAX)
@@ -309,7 +382,8 @@ void Walk::message(const Node &n)
     try {
         return is_typed() ? typed(n) : canonical(n);
     } catch (const Invalid &invalid) {
-        visit(value_of(KRC_VALUE_INVALID, invalid.why));
+        return is_for_consumer() ? uninterpreted(n)
+                                 : visit(value_of(KRC_VALUE_INVALID, invalid.why));
     }
 }
 

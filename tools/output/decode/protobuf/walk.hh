@@ -37,6 +37,7 @@ struct Invalid {
 enum { DEPTH_MAX = 100 };
 
 krc_value timestamp_of(int64_t seconds, int nanos);
+std::string text_of(const krc_value &integer);
 
 /* Counts memory against the record's limit: two bytes can stand for a thousand fields. */
 void spend(size_t bytes);
@@ -92,12 +93,21 @@ struct Walk {
     {
         return visitor->dialect == KRC_DIALECT_CONSUMER;
     }
+    bool has_defaults() const
+    {
+        return is_for_consumer() || is_typed();
+    }
     void visit(const krc_value &value) const;
     Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
     void message(const Node &n);
     void typed(const Node &n);
     void canonical(const Node &n);
     void any(const Node &n);
+    void opaque(std::string_view bytes, const std::string *type_url = nullptr) const;
+    void lax_string(std::string_view bytes) const;
+    bool timestamp_text(int64_t seconds, int nanos) const;
+    void uninterpreted(const Node &n);
+    void begin_record(const std::string *type_url) const;
     void record(const Node &n, bool with_defaults, const std::string *type_url = nullptr);
     void field(const Node &n, const Field &field);
     void map(const Node &n, const Field &field);
@@ -107,9 +117,13 @@ struct Walk {
 
     /* wire.cc */
     void encoded(const krc_proto_message &type, std::string_view bytes, int depth);
+    bool has_shortcut(const krc_proto_message &type) const;
+    bool plain_timestamp(struct Wire wire) const;
     void plain_record(const krc_proto_message &type, struct Wire wire, int depth);
+    void reordered_record(const krc_proto_message &type, struct Wire wire, int depth);
     void plain_field(const Field &field, struct Wire &wire, int depth);
     void plain_list(const Field &field, struct Wire &wire, int depth);
+    void plain_map(const Field &field, struct Wire &wire, int depth);
     void plain_item(const Field &field, const struct Wire &wire, int depth);
 };
 

@@ -1,6 +1,6 @@
 /*
- * A shortcut into columns.  Serializers write a message's fields once, in the order of their numbers.
- * Such a message is visited straight from its bytes, because reflection is slow.  All others
+ * A shortcut for columns and consumers.  Serializers write a message's fields once, in the order of their
+ * numbers.  Such a message is visited straight from its bytes, because reflection is slow.  All others
  * go to libprotobuf, which knows how repeats merge, and what is invalid.
  *
  *   field   varint (number << 3 | wire type); a varint, 8 bytes, 4 bytes, or a length and bytes
@@ -8,6 +8,7 @@
 #include <google/protobuf/wire_format.h>
 
 #include <algorithm>
+#include <array>
 #include <bit>
 
 #include "output/decode/protobuf/walk.hh"
@@ -79,15 +80,18 @@ int wire_type_of(const Field &field)
     return pb::internal::WireFormat::WireTypeForFieldType(field.type);
 }
 
+bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk);
+
 /* proto2 counts a value that its enum lacks as an unknown field. */
-bool is_plain_field(const Field &field, const Wire &wire)
+bool is_plain_field(const Field &field, const Wire &wire, const Walk &walk)
 {
     const pb::FieldDescriptor *f = field.descriptor;
     if (field.is_closed)
         return wire.type() == Lite::WIRETYPE_VARINT &&
                f->enum_type()->FindValueByNumber(static_cast<int>(wire.bits)) != nullptr;
     if (wire.type() == wire_type_of(field))
-        return !field.is_map;
+        return !field.is_map ||
+               (walk.is_for_consumer() && is_plain(*field.message, {wire.bytes}, walk));
     return wire.type() == Lite::WIRETYPE_LENGTH_DELIMITED && f->is_packable();
 }
 
@@ -116,8 +120,9 @@ bool is_default(const Field &field, const Wire &wire)
     return !field.has_presence && (has_32_bits ? wire.bits & UINT32_MAX : wire.bits) == 0;
 }
 
-bool is_plain(const krc_proto_message &type, Wire wire, bool is_typed)
+bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk)
 {
+    const bool has_defaults = walk.has_defaults();
     auto place = type.by_number.begin();
     for (uint64_t last = 0, oneofs = 0; !wire.rest.empty(); last = wire.number()) {
         if (!wire.next())
@@ -125,8 +130,8 @@ bool is_plain(const krc_proto_message &type, Wire wire, bool is_typed)
         if ((place = seek(type, place, wire.number())) == type.by_number.end())
             return false;
         const Field *at = *place;
-        if (at->number != wire.number() || !is_plain_field(*at, wire) ||
-            (!is_typed && is_default(*at, wire)))
+        if (at->number != wire.number() || !is_plain_field(*at, wire, walk) ||
+            (!has_defaults && is_default(*at, wire)))
             return false;
         const pb::OneofDescriptor *oneof = at->descriptor->real_containing_oneof();
         uint64_t bit = oneof != nullptr ? uint64_t{1} << oneof->index() % 64 : 0;
@@ -169,15 +174,28 @@ krc_value scalar_of(pb::FieldDescriptor::Type type, const Wire &wire)
     }
 }
 
-krc_value plain_timestamp(Wire wire)
+/* Returns the fields 1 and 2 of a plain message that has no others.  An absent one yields its default. */
+std::array<Wire, 2> two_fields_of(Wire wire)
 {
-    uint64_t parts[2] = {};
+    std::array<Wire, 2> fields{};
     while (wire.next())
-        parts[wire.number() == 2] = wire.bits;
-    return timestamp_of(static_cast<int64_t>(parts[0]), static_cast<int>(parts[1]));
+        fields[wire.number() == 2] = wire;
+    return fields;
 }
 
 } // namespace
+
+/* False: nothing was visited, because the time has no text. */
+bool Walk::plain_timestamp(Wire wire) const
+{
+    const auto fields = two_fields_of(wire);
+    const auto seconds = static_cast<int64_t>(fields[0].bits);
+    const auto nanos = static_cast<int>(fields[1].bits);
+    if (!is_typed())
+        return timestamp_text(seconds, nanos);
+    visit(timestamp_of(seconds, nanos));
+    return true;
+}
 
 void Walk::plain_item(const Field &field, const Wire &wire, int depth)
 {
@@ -185,6 +203,8 @@ void Walk::plain_item(const Field &field, const Wire &wire, int depth)
         encoded(*field.message, wire.bytes, depth + 1);
     else if (field.type == pb::FieldDescriptor::TYPE_ENUM)
         symbol(field.descriptor->enum_type(), static_cast<int>(wire.bits));
+    else if (field.is_lax_string)
+        lax_string(wire.bytes);
     else if (field.is_long)
         long_integer(scalar_of(field.type, wire));
     else
@@ -193,7 +213,7 @@ void Walk::plain_item(const Field &field, const Wire &wire, int depth)
 
 void Walk::plain_list(const Field &field, Wire &wire, int depth)
 {
-    visit(value_of(field.is_map ? KRC_VALUE_MAP : KRC_VALUE_LIST));
+    visit(value_of(KRC_VALUE_LIST));
     for (; wire.number() == field.number; wire.next()) {
         if (wire.type() == wire_type_of(field)) {
             plain_item(field, wire, depth);
@@ -204,13 +224,37 @@ void Walk::plain_list(const Field &field, Wire &wire, int depth)
                 throw Failure{"the data is not a valid " +
                               std::string(field.descriptor->full_name())};
     }
-    visit(value_of(field.is_map ? KRC_VALUE_END_MAP : KRC_VALUE_END_LIST));
+    visit(value_of(KRC_VALUE_END_LIST));
+}
+
+/* As in Walk::map, the keys are sorted, and the last entry of a key counts. */
+void Walk::plain_map(const Field &field, Wire &wire, int depth)
+{
+    const krc_proto_message &type = *field.message;
+    std::map<std::string, std::string_view> entries;
+    for (; wire.number() == field.number; wire.next()) {
+        const Wire key = two_fields_of({wire.bytes})[0];
+        const krc_value value = scalar_of(type.fields[0].type, key);
+        std::string_view &entry =
+            entries[value.type == KRC_VALUE_STRING ? std::string(key.bytes) : text_of(value)];
+        if (!entry.empty())
+            parse(type, entry, depth); /* a replaced entry must be valid, too */
+        entry = wire.bytes;
+    }
+    visit(value_of(KRC_VALUE_MAP));
+    for (const auto &[key, entry] : entries) {
+        visit(value_of(KRC_VALUE_FIELD, key));
+        plain_item(type.fields[1], two_fields_of({entry})[1], depth);
+    }
+    visit(value_of(KRC_VALUE_END_MAP));
 }
 
 /* Without a present field, `wire` yields the default. */
 void Walk::plain_field(const Field &field, Wire &wire, int depth)
 {
     visit(value_of(KRC_VALUE_FIELD, field.name, field.index));
+    if (field.is_map)
+        return plain_map(field, wire, depth);
     if (field.descriptor->is_repeated())
         return plain_list(field, wire, depth);
     plain_item(field, wire, depth);
@@ -221,7 +265,7 @@ void Walk::plain_field(const Field &field, Wire &wire, int depth)
 void Walk::plain_record(const krc_proto_message &type, Wire wire, int depth)
 {
     Place at = type.by_number.begin(), end = type.without_presence.end();
-    Place defaulted = is_typed() ? type.without_presence.begin() : end;
+    Place defaulted = has_defaults() ? type.without_presence.begin() : end;
     spend(static_cast<size_t>(end - defaulted) * sizeof(int64_t));
     visit(value_of(KRC_VALUE_RECORD));
     for (wire.next(); wire.tag != 0 || defaulted != end;) {
@@ -237,18 +281,48 @@ void Walk::plain_record(const krc_proto_message &type, Wire wire, int depth)
     visit(value_of(KRC_VALUE_END_RECORD));
 }
 
+/* For a consumer, if the schema does not list the fields in the order of their numbers. */
+void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
+{
+    spend(type.fields.size() * sizeof(int32_t));
+    std::vector<Wire> starts(type.fields.size());
+    for (Place at = type.by_number.begin(); wire.next();) {
+        at = seek(type, at, wire.number());
+        if (Wire &start = starts[(*at)->index]; start.tag == 0)
+            start = wire;
+    }
+    visit(value_of(KRC_VALUE_RECORD));
+    for (const Field &each : type.fields)
+        if (Wire &start = starts[each.index]; start.tag != 0 || !each.has_presence)
+            plain_field(each, start, depth);
+    visit(value_of(KRC_VALUE_END_RECORD));
+}
+
 /* A column of JSON, such as that of a recursive message, has its fields in the schema's order. */
+bool Walk::has_shortcut(const krc_proto_message &type) const
+{
+    if (is_for_consumer())
+        return type.form < Form::DURATION || type.form > Form::JSON;
+    if (is_typed())
+        return type.form == Form::FIELDS || type.form == Form::TIMESTAMP;
+    return type.form == Form::FIELDS && type.is_in_order && visitor->is_typed != nullptr;
+}
+
 void Walk::encoded(const krc_proto_message &type, std::string_view bytes, int depth)
 {
     Wire wire{bytes};
-    bool has_types = is_typed();
-    bool has_shortcut =
-        has_types ? type.form == Form::FIELDS || type.form == Form::TIMESTAMP
-                  : type.form == Form::FIELDS && type.is_in_order && visitor->is_typed != nullptr;
     if (depth > DEPTH_MAX)
         return visit(value_of(KRC_VALUE_INVALID, "messages are nested too deep"));
-    if (!has_shortcut || !is_plain(type, wire, has_types))
+    if (!has_shortcut(type) || !is_plain(type, wire, *this))
         return message(parse(type, bytes, depth));
-    return type.form == Form::TIMESTAMP ? visit(plain_timestamp(wire))
-                                        : plain_record(type, wire, depth);
+    if (type.form == Form::TIMESTAMP) {
+        if (!plain_timestamp(wire))
+            message(parse(type, bytes, depth));
+    } else if (type.form == Form::WRAPPER) {
+        plain_item(type.fields[0], two_fields_of(wire)[0], depth);
+    } else if (is_for_consumer() && !type.is_in_order) {
+        reordered_record(type, wire, depth);
+    } else {
+        plain_record(type, wire, depth);
+    }
 }
