@@ -125,8 +125,8 @@ bench-sql: ## COPY into PostgreSQL, with krc.sql and with the usual recipe on co
 
 .PHONY: bench-decoding
 bench-decoding: $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed judges
-bench-decoding: ## Avro in Python, also into PostgreSQL, beside AvroDeserializer and fastavro
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) \
+bench-decoding: ## Avro, Protobuf and JSON in Python, beside the usual deserializers
+	@KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) \
 	    PYTHONPATH=$(BUILD)/python:tests/kafka:tests/formats:$$(echo $(DRIVERS)/lib/*/site-packages) \
 	    $(JUDGES)/bin/python -B bench/decoding.py $(BENCH_OUT)
 

@@ -17,6 +17,7 @@ from typing import Any
 
 from confluent_kafka import Producer
 from databases import Postgres
+from deserializers import section as deserializers_section
 from kafka import Broker, Helper
 from measure import ratio, table
 from processes import end_all, start
@@ -25,7 +26,7 @@ from topics import Registry, Topic, array, decimal_type, logical, record
 RUNS, TOTAL = int(os.environ.get("BENCH_RUNS", 3)), 20_000
 LIVE_RATE, LIVE_TOTAL = 300, 450
 LIBRARIES = "krc", "AvroDeserializer", "fastavro"
-COLUMNS = ["records in a batch", "krc", "`AvroDeserializer`", "fastavro by hand", "ratio"]
+COLUMNS = ["records in a stored batch", "krc", "`AvroDeserializer`", "fastavro by hand", "ratio"]
 ORDER = record(
     "shop.Order",
     id="long",
@@ -124,7 +125,8 @@ def decoding_section() -> str:
 
 A group member in Python {platform.python_version()} reads and decodes {TOTAL:,} orders of about
 {mean(map(len, jobs.values)):.0f} bytes (`make bench-decoding`). Each has a nested record, an array
-of one to four records, a decimal and a timestamp. The other two columns use confluent-kafka
+of one to four records, a decimal and a timestamp. krc has `batch.merge.records=500`.
+The other two columns use confluent-kafka
 {version("confluent-kafka")} with `consume()`, and fastavro {version("fastavro")}. In the last row,
 psycopg copies four columns, with the offsets in each transaction of 500 records.
 
@@ -136,6 +138,6 @@ medians of {RUNS} runs. The ratio compares krc with `AvroDeserializer`.
 
 if __name__ == "__main__":
     try:
-        print(decoding_section(), end="")
+        print(decoding_section(), deserializers_section(), sep="\n", end="")
     finally:
         end_all()

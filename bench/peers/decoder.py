@@ -17,7 +17,7 @@ properties: dict[str, Any] = {"bootstrap.servers": servers, "group.id": os.urand
 properties["auto.offset.reset"] = "earliest"
 total = left = int(total_text)
 id_sum, timed, began = 0, 0, 0.0
-RECORDS = 500  # in a transaction
+RECORDS = 500  # in a transaction, and in a merged batch
 
 
 def count(orders: list[Any]) -> None:
@@ -54,6 +54,7 @@ def with_krc() -> None:
             saver.stop()
 
     properties.update({"decode.value": "avro", "schema.registry.url": registry})
+    properties["batch.merge.records"] = RECORDS
     if database:
         with krc.sql.Consumer(properties, connect) as saver:
             saver.join(topic)
