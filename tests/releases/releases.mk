@@ -13,6 +13,6 @@ check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the re
 
 check-releases: $(if $(filter formats all,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)
 check-releases: $(if $(filter s3 all,$(SUITES)),$(S3_SERVERS))
-check-releases: $(if $(filter sql all,$(SUITES)),build/sql/installed $(if $(ONLY),,brokers))
+check-releases: $(if $(filter sql all,$(SUITES)),build/sql/installed $(MYSQLD) $(if $(ONLY),,brokers $(BROKERS)/mirror/libs))
 check-releases: $(if $(filter brokers all,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
                     $(BROKERS)/mirror/libs $(if $(ONLY),,$(TRANSLATE_NEEDS) $(FRAMEWORKS)))

@@ -58,6 +58,11 @@ $(POSTGRES): examples/member_postgres.c
 	@mkdir -p $(@D)
 	@$(COMPILE) $< -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq)
 
+SAVERS := $(if $(wildcard tests/sql/member.c),$(BUILD)/tests/sql/POSTGRES $(BUILD)/tests/sql/SQLITE)
+$(SAVERS): tests/sql/member.c examples/saver/saver.c
+	@mkdir -p $(@D)
+	@$(COMPILE) -DSAVER_$(@F) $^ -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq sqlite3)
+
 $(CONSUMERS): tests/s3/consumer.c $(TODAY)/libkrc.a
 	@mkdir -p $(@D)
 	@$(COMPILE) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $^ -o $@ $(LIBS)
@@ -112,7 +117,7 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .DELETE_ON_ERROR:
 .PHONY: check
 check: $(C_BIN) $(BROKERS) $(JOBS) $(LIVES) $(if $(filter %/check.sh,$(SCRIPTS))$(SCENARIOS),$(EXAMPLES)) \
-       $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES))
+       $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES) $(SAVERS))
 	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \

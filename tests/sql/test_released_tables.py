@@ -7,7 +7,8 @@ import pytest
 
 import krc.sql
 
-SAMPLES = sorted(Path("tests/data/releases").glob("*-consumers.json"))
+PATHS = sorted(Path("tests/data/releases").glob("*-consumers.json"))
+SAMPLES = {path.name[:8]: json.loads(path.read_text()) for path in PATHS}
 FIXTURES = {"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}
 
 
@@ -15,10 +16,10 @@ def places(batches):
     return [(batch.partition, offset) for batch in batches for offset in batch.offsets()]
 
 
-@pytest.mark.parametrize("path", SAMPLES, ids=lambda path: path.name[:8])
-@pytest.mark.parametrize("dialect", ["postgresql", "mariadb", "sqlite"])
-def test_its_tables_go_on(databases, path, dialect):
-    sample, server, saved = json.loads(path.read_text()), databases[dialect], []
+@pytest.mark.parametrize(("release", "dialect"),
+                         [(it, dialect) for it in SAMPLES for dialect in SAMPLES[it]["schemas"]])
+def test_its_tables_go_on(empty, release, dialect):
+    sample, server, saved = SAMPLES[release], empty(dialect.replace("mysql", "mysql8")), []
     server.query(*filter(str.strip, sample["schemas"][dialect].split(";")), *sample["rows"])
     for _ in range(2):
         with krc.sql.Consumer(FIXTURES, server.connect) as consumer:

@@ -17,6 +17,7 @@ from brokers import Cluster
 import krc.sql
 
 RELEASES = Path("tests/data/releases")
+DIALECTS = "postgresql", "mariadb", "mysql", "sqlite"
 FIXTURES = {"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}
 
 
@@ -57,7 +58,7 @@ def record(cluster, folder):
         "checkpoint": checkpoints[-1],
         "mark": [committed.offset, committed.metadata],
         "sqlite": dump(folder / "cluster.db"),
-        "schemas": {name: krc.sql.schema(name) for name in ("postgresql", "mariadb", "sqlite")},
+        "schemas": {name: krc.sql.schema(name) for name in DIALECTS},
         "rows": [row.replace('"', "", 2) for row in rows],
     }
 
