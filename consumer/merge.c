@@ -8,9 +8,11 @@
 enum { VIEW_SIZE = sizeof(struct krc_record), VIEW_ALIGNMENT = _Alignof(struct krc_record) };
 
 struct merging {
-    struct krc_sequel sequel; /* must be the first member, because make_room casts it */
+    struct krc_sequel sequel; /* must be the first member, because try_batch casts it */
     struct krc_merger *merger;
     const struct krc_item *first;
+    int64_t records_max;
+    size_t size;      /* the sum of merged_size over all stored batches so far */
     size_t last_size; /* the merged_size of the newest stored batch */
 };
 
@@ -21,7 +23,8 @@ static size_t merged_size(const struct krc_item *item)
 {
     size_t size = sizeof(struct krc_delivery);
     struct krc_records walk = item->records;
-    for (struct krc_record record; krc_records_next(&walk, &record);)
+    struct krc_record record;
+    while (krc_records_next(&walk, &record) && record.offset < item->to)
         size += VIEW_SIZE + record.key.len + record.value.len + record.headers.len;
     return size;
 }
@@ -76,28 +79,58 @@ static void replace_records(struct krc_merger *merger, struct krc_batch *batch)
 
 /* ---- Deciding -------------------------------------------------------------------------------- */
 
-/* Reserves all memory before the position passes the item, so that nothing can fail afterwards. */
-static bool make_room(struct krc_sequel *sequel, const struct krc_item *item)
+static bool has_room_for(const struct merging *m, int64_t records, size_t size)
 {
-    struct merging *m = (struct merging *)sequel;
+    return m->first->count + records <= m->records_max && m->size + size <= KRC_MERGED_BYTES_MAX;
+}
+
+/* Reserves all memory before the position passes the item, so that nothing can fail afterwards. */
+static bool make_room(struct merging *m, const struct krc_item *item)
+{
     struct krc_merger *merger = m->merger;
-    m->last_size = merged_size(item);
-    if (m->last_size > sequel->bytes_left)
-        return false;
-    sequel->bytes_left -= m->last_size;
-    sequel->records_left -= item->count;
     size_t count = (size_t)m->first->count + (size_t)item->count;
+    m->last_size = merged_size(item);
+    if (!has_room_for(m, item->count, m->last_size))
+        return false;
+    m->size += m->last_size;
     return krc_buffer_reserve(&merger->views, count * VIEW_SIZE, NULL) == KRC_OK &&
-           krc_buffer_reserve_within(&merger->copies, KRC_MERGED_BYTES_MAX - sequel->bytes_left,
-                                     KRC_MERGED_BYTES_MAX, NULL) == KRC_OK;
+           krc_buffer_reserve_within(&merger->copies, m->size, KRC_MERGED_BYTES_MAX, NULL) ==
+               KRC_OK;
+}
+
+/* Passed offsets raise an event exactly if they have an explanation. */
+static bool admit(struct merging *m, const struct krc_item *item)
+{
+    if (item->type == KRC_ITEM_PASSED)
+        return item->why[0] == '\0';
+    return item->type == KRC_ITEM_RECORDS &&
+           item->records.timestamp_type == m->first->records.timestamp_type && make_room(m, item);
+}
+
+/* Classifies a batch on trial.  Unless it is admitted, it stays with its source, also after an error. */
+static int try_batch(struct krc_filter *filter, struct krc_source *source,
+                     const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,
+                     struct krc_item *item, bool *taken, krc_error *error)
+{
+    struct merging *m = (struct merging *)filter->sequel;
+    struct krc_filter trial = *filter;
+    /* Do not open records that are known to be too many, and decompress no more than can fit. */
+    trial.only_passes = m->first->count + (int64_t)batch->header.count > m->records_max;
+    trial.max_decompressed_bytes = (size_t)krc_least((int64_t)filter->max_decompressed_bytes,
+                                                     KRC_MERGED_BYTES_MAX - (int64_t)m->size);
+    if (batch->header.leader_epoch == m->first->epoch &&
+        krc_classify_batch(&trial, source, batch, until, scratch, item, taken, error) ==
+            KRC_ANSWERED &&
+        admit(m, item))
+        return KRC_ANSWERED;
+    return krc_leave_batch(item, taken);
 }
 
 /* The next stored batch is likely as large as the last one.  If that size does not fit, a trial
  * would only decompress it twice. */
 static bool wants_more(const struct merging *m)
 {
-    return m->first->count < m->merger->records && m->sequel.records_left > 0 &&
-           m->last_size <= m->sequel.bytes_left;
+    return m->first->count < m->merger->records && has_room_for(m, 1, m->last_size);
 }
 
 const struct krc_chunk *krc_merge(struct krc_merger *merger, krc_batch *batch)
@@ -105,18 +138,11 @@ const struct krc_chunk *krc_merge(struct krc_merger *merger, krc_batch *batch)
     struct krc_item *first = &batch->item, next;
     struct krc_delivery *last = batch->delivery;
     const struct krc_chunk *chunk = first->batch.chunk;
-    size_t size = merged_size(first);
     /* In Kafka 0.7, offsets are positions in a file, and several records may share one. */
-    if (size > KRC_MERGED_BYTES_MAX || first->batch.header.magic == KRC_MAGIC_07)
+    if (first->batch.header.magic == KRC_MAGIC_07)
         return chunk;
-    struct merging m = {.sequel = {.epoch = first->epoch,
-                                   .timestamp_type = first->records.timestamp_type,
-                                   .records_left = batch->krc->pace.records_max - first->count,
-                                   .bytes_left = KRC_MERGED_BYTES_MAX - size,
-                                   .make_room = make_room},
-                        .merger = merger,
-                        .first = first,
-                        .last_size = size};
+    struct merging m = {{try_batch}, merger, first, .records_max = batch->krc->pace.records_max};
+    m.size = m.last_size = merged_size(first);
     while (wants_more(&m) &&
            krc_assigned_next_part(batch->assigned, &m.sequel, &merger->scratch, &next, last)) {
         if (last == batch->delivery)

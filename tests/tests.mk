@@ -47,7 +47,7 @@ $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,
                                                 -Wl,--wrap=strdup,--wrap=strndup
 
 # The same with tests/support/no_memory.h, and in the compression libraries.
-NO_MEMORY := %/txnfilter/test_markers %/records/test_finder %/records/test_memory
+NO_MEMORY := %/txnfilter/test_markers %/records/test_finder %/records/test_memory %/consumer/test_merge
 $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 %/records/test_memory: ALL_LDFLAGS += -Wl,--wrap=ZSTD_createDCtx,--wrap=ZSTD_createCCtx \
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \

@@ -132,15 +132,6 @@ static void hand_out(struct krc_filter *f, struct krc_item *item, int64_t to)
         krc_set_passed(item, to, KRC_ABSENT);
 }
 
-/* Leaves the batch with its source, which offers it again. */
-static int leave_batch(struct krc_item *item, bool *taken)
-{
-    krc_item_begin(item, item->from);
-    item->type = KRC_ITEM_WAIT;
-    *taken = false;
-    return KRC_ANSWERED;
-}
-
 int krc_classify_batch(struct krc_filter *f, struct krc_source *s,
                        const struct krc_batch_view *batch, int64_t until,
                        struct krc_buffer *scratch, struct krc_item *item, bool *taken,
@@ -172,7 +163,7 @@ int krc_classify_batch(struct krc_filter *f, struct krc_source *s,
     *taken = true;
     rc = filter(f, s, item, to, error);
     if (f->only_passes && (rc < 0 || item->type != KRC_ITEM_PASSED))
-        return leave_batch(item, taken);
+        return krc_leave_batch(item, taken);
     if (rc < 0 || item->type != KRC_ITEM_RECORDS)
         return rc;
     if (f->leaves_packed && h->magic == 2 && base == item->from && h->count == to - base &&
@@ -187,32 +178,4 @@ int krc_classify_batch(struct krc_filter *f, struct krc_source *s,
         return pass_broken(f, s, item, to, rc, error);
     hand_out(f, item, to);
     return KRC_ANSWERED;
-}
-
-/* Passed offsets raise an event exactly if they have an explanation. */
-static bool is_sequel(struct krc_sequel *sequel, const struct krc_item *item)
-{
-    if (item->type == KRC_ITEM_PASSED)
-        return item->why[0] == '\0';
-    return item->type == KRC_ITEM_RECORDS && item->count <= sequel->records_left &&
-           item->records.timestamp_type == sequel->timestamp_type &&
-           sequel->make_room(sequel, item);
-}
-
-int krc_classify_sequel(struct krc_filter *f, struct krc_source *s,
-                        const struct krc_batch_view *batch, int64_t until,
-                        struct krc_buffer *scratch, struct krc_item *item, bool *taken,
-                        krc_error *error)
-{
-    struct krc_sequel *sequel = f->sequel;
-    struct krc_filter trial = *f;
-    /* Do not open records that are known to be too many, and decompress no more than can fit. */
-    trial.only_passes = batch->header.count > sequel->records_left;
-    trial.max_decompressed_bytes =
-        (size_t)krc_least((int64_t)f->max_decompressed_bytes, (int64_t)sequel->bytes_left);
-    if (batch->header.leader_epoch == sequel->epoch &&
-        krc_classify_batch(&trial, s, batch, until, scratch, item, taken, error) == KRC_ANSWERED &&
-        is_sequel(sequel, item))
-        return KRC_ANSWERED;
-    return leave_batch(item, taken);
 }

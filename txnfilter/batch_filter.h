@@ -81,16 +81,6 @@ struct krc_filter_ops {
     void (*explain)(struct krc_source *source, krc_error *error);
 };
 
-/* What a stored batch must be like to continue a merged batch. */
-struct krc_sequel {
-    int32_t epoch;
-    uint8_t timestamp_type;
-    int64_t records_left;
-    size_t bytes_left;
-    /* Has the last word on records that meet these conditions. */
-    bool (*make_room)(struct krc_sequel *sequel, const struct krc_item *item);
-};
-
 struct krc_filter {
     const struct krc_filter_ops *ops;
     struct krc_codecs *codecs;
@@ -106,21 +96,32 @@ struct krc_filter {
     /* Consume only batches that have nothing to deliver.  Any other batch stays, and yields a WAIT
      * item. */
     bool only_passes;
-    /* If it is set, consume only records that fit it, and offsets that pass without an event.
-     * Anything else stays, also an error, and yields a WAIT item. */
-    struct krc_sequel *sequel;
-    int64_t records_left; /* end after this many records; KRC_NO_END: no limit */
+    struct krc_sequel *sequel; /* NULL unless batches are being merged */
+    int64_t records_left;      /* end after this many records; KRC_NO_END: no limit */
     /* Selects the records that count towards `records_left`.  If it is NULL, all records count. */
     const struct krc_selection *selection;
     bool (*is_selected)(const struct krc_selection *selection, const struct krc_record *record);
 };
 
-/* The two cases of krc_item_of_batch: without and with a `sequel`. */
+/* Leaves the batch with its source, which offers it again. */
+static inline int krc_leave_batch(struct krc_item *item, bool *taken)
+{
+    krc_item_begin(item, item->from);
+    item->type = KRC_ITEM_WAIT;
+    *taken = false;
+    return KRC_ANSWERED;
+}
+
 typedef int krc_classify_fn(struct krc_filter *filter, struct krc_source *source,
                             const struct krc_batch_view *batch, int64_t until,
                             struct krc_buffer *scratch, struct krc_item *item, bool *taken,
                             krc_error *error);
-krc_classify_fn krc_classify_batch, krc_classify_sequel;
+krc_classify_fn krc_classify_batch;
+
+/* Stands in for krc_classify_batch, to leave each batch that cannot continue a merged one. */
+struct krc_sequel {
+    krc_classify_fn *classify;
+};
 
 /*
  * Classifies a batch.  On entry, `item` must be an END at the position.  Sets `*taken` if the batch
@@ -133,7 +134,8 @@ KRC_MUST_USE static inline int krc_item_of_batch(struct krc_filter *filter,
                                                  struct krc_buffer *scratch, struct krc_item *item,
                                                  bool *taken, krc_error *error)
 {
-    krc_classify_fn *classify = filter->sequel == NULL ? krc_classify_batch : krc_classify_sequel;
+    krc_classify_fn *classify =
+        filter->sequel == NULL ? krc_classify_batch : filter->sequel->classify;
     return classify(filter, source, batch, until, scratch, item, taken, error);
 }
 

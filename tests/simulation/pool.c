@@ -1,6 +1,8 @@
 /*
  * The workers of a member.  They run between its polls, in an order that the seed chooses.
  */
+#include <stdlib.h>
+
 #include "tests/simulation/simulation.h"
 
 enum { JOBS_MAX = 6 };
@@ -33,7 +35,11 @@ void pool_open(void)
 void pool_add(krc_batch *batch)
 {
     struct krc_batch_info info = info_of(batch);
-    judge_handed_out(info.partition, info.next_offset - info.records, info.next_offset);
+    struct krc_record_spans *spans = calloc((size_t)info.records, sizeof *spans);
+    krc_batch_spans(batch, spans);
+    for (int i = 0; i < info.records; i++)
+        judge_handed_out(info.partition, spans[i].offset, spans[i].offset + 1);
+    free(spans);
     pools[self].jobs[pools[self].count++] = batch;
 }
 

@@ -24,6 +24,7 @@ static const struct {
     {"commit.interval.bytes", {"300", "2000"}},
     {"client.rack", {"r"}},
     {"partition.assignment.strategy", {"range", "sticky", "cooperative-sticky"}},
+    {"batch.merge.records", {"5", "500"}},
 };
 
 /* Faults that look like a wrong configuration: see README.md. */

@@ -7,6 +7,13 @@
 #include <check.h>
 #include <stdlib.h>
 
+/* Returns the number in an environment variable, such as SEEDS. */
+static inline unsigned env_number(const char *name, unsigned standard)
+{
+    const char *text = getenv(name);
+    return text != NULL ? (unsigned)strtoul(text, NULL, 10) : standard;
+}
+
 /* For a program that also adds tests with tcase_add_loop_test. */
 static inline TCase *begin_tests(const char *name, SFun setup, SFun teardown)
 {

@@ -7,14 +7,14 @@ NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_
 MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
-                   consumer/checkpoint.c consumer/checkpoint_text.c consumer/source/history_put.c \
+                   consumer/checkpoint.c consumer/checkpoint_text.c consumer/merge.c consumer/source/history_put.c \
                    $(patsubst %,tools/migrate/compare/%.c,cleanup keys policy retention) \
                    kafka/cluster/fetch/remote.c kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
-OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text)
+OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.

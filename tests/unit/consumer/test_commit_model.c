@@ -374,6 +374,8 @@ static void configure(void)
     set("commit.async.queue", pick(2) ? "true" : "false");
     if (pick(4) == 0)
         set("max.poll.records", "2");
+    if (m.seed % 7 < 3)
+        set("batch.merge.records", "6");
     if (pick(4) == 0)
         set("work.between.polls", "true");
     if (!is_attached() && pick(4) == 0) {

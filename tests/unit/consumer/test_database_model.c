@@ -437,6 +437,8 @@ static void open_model(void)
     set("commit.to.group", m.mirrors ? "true" : "false");
     if (pick(4) == 0)
         set("max.poll.records", "2");
+    if (m.seed % 7 < 3)
+        set("batch.merge.records", "6");
     m.has_wal = pick(4) == 0;
     if (m.has_wal)
         sql(db, "PRAGMA journal_mode = WAL");

@@ -232,7 +232,7 @@ static void keep(krc_batch *batch)
     require(out->from <= first_due(), "a retry is ignored", first_due());
     m.cursor = out->to;
     for (int64_t at = out->from; at < out->to; at++) {
-        m.offsets[at].owner = out->id;
+        m.offsets[at].owner = m.offsets[at].is_record ? out->id : NOBODY;
         m.offsets[at].era = m.era;
         m.offsets[at].is_due = m.offsets[at].is_dropped = false;
     }
@@ -330,6 +330,8 @@ static void acknowledge(int index)
 {
     const struct out out = m.out[index];
     int64_t offset = pick(2) ? out.to : out.from + 1 + pick(out.to - out.from);
+    while (!out.is_of_old_topic && !m.offsets[offset - 1].is_record)
+        offset--; /* a merged batch spans markers and aborted records */
     enum ack how = (enum ack)pick(m.is_careful ? AFTER_RELEASE : ACK_KINDS);
     if (out.is_of_old_topic) {
         require(call_ack(how == CHECKED ? how : BY_BATCH, out.batch, offset) == 1,
@@ -655,6 +657,8 @@ static void open_model(void)
     set("rebalance.sets", m.seed % 2 == 0 ? "true" : "false");
     if (m.seed % 5 == 0)
         set("max.poll.records", "4");
+    if (m.seed % 11 < 5)
+        set("batch.merge.records", "25");
     group.first_target = group_set("t-0 t-1");
     if (m.has_store)
         set("offset.store.file", tempdir_path("offsets.db"));
@@ -694,16 +698,10 @@ static void run(unsigned seed)
     end();
 }
 
-static unsigned number(const char *name, unsigned standard)
-{
-    const char *text = getenv(name);
-    return text != NULL ? (unsigned)strtoul(text, NULL, 10) : standard;
-}
-
 START_TEST(any_sequence_of_calls)
 {
-    for (unsigned i = 0; i < number("SEEDS", 150); i++)
-        run(number("FIRST_SEED", 1) + i);
+    for (unsigned i = 0; i < env_number("SEEDS", 150); i++)
+        run(env_number("FIRST_SEED", 1) + i);
 }
 END_TEST
 

@@ -113,7 +113,7 @@ static void do_lose(void)
     STEP(PASSED, .offset = number, .epoch = -1, .fate = KRC_LOST);
 }
 
-static void deliver(struct krc_delivery **holder)
+static struct krc_work_mark pass_batch(void)
 {
     if (is_marker(offsets.position))
         do_marker();
@@ -125,7 +125,13 @@ static void deliver(struct krc_delivery **holder)
         krc_work_give(&work, &memory[given++]);
     }
     STEP(BATCH, .offset = to, .epoch = (int32_t)(before.offset / EPOCH),
-         .delivered = count_records(holder, before.offset, to));
+         .delivered = count_records(&work, before.offset, to));
+    return before;
+}
+
+static void deliver(struct krc_delivery **holder)
+{
+    struct krc_work_mark before = pass_batch();
     krc_work_deliver(&work, &before, holder, holder);
 }
 
@@ -133,6 +139,23 @@ static void do_read(void)
 {
     for (const char *name = argument; *name != '\0'; name++)
         deliver(&batches[*name - 'a']);
+}
+
+/* Appends a stored batch to the newest one, for each time that it is named. */
+static void do_merge(void)
+{
+    for (const char *name = argument; *name != '\0'; name++) {
+        struct krc_work_mark before = pass_batch();
+        struct krc_delivery *last = batches[*name - 'a'];
+        while (last->next_part != NULL)
+            last = last->next_part;
+        krc_work_deliver_part(&work, &before, last);
+    }
+}
+
+static void do_join(void)
+{
+    krc_work_join_parts(&work, *named_batch());
 }
 
 /* To an offset, or to "start" or "end", which are unknown until they are "found". */
@@ -352,7 +375,8 @@ static void take_step(const char *text)
                  VERB(cut),       VERB(recreate), VERB(collected), VERB(release), VERB(revoke),
                  VERB(ack),       VERB(set),      VERB(done),      VERB(retry),   VERB(choose),
                  VERB(commit),    VERB(name),     VERB(late),      VERB(foreign), VERB(at),
-                 VERB(committed), VERB(settled),  VERB(hold),      VERB(known),   VERB(finished)};
+                 VERB(committed), VERB(settled),  VERB(hold),      VERB(known),   VERB(finished),
+                 VERB(merge),     VERB(join)};
     char verb[16];
     size_t i = 0;
     argument[0] = answer[0] = '\0';

@@ -252,6 +252,25 @@ START_TEST(a_seek_skips_the_batch_of_a_loop_that_cannot_release_it)
 }
 END_TEST
 
+START_TEST(the_parts_of_a_merged_batch_share_its_fate)
+{
+    PLAY("stored 50, read a, merge aa, done a, commit store = 50..79, settled = yes",
+         ("stored 50, read ab, merge b, done b, choose = none, finished = - 60..79 -, done a, "
+          "choose store = 50..79"),
+         "stored 50, read a, merge aa, ack 65, known = a, choose store = 50..65, retry a = 65",
+         "stored 50, read a, merge aa, release a, ack 65, choose store = 50..65",
+         "stored 0, read a, merge a, seek 30, hold = overtaken 0, done a, hold = seek 20",
+         "stored 0, read a, merge a, seek 30, join a, release a, hold = none",
+         "stored 0, read a, merge a, read b, retry b = 20, release a, hold = released 0",
+         /* joined parts no longer tell markers from records, so only a group gets that offset */
+         ("stored 50, read a, merge aa, read b, join a, release a, ack 65, "
+          "hold store = uncounted 50, choose = 65..65, ack 79, choose store = 50..80"),
+         "collected, stored 0, read a, merge aa, seek 25, done z, hold = none",
+         "collected, stored 0, read a, merge a, seek 21, hold = none, done z, hold = overtaken 0",
+         "collected, stored 0, read ab, merge b, seek 40, hold = overtaken 0, release a, hold = none");
+}
+END_TEST
+
 START_TEST(a_retry_skips_nothing)
 {
     PLAY(("stored 0, read abc, retry b = 10, hold = overtaken 0, retry c, done a, commit = 0..10, "
@@ -452,6 +471,7 @@ int main(void)
         a_batch_that_a_seek_has_passed_holds_commits_back,
         while_the_target_of_a_seek_is_unknown,
         a_seek_skips_the_batch_of_a_loop_that_cannot_release_it,
+        the_parts_of_a_merged_batch_share_its_fate,
         a_retry_skips_nothing,
         a_new_history_begins_a_new_account,
         released_batches_are_merged,

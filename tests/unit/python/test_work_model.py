@@ -322,7 +322,8 @@ class Model:
         self.consumer.close()
 
 
-@pytest.mark.parametrize("slices", [{}, {"max.poll.records": 2}], ids=["batches", "slices"])
+@pytest.mark.parametrize("slices", [{}, {"max.poll.records": 2}, {"batch.merge.records": 6}],
+                         ids=["batches", "slices", "merged"])
 def test_any_sequence_of_calls(source, tmp_path, slices):
     with krc.Consumer(source) as consumer:
         consumer.assign("txns", 0)
@@ -357,7 +358,6 @@ ONLY_LOOK = """krc_load_topics krc_load_eligible_leaders krc_source_partition kr
     partitions log_offsets offset_for_time group_metadata"""
 EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor any work") | {
     "krc_open": "tests/support/member.h calls it for the model",
-    "krc_close": "tests/support/member.h calls it for the model",
     "krc_begin_staging": "it replaces the timer of the model: test_between_polls.c",
     "krc_stage_offset": "its commits are those of krc_commit_exactly: test_between_polls.c",
     "krc_checkpoint_before": "it changes only what krc_checkpoint changes: test_checkpoint.c",
@@ -367,7 +367,6 @@ EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor an
     "krc_swap_timeout": "it only limits waits",
     "krc_wakeup": "it only ends a wait, and the model's krc_stop calls it",
     "krc_open_embedded": "its loop makes the same steps as krc_poll: test_embedded.c",
-    "krc_store_sqlite_attach": "tests/support/attached.h calls it for the database's model",
 }
 
 
