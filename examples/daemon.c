@@ -19,7 +19,6 @@
 #include <unistd.h>
 
 enum {
-    QUEUE_MAX = 64,       /* the most batches in one transaction */
     LOCK_WAIT_MS = 50,    /* the whole loop stands still while SQLite waits for a lock */
     RETRY_MS = 500,       /* the pause after the database has failed */
     PAUSE_MAX_MS = 30000, /* after failures that cost traffic, the pause doubles up to this */
@@ -33,8 +32,7 @@ struct daemon {
     sqlite3 *db;
     sqlite3_stmt *insert, *set_aside;
     krc *consumer;
-    krc_batch *queue[QUEUE_MAX];
-    int queued;
+    krc_batch *batch; /* it is not saved yet; or NULL */
     bool must_save, must_reload, must_stop;
     int64_t retry_at, restart_at; /* 0: not planned */
     int pause_ms;
@@ -162,8 +160,8 @@ static bool insert_batch(struct daemon *d, krc_batch *batch)
 static bool commit_offsets(struct daemon *d)
 {
     krc_error error;
-    while (d->queued > 0)
-        krc_done(d->queue[--d->queued]);
+    krc_done(d->batch);
+    d->batch = NULL;
     if (krc_commit(d->consumer, &error) >= 0)
         return true;
     warnx("%s", error.message);
@@ -176,8 +174,8 @@ static bool commit_offsets(struct daemon *d)
 static void roll_back(struct daemon *d)
 {
     krc_error error;
-    while (d->queued > 0)
-        krc_release(d->queue[--d->queued]);
+    krc_release(d->batch);
+    d->batch = NULL;
     if (!sqlite3_get_autocommit(d->db)) /* after some errors, SQLite has rolled back already */
         run(d, "ROLLBACK");
     if (krc_rollback(d->consumer, &error) < 0) {
@@ -215,15 +213,13 @@ static bool has_room(struct daemon *d)
     return true;
 }
 
-/* Writes the queued records and their offsets in one transaction. */
+/* Writes the batch and all offsets in one transaction. */
 static bool save(struct daemon *d)
 {
     if (!prepare(d) || !has_room(d) || !run(d, "BEGIN IMMEDIATE"))
-        return false; /* the batches stay in the queue */
-    bool is_saved = true;
-    for (int i = 0; is_saved && i < d->queued; i++)
-        is_saved = insert_batch(d, d->queue[i]);
-    is_saved = is_saved && commit_offsets(d) && run(d, "COMMIT");
+        return false; /* the batch waits for the next attempt */
+    bool is_saved =
+        (d->batch == NULL || insert_batch(d, d->batch)) && commit_offsets(d) && run(d, "COMMIT");
     if (is_saved) {
         d->written_bytes = 0;
         d->pause_ms = RETRY_MS;
@@ -252,7 +248,7 @@ static void wait_for_clock(struct daemon *d)
 {
     krc_close(d->consumer);
     d->consumer = NULL;
-    d->queued = 0;
+    d->batch = NULL;
     d->must_save = false;
     d->must_reload = true;
     d->restart_at = 0;
@@ -273,15 +269,11 @@ static void handle_poll_error(struct daemon *d)
         d->restart_at = now_ms() + RESTART_MS;
 }
 
-/* With a full queue, krc_poll_events serves the connections and delivers nothing. */
-static void fill_queue(struct daemon *d)
+/* While a batch is unsaved, krc_poll_events serves the connections and delivers nothing. */
+static void poll_consumer(struct daemon *d)
 {
-    int rc = d->queued < QUEUE_MAX ? 1 : krc_poll_events(d->consumer);
-    while (rc == 1 && d->queued < QUEUE_MAX) {
-        rc = krc_poll(d->consumer, 0, &d->queue[d->queued]);
-        d->queued += rc == 1;
-    }
-    d->must_save |= d->queued > 0;
+    int rc = d->batch == NULL ? krc_poll(d->consumer, 0, &d->batch) : krc_poll_events(d->consumer);
+    d->must_save |= d->batch != NULL;
     read_events(d);
     if (rc < 0)
         handle_poll_error(d);
@@ -306,6 +298,8 @@ static int open_consumer(const struct daemon *d, krc **consumer, krc_error *erro
     krc_config_set_log(config, log_line, NULL);
     krc_config_set_trace(config, trace_line, NULL);
     int rc = krc_config_set(config, "truncation.reset", "nearest", error);
+    if (rc >= 0)
+        rc = krc_config_set(config, "batch.merge.records", "500", error);
     if (rc >= 0)
         rc = krc_config_load(config, d->properties, NULL, NULL, error);
     if (rc >= 0)
@@ -409,7 +403,7 @@ int main(int argc, char **argv)
     while (!d.must_stop) {
         use_database(&d);
         if (d.consumer != NULL)
-            fill_queue(&d);
+            poll_consumer(&d);
         wait_for_work(&d);
     }
     sqlite3_busy_timeout(d.db, RETRY_MS);

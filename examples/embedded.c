@@ -83,6 +83,8 @@ static int begin(struct application *app, const char *servers, const char *topic
         return KRC_E_NOMEM;
     int rc = krc_config_set(config, "bootstrap.servers", servers, error);
     if (rc >= 0)
+        rc = krc_config_set(config, "batch.merge.records", "500", error);
+    if (rc >= 0)
         rc = krc_open_embedded(&app->consumer, config, app->loop, &callbacks, error);
     if (rc >= 0)
         rc = krc_subscribe(app->consumer, topic, KRC_EARLIEST, KRC_PRESENT_END, error);

@@ -1,6 +1,7 @@
 /*
  * A member of a consumer group that decodes Avro, Protobuf or JSON, and puts the JSON into SQLite.
- * It sets bad records aside, and waits while the schema registry is down.
+ * It sets bad records aside, waits while the schema registry is down, and stops at a schema that
+ * krc cannot use.
  *
  *     json_database TOPIC DATABASE bootstrap.servers=HOST:PORT group.id=GROUP \
  *         decode.value=avro schema.registry.url=URL [NAME=VALUE]...
@@ -37,7 +38,7 @@ static int save_record(const krc_batch *batch, const struct krc_record *record, 
     const char *json;
     krc_batch_info(batch, &info);
     int rc = krc_decode_value(decoder, &info, record, &json, error);
-    bool is_bad = rc == KRC_E_CORRUPT;
+    bool is_bad = rc == KRC_E_CORRUPT && krc_error_kind(error) != KRC_KIND_UNUSABLE_SCHEMA;
     if (rc < 0 && !is_bad)
         return rc; /* the record may be sound */
     if (is_bad)

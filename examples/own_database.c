@@ -2,7 +2,9 @@
  * Counts the records of a topic in the application's own SQLite database, and commits the offsets
  * in the same transaction, so that each record is counted exactly once, however the program ends.
  *
- *     own_database HOST:PORT|LOG-FOLDER TOPIC totals.db
+ *     own_database HOST:PORT|LOG-FOLDER TOPIC totals.db [--follow]
+ *
+ * It stops at the present end of the topic.  With --follow, it reads a cluster until it is killed.
  */
 #include <krc.h>
 #include <sqlite3.h>
@@ -21,7 +23,7 @@ static bool print_events(krc *consumer)
     struct krc_event event;
     bool incomplete = false;
     while (krc_event_next(consumer, &event) == 1) {
-        if (event.type == KRC_EVENT_CAUGHT_UP)
+        if (event.type == KRC_EVENT_CAUGHT_UP || event.type == KRC_EVENT_ASSIGNED)
             continue;
         fprintf(stderr, "%s-%d: %s\n", event.topic, (int)event.partition, event.message);
         incomplete |= event.type != KRC_EVENT_NOTE;
@@ -48,7 +50,7 @@ static int count(sqlite3 *db, krc *consumer, krc_batch *batch, krc_error *error)
         records++;
         bytes += (long long)record.value.len;
     }
-    krc_release(batch);
+    krc_done(batch); /* this takes effect only with the transaction below */
     char *sql = sqlite3_mprintf("INSERT INTO totals VALUES (%Q, %d, %lld, %lld) "
                                 "ON CONFLICT (topic, partition) DO UPDATE "
                                 "SET records = records + excluded.records, "
@@ -59,8 +61,6 @@ static int count(sqlite3 *db, krc *consumer, krc_batch *batch, krc_error *error)
     if (rc >= 0)
         rc = run_sql(db, sql, error);
     if (rc >= 0)
-        rc = krc_ack(consumer, info.topic, info.partition, info.next_offset, error);
-    if (rc >= 0)
         rc = krc_commit(consumer, error);
     if (rc >= 0)
         rc = run_sql(db, "COMMIT", error);
@@ -68,10 +68,12 @@ static int count(sqlite3 *db, krc *consumer, krc_batch *batch, krc_error *error)
     return rc;
 }
 
-static int assign(krc *consumer, const char *topic, krc_error *error)
+static int assign(krc *consumer, const char *topic, bool follows, krc_error *error)
 {
     struct krc_partition p;
     int count = 0, rc = krc_load_topics(consumer, &topic, 1, error);
+    if (rc >= 0 && follows) /* a subscription also finds partitions that are added later */
+        return krc_subscribe(consumer, topic, KRC_STORED, KRC_NO_END, error);
     for (size_t i = 0; rc >= 0 && krc_source_partition(consumer, i, &p); i++)
         if (strcmp(p.topic, topic) == 0) {
             rc = krc_assign(consumer, topic, p.partition, KRC_STORED, KRC_PRESENT_END, error);
@@ -104,12 +106,14 @@ static int run(sqlite3 *db, char **argv, bool *incomplete, krc_error *error)
         return fail(error, KRC_E_NOMEM, "out of memory");
     const char *source = strchr(argv[1], '/') != NULL ? "log.dirs" : "bootstrap.servers";
     int rc = krc_config_set(config, source, argv[1], error);
+    if (rc >= 0) /* otherwise a batch, and so a transaction, often has a single record */
+        rc = krc_config_set(config, "batch.merge.records", "500", error);
     if (rc >= 0)
         rc = krc_open(&consumer, config, error);
     if (rc >= 0)
         rc = krc_store_sqlite_attach(consumer, db, error);
     if (rc >= 0)
-        rc = assign(consumer, argv[2], error);
+        rc = assign(consumer, argv[2], argv[4] != NULL, error);
     if (rc >= 0)
         rc = read_all(db, consumer, incomplete, error);
     krc_close(consumer);
@@ -139,8 +143,8 @@ int main(int argc, char **argv)
     krc_error error;
     sqlite3 *db = NULL;
     bool incomplete = false;
-    if (argc != 4) {
-        fprintf(stderr, "usage: %s HOST:PORT|LOG-FOLDER TOPIC DATABASE\n", argv[0]);
+    if (argc != 4 && (argc != 5 || strcmp(argv[4], "--follow") != 0)) {
+        fprintf(stderr, "usage: %s HOST:PORT|LOG-FOLDER TOPIC DATABASE [--follow]\n", argv[0]);
         return 2;
     }
     int rc = sqlite3_open(argv[3], &db) == SQLITE_OK

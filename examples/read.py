@@ -10,7 +10,8 @@ import krc
 HARMLESS = {krc.EventType.CAUGHT_UP, krc.EventType.NOTE, krc.EventType.ASSIGNED}
 
 source, topic = sys.argv[1:]
-properties = {"bootstrap.servers" if ":" in source else "log.dirs": source}
+properties = {"bootstrap.servers" if ":" in source else "log.dirs": source,
+              "batch.merge.records": "500"}
 events: set[krc.EventType] = set()  # krc also logs their messages
 try:
     with krc.Consumer(properties, on_event=lambda event: events.add(event.type)) as consumer:

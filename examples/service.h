@@ -48,7 +48,8 @@ static inline int set_all(krc_config *config, const char *const *settings, krc_e
     return rc;
 }
 
-/* Joins with the program's own properties, and then the user's. */
+/* Joins with the program's own properties, and then the user's.  All of these programs flush or
+ * commit for each batch, so they have small batches merged. */
 static inline int join(krc **consumer, const char *topic, const char *const *own, char **users,
                        krc_error *error)
 {
@@ -58,7 +59,9 @@ static inline int join(krc **consumer, const char *topic, const char *const *own
     signal(SIGINT, on_signal);
     signal(SIGTERM, on_signal);
     krc_config_set_log(config, log_line, NULL);
-    int rc = set_all(config, own, error);
+    int rc = krc_config_set(config, "batch.merge.records", "500", error);
+    if (rc >= 0)
+        rc = set_all(config, own, error);
     if (rc >= 0)
         rc = set_all(config, (const char *const *)users, error);
     if (rc >= 0)

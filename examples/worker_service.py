@@ -18,13 +18,12 @@ WORKERS, QUEUE_MAX, ATTEMPTS_MAX = 4, 16, 3
 writing = threading.Lock()
 
 
-def process(record: krc.Record) -> None:
+def process(record: krc.Record) -> str:
     value = json.loads(bytes(record.value or b"null"))
-    with writing:
-        print(record.partition, record.offset, json.dumps(value), flush=True)
+    return f"{record.partition} {record.offset} {json.dumps(value)}\n"
 
 
-def process_or_bury(record: krc.Record, dead_letters: str) -> None:
+def process_or_bury(record: krc.Record, dead_letters: str) -> str:
     for _ in range(ATTEMPTS_MAX):
         try:
             return process(record)
@@ -35,13 +34,14 @@ def process_or_bury(record: krc.Record, dead_letters: str) -> None:
     with writing, open(dead_letters, "a") as file:
         print(json.dumps(letter), file=file, flush=True)
         os.fsync(file.fileno())
-    return None
+    return ""
 
 
 def serve(consumer: krc.Consumer, dead_letters: str) -> None:
     def work(batch: krc.Batch) -> None:
-        for record in batch:
-            process_or_bury(record, dead_letters)
+        lines = [process_or_bury(record, dead_letters) for record in batch]
+        with writing:
+            print("".join(lines), end="", flush=True)
         consumer.done(batch)
 
     jobs: set[Future[None]] = set()
@@ -56,7 +56,8 @@ def serve(consumer: krc.Consumer, dead_letters: str) -> None:
 
 
 def main(topic: str, dead_letters: str, *settings: str) -> None:
-    properties = {"enable.auto.commit": "true", "max.poll.records": "500"}
+    properties = {"enable.auto.commit": "true", "batch.merge.records": "500",
+                  "max.poll.records": "500"}
     properties |= dict(one.split("=", 1) for one in settings)
     if "log.dirs" in properties:
         properties.setdefault("group.id", "default")
