@@ -33,8 +33,10 @@ $(PEERS)/wheel/$(subst =,-,$(WHEEL)):
 $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS) $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 	$(Q)$(RDKAFKA) -o $@ $(PEERS)/wheel/*.libs/librdkafka-*.so.1 \
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
-$(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h $(PEERS)/rdkafka-wheel
-	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $< -pthread -o $@ \
+$(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h
+$(PEERS)/usual-loop: bench/peers/usual_loop.c
+$(PEERS)/rdkafka-pool $(PEERS)/usual-loop: $(PEERS)/rdkafka-wheel
+	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $(filter %.c,$^) -pthread -lsqlite3 -o $@ \
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
@@ -52,7 +54,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
-BENCH_PARTS := headlines size sql decoding habits latency distance tiered connect archives restore backup
+BENCH_PARTS := headlines programs size sql decoding habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -88,6 +90,11 @@ bench-traffic: $(READERS_NEED) ## more kinds of small batches, in C and Python
 	@$(BENCH_PYTHON) bench/traffic.py
 bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root
 	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/distance.py $(BENCH_OUT)
+
+.PHONY: bench-programs
+bench-programs: $(BENCH_NEEDS) $(EXAMPLES) $(PEERS)/usual-loop judges ## the manual's programs on single records, beside the usual loop
+	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=tests/kafka:tests/formats \
+	    $(JUDGES)/bin/python -B bench/programs.py $(BENCH_OUT)
 
 .PHONY: bench-tiered
 bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that takes 100 ms for each read

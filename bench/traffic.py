@@ -43,12 +43,13 @@ READERS = {"krc": [f"{BUILD}/bench/krc_reader"], "librdkafka": [f"{BUILD}/peers/
            "franz-go": [f"{BUILD}/peers/franz"],
            "krc.Consumer": in_python(f"{BUILD}/python", "done"),
            WHEEL: in_python("", "done", f"{BUILD}/bench/wheel/bin/python"),
+           "unmerged": in_python(f"{BUILD}/python", "unmerged"),
            "with acks": in_python(f"{BUILD}/python", "ack"),
            "krc.confluent": in_python(f"{BUILD}/python:{BUILD}/peers/wheel", "krc.confluent"),
            "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent_kafka")}
 if before := os.environ.get("BENCH_BEFORE"):
     READERS |= {"krc before": [f"{BUILD}/bench/krc_reader-before"],
-                "krc.Consumer before": in_python(f"{before}/python", "done")}
+                "krc.Consumer before": in_python(f"{before}/python", "unmerged")}
 
 
 def send(producer: Producer, topic: str, partition: int) -> None:
@@ -72,12 +73,12 @@ def produce(servers: str, topic: str, size: int, codec: str, records: int = SAMP
         (producer.commit_transaction if topic == "txn" else producer.flush)()
 
 
-def repeat_log(folder: Path) -> None:
+def repeat_log(folder: Path, repeats: int = REPEATS) -> None:
     """Producing each small batch would take minutes.  No checksum covers a batch's offset."""
     (segment,) = folder.glob("*.log")
     sample, offset = bytearray(segment.read_bytes()), 0
     with segment.open("wb") as log:
-        for _ in range(REPEATS):
+        for _ in range(repeats):
             at = 0
             while at < len(sample):
                 length, last_delta = struct.unpack_from(">8xi11xi", sample, at)
@@ -177,7 +178,8 @@ CPU microseconds for a record of 200 bytes with a key and three headers, by the 
 (`make bench-headlines`): the median of {rounds} runs over {SAMPLE * REPEATS:,} records in \
 {PARTITIONS} partitions, less the start.
 *Live* is {RATE} records a second, for each reader in {LIVE_TURNS} short turns.
-The Python programs read key, value and headers. `krc.Consumer` calls `done` for each batch, and
+The Python programs read key, value and headers. `krc.Consumer` merges batches as the manual
+advises, and calls `done` for each.
 `krc.confluent` and confluent-kafka run the same `poll` loop.
 The lower limit is a bare loop of system calls, CRC and codec.
 

@@ -1,6 +1,6 @@
 """A service's loop: it reads key, value and headers of each record, and finishes the work.
 
-service.py done|ack|MODULE HOST:PORT TOPIC PARTITIONS RECORDS    prints a sum of lengths
+service.py done|ack|unmerged|MODULE HOST:PORT TOPIC PARTITIONS RECORDS    prints a sum of lengths
 
 MODULE is confluent_kafka or krc.confluent.
 """
@@ -47,6 +47,8 @@ def main(way: str, servers: str, topic: str, partitions: str, records: str) -> i
                   "auto.offset.reset": "earliest", "enable.auto.commit": "true"}
     if "confluent" in way:
         return with_confluent(way, properties, topic, int(partitions), int(records))
+    if way != "unmerged":
+        properties["batch.merge.records"] = "500"
     return with_krc(properties, topic, int(records), way == "ack")
 
 
