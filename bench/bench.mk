@@ -38,6 +38,9 @@ $(PEERS)/usual-loop: bench/peers/usual_loop.c
 $(PEERS)/rdkafka-pool $(PEERS)/usual-loop: $(PEERS)/rdkafka-wheel
 	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $(filter %.c,$^) -pthread -lsqlite3 -o $@ \
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
+$(PEERS)/rdkafka-sqlite: bench/peers/rdkafka_sqlite.c $(PEERS)/wheel/$(subst =,-,$(WHEEL))
+	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) $< -lsqlite3 -o $@ \
+	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)
 $(PEERS)/%.class: bench/peers/%.java $(JARS)
@@ -127,7 +130,8 @@ bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 20 jobs' tim
 .PHONY: bench-sql
 bench-sql: $B/measure $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed \
            $(PEERS)/wheel/$(subst =,-,$(WHEEL))
-bench-sql: ## COPY into PostgreSQL, with krc.sql and with the usual recipe on confluent-kafka
+bench-sql: $B/delay $(PEERS)/rdkafka-sqlite $(addprefix $(BUILD)/tests/sql/service-,POSTGRES SQLITE)
+bench-sql: ## krc.sql and the saver in C, beside the usual loops on confluent-kafka and librdkafka
 	@PATH="$(abspath $(DRIVERS))/bin:$$PATH" $(BENCH_PYTHON) bench/saving.py $(BENCH_OUT)
 
 .PHONY: bench-decoding

@@ -10,6 +10,7 @@ from databases import Postgres
 from kafka import Broker, Helper
 from measure import Runs, ratio, table
 from processes import end_all
+from saving_in_c import part_in_c
 from saving_live import live_part
 
 RUNS, TOTAL = int(os.environ.get("BENCH_RUNS", 3)), 960_000
@@ -50,6 +51,7 @@ def saving_section() -> str:
         version = database.query("SHOW server_version")[0][0].split()[0]
         lines = [line for row in ROWS for line in lines_of(broker, database, *row)]
         live = live_part(broker, TABLES)
+        in_c = part_in_c(broker, database)
     return f"""## Saving in PostgreSQL
 
 A group member copies {TOTAL:,} records of 100 bytes into PostgreSQL {version}, with psycopg's
@@ -59,7 +61,8 @@ figures are medians of {RUNS} runs. CPU time and memory are those of the whole p
 Python {platform.python_version()}.
 
 {table(COLUMNS, lines)}
-{live}"""
+{live}
+{in_c}"""
 
 
 if __name__ == "__main__":

@@ -39,6 +39,7 @@ def with_krc() -> None:
         if left <= 0:
             consumer.stop()
 
+    properties["batch.merge.records"] = 500
     with krc.sql.Consumer(properties, lambda: psycopg.connect(url)) as consumer:
         consumer.join(topic)
         consumer.run(save, records, interval_seconds=wait)

@@ -878,6 +878,7 @@ struct prepared {
 
 struct database {
     char *settings; /* SQL that repeats the program's SET statements, or NULL */
+    bool has_lost_settings;
     bool is_direct; /* no pooler can change the server's session between transactions */
     struct prepared named[PREPARED_MAX], unnamed;
     int named_count;
@@ -1192,9 +1193,10 @@ void db_open(saver *s)
 /* A pooler invents the process id that it tells its client. */
 void db_start_session(saver *s)
 {
-    if (s->database->settings != NULL) {
+    if (s->database->has_lost_settings) {
         PGresult *result = PQexec(s->options.db, s->database->settings);
         check_result(s, result);
+        s->database->has_lost_settings = !has_succeeded(result);
         PQclear(result);
     }
     PGresult *pid = PQexec(s->options.db, "SELECT pg_backend_pid()");
@@ -1213,6 +1215,7 @@ void db_reset(saver *s)
     if (PQntuples(result) != 1 || strcmp(PQgetvalue(result, 0, 0), "off") != 0) {
         PQreset(s->options.db);
         forget_named(s->database, 0);
+        s->database->has_lost_settings = s->database->settings != NULL;
         s->has_session = false;
     }
     PQclear(result);
@@ -1402,7 +1405,7 @@ static void try_records(saver *s, const struct pending_record *records, size_t c
 
 static void save_records(saver *s, const struct pending_record *records, size_t count)
 {
-    if (s->failure != NO_FAILURE)
+    if (count == 0 || s->failure != NO_FAILURE)
         return;
     try_records(s, records, count);
     if (s->failure != BAD_RECORD && s->failure != BAD_STATEMENT)
@@ -1439,8 +1442,7 @@ void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info)
 
 void save_pending(saver *s)
 {
-    if (s->pending_count > 0)
-        save_records(s, s->pending, s->pending_count);
+    save_records(s, s->pending, s->pending_count);
     for (size_t i = 0; i < s->batch_count; i++)
         krc_release(s->batches[i]);
     s->pending_count = s->batch_count = s->pending_bytes = 0;

@@ -19,6 +19,7 @@ struct prepared {
 
 struct database {
     char *settings; /* SQL that repeats the program's SET statements, or NULL */
+    bool has_lost_settings;
     bool is_direct; /* no pooler can change the server's session between transactions */
     struct prepared named[PREPARED_MAX], unnamed;
     int named_count;
@@ -333,9 +334,10 @@ void db_open(saver *s)
 /* A pooler invents the process id that it tells its client. */
 void db_start_session(saver *s)
 {
-    if (s->database->settings != NULL) {
+    if (s->database->has_lost_settings) {
         PGresult *result = PQexec(s->options.db, s->database->settings);
         check_result(s, result);
+        s->database->has_lost_settings = !has_succeeded(result);
         PQclear(result);
     }
     PGresult *pid = PQexec(s->options.db, "SELECT pg_backend_pid()");
@@ -354,6 +356,7 @@ void db_reset(saver *s)
     if (PQntuples(result) != 1 || strcmp(PQgetvalue(result, 0, 0), "off") != 0) {
         PQreset(s->options.db);
         forget_named(s->database, 0);
+        s->database->has_lost_settings = s->database->settings != NULL;
         s->has_session = false;
     }
     PQclear(result);

@@ -167,7 +167,7 @@ static void try_records(saver *s, const struct pending_record *records, size_t c
 
 static void save_records(saver *s, const struct pending_record *records, size_t count)
 {
-    if (s->failure != NO_FAILURE)
+    if (count == 0 || s->failure != NO_FAILURE)
         return;
     try_records(s, records, count);
     if (s->failure != BAD_RECORD && s->failure != BAD_STATEMENT)
@@ -204,8 +204,7 @@ void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info)
 
 void save_pending(saver *s)
 {
-    if (s->pending_count > 0)
-        save_records(s, s->pending, s->pending_count);
+    save_records(s, s->pending, s->pending_count);
     for (size_t i = 0; i < s->batch_count; i++)
         krc_release(s->batches[i]);
     s->pending_count = s->batch_count = s->pending_bytes = 0;

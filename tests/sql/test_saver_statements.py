@@ -165,9 +165,10 @@ def test_a_widened_column_takes_larger_values(saver):
 @pytest.mark.parametrize("way", ["SETUP", "CONNECTED"])
 def test_a_reconnection_keeps_the_settings(saver, way):
     add_cut_once(saver)
-    saver.query(f"CREATE ROLE {(role := way.lower())} SUPERUSER")
+    saver.query(f"CREATE ROLE {(role := way.lower())}", f"GRANT ALL ON saved TO {role}")
+    saver.query(f"GRANT CREATE ON SCHEMA public TO {role}")
     show = "INSERT INTO saved VALUES ($1, current_user || ' ' || current_setting('timezone'))"
-    setup = f"DO $$BEGIN SET TIME ZONE 'Asia/Tokyo'; SET ROLE {role}; END$$"
+    setup = f"DO $$BEGIN SET TIME ZONE 'Asia/Tokyo'; SET log_duration = off; SET ROLE {role}; END$$"
     said = saver.run([record(show), record(CUT_ONCE, show)], RECORDS=1, **{way: setup}).stderr
     assert saver.query("SELECT value FROM saved") == [(f"{role} Asia/Tokyo",)] * 2
     assert "trying again" in said

@@ -4,7 +4,7 @@ WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the other modules, only the files below.  FILE chooses any other one.
-MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch \
+MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch examples/saver_src \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
                    consumer/checkpoint.c consumer/checkpoint_text.c consumer/merge.c consumer/source/history_put.c \
@@ -12,10 +12,12 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
                    kafka/cluster/fetch/remote.c kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
+                   $(patsubst %,examples/saver_src/%.c,batches decoding loop records rows statements) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
+OWN_JUDGES_examples/saver_src := tests/unit/saver/test_saver.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.
 JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c
@@ -65,6 +67,11 @@ $(BUILD)/tests/%.o: ALL_CFLAGS += -fno-sanitize=address
 $(BUILD)/base/%.o $(BUILD)/tests/tooling/mutation/%.o: ALL_CFLAGS += -O1
 # Each survivor runs all seeds.
 $(BUILD)/tests/unit/backup/points/test_cut.o: ALL_CFLAGS += -DSEEDS=500
+
+# The saver is not in the library, so its judge also needs the files that are not mutated.
+$(MUTATED)/examples/%: ALL_CFLAGS += -DSAVER_SQLITE -Iexamples/saver_src
+$(MUTATED)/tests/unit/saver/test_saver: \
+    $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(MUTATED_FILES) $(FILE),$(wildcard examples/saver_src/*.c)))
 
 $(MUTATED)/lib.a: $(filter $(BUILD)/base/%,$(LIB_OBJ)) $(SUPPORT_OBJ)
 	@mkdir -p $(@D) && rm -f $@

@@ -5,17 +5,17 @@
  * A partition's log is a string, with a letter for each record: see `handle_letter`.
  */
 #define SAVER_SQLITE
-#include <time.h>
+#include <sys/random.h>
 #include <unistd.h>
 
 #include "examples/saver/saver.h"
 #include "tests/support/fake.h"
 
-enum { PARTITIONS = 3, START_MS = 1000000 };
+enum { PARTITIONS = 11, START_MS = 1000000 };
 
 static struct {
     const char *log; /* NULL: there is no such partition */
-    int position;
+    int position, changed_at_poll;
     bool is_assigned;
 } partitions[PARTITIONS];
 
@@ -43,9 +43,15 @@ FAKE(int, usleep, useconds_t us)
     return 0;
 }
 
+FAKE(int, getentropy, void *bytes, size_t len)
+{
+    return fails("getentropy") ? -1 : __real_getentropy(bytes, len);
+}
+
 static void raise_event(enum krc_event_type type, int partition, int from, int to)
 {
     events[events_raised++] = (struct krc_event){type, "t", partition, from, .to = to};
+    partitions[partition].changed_at_poll = polls;
     if (type == KRC_EVENT_ASSIGNED || type == KRC_EVENT_REVOKED || type == KRC_EVENT_FENCED)
         partitions[partition].is_assigned = type == KRC_EVENT_ASSIGNED;
 }
@@ -104,7 +110,10 @@ FAKE(void, krc_set_max_poll_records, krc *h, int32_t records)
 }
 FAKE(bool, krc_ended, const krc *h)
 {
-    return !is_live && lag_of(0) + lag_of(1) + lag_of(2) == 0;
+    for (int p = 0; p < PARTITIONS; p++)
+        if (lag_of(p) > 0)
+            return false;
+    return !is_live;
 }
 
 FAKE(bool, krc_source_partition, const krc *h, size_t i, struct krc_partition *out)
@@ -135,6 +144,7 @@ FAKE(int, krc_assign, krc *h, const char *topic, int32_t p, int64_t start, int64
 FAKE(int, krc_seek_checkpoint, krc *h, const char *topic, int32_t p,
      const struct krc_checkpoint *at, krc_error *error)
 {
+    ck_assert_uint_le(strlen(at->text), 1);
     step(NULL, "%d@%d", p, (int)at->next_offset);
     return krc_seek(h, topic, p, at->next_offset, error);
 }
@@ -142,6 +152,8 @@ FAKE(int, krc_seek_checkpoint, krc *h, const char *topic, int32_t p,
 FAKE(int, krc_checkpoint, krc *h, const char *topic, int32_t p, struct krc_checkpoint *at,
      krc_error *error)
 {
+    if (!partitions[p].is_assigned && polls > partitions[p].changed_at_poll)
+        return krc_fail(error, KRC_E_NOT_FOUND, "it is not assigned");
     at->next_offset = partitions[p].position;
     strcpy(at->text, epochs);
     return KRC_OK;
@@ -153,7 +165,7 @@ FAKE(int, krc_position, const krc *h, const char *topic, int32_t p, struct krc_p
     *at = (struct krc_position){-1, .lag = -1};
     if (!partitions[p].is_assigned)
         return KRC_E_NOT_FOUND;
-    *at = (struct krc_position){partitions[p].position, .lag = lag_of(p)};
+    *at = (struct krc_position){partitions[p].position, .lag = krc_ended(h) ? -1 : lag_of(p)};
     return KRC_OK;
 }
 
@@ -178,7 +190,7 @@ struct krc_batch {
 
 FAKE(int, krc_poll, krc *h, int timeout_ms, krc_batch **batch)
 {
-    stop = stop || ++polls >= stop_at_poll;
+    stop = ++polls >= stop_at_poll || stop;
     int rc = before_poll != NULL ? before_poll() : 1;
     for (int p = 0; rc == 1 && p < PARTITIONS; p++) {
         int at = partitions[p].position, count = lag_of(p) < batch_size ? lag_of(p) : batch_size;
@@ -387,6 +399,13 @@ static const struct {
     {{"?"}, 0, 0, 1, "", "returned 7, which is not a saver_result"},
     {{"aT"}, 0, 0, 1, "", "no such table: absent (at offset 1 of t-0)\n"},
     {{"aRNN"}, 0, 0, 1, "", "also not in ON CONFLICT or a trigger\n"},
+    {{"BRNN"},
+     0,
+     0,
+     1,
+     "",
+     "'_'); the handler has ended the transaction: it must not use COMMIT or ROLLBACK, also not in "
+     "ON CONFLICT or a trigger\n"},
     {{"aEb"}, 0, 0, 1, "", "the handler has ended the transaction"},
     {{"x1"}, 0, 2, 0, "!1", "(at offset 1 of t-0); trying again\nset aside the bad record"},
     {{"1bcdefghijklm"}, 3, 0, 0, "1 bc def ghi jkl m", "trying again"},
@@ -454,7 +473,7 @@ static int interrupt_the_backlog(void)
         raise_event(KRC_EVENT_ASSIGNED, 1, -1, -1);
     if (interruption == 4 && polls > 1 && polls < 40)
         return 0;
-    stop = polls == 2 && interruption == 2;
+    stop = polls >= 2 && interruption == 2;
     return polls != 2 ? 1 : interruption == 3 ? KRC_E_TIMEOUT : 0;
 }
 
@@ -467,6 +486,7 @@ START_TEST(the_wait_for_a_good_record_outlasts_only_a_short_pause)
     options.records = 1;
     run("xa", 0);
     SAVED(expected[_i]);
+    ck_assert(interruption != 2 || polls == 2);
 }
 END_TEST
 
@@ -536,9 +556,11 @@ START_TEST(only_the_first_partitions_start_by_the_policy)
     run("#abcdefghijk", 0);
     SEEKS(_i == 1 ? "0@2" : "0@1");
     partitions[1].log = "#de";
-    sql("INSERT INTO krc_checkpoints VALUES ('g', 't', 10, 0, '', '', 1)");
     run("#abcdefghijk", 0);
     SEEKS("0@12; 1@0");
+    sql("DELETE FROM krc_checkpoints WHERE partition_id = 0");
+    run("#abcdefghijk", 0);
+    SEEKS("0@0; 1@3");
 }
 END_TEST
 
@@ -556,11 +578,22 @@ START_TEST(an_invalid_row_ends_the_run)
 }
 END_TEST
 
-static int forbid_create(void *unused, int action, const char *a, const char *b, const char *c,
-                         const char *d)
+START_TEST(no_row_is_written_without_a_random_token)
+{
+    fail_at("getentropy", -1);
+    run("N", 1);
+    SAYS(said, "cannot get a random token");
+}
+END_TEST
+
+static int forbidden;
+
+static int forbid(void *unused, int action, const char *a, const char *b, const char *c,
+                  const char *d)
 {
     (void)unused, (void)a, (void)b, (void)c, (void)d;
-    return action == SQLITE_CREATE_TABLE ? SQLITE_DENY : SQLITE_OK;
+    ck_assert_int_ne(action, forbidden);
+    return SQLITE_OK;
 }
 
 static void fail_once(saver *s, void *unused)
@@ -576,7 +609,8 @@ START_TEST(the_start_is_repeated_until_it_succeeds)
     options.prepare = fail_once;
     run("a", 0);
     SEEKS("prepare; prepare; 0@0; prepare");
-    sqlite3_set_authorizer(options.db, forbid_create, NULL);
+    forbidden = SQLITE_CREATE_TABLE;
+    sqlite3_set_authorizer(options.db, forbid, NULL);
     options.prepare = NULL;
     options.connected = fail_once;
     attempts = 0;
@@ -635,6 +669,102 @@ START_TEST(an_event_comes_between_two_records)
 }
 END_TEST
 
+static int revoke_while_busy(void)
+{
+    if (polls == 1 && interruption == 1)
+        raise_event(KRC_EVENT_ASSIGNED, 1, -1, -1);
+    if (polls == 1)
+        raise_event(KRC_EVENT_REVOKED, 1, -1, -1);
+    partitions[0].log = polls == 1 ? "" : polls < 5 ? "x" : "xa";
+    return 1;
+}
+
+START_TEST(a_revoked_partition_is_forgotten)
+{
+    interruption = _i;
+    is_live = true;
+    before_poll = revoke_while_busy;
+    stop_at_poll = 8;
+    partitions[1].log = "N";
+    run("", 0);
+    SAVED("! a");
+}
+END_TEST
+
+static int assign_with_a_batch(void)
+{
+    if (polls == 1)
+        raise_event(KRC_EVENT_ASSIGNED, 0, -1, -1);
+    return 1;
+}
+
+START_TEST(a_batch_is_dropped_until_its_partition_is_placed)
+{
+    before_poll = assign_with_a_batch;
+    run("ab", 0);
+    SAVED("ab");
+}
+END_TEST
+
+static void lose_records_once(saver *s, void *unused)
+{
+    if (attempts++ == 0)
+        raise_event(KRC_EVENT_LOST, 0, 0, 5);
+    (void)s, (void)unused;
+}
+
+START_TEST(a_loss_is_committed_at_once_although_the_position_stays)
+{
+    options.prepare = lose_records_once;
+    is_live = true;
+    stop_at_poll = 1;
+    run("", 3);
+    ck_assert_int_eq(now_ms, START_MS);
+    ck_assert_int_eq(commits, 5); /* two reviews, the new row, the loss, and the table `saved` */
+    HAS("SELECT reason FROM krc_losses", "lost");
+}
+END_TEST
+
+static int lose_records_twice(void)
+{
+    if (polls == 1) {
+        raise_event(KRC_EVENT_LOST, 0, 0, 5);
+        raise_event(KRC_EVENT_LOST, 0, 5, 9);
+    }
+    return 1;
+}
+
+static void fail_at_loss(saver *s, const struct krc_event *loss, void *unused)
+{
+    ck_assert_int_eq(loss->from, 0);
+    saver_fail(s, "a person must decide");
+    saver_execute(s, "DELETE FROM saved", NULL);
+    (void)unused;
+}
+
+START_TEST(nothing_follows_a_failure)
+{
+    before_poll = lose_records_twice;
+    options.lost = fail_at_loss;
+    forbidden = SQLITE_DELETE;
+    sqlite3_set_authorizer(options.db, forbid, NULL);
+    options.prepare = fail_once;
+    attempts = 1;
+    run("N", 1);
+    SEEKS("prepare; 0@0");
+    ck_assert_int_eq(polls, 1);
+}
+END_TEST
+
+START_TEST(a_partition_may_have_two_digits)
+{
+    for (int p = 0; p < PARTITIONS; p++)
+        partitions[p].log = p == 10 ? "b" : "";
+    run("a", 0);
+    SAVED("ab");
+}
+END_TEST
+
 static int fail_second_poll(void)
 {
     return polls == 2 ? KRC_E_CORRUPT : 1;
@@ -662,10 +792,12 @@ START_TEST(an_idle_row_moves_at_each_review_and_at_the_end)
 {
     is_live = true;
     before_poll = pass_markers;
+    forbidden = SQLITE_SAVEPOINT;
+    sqlite3_set_authorizer(options.db, forbid, NULL);
     stop_at_poll = 40;
     run("", 0);
     HAS("SELECT checkpoint FROM krc_checkpoints", "c");
-    ck_assert_int_eq(commits, 5); /* two for the tables, and three for the row */
+    ck_assert_int_eq(commits, 5); /* two that create tables, and three for the row */
     ck_assert_int_eq(polls, 40);
 }
 END_TEST
@@ -711,6 +843,55 @@ START_TEST(it_gives_up_on_a_partition_that_keeps_failing)
 }
 END_TEST
 
+static int add_a_partition_to_the_second_attempt(void)
+{
+    partitions[1].log = polls > 2 ? "b" : "";
+    return take_a_second();
+}
+
+START_TEST(the_partition_that_has_failed_longest_decides)
+{
+    before_poll = add_a_partition_to_the_second_attempt;
+    options.retry_seconds = 1;
+    partitions[1].log = "";
+    run("A", 1);
+    ck_assert_int_eq(polls, 5);
+}
+END_TEST
+
+static void fail_always(saver *s, void *unused)
+{
+    saver_retry(s, "down");
+    now_ms += 500;
+    (void)unused;
+}
+
+START_TEST(it_gives_up_on_a_database_that_stays_down)
+{
+    options.connected = fail_always;
+    options.retry_seconds = _i;
+    run("N", 1);
+    ck_assert_int_eq(now_ms - START_MS, _i == 0 ? 61500 : 2000);
+}
+END_TEST
+
+static int append_tombstones(void)
+{
+    partitions[0].log = polls < 3 ? "x" : "x--";
+    return 1;
+}
+
+START_TEST(bad_records_that_are_committed_do_not_hold_a_later_transaction)
+{
+    is_live = true;
+    before_poll = append_tombstones;
+    options.records = 1;
+    stop_at_poll = 6;
+    run("x", 0);
+    SAVED("! - -");
+}
+END_TEST
+
 /* ---- Batches, decoding and options ----------------------------------------------------------- */
 
 /* It returns at '.', and acts like krc_retry at the first 'r'.  It does not read a batch of one record. */
@@ -741,7 +922,7 @@ START_TEST(a_handler_of_batches_gets_them_whole)
         {"1bcdef", "1bcdef", "later; trying again\n"},
         {"a.cd.f", "ad",
          "t-0: the handler has read only 2 of the 3 records in the batch at offset 0"},
-        {"xbc", "", "(in the batch at offset 0 of t-0, which ends at offset 2)\n"}};
+        {"xbcdef", "", "(in the batch at offset 0 of t-0, which ends at offset 2)\n"}};
     options = (struct saver_options){options.db, options.config, options.topics,
                                      handle_batch_of_letters, .records = 4};
     batch_size = 3;
@@ -889,5 +1070,14 @@ int main(void)
     tcase_add_loop_test(tc, only_a_corrupt_value_makes_a_record_bad, 0, COUNT(decoding_cases));
     tcase_add_test(tc, invalid_options_are_named);
     tcase_add_test(tc, it_keeps_the_log_and_the_properties_of_the_program);
+    tcase_add_test(tc, no_row_is_written_without_a_random_token);
+    tcase_add_loop_test(tc, a_revoked_partition_is_forgotten, 0, 2);
+    tcase_add_test(tc, a_batch_is_dropped_until_its_partition_is_placed);
+    tcase_add_test(tc, a_loss_is_committed_at_once_although_the_position_stays);
+    tcase_add_loop_test(tc, it_gives_up_on_a_database_that_stays_down, 0, 2);
+    tcase_add_test(tc, bad_records_that_are_committed_do_not_hold_a_later_transaction);
+    tcase_add_test(tc, nothing_follows_a_failure);
+    tcase_add_test(tc, a_partition_may_have_two_digits);
+    tcase_add_test(tc, the_partition_that_has_failed_longest_decides);
     return end_tests("saver", tc);
 }
