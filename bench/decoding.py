@@ -61,6 +61,7 @@ class Jobs:
     def fill(self, topic: str, per_batch: int, total: int) -> Producer:
         self.helper("create", topic, 1)
         settings = {"batch.num.messages": per_batch, "linger.ms": 1000, "acks": 1}
+        settings["max.in.flight"] = 100  # a longer queue can time out, and retries double records
         producer = Producer({"bootstrap.servers": self.broker.bootstrap, **settings})
         for value in self.values[:total]:
             producer.produce(topic, value)
