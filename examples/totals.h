@@ -4,8 +4,8 @@
  * Only count_batch is needed for that.  It reads no record, so it takes whole batches; a program that
  * saves records is simpler with `save`, as in docs/consume/saver.md.
  *
- * The rest keeps a copy of each checkpoint in `totals`, where older
- * versions of these programs have their positions, so that they can be replaced one by one.
+ * The rest keeps a copy of each checkpoint in `totals`, where older versions of these programs have
+ * their positions, so that they can be replaced one by one.
  */
 #ifndef EXAMPLES_TOTALS_H
 #define EXAMPLES_TOTALS_H

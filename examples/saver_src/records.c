@@ -98,7 +98,7 @@ static void end_run_at_limit(saver *s, const struct pending_record *it)
         s->options.max_bad_in_a_row, began_earlier ? committed->offsets : "none");
 }
 
-static void set_aside(saver *s, const struct pending_record *it)
+static void call_bad(saver *s, const struct pending_record *it)
 {
     if (it->record.value.data != NULL)
         count_in_a_row(&s->bad, it);
@@ -186,7 +186,7 @@ static void save_records(saver *s, const struct pending_record *records, size_t 
     } else if (s->options.bad == NULL) {
         end_run_at(s, records, "; to set such records aside, give saver_options a function `bad`");
     } else {
-        set_aside(s, records);
+        call_bad(s, records);
     }
 }
 
