@@ -113,11 +113,10 @@ void krc_release(krc_batch *batch)
     krc_batch_release(batch);
 }
 
-void krc_batches_take_back(krc *handle)
+/* Not inline, so that krc_batches_take_back saves no registers when it has nothing to do. */
+__attribute__((noinline)) static void take_back_all(krc *handle)
 {
     struct krc_batch *oldest = NULL, *next;
-    if (atomic_load_explicit(&handle->returned, memory_order_relaxed) == NULL)
-        return;
     for (struct krc_batch *batch = atomic_exchange(&handle->returned, NULL); batch; batch = next) {
         next = batch->next_returned;
         batch->next_returned = oldest;
@@ -131,6 +130,12 @@ void krc_batches_take_back(krc *handle)
             batch->take_back(batch);
         krc_batch_release(batch);
     }
+}
+
+void krc_batches_take_back(krc *handle)
+{
+    if (atomic_load_explicit(&handle->returned, memory_order_relaxed) != NULL)
+        take_back_all(handle);
 }
 
 /* Not inline, so that krc_next saves no registers. */

@@ -111,7 +111,7 @@ void krc_work_join_parts(struct krc_work *work, struct krc_delivery *first)
 
 /* Merges adjacent released batches with offset ranges of similar size.  If the application holds no
  * batch, at most half of the entries remain. */
-static void merge_released(struct krc_work *work)
+__attribute__((noinline)) static void merge_released(struct krc_work *work)
 {
     int64_t width = (work->offsets->delivered_to - work->current->from) / (MERGE_AT / 4);
     for (struct krc_delivery *d = work->current, *next; (next = d->next) != NULL;) {

@@ -261,6 +261,8 @@ START_TEST(the_parts_of_a_merged_batch_share_its_fate)
          "stored 50, read a, merge aa, release a, ack 65, choose store = 50..65",
          "stored 0, read a, merge a, seek 30, hold = overtaken 0, done a, hold = seek 20",
          "stored 0, read a, merge a, seek 30, join a, release a, hold = none",
+         "stored 0, read a, merge a, seek 5, read b, seek 30, join a, known = ab",
+         "stored 0, read a, ack 10, seek 30, done a, choose = 0..10",
          "stored 0, read a, merge a, read b, retry b = 20, release a, hold = released 0",
          /* joined parts no longer tell markers from records, so only a group gets that offset */
          ("stored 50, read a, merge aa, read b, join a, release a, ack 65, "
