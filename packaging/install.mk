@@ -38,7 +38,7 @@ $P/krcConfig.cmake $P/krcConfigVersion.cmake: $P/%: packaging/%.in FORCE
 	@mkdir -p $(@D) && $(SUBST) $< > $@
 
 DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
-        $(wildcard docs/*.md docs/*/*.md docs/pictures/* examples/*.* examples/*/*) \
+        $(wildcard docs/*.md docs/*/*.md docs/*/*/*.md docs/pictures/* examples/*.* examples/*/*) \
         packaging/krc-replay@.service
 PUT  := install -m 644
 # The command and the library each find their module, because they are packaged apart.

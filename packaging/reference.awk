@@ -10,10 +10,10 @@ function escaped(text) {
 }
 
 # Text, code or neither, with what begins and ends it.
-function become(kind) {
+function become(kind, language) {
     if (kind == now) return
     if (now == "code") print to == "man" ? ".fi\n.RE" : "```"
-    if (kind == "code") print to == "man" ? ".PP\n.RS\n.nf" : "\n```c"
+    if (kind == "code") print to == "man" ? ".PP\n.RS\n.nf" : "\n```" (language == "" ? "c" : language)
     if (kind == "text") print to == "man" ? ".PP" : ""
     now = kind
 }
@@ -25,7 +25,7 @@ function put_text(line) {
     if (line ~ /^ +- /) is_list = 1
     if (line ~ /^  / && !is_list) {
         if (now != "code") { match(line, /^ +/); indent = RLENGTH }
-        become("code")
+        become("code", line ~ /\(.*[;{]$/ ? "c" : "text")
         match(line, /^ */)
         print escaped(substr(line, (RLENGTH < indent ? RLENGTH : indent) + 1))
         return

@@ -136,14 +136,15 @@ static Py_ssize_t count_of(const struct batch *b)
     return b->end - b->first;
 }
 
-#define BATCH_LISTS(X)                                                    \
-    X(offsets, "", PyLong_FromLongLong(r->offset))                        \
-    X(timestamps_ms, "Since 1970 UTC; -1 in formats without timestamps.", \
-      PyLong_FromLongLong(r->timestamp_ms))                               \
-    X(keys, "", view_of(b, r->key))                                       \
-    X(values, "", view_of(b, r->value))                                   \
-    X(key_bytes, "", copy_of(b, r->key))                                  \
-    X(value_bytes, "Copies.  Small ones cost Python less than views.", copy_of(b, r->value))
+#define BATCH_LISTS(X)                                                                   \
+    X(offsets, "The offset of each record.", PyLong_FromLongLong(r->offset))             \
+    X(timestamps_ms, "Since 1970 UTC; -1 in formats without timestamps.",                \
+      PyLong_FromLongLong(r->timestamp_ms))                                              \
+    X(keys, "A view of each key, or None if it is null.", view_of(b, r->key))            \
+    X(values, "A view of each value, or None for a tombstone.", view_of(b, r->value))    \
+    X(key_bytes, "A copy of each key, or None if it is null.", copy_of(b, r->key))       \
+    X(value_bytes, "A copy of each value, or None.  Small copies cost less than views.", \
+      copy_of(b, r->value))
 
 #define LISTER(name, doc, result)                                                          \
     static PyObject *list_##name(PyObject *self, PyObject *Py_UNUSED(none))                \

@@ -151,28 +151,33 @@ PyObject *disguise_messages(PyObject *Py_UNUSED(module), PyObject *as_class)
     return Py_NewRef(Py_None);
 }
 
-#define MESSAGE_METHODS(X)                                                             \
-    X(topic, METH_NOARGS, get(m, TOPIC))                                               \
-    X(partition, METH_NOARGS, number_or_none(m->partition))                            \
-    X(offset, METH_NOARGS, number_or_none(m->offset))                                  \
-    X(key, METH_NOARGS, get(m, KEY))                                                   \
-    X(value, METH_NOARGS, get(m, VALUE))                                               \
-    X(deserialized_key, METH_NOARGS, get(m, KEY))                                      \
-    X(deserialized_value, METH_NOARGS, get(m, VALUE))                                  \
-    X(headers, METH_NOARGS, get_headers(m))                                            \
-    X(error, METH_NOARGS, get(m, ERROR))                                               \
-    X(timestamp, METH_NOARGS, Py_BuildValue("iL", m->timestamp_type, m->timestamp_ms)) \
-    X(leader_epoch, METH_NOARGS, number_or_none(m->leader_epoch))                      \
-    X(latency, METH_NOARGS, Py_NewRef(Py_None))                                        \
-    X(delivery_count, METH_NOARGS, Py_NewRef(Py_None))                                 \
-    X(set_topic, METH_O, set(m, TOPIC, argument))                                      \
-    X(set_key, METH_O, set(m, KEY, argument))                                          \
-    X(set_value, METH_O, set(m, VALUE, argument))                                      \
-    X(set_headers, METH_O, set(m, HEADERS, argument))                                  \
-    X(set_error, METH_O, set(m, ERROR, argument))                                      \
-    X(__reduce__, METH_NOARGS, reduce_message(m))
+#define MESSAGE_METHODS(X)                                                                         \
+    X(topic, METH_NOARGS, "The topic's name; None for some errors.", get(m, TOPIC))                \
+    X(partition, METH_NOARGS, "The partition's number; None for some errors.",                     \
+      number_or_none(m->partition))                                                                \
+    X(offset, METH_NOARGS, "The record's offset; None for some errors.",                           \
+      number_or_none(m->offset))                                                                   \
+    X(key, METH_NOARGS, "The key, or None if it is null.", get(m, KEY))                            \
+    X(value, METH_NOARGS, "The value, or None for a tombstone.", get(m, VALUE))                    \
+    X(deserialized_key, METH_NOARGS, "The same as key().", get(m, KEY))                            \
+    X(deserialized_value, METH_NOARGS, "The same as value().", get(m, VALUE))                      \
+    X(headers, METH_NOARGS, "Pairs of name and value, or None without headers.", get_headers(m))   \
+    X(error, METH_NOARGS, "A KafkaError, or None if this is a record.", get(m, ERROR))             \
+    X(timestamp, METH_NOARGS, "The type of the timestamp, and its milliseconds since 1970.",       \
+      Py_BuildValue("iL", m->timestamp_type, m->timestamp_ms))                                     \
+    X(leader_epoch, METH_NOARGS, "The record's leader epoch, or None if it is unknown.",           \
+      number_or_none(m->leader_epoch))                                                             \
+    X(latency, METH_NOARGS, "Always None, because only producers measure it.", Py_NewRef(Py_None)) \
+    X(delivery_count, METH_NOARGS, "Always None, because only share groups count deliveries.",     \
+      Py_NewRef(Py_None))                                                                          \
+    X(set_topic, METH_O, "Replaces the result of topic().", set(m, TOPIC, argument))               \
+    X(set_key, METH_O, "Replaces the result of key().", set(m, KEY, argument))                     \
+    X(set_value, METH_O, "Replaces the result of value().", set(m, VALUE, argument))               \
+    X(set_headers, METH_O, "Replaces the result of headers().", set(m, HEADERS, argument))         \
+    X(set_error, METH_O, "Replaces the result of error().", set(m, ERROR, argument))               \
+    X(__reduce__, METH_NOARGS, "Supports pickle.", reduce_message(m))
 
-#define METHOD(name, flags, result)                                  \
+#define METHOD(name, flags, doc, result)                             \
     static PyObject *call_##name(PyObject *self, PyObject *argument) \
     {                                                                \
         struct message *m = (struct message *)self;                  \
@@ -181,7 +186,7 @@ PyObject *disguise_messages(PyObject *Py_UNUSED(module), PyObject *as_class)
     }
 MESSAGE_METHODS(METHOD)
 
-#define METHOD_ROW(name, flags, result) {#name, call_##name, flags, NULL},
+#define METHOD_ROW(name, flags, doc, result) {#name, call_##name, flags, doc},
 
 int add_message_type(PyObject *module)
 {

@@ -116,20 +116,20 @@ static Py_ssize_t row_of(const struct record *r)
     return (r->spans - r->batch->first) * ROW;
 }
 
-#define RECORD_FIELDS(X)                                                                       \
-    X(batch, NULL, Py_NewRef(&r->batch->head))                                                 \
-    X(topic, NULL, or_none(r->batch->topic))                                                   \
-    X(partition, NULL, or_none(r->batch->partition))                                           \
-    X(offset, NULL, PyLong_FromLongLong(r->spans->offset))                                     \
-    X(next_offset, "The offset to commit when this record is processed.",                      \
-      r->spans + 1 == r->batch->end ? or_none(r->batch->next_offset)                           \
-                                    : PyLong_FromLongLong(r->spans->offset + 1))               \
-    X(timestamp_ms, "Since 1970 UTC; -1 in formats without timestamps.",                       \
-      PyLong_FromLongLong(r->spans->timestamp_ms))                                             \
-    X(key, NULL, view_of(r->batch, r->spans->key))                                             \
-    X(value, NULL, view_of(r->batch, r->spans->value))                                         \
-    X(headers,                                                                                 \
-      "In their order; names may repeat.  Invalid UTF-8 in a name becomes surrogate escapes.", \
+#define RECORD_FIELDS(X)                                                                          \
+    X(batch, "The batch that has this record.", Py_NewRef(&r->batch->head))                       \
+    X(topic, "The name of its topic.", or_none(r->batch->topic))                                  \
+    X(partition, "The number of its partition.", or_none(r->batch->partition))                    \
+    X(offset, "Its offset in the partition.", PyLong_FromLongLong(r->spans->offset))              \
+    X(next_offset, "The offset to commit when this record is processed.",                         \
+      r->spans + 1 == r->batch->end ? or_none(r->batch->next_offset)                              \
+                                    : PyLong_FromLongLong(r->spans->offset + 1))                  \
+    X(timestamp_ms, "Since 1970 UTC; -1 in formats without timestamps.",                          \
+      PyLong_FromLongLong(r->spans->timestamp_ms))                                                \
+    X(key, "A view of the key, or None if it is null.", view_of(r->batch, r->spans->key))         \
+    X(value, "A view of the value, or None for a tombstone.", view_of(r->batch, r->spans->value)) \
+    X(headers,                                                                                    \
+      "In their order; names may repeat.  Invalid UTF-8 in a name becomes surrogate escapes.",    \
       headers_of(r))
 
 #define GETTER(name, doc, result)                                         \

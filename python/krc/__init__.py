@@ -1,6 +1,7 @@
 """Read Apache Kafka topics exactly as committed, from a cluster or a broker's log directory.
 
-    properties = {"bootstrap.servers": "kafka1:9092", "group.id": "billing", "max.poll.records": 500}
+    properties = {"bootstrap.servers": "kafka1:9092", "group.id": "billing",
+                  "batch.merge.records": 500, "max.poll.records": 500}
     with krc.Consumer(properties) as consumer:
         consumer.join("orders")
         for batch in consumer:

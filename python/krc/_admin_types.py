@@ -326,6 +326,7 @@ class Verified:
 
 
 class TransactionState(enum.Enum):
+    """Whether a transaction has ended, and how."""
     OPEN = 0
     COMMITTED = 1
     ABORTED = 2

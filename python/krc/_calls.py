@@ -15,7 +15,9 @@ from ._trace import Trace
 from ._types import Account, Event, EventType, Kind
 
 Path = str | os.PathLike[str]
+# Settings by the names in docs/reference/properties.md.
 Properties = Mapping[str, Path | int | bool]
+# Returns an OAuth token, alone or with the time at which it expires.
 TokenSource = Callable[[], str | tuple[str, float]]
 
 log = logging.getLogger("krc")

@@ -182,6 +182,7 @@ class Consumer(Handle):
 
     @exclusive
     def log_offsets(self, topic: str, partition: int) -> LogOffsets:
+        """Looks up where a partition's log begins and ends."""
         offsets = _native.LogOffsets()
         self.__look_up(lib.krc_log_offsets, topic, integer(partition, 32), offsets)
         return LogOffsets(*values_of(offsets))
@@ -253,6 +254,7 @@ class Consumer(Handle):
 
     @exclusive
     def assignment(self) -> list[tuple[str, int]]:
+        """Returns the topic and the number of each assigned partition."""
         return listed(lib.krc_list_assignment, self._open_handle())
 
     @exclusive
@@ -268,6 +270,7 @@ class Consumer(Handle):
 
     @exclusive
     def unassign(self, topic: str, partition: int) -> None:
+        """Stops reading a partition.  It commits nothing."""
         self._call_assigned(lib.krc_unassign, topic, partition)
         self._drop_batch_of(topic, partition)
 
@@ -292,14 +295,17 @@ class Consumer(Handle):
 
     @exclusive
     def pause(self, topic: str, partition: int) -> None:
+        """Stops the delivery of records, until you call resume()."""
         self._call_assigned(lib.krc_pause, topic, partition)
 
     @exclusive
     def resume(self, topic: str, partition: int) -> None:
+        """Continues where pause() has stopped."""
         self._call_assigned(lib.krc_resume, topic, partition)
 
     @exclusive
     def set_max_poll_records(self, records: int) -> None:
+        """Changes "max.poll.records" for the following polls."""
         lib.krc_set_max_poll_records(self._open_handle(), integer(records, 32))
 
     # ---- Reading

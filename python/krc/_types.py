@@ -154,6 +154,7 @@ class Rebalance(Event):
 
 @dataclass(frozen=True)
 class CommittedOffset:
+    """What a group or an offset store has committed for a partition."""
     offset: int  # the next one to read
     metadata: str
     leader_epoch: int | None

@@ -1,19 +1,18 @@
-"""confluent-kafka's Consumer, on krc.  docs/consume/confluent.md lists the differences.
+"""confluent-kafka's Consumer, on krc.  docs/consume/confluent.md lists the differences."""
 
-_settings.py    the configuration and its defaults
-_errors.py      krc's errors and events as KafkaError
-_client.py      the handle, and what polls have to tell; python/cursor.c makes the messages
-_offsets.py     stored offsets and commits
-_assignment.py  what is read
-_group.py       the subscription, and the callbacks of a rebalance
-_cluster.py     metadata and watermarks
-_brokers.py     failed connections and throttling
-_statistics.py  the report for stats_cb
-_timers.py      what Python does at intervals
-_consumer.py    the class
-_install.py     install(), and the consumers that confluent-kafka builds on the class
-__main__.py     python -m krc.confluent
-"""
+# _settings.py    the configuration and its defaults
+# _errors.py      krc's errors and events as KafkaError
+# _client.py      the handle, and what polls have to tell; python/cursor.c makes the messages
+# _offsets.py     stored offsets and commits
+# _assignment.py  what is read
+# _group.py       the subscription, and the callbacks of a rebalance
+# _cluster.py     metadata and watermarks
+# _brokers.py     failed connections and throttling
+# _statistics.py  the report for stats_cb
+# _timers.py      what Python does at intervals
+# _consumer.py    the class
+# _install.py     install(), and the consumers that confluent-kafka builds on the class
+# __main__.py     python -m krc.confluent
 
 try:
     from confluent_kafka import (

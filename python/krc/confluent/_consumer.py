@@ -119,6 +119,7 @@ class Consumer(Base):  # type: ignore[misc]
     # ---- Reading
 
     def poll(self, timeout: float = -1) -> "Message | Any | None":
+        """Returns a record or an error, or None after `timeout` seconds.  It runs callbacks."""
         try:
             return self.__client.poll(timeout)
         except Collected:
@@ -152,6 +153,7 @@ class Consumer(Base):  # type: ignore[misc]
         on_revoke: Callback | None = None,
         on_lost: Callback | None = None,
     ) -> None:
+        """Joins the group for these topics.  A name that begins with "^" is a pattern."""
         given = {
             EventType.ASSIGNED: on_assign,
             EventType.REVOKED: on_revoke,
@@ -168,38 +170,48 @@ class Consumer(Base):  # type: ignore[misc]
         self.__client.use(self.__group.subscribe, [str(topic) for topic in topics], callbacks)
 
     def unsubscribe(self) -> None:
+        """Gives up all partitions, and leaves the group."""
         self.__client.use(self.__group.unsubscribe)
 
     def assign(self, partitions: Partitions) -> None:
+        """Replaces the assignment.  Each partition starts at its `offset`."""
         self.__group.finish_unsubscribing(self)
         self.__client.use(self.__group.assign, starts_of(partitions))
 
     def unassign(self) -> None:
+        """Empties the assignment."""
         self.__client.use(self.__group.assign, {})
 
     def incremental_assign(self, partitions: Partitions) -> None:
+        """Adds partitions to the assignment."""
         self.__group.finish_unsubscribing(self)
         self.__client.use(self.__assignment.change, (), starts_of(partitions))
 
     def incremental_unassign(self, partitions: Partitions) -> None:
+        """Removes partitions from the assignment."""
         self.__client.use(self.__assignment.change, starts_of(partitions), {})
 
     def assignment(self) -> Partitions:
+        """Returns the assigned partitions."""
         starts = self.__client.use(self.__assignment.starts)
         return [TopicPartition(*place, starts[place]) for place in sorted(starts)]
 
     def seek(self, partition: TopicPartition) -> None:
+        """Continues an assigned partition at its `offset`."""
         self.__client.use(self.__assignment.seek, *places_of([partition]), partition.offset)
 
     def pause(self, partitions: Partitions) -> None:
+        """Stops the delivery of these partitions, until you call resume()."""
         self.__client.use(self.__assignment.pause, places_of(partitions), True)
 
     def resume(self, partitions: Partitions) -> None:
+        """Continues these partitions where pause() has stopped them."""
         self.__client.use(self.__assignment.pause, places_of(partitions), False)
 
     # ---- Offsets
 
     def position(self, partitions: Partitions) -> Partitions:
+        """Returns the offset after the last message that each partition has delivered."""
         return self.__client.use(self.__offsets.positions, places_of(partitions))
 
     def store_offsets(
@@ -234,6 +246,7 @@ class Consumer(Base):  # type: ignore[misc]
         return self.__client.use(commit, named_offsets(message, offsets))
 
     def committed(self, partitions: Partitions, timeout: float = -1) -> Partitions:
+        """Asks for the group's committed offsets."""
         return self.__client.ask(timeout, self.__offsets.committed, places_of(partitions))
 
     # ---- The cluster and the group
@@ -241,10 +254,12 @@ class Consumer(Base):  # type: ignore[misc]
     def get_watermark_offsets(
         self, partition: TopicPartition, timeout: float = -1, cached: bool = False
     ) -> tuple[int, int]:
+        """Returns where a log begins and ends.  With `cached`, it sends no request."""
         find = self.__cluster.cached_watermarks if cached else self.__cluster.watermarks
         return self.__client.ask(timeout, find, *places_of([partition]))
 
     def offsets_for_times(self, partitions: Partitions, timeout: float = -1) -> Partitions:
+        """Takes each `offset` for a time in milliseconds, and finds the first record since."""
         if not (places := places_of(partitions)):
             raise failure(KafkaError._INVALID_ARG, "offsets_for_times() needs a partition")
         times = [(place, one.offset) for place, one in zip(places, partitions, strict=True)]
@@ -252,18 +267,23 @@ class Consumer(Base):  # type: ignore[misc]
         return [TopicPartition(*place, offset) for place, offset in zip(places, found, strict=True)]
 
     def list_topics(self, topic: str | None = None, timeout: float = -1) -> Any:
+        """Returns the cluster's metadata, for one topic or for all."""
         return self.__client.ask(
             timeout, self.__cluster.describe, topic, late=KafkaError._TRANSPORT
         )
 
     def cluster_id(self, timeout: float = -1) -> "str | Any":
+        """Returns the id of the cluster."""
         return self.__client.ask(timeout, self.__cluster.cluster_id)
 
     def memberid(self) -> "str | Any":
+        """Returns the id that the group has given this member, or None."""
         return self.__client.use(self.__group.metadata).member_id or None
 
     def consumer_group_metadata(self) -> bytes:
+        """Returns what a producer's send_offsets_to_transaction() needs."""
         return self.__client.use(self.__group.metadata).to_librdkafka()
 
     def set_sasl_credentials(self, username: str, password: str) -> None:
+        """Is not supported.  Create a consumer with the new credentials instead."""
         raise unsupported("set_sasl_credentials()", "create a consumer with the new credentials")
