@@ -154,7 +154,7 @@ downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadP
 	@scripts/format install && scripts/lint install && scripts/lint-new install
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \
-         check-formats check-releases check-slow format lint docs bench help-all
+         check-formats check-releases check-slow format lint docs site bench help-all
 list_targets = @for target in $1; do \
     sed -n "s/^\($$target\):.*\#\# \(.*\)/\1|\2/p" $(filter-out %.d,$(MAKEFILE_LIST)); done | \
     awk -F '|' '{ printf "  make %-17s %s\n", $$1, $$2 }'

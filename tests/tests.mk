@@ -166,6 +166,7 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 # ---- Generated pages, public header --------------------------------------------------------------
 
 GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin) \
+             docs/reference/commands $(if $(filter release,$(VARIANT)),docs/reference/python) \
              docs/internals/states.md examples/saver/saver.c
 GENERATOR := $(BUILD)/docs/generate
 .SECONDARY: $(patsubst %.c,$(BUILD)/%.o,$(wildcard docs/generate/*.c))
@@ -190,14 +191,35 @@ $(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.m
 $(BUILD)/examples/saver/saver.c: packaging/amalgamate-saver $(wildcard examples/saver_src/*)
 	@mkdir -p $(@D) && $< > $@
 
+$(GENERATOR)/commands: $(GENERATOR)/commands.o $(filter-out %/main.o,$(CMD_OBJ)) $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
+$(REFERENCE)/commands: $(GENERATOR)/commands
+	@rm -rf $@ && mkdir -p $@ && $< $@ || { rm -r $@; false; }
+$(REFERENCE)/python: docs/generate/package.py $(BUILD)/python/krc/_lists.abi3.so
+	@rm -rf $@ && mkdir -p $@ && PYTHONPATH=$(BUILD)/python python3 -B $< $@ || { rm -r $@; false; }
+
 .PHONY: docs
 docs: $(GENERATED:%=$(BUILD)/%) ## write the generated pages
-	@for page in $(GENERATED); do cp $(BUILD)/$$page $$page; done
+	@for page in $(GENERATED); do rm -rf $$page && cp -r $(BUILD)/$$page $$page; done
 
 .PHONY: documented
 documented: $(GENERATED:%=$(BUILD)/%) ## check that the generated pages match the code
-	@scripts/tally documented $(foreach page,$(GENERATED),"cmp $(BUILD)/$(page) $(page) || \
+	@scripts/tally documented $(foreach page,$(GENERATED),"diff -rq $(BUILD)/$(page) $(page) || \
 	    { echo '$(page) is not what the code says: make docs'; exit 1; }")
+
+SITE_TOOLS := build/site-tools
+$(SITE_TOOLS)/installed: docs/site/requirements.txt
+	@python3 -m venv $(@D) && $(@D)/bin/pip install -q --disable-pip-version-check -r $<
+	@touch $@
+
+.PHONY: site
+site: $(SITE_TOOLS)/installed ## the manual as a web site, in build/site/; a broken link fails it
+	@rm -rf build/site build/site-source && python3 -B docs/site/collect.py build/site-source
+	@$(SITE_TOOLS)/bin/python -B -m sphinx -q -W -c docs/site -d build/site-source/.cache \
+	    -D html_title='krc $(VERSION)' build/site-source build/site
+	@! grep -rE --include='*.html' --include='*.css' -l '(src=|<link [^>]*href=|url\()"?(https?:)?//' build/site || \
+	    { echo 'site: these files load something from another host' >&2; false; }
+	@echo 'site: open build/site/index.html'
 
 HEADER_FLAGS := -Wall -Wextra -Wpedantic -Werror -Iinclude -fsyntax-only
 
