@@ -10,7 +10,7 @@ $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 $B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
-$B/pool $B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
+$B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc_reader-core: $B/krc_reader.o $(BUILD)/libkrc-core.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CORE_LIBS)
@@ -33,10 +33,8 @@ $(PEERS)/wheel/$(subst =,-,$(WHEEL)):
 $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS) $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 	$(Q)$(RDKAFKA) -o $@ $(PEERS)/wheel/*.libs/librdkafka-*.so.1 \
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
-$(PEERS)/rdkafka-pool: bench/peers/rdkafka_pool.c bench/queue.h
-$(PEERS)/usual-loop: bench/peers/usual_loop.c
-$(PEERS)/rdkafka-pool $(PEERS)/usual-loop: $(PEERS)/rdkafka-wheel
-	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $(filter %.c,$^) -pthread -lsqlite3 -o $@ \
+$(PEERS)/usual-loop: bench/peers/usual_loop.c $(PEERS)/rdkafka-wheel
+	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) $< -pthread -lsqlite3 -o $@ \
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/rdkafka-sqlite: bench/peers/rdkafka_sqlite.c $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) $< -lsqlite3 -o $@ \
@@ -81,7 +79,7 @@ $B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
 	+@$(MAKE) -s wheel >&2
 	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
 
-.PHONY: $(addprefix bench-,prepare headlines quick traffic distance readers first latency folders links regressions)
+.PHONY: $(addprefix bench-,prepare headlines quick traffic distance readers first latency folders regressions)
 bench-prepare bench-quick: $(READERS_NEED) $B/krc_reader-core $(LOGS_MADE)
 bench-prepare: $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
 	+@$(MAKE) -s static BUILD=build/static >&2
@@ -103,11 +101,9 @@ bench-programs: $(BENCH_NEEDS) $(EXAMPLES) $(PEERS)/usual-loop judges ## the man
 bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that takes 100 ms for each read
 	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/remote_storage.py $(BENCH_OUT)
 
-.PHONY: bench-habits bench-python
+.PHONY: bench-habits
 bench-habits: $(BENCH_NEEDS) $(PEERS)/rdkafka-wheel ## programs that sleep or commit often, on krc.confluent and confluent-kafka
 	@$(BENCH_PYTHON) bench/habits.py $(BENCH_OUT)
-bench-python: bench-habits ## those, and a short run of the Python rows of bench-traffic
-	@BENCH_RUNS=1 $(BENCH_PYTHON) bench/traffic.py krc.Consumer krc.confluent confluent-kafka
 
 bench-readers: $(BENCH_NEEDS) ## codecs, sizes, TLS, latency and many partitions, beside other clients
 	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
@@ -119,9 +115,6 @@ bench-latency: ## only its time from a commit to the reader
 
 bench-folders: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## reading and replaying log directories
 	@$(BENCH_PYTHON) bench/folders.py $(BENCH_OUT)
-
-bench-links: $(BENCH_NEEDS) ## reading over slow and lossy links, behind a NAT, and under limits, as root
-	@$(BENCH_PYTHON) bench/reading_links.py $(BENCH_OUT)
 
 bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 20 jobs' times since the build in BENCH_BEFORE=DIR
 	$(if $(BENCH_BEFORE),,$(error name the build folder of another commit with BENCH_BEFORE=DIR))
@@ -153,41 +146,13 @@ bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from
 bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of the README's program; fails above 640 KB
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py $(BENCH_OUT)
 
-.PHONY: bench-workers
-bench-workers: $B/measure $B/pool $(PEERS)/rdkafka-pool $(BROKERS)/$(NEWEST)/classes ## a member with four workers, beside librdkafka; and pauses
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/workers.py $(BENCH_OUT)
-
-.PHONY: bench-groups
-bench-groups: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the time to list thousands of lagging groups
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/lagging.py $(BENCH_OUT)
-
-.PHONY: bench-migrate
-bench-migrate: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of up to 1,000 partitions, beside reading them
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/migrate.py $(BENCH_OUT)
-
-.PHONY: bench-all-groups
-RELEASED := build/a43ab9e3/build/release/krc
-$(RELEASED):
-	@mkdir -p build/a43ab9e3 && git archive a43ab9e3 | tar -x -C build/a43ab9e3
-	@$(MAKE) -s -C build/a43ab9e3 VARIANT=release build/release/krc >&2
-bench-all-groups: $(RELEASED) $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## a migration of 1,000 groups on 100 partitions
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) RELEASED=$(RELEASED) python3 -B bench/cutover.py all-groups $(BENCH_OUT)
-
 .PHONY: bench-compacted
 bench-compacted: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## the memory of krc compare for ten million keys
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/compacted.py $(BENCH_OUT)
 
-.PHONY: bench-compare
-bench-compare: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## krc compare, beside reading both sides
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/cutover.py compare $(BENCH_OUT)
-
 .PHONY: bench-archives
 bench-archives: all $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py $(BENCH_OUT)
-
-.PHONY: bench-tables
-bench-tables: all $B/measure judges ## Parquet of small, large and wide records, and of wide and many schemas
-	@BUILD=$(BUILD) PYTHONPATH=tests/formats $(JUDGES)/bin/python -B bench/tables.py $(BENCH_OUT)
 
 .PHONY: bench-checksums
 bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what checksums add to a replay's CPU time
@@ -196,14 +161,6 @@ bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what ch
 .PHONY: bench-restore
 bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py $(BENCH_OUT)
-
-.PHONY: bench-restore-far
-bench-restore-far: $B/measure $B/generate $B/delay $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same at 2, 20 and 60 ms, and with many topics
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_far.py $(BENCH_OUT)
-
-.PHONY: bench-restore-links
-bench-restore-links: $B/wire $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## the same over slow, lossy and long links, and under quotas
-	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring_links.py $(BENCH_OUT)
 
 .PHONY: bench-connect
 bench-connect: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes $(BROKERS)/connect/libs ## a replay, beside Kafka Connect's file sink

@@ -1,7 +1,7 @@
 """A broker behind a long, slow or lossy link, over the kernel's TCP (wire.c).  Needs root.
 
-    with own_network(), WiredBroker(folder) as broker:
-        ...                             # here, broker.bootstrap is near
+    with own_network():
+        ...                             # start a broker that listens at FAR_SERVER
         with wire(round_trip_ms=40):
             ...                         # what starts here reaches only FAR_SERVER
 
@@ -16,12 +16,10 @@ import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
-from kafka import Broker
 from measure import BUILD
 from processes import libc, start
 
 NETWORK, BROKER_HOST = "198.18.0.0/24", "198.18.0.1"  # reserved for benchmarks
-DEAD_HOST = "198.18.0.2"  # never answers
 FAR_SERVER = f"{BROKER_HOST}:9092"
 TUNED_BUFFERS = "socket.send.buffer.bytes=-1\nsocket.receive.buffer.bytes=-1\n"
 
@@ -82,16 +80,3 @@ def wire(round_trip_ms: float, bits_per_s: float = 0, loss: float = 0, nat_idle_
         finally:
             carrier.kill()
             carrier.wait()
-
-
-class WiredBroker(Broker):
-    """The tests' broker, which also listens at FAR_SERVER, and there calls itself `advertised`."""
-
-    def __init__(self, folder: str, more: str = "", advertised: str = FAR_SERVER) -> None:
-        super().__init__(folder)
-        near = f"PLAINTEXT://{self.bootstrap}"
-        with open(f"{folder}/server.properties", "a") as properties:
-            properties.write(
-                f"listeners={near},CONTROLLER://127.0.0.1:{self.controller},PROXIED://{FAR_SERVER}\n"
-                f"advertised.listeners={near},PROXIED://{advertised}\n"
-                f"connections.max.idle.ms=600000\n{more}")

@@ -19,7 +19,7 @@ S3_SERVERS := $(MINIO) $(WEED) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/class
 S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
            $(S3_PYTHON) -m pytest --basetemp "$$work"
 
-.PHONY: check-s3 threaded-s3 bench-s3 bench-s3-read bench-age bench-backup bench-recipes
+.PHONY: check-s3 threaded-s3 bench-s3 bench-age bench-backup bench-recipes
 check-s3: all $(PACKAGE)/_lists.abi3.so $(S3_NEEDS) $(S3_SERVERS) ## buckets of MinIO and SeaweedFS, AWS credentials, MSK IAM
 	@$(S3_TESTS) tests/s3 $(ONLY)
 
@@ -40,9 +40,6 @@ bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(
 record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/s3/recordings.py $(COMMIT)
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/formats/released.py $(COMMIT)
-
-bench-s3-read: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 ## reading a bucket 30 ms away, beside boto3's download
-	@$(S3_PYTHON) bench/bucket_reading.py $(BENCH_OUT)
 
 bench-backup: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## compression, and a backup and a restore of 2,000 partitions
 	@$(S3_PYTHON) bench/backups.py $(BENCH_OUT)
