@@ -80,16 +80,18 @@ check-fast: ## what a change breaks most often, within a minute
 	    "$(MAKE) --no-print-directory unit PART=quick"
 
 # What runs on several threads: --jobs, asynchronous commits, and the metrics' server.
-THREADED := $(filter %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
-                     %/test_live %/test_closing %/test_embedded %/test_stats %/api/test_archives \
-                     %/api/test_points %/test_between_polls %/test_commit_model %/test_store_commits \
-                     %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member,$(UNIT_BIN))
+THREADED_NAMES := %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
+                  %/test_live %/test_closing %/test_embedded %/test_stats %/backup/test_archives \
+                  %/backup/test_points %/test_between_polls %/test_commit_model %/test_store_commits \
+                  %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member
+THREADED := $(filter $(THREADED_NAMES),$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
 check-threads: ## the tests with several threads, under ThreadSanitizer
 	+@$(MAKE) --no-print-directory threaded threaded-s3 VARIANT=tsan
 threaded-programs: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
 threaded: threaded-programs
+	$(foreach name,$(THREADED_NAMES),$(if $(filter $(name),$(UNIT_BIN)),,$(error no test matches $(name))))
 	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=die_after_fork=0:suppressions=$(CURDIR)/tests/support/tsan.supp \
 	    scripts/tally -j threads "RECORDS=24000 sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
 	    "sh tests/cli/metrics.sh" $(THREADED)

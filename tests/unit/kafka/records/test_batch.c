@@ -65,7 +65,7 @@ START_TEST(every_field_of_a_header)
 }
 END_TEST
 
-START_TEST(an_emptied_batch_keeps_its_offsets) /* case 2 */
+START_TEST(an_emptied_batch_keeps_its_offsets)
 {
     struct krc_buffer b = {0};
     build_batch(
@@ -99,7 +99,7 @@ START_TEST(incomplete_headers)
 }
 END_TEST
 
-START_TEST(invalid_headers_of_magic_2) /* case 14 and its kin */
+START_TEST(invalid_headers_of_magic_2)
 {
     static const struct {
         int at;
@@ -141,7 +141,7 @@ START_TEST(invalid_headers_of_magic_2) /* case 14 and its kin */
 }
 END_TEST
 
-START_TEST(a_large_count_without_payload) /* case 14 */
+START_TEST(a_large_count_without_payload)
 {
     struct krc_buffer b = {0};
     build_batch_of(&b, &(struct build_batch){.last_delta = INT32_MAX - 1, .count = INT32_MAX},
@@ -169,7 +169,7 @@ START_TEST(errors_have_the_batchs_offsets)
 }
 END_TEST
 
-START_TEST(wrong_checksum) /* case 12 */
+START_TEST(wrong_checksum)
 {
     struct krc_buffer b = {0};
     build_plain_batch(&b, &(struct build_batch){.base_offset = 40}, 3);
@@ -189,7 +189,7 @@ START_TEST(wrong_checksum) /* case 12 */
 }
 END_TEST
 
-START_TEST(garbage_in_a_compressed_batch_is_not_noticed) /* case 5 */
+START_TEST(garbage_in_a_compressed_batch_is_not_noticed)
 {
     struct krc_buffer b = {0};
     build_batch_of(&b,

@@ -242,7 +242,7 @@ START_TEST(snappy_in_xerial_framing)
 }
 END_TEST
 
-/* The header of case 9, `checksum`, and one stored block "abc". */
+/* An LZ4 frame's header, `checksum`, and one stored block "abc". */
 static void lz4_of_case_9(uint8_t checksum)
 {
     in.len = 0;
@@ -255,7 +255,7 @@ static void lz4_of_case_9(uint8_t checksum)
                  11);
 }
 
-START_TEST(lz4_with_the_header_checksum_of_kip_57) /* case 9 */
+START_TEST(lz4_with_the_header_checksum_of_kip_57)
 {
     struct krc_buffer abc = {(uint8_t *)(uintptr_t)"abc", 3, 0};
     lz4_of_case_9(0x82);
@@ -344,7 +344,7 @@ static void append_zstd_stream(void)
     ck_assert_uint_eq(ZSTD_getFrameContentSize(in.data, in.len), ZSTD_CONTENTSIZE_UNKNOWN);
 }
 
-START_TEST(zstd_frames_with_and_without_a_size) /* case 10 */
+START_TEST(zstd_frames_with_and_without_a_size)
 {
     struct krc_buffer wanted = {0};
     append_zstd_stream();

@@ -82,7 +82,7 @@ static void check_offsets(const int64_t *wanted, int count)
     ck_assert(!krc_records_next(&records, &record));
 }
 
-START_TEST(offsets_inside_a_wrapper) /* case 11 */
+START_TEST(offsets_inside_a_wrapper)
 {
     static const int64_t inner[] = {0, 1, 2, 10}, at_20[] = {10, 11, 12, 20};
     build_set(1, inner, 4);

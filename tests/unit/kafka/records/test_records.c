@@ -54,7 +54,7 @@ static void check_text(struct krc_bytes bytes, const char *wanted)
     }
 }
 
-START_TEST(compaction_removed_the_last_record) /* case 1 */
+START_TEST(compaction_removed_the_last_record)
 {
     build_plain_batch(&b, &(struct build_batch){.last_delta = 3}, 3);
     must_open();
@@ -73,7 +73,7 @@ START_TEST(compaction_removed_the_last_record) /* case 1 */
 }
 END_TEST
 
-START_TEST(an_emptied_batch_has_no_records) /* case 2 */
+START_TEST(an_emptied_batch_has_no_records)
 {
     build_batch(
         &b, &(struct build_batch){
@@ -89,7 +89,7 @@ END_TEST
 
 static const struct krc_bytes null;
 
-START_TEST(null_and_empty_are_distinct) /* case 15 */
+START_TEST(null_and_empty_are_distinct)
 {
     const struct krc_header headers[] = {{build_text("a"), null},
                                          {build_text("a"), build_text("")},
@@ -286,7 +286,7 @@ static void refuse(int32_t count, const char *bytes, size_t len, const char *mes
 #define REFUSE(count, literal, message) refuse(count, literal, sizeof(literal) - 1, message)
 
 /* Records as bytes: length, attributes, timestamp, offset, key length, value length, headers. */
-START_TEST(invalid_records) /* case 14 and its kin */
+START_TEST(invalid_records)
 {
 #define OK "\x0c\0\0\0\1\1\0"
     REFUSE(1, "\x0c\0\0\0\1\1", "record 1 of 1, after offset 9, has an invalid length");
@@ -318,7 +318,7 @@ START_TEST(invalid_records) /* case 14 and its kin */
 }
 END_TEST
 
-START_TEST(varints_of_too_many_bytes) /* case 14 */
+START_TEST(varints_of_too_many_bytes)
 {
 #define WRONG(what) "record 1 of 1, after offset 9, has an invalid " what
     REFUSE(1, "\x8c\x80\x80\x80\x80\0\0\0\0\1\1\0", WRONG("length"));
@@ -351,7 +351,7 @@ START_TEST(a_large_header_count_without_headers)
 }
 END_TEST
 
-START_TEST(garbage_in_a_compressed_batch) /* the other half of case 5 */
+START_TEST(garbage_in_a_compressed_batch)
 {
     build_batch_of(
         &b,
