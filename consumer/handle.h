@@ -9,7 +9,6 @@
 #include "consumer/cluster_check.h"
 #include "consumer/commit/state.h"
 #include "consumer/driver/client.h"
-#include "consumer/merge.h"
 #include "consumer/origin.h"
 #include "consumer/pace.h"
 #include "consumer/source/folder_source.h"
@@ -122,6 +121,14 @@ struct krc_batch {
     struct krc_batch *next_returned;
     void (*take_back)(struct krc_batch *batch);
     bool has_failed;
+};
+
+/* What consumer/merge.h keeps from poll to poll. */
+struct krc_merger {
+    int64_t records;           /* a batch with this many records is complete */
+    struct krc_buffer copies;  /* the keys, values and headers of the batch that is being merged */
+    struct krc_buffer views;   /* its records, which do not point into `copies` yet */
+    struct krc_buffer scratch; /* the stored batch that is being appended, decompressed */
 };
 
 /*

@@ -9,17 +9,10 @@
 #ifndef KRC_CONSUMER_MERGE_H
 #define KRC_CONSUMER_MERGE_H
 
-#include "base/buffer.h"
+#include "consumer/handle.h"
 
 /* A merged batch takes at most this much memory, including what krc keeps for each record. */
 enum { KRC_MERGED_BYTES_MAX = 1 << 20 };
-
-struct krc_merger {
-    int64_t records;           /* a batch with this many records is complete */
-    struct krc_buffer copies;  /* the keys, values and headers of the batch that is being merged */
-    struct krc_buffer views;   /* its records, which do not point into `copies` yet */
-    struct krc_buffer scratch; /* the stored batch that is being appended, decompressed */
-};
 
 /*
  * Appends stored batches until the batch is complete, or until anything else than records comes

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "consumer/merge.h"
 #include "consumer/private.h"
 
 /* ---- Partitions that wait for metadata ------------------------------------------------------- */

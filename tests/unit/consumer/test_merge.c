@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "consumer/merge.h"
 #include "consumer/private.h"
 #include "tests/support/consume.h"
 #include "tests/support/makelog.h"
