@@ -8,7 +8,7 @@ PREFIX=$dir/usr
 make --no-print-directory install PREFIX="$PREFIX" >/dev/null 2>&1
 export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
 
-for page in docs/*/*.md; do
+for page in README.md docs/*/*.md; do
     [ "$page" != docs/archive/lakehouse.md ] || continue # make check-engines runs it
     [ "$page" != docs/archive/backup.md ] || continue # it needs brokers: make backups runs it
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
