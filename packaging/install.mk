@@ -37,7 +37,7 @@ $P/krc.pc: packaging/krc.pc.in FORCE
 $P/krcConfig.cmake $P/krcConfigVersion.cmake: $P/%: packaging/%.in FORCE
 	@mkdir -p $(@D) && $(SUBST) $< > $@
 
-DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
+DOCS := README.md CHANGELOG.md UPGRADES.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
         $(wildcard docs/*.md docs/*/*.md docs/*/*/*.md docs/pictures/* examples/*.* examples/*/*) \
         packaging/krc-replay@.service
 PUT  := install -m 644

@@ -323,7 +323,7 @@ def test_statistics_count_what_is_fetched_ahead(cluster):
 
 
 def test_the_page_lists_the_constant_statistics():
-    page = Path("docs/consume/confluent.md").read_text()
+    page = Path("docs/reference/confluent.md").read_text()
     for name, keys in vars(_statistics).items():
         assert not name.startswith("OF_") or [key for key in keys if f"`{key}`" not in page] == []
 

@@ -25,7 +25,7 @@ def zeros(names: str) -> Report:
 
 
 # The keys that are constant, because they concern producers or librdkafka's own queues, or because
-# krc does not measure them.  docs/consume/confluent.md lists them.
+# krc does not measure them.  docs/reference/confluent.md lists them.
 OF_WINDOW = zeros("min max stddev p50 p75 p90 p95 p99 p99_99 outofrange hdrsize")
 EMPTY_WINDOW = OF_WINDOW | zeros("avg sum cnt")
 OF_CLIENT = zeros("msg_cnt msg_size msg_max msg_size_max simple_cnt txmsgs txmsg_bytes")
