@@ -149,8 +149,7 @@ check: | $(filter all core demo,$(MAKECMDGOALS))
 .PHONY: shared-programs downloads
 shared-programs: all $(PYTHON_NEEDS) $(S3_CONSUMERS) $(filter $(BUILD)/%,$(S3_NEEDS))
 downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadParquet.class $(S3_SERVERS) \
-           $(WHEEL_TOOLS)/bin/hatchling $(OLD_SQLITE)/alone/libsqlite3.so.0
-	@scripts/promtool --version >/dev/null
+           $(WHEEL_TOOLS)/bin/hatchling
 	@scripts/format install && scripts/lint install && scripts/lint-new install
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \

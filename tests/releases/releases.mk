@@ -6,13 +6,13 @@ SUITES       ?= command c python examples
 
 .PHONY: check-releases
 check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the releases' own tests: RELEASES=newest ONLY=%/read.sh
-	+@TODAY=$(abspath $(BUILD)) SUITES='$(SUITES)' ONLY='$(ONLY)' CC='$(CC)' CXX='$(CXX)' \
+	+@TODAY=$(abspath $(BUILD)) SUITES='$(SUITES)' NEWEST_RELEASE=$(lastword $(ALL_RELEASES)) ONLY='$(ONLY)' CC='$(CC)' CXX='$(CXX)' \
 	    FLAGS='$(DEPS_CFLAGS) $(CHECK_CFLAGS)' LIBS='$(UNIT_LDFLAGS) $(CHECK_LIBS) $(LIBS)' \
 	    scripts/tally check-releases $(patsubst %,"sh tests/releases/run.sh %", \
 	        $(patsubst newest,$(lastword $(ALL_RELEASES)),$(RELEASES)))
 
-check-releases: $(if $(filter formats all,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)
-check-releases: $(if $(filter s3 all,$(SUITES)),$(S3_SERVERS))
-check-releases: $(if $(filter sql all,$(SUITES)),build/sql/installed $(MYSQLD) $(if $(ONLY),,brokers $(BROKERS)/mirror/libs))
-check-releases: $(if $(filter brokers all,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
+check-releases: $(if $(filter formats all weekly,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)
+check-releases: $(if $(filter s3 all weekly,$(SUITES)),$(S3_SERVERS))
+check-releases: $(if $(filter sql all weekly,$(SUITES)),build/sql/installed $(MYSQLD) $(if $(ONLY),,brokers $(BROKERS)/mirror/libs))
+check-releases: $(if $(filter brokers all weekly,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
                     $(BROKERS)/mirror/libs $(if $(ONLY),,$(TRANSLATE_NEEDS) $(FRAMEWORKS)))

@@ -1,7 +1,8 @@
 # Runs in the tree of a release (run.sh).  The command, the library and the Python package are those in
 # $(TODAY); the tests, their headers and their scripted brokers are the release's.
 
-is_wanted = $(filter $1 all,$(SUITES))
+WEEKLY   := $(if $(filter $(NEWEST_RELEASE),$(RELEASE)),all,command c python examples backups sql)
+is_wanted = $(filter $1 all,$(SUITES:weekly=$(WEEKLY)))
 chosen    = $(if $(call is_wanted,$1),$(filter $(or $(ONLY),%),$(sort $2)))
 
 # ---- Programs ------------------------------------------------------------------------------------

@@ -39,7 +39,7 @@ same 'errors' '' "$(cat "$dir/err")"
 same 'each is timed, at once and in the table' $((2 * all)) "$(grep -c ' s  CPU ' "$dir/out")"
 precedes downloads check-
 precedes shared-programs check
-precedes test-programs 'command VARIANT=asan'
+precedes test-programs 'corpora VARIANT=asan'
 precedes threaded-programs check-threads
 
 ci check-formats test-programs
