@@ -157,6 +157,21 @@ int krc_list_committed(krc *handle, struct krc_committed_query *queries, size_t 
 
 /* ---- The position --------------------------------------------------------------------------- */
 
+/* Like other lookups, this times out early if several responses say that the topic is gone. */
+static int wait_unless_deleted(struct krc_client *client, const char *name, int64_t deadline_ms,
+                               krc_error *error)
+{
+    KRC_TRY(krc_client_wait(client, deadline_ms, "the position was not found", error));
+    const struct krc_topic *topic = krc_topic_find(&client->cluster.metadata, krc_bytes_of(name));
+    if (topic == NULL || !krc_topic_is_gone(topic))
+        return KRC_OK;
+    int rc = krc_client_load_topics(client, &name, 1, error);
+    if (rc != KRC_E_NOT_FOUND)
+        return rc;
+    return krc_fail(error, KRC_E_TIMEOUT, "the position was not found: topic \"%s\" was deleted",
+                    name);
+}
+
 static int await_position(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;
@@ -166,11 +181,11 @@ static int await_position(struct krc_assigned_partition *assigned, krc_error *er
     KRC_TRY(krc_await_partition(handle, place->topic, place->partition, error));
     while ((rc = krc_assigned_open_or_end(assigned, error)) >= 0 &&
            assigned->state == KRC_ASSIGNED_WAITING)
-        KRC_TRY(krc_client_wait(handle->client, deadline_ms, "the position was not found", error));
+        KRC_TRY(wait_unless_deleted(handle->client, place->topic, deadline_ms, error));
     KRC_TRY(rc);
     while (assigned->state == KRC_ASSIGNED_OPEN &&
            (rc = krc_tracker_locate(&assigned->tracker, error)) == KRC_NOT_YET)
-        KRC_TRY(krc_client_wait(handle->client, deadline_ms, "the position was not found", error));
+        KRC_TRY(wait_unless_deleted(handle->client, place->topic, deadline_ms, error));
     KRC_TRY(rc);
     if (assigned->tracker.offsets.position >= 0)
         return KRC_OK;

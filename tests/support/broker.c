@@ -284,6 +284,8 @@ static struct krc_offset_fetch_partition tell_committed(const struct broker_requ
     const struct world_partition *p = partition_of(topic, index);
     bool is_unstable = request->require_stable && p != NULL && p->is_pending;
     int16_t fault = world_fault(KRC_API_OFFSET_FETCH, index);
+    if (fault == 0 && topic == NULL && r->frame.version >= 10)
+        fault = KRC_KAFKA_UNKNOWN_TOPIC_ID;
     struct krc_offset_fetch_partition answer = {
         .index = index,
         .error_code = is_unstable ? KRC_KAFKA_UNSTABLE_OFFSET_COMMIT : fault,

@@ -258,13 +258,15 @@ static void answer_commit(struct broker_request *r, struct krc_offset_commit_res
         struct krc_offset_commit_topic *to = &response->topics[response->topic_count++];
         struct world_topic *topic =
             r->frame.version >= 10 ? world_find_id(&from->id) : world_find(from->name);
+        bool is_unknown_id = code == 0 && topic == NULL && r->frame.version >= 10;
         to->name = from->name;
         to->id = from->id;
         to->partitions = group_take_memory((size_t)from->partition_count, sizeof *to->partitions);
         for (int32_t i = 0; i < from->partition_count; i++)
             to->partitions[to->partition_count++] = (struct krc_offset_commit_partition){
                 .index = from->partitions[i].index,
-                .error_code = commit_one(member, topic, &from->partitions[i], code)};
+                .error_code = commit_one(member, topic, &from->partitions[i],
+                                         is_unknown_id ? KRC_KAFKA_UNKNOWN_TOPIC_ID : code)};
     }
 }
 

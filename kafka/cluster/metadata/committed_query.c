@@ -139,13 +139,22 @@ static const void *put(const struct krc_query_batch *batch)
     return request;
 }
 
+/* Returns whether a request may name the query's topic by its id.  The id of a deleted topic would
+ * be rejected for ever.  By name, the coordinator responds that there is no offset.  Its error alone
+ * proves no deletion, because it may not know a new topic yet. */
+static bool has_usable_id(const struct krc_partition_query *q)
+{
+    bool is_deleted = q->last_error == KRC_KAFKA_UNKNOWN_TOPIC_ID && krc_topic_is_gone(q->topic);
+    return !is_deleted && !krc_uuid_is_zero(&q->topic->id);
+}
+
 /* Chooses the OffsetFetch version.  Topics need an id from version 10 on; require_stable needs
  * version 7. */
 static int16_t version_for(const struct krc_query_batch *batch, const struct krc_conn *conn)
 {
     int16_t version = krc_conn_version(conn, &krc_offset_fetch_api);
     for (const struct krc_partition_query *q = batch->list; q != NULL; q = q->next) {
-        if (version >= 10 && krc_uuid_is_zero(&q->topic->id))
+        if (version >= 10 && !has_usable_id(q))
             version = 9;
         if (version < 7 && q->stable)
             version = -1;
