@@ -472,6 +472,9 @@ KRC_API int krc_stats_set_saved(krc_stats *stats, const char *topic, int32_t par
                                 int64_t next_offset, krc_error *error) KRC_MUST_USE;
 KRC_API void krc_stats_count_commit(krc_stats *stats, bool succeeded);
 
+/* Counts a record that such a program has set aside as bad.  Does nothing if `stats` is NULL. */
+KRC_API void krc_stats_count_bad_record(krc_stats *stats);
+
 /* Describes the i-th of all metrics.  Returns false if there are no more. */
 struct krc_metric {
     const char *name; /* "krc_partition_lag_offsets" */

@@ -70,6 +70,43 @@ struct batch *batch_of(PyTypeObject *type, const krc_batch *from)
     return b;
 }
 
+/* Returns a batch with the records from `start` to before `stop`.  It shares their bytes. */
+static PyObject *slice(PyObject *self, PyObject *arguments)
+{
+    const struct batch *whole = (struct batch *)self;
+    Py_ssize_t start, stop, count = whole->end - whole->first;
+    if (!PyArg_ParseTuple(arguments, "nn", &start, &stop))
+        return NULL;
+    if (whole->rows == NULL || start < 0 || start > stop || stop > count)
+        return PyErr_Format(PyExc_IndexError, "the batch has no such records");
+    struct batch *b = (struct batch *)PyType_GenericAlloc(Py_TYPE(self), 0);
+    if (b == NULL)
+        return NULL;
+    b->topic = Py_XNewRef(whole->topic);
+    b->partition = Py_XNewRef(whole->partition);
+    b->leader_epoch = Py_XNewRef(whole->leader_epoch);
+    b->timestamp_type = Py_XNewRef(whole->timestamp_type);
+    b->decoders = Py_XNewRef(whole->decoders);
+    b->bytes = Py_NewRef(whole->bytes);
+    b->topic_id = whole->topic_id;
+    b->info = whole->info;
+    b->info.records = (int32_t)(stop - start);
+    if (stop < count)
+        b->info.next_offset = stop > 0 ? whole->first[stop - 1].offset + 1 : whole->first->offset;
+    b->next_offset = stop < count ? PyLong_FromLongLong(b->info.next_offset)
+                                  : PyObject_GetAttrString(self, "next_offset");
+    if (b->next_offset != NULL)
+        b->rows = PyBytes_FromStringAndSize((const char *)(whole->first + start),
+                                            (stop - start) * (Py_ssize_t)sizeof *b->first);
+    if (b->rows == NULL) {
+        Py_DECREF(&b->head);
+        return NULL;
+    }
+    b->first = (void *)PyBytes_AsString(b->rows);
+    b->end = b->first + (stop - start);
+    return &b->head;
+}
+
 /* ---- Pickles --------------------------------------------------------------------------------- */
 
 static bool is_inside(struct krc_span span, Py_ssize_t len)
@@ -124,7 +161,7 @@ PyObject *view_of(struct batch *b, struct krc_span span)
     return PySequence_GetSlice(b->view, (Py_ssize_t)span.start, (Py_ssize_t)span.end);
 }
 
-static PyObject *copy_of(const struct batch *b, struct krc_span span)
+PyObject *copy_of(const struct batch *b, struct krc_span span)
 {
     return span.start < 0 ? Py_NewRef(Py_None)
                           : PyBytes_FromStringAndSize(PyBytes_AsString(b->bytes) + span.start,
@@ -177,6 +214,7 @@ static PyObject *decoded_values(PyObject *self, PyObject *arguments, PyObject *n
 int add_batch_type(PyObject *module)
 {
     static PyMethodDef methods[] = {BATCH_LISTS(LIST_ROW){"_restore", restore, METH_VARARGS, NULL},
+                                    {"_slice", slice, METH_VARARGS, NULL},
                                     DECODING_METHOD(decoded_keys, "decode.key"),
                                     DECODING_METHOD(decoded_values, "decode.value"),
                                     {0}};

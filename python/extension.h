@@ -79,6 +79,7 @@ int add_batch_type(PyObject *module);
 /* Copies the records.  `type`: krc.Batch. */
 struct batch *batch_of(PyTypeObject *type, const krc_batch *from);
 PyObject *view_of(struct batch *batch, struct krc_span span);
+PyObject *copy_of(const struct batch *batch, struct krc_span span);
 PyObject *name_of(const char *topic);
 
 /* ---- record.c -------------------------------------------------------------------------------- */

@@ -140,6 +140,18 @@ static Py_ssize_t row_of(const struct record *r)
     }
 RECORD_FIELDS(GETTER)
 
+static PyObject *key_bytes(PyObject *self, PyObject *Py_UNUSED(none))
+{
+    const struct record *r = (struct record *)self;
+    return copy_of(r->batch, r->spans->key);
+}
+
+static PyObject *value_bytes(PyObject *self, PyObject *Py_UNUSED(none))
+{
+    const struct record *r = (struct record *)self;
+    return copy_of(r->batch, r->spans->value);
+}
+
 static PyObject *decoded_key(PyObject *self, PyObject *arguments, PyObject *named)
 {
     const struct record *r = (struct record *)self;
@@ -172,6 +184,9 @@ static PyObject *reduce_record(PyObject *self, PyObject *Py_UNUSED(none))
 }
 
 #define FIELD_ROW(name, doc, result) {#name, get_##name, NULL, doc, NULL},
+#define BYTES_METHOD(field)                       \
+    {#field "_bytes", field##_bytes, METH_NOARGS, \
+     #field "_bytes($self, /)\n--\n\nReturns a copy of the " #field ", or None if it is null."}
 
 int add_record_types(PyObject *module)
 {
@@ -179,6 +194,8 @@ int add_record_types(PyObject *module)
                         "memory; bytes(view) is a copy that does not.";
     static PyGetSetDef fields[] = {RECORD_FIELDS(FIELD_ROW){0}};
     static PyMethodDef methods[] = {{"__reduce__", reduce_record, METH_NOARGS, NULL},
+                                    BYTES_METHOD(key),
+                                    BYTES_METHOD(value),
                                     DECODING_METHOD(decoded_key, "decode.key"),
                                     DECODING_METHOD(decoded_value, "decode.value"),
                                     {0}};

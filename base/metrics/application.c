@@ -27,3 +27,8 @@ void krc_stats_count_commit(krc_stats *stats, bool succeeded)
 {
     krc_stats_count_store_commit(stats, succeeded ? KRC_OK : KRC_E_STORE);
 }
+
+void krc_stats_count_bad_record(krc_stats *stats)
+{
+    krc_stats_add(stats, KRC_STAT_BAD_RECORDS, 1);
+}

@@ -51,7 +51,9 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
       "Requests to a bucket that were denied, failed at the server, or got no response.")          \
     X(POINT_TIME, GAUGE, "krc_restore_point_timestamp_seconds", "seconds",                         \
       "When the cluster was last in the state of a proven restore point of this backup; 0 before " \
-      "the first.")
+      "the first.")                                                                                \
+    X(BAD_RECORDS, COUNTER, "krc_bad_records_total", "",                                           \
+      "Records that a service with its own database has set aside, as with on_bad in krc.sql.")
 
 #define KRC_PARTITION_METRICS(X)                                                                   \
     X(POSITION, GAUGE, "krc_partition_position", "", "The next offset to read.")                   \

@@ -5,7 +5,7 @@ copy, so they stay valid for as long as Python keeps them.
 """
 from array import array
 from collections.abc import Callable
-from typing import Any
+from typing import Any, overload
 
 from . import _native, errors
 from ._arrow import Builder
@@ -39,9 +39,14 @@ DECODERS_OF_PICKLES = decoders_of(None)
 
 
 class Batch(BatchBase):
-    """Records of one partition.  Iterate over them, or, faster, take a list of each field."""
+    """Records of one partition.  Iterate over them, or, faster, take a list of each field.
 
-    __slots__ = ("__weakref__",)
+    batch[i] is a record.  batch[i:j] is a smaller batch that shares the records' bytes; a consumer's
+    done() and retry() take only the whole batch.
+    """
+
+    __slots__ = ("__weakref__", "_whole")
+    _whole: "Batch"  # only a slice has it
 
     @property
     def topic_id(self) -> str | None:
@@ -63,8 +68,21 @@ class Batch(BatchBase):
     def __copy__(self) -> "Batch":
         return self
 
-    def __getitem__(self, index: int) -> "Record":
-        return Record(self, range(len(self))[index] * ROW)
+    @overload
+    def __getitem__(self, index: int) -> "Record": ...
+
+    @overload
+    def __getitem__(self, index: slice) -> "Batch": ...
+
+    def __getitem__(self, index: int | slice) -> "Record | Batch":
+        if not isinstance(index, slice):
+            return Record(self, range(len(self))[index] * ROW)
+        start, stop, step = index.indices(len(self))
+        if step != 1:
+            raise ValueError("a slice of a batch cannot have a step: slice list(batch) instead")
+        part = self._slice(min(start, stop), stop)
+        part._whole = getattr(self, "_whole", self)
+        return part
 
     def __repr__(self) -> str:
         return (f"<krc.Batch {self.topic}-{self.partition}: {len(self)} records "
@@ -74,10 +92,10 @@ class Batch(BatchBase):
         """For pyarrow.table() and the like.  All batches of a consumer have the same columns, which
         the first one that is used in this way decides.  Records that do not fit them become null,
         so a service should use decoded_values() instead."""
-        if self._builder is None:
+        if (found := getattr(self, "_whole", self)._builder) is None:
             raise errors.StateError("an unpickled batch lacks its consumer's columns: convert it "
                                     "to Arrow before you pickle it")
-        builder: Builder = self._builder
+        builder: Builder = found
         self._pass_to(lib.krc_arrow_preview, builder)
         return builder.stream(lambda: self._pass_to(lib.krc_arrow_add, builder))
 

@@ -184,6 +184,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_stats_new": (P,),
     "krc_stats_free": (None, P),
     "krc_stats_set_saved": (c_int, *PARTITION, c_int64, ERROR),
+    "krc_stats_count_bad_record": (None, P),
     "krc_stats_count_commit": (None, P, c_bool),
     "krc_stats_read": (c_size_t, P, POINTER(Sample), c_size_t),
     "krc_stats_text": (c_size_t, P, c_int, c_char_p, c_char_p, c_size_t),

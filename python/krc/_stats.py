@@ -31,6 +31,10 @@ class Stats:
         """Counts a transaction of your own database like a commit to an offset store."""
         lib.krc_stats_count_commit(self._pointer, succeeded)
 
+    def count_bad_record(self) -> None:
+        """Counts a record that your program has set aside, in krc_bad_records_total."""
+        lib.krc_stats_count_bad_record(self._pointer)
+
     def samples(self) -> list[Sample]:
         """A value that is not known has no sample."""
         rows = (_native.Sample * 0)()
