@@ -1,5 +1,9 @@
 """The servers of these tests.  Run them with `make check-brokers SCENARIOS=sql`."""
 
+import faulthandler
+import os
+import signal
+
 import pytest
 from databases import MariaDB, MySQL, PgBouncer, Postgres, Sqlite
 from kafka import Broker, Helper
@@ -14,6 +18,25 @@ group.consumer.min.session.timeout.ms=6000
 group.consumer.heartbeat.interval.ms=500
 group.consumer.min.heartbeat.interval.ms=500
 """
+TEST_SECONDS = int(os.environ.get("TEST_SECONDS", 900))
+STDERR = pytest.StashKey()
+
+
+def pytest_configure(config):
+    config.stash[STDERR] = os.dup(2)  # during a test, pytest captures it
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item):
+    """A test that hangs fails.  If it hangs where Python handles no signal, the process ends."""
+    signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"it has taken over {TEST_SECONDS} s"))
+    signal.setitimer(signal.ITIMER_REAL, TEST_SECONDS, 60)
+    faulthandler.dump_traceback_later(TEST_SECONDS + 300, file=item.config.stash[STDERR], exit=True)
+    try:
+        return (yield)
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        faulthandler.cancel_dump_traceback_later()
 
 
 @pytest.fixture(scope="module")

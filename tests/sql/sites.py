@@ -20,6 +20,10 @@ def inserts(batches):
     return [f"INSERT INTO saved VALUES {', '.join(f'({n})' for n in numbers(batches))}"]
 
 
+def into_other(record, _error):
+    return [f"INSERT INTO other VALUES ({int(record.value_bytes())})"]
+
+
 class App:
     def __init__(self, server, name, folder):
         self.server, self.query, self.name, self.folder = server, server.query, name, folder
@@ -50,6 +54,15 @@ class App:
     def saves_each_once(self, handler=None, **options):
         self.run(handler, **options)
         assert self.saved() == [*range(30)], self.saved()
+
+    def sets_aside(self, bad, handler=None, **options):
+        """The bad records go into `other`."""
+        self.run(handler, on_bad=self.stack.handler(into_other), **options)
+        assert sorted(n for (n,) in self.query("SELECT n FROM other")) == bad
+        assert self.saved() == [n for n in range(30) if n not in bad], self.saved()
+
+    def redefine(self, column):
+        self.query("DROP TABLE saved", f"CREATE TABLE saved (n INTEGER {column})")
 
     def fail_inserts_once(self, how):
         """Makes PostgreSQL fail the INSERT of 12, with a SQLSTATE or by ending the session."""

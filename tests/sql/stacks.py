@@ -52,7 +52,7 @@ class Stack:
     def with_the_driver(self):
         api, at = importlib.import_module(self.driver.removeprefix("async ")), urlsplit(self.url)
         if at.scheme == "sqlite":
-            return api.connect(at.path[1:])
+            return api.connect(at.path[1:], **self.options)
         if at.scheme == "mysql":
             return api.connect(host=at.hostname, port=at.port, user="root", database=at.path[1:])
         factory = api.AsyncConnection if self.driver == "async psycopg" else api
@@ -66,10 +66,24 @@ class Stack:
         if self.is_async:
             from sqlalchemy.ext.asyncio import async_sessionmaker, create_async_engine
 
-            return async_sessionmaker(create_async_engine(url, **options))
+            self.engine = (engine := create_async_engine(url, **options)).sync_engine
+            return async_sessionmaker(engine)
         self.engine = sqlalchemy.create_engine(url, **options)
         is_session = self.framework == "Session"
         return sqlalchemy.orm.sessionmaker(self.engine) if is_session else self.engine.connect
+
+    def enforce_foreign_keys(self):
+        """For SQLite.  Django does so by itself."""
+
+        def enforce(db, *_):
+            db.cursor().execute("PRAGMA foreign_keys = ON")
+            return db
+
+        if hasattr(self, "engine"):
+            sys.modules["sqlalchemy"].event.listen(self.engine, "connect", enforce)
+        else:
+            plain = importlib.import_module("sqlite3").Connection
+            self.options["factory"] = lambda *given, **_: enforce(plain(*given))
 
     def execute(self, db, statement):
         if self.framework not in ("", "Django"):
@@ -79,17 +93,17 @@ class Stack:
     def handler(self, statements_of):
         """With a Session, it commits after each statement, as many programs' helpers do."""
 
-        def steps(db, batches):
-            for statement in statements_of(batches):
+        def steps(db, *given):
+            for statement in statements_of(*given):
                 yield self.execute(db, statement)
                 if "Session" in self.framework:
                     yield db.commit()
 
-        async def awaiting(db, batches):
-            for step in steps(db, batches):
+        async def awaiting(*given):
+            for step in steps(*given):
                 await step
 
-        return awaiting if self.is_async else lambda db, batches: list(steps(db, batches))
+        return awaiting if self.is_async else lambda *given: list(steps(*given))
 
     def run(self, consumer, handler, *arguments, **options):
         if self.is_async:
@@ -102,6 +116,12 @@ def save_and_count(batches):
     yield f"INSERT INTO saved VALUES {', '.join(rows)}"
     for number in 1, 2, 3:  # the comment keeps psycopg from preparing the statement
         yield f"UPDATE counters SET n = n + {len(rows)} WHERE id = {number} -- {rows[0]}"
+    if any(offset % 14 == 2 for batch in batches for offset in batch.offsets()):
+        raise ValueError("the handler rejects this record, after its writes")
+
+
+def set_aside(record, _error):
+    yield f"INSERT INTO aside VALUES ({record.partition}, {record.offset})"
 
 
 def main(name, url, topic, *properties):
@@ -109,7 +129,7 @@ def main(name, url, topic, *properties):
     with krc.sql.Consumer(dict(it.split("=") for it in properties), stack.connect) as consumer:
         signal.signal(signal.SIGTERM, lambda *_: consumer.stop())
         consumer.join(topic)
-        stack.run(consumer, stack.handler(save_and_count), 10)
+        stack.run(consumer, stack.handler(save_and_count), 10, on_bad=stack.handler(set_aside))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import json
 import asyncpg
 import psycopg_pool
 import pytest
-from sites import on
+from sites import numbers, on
 
 ASYNCPG, PSYCOPG = "postgresql: asyncpg", "postgresql: async psycopg"
 SESSIONS = "postgresql: asyncpg in AsyncSession", "postgresql: psycopg in AsyncSession"
@@ -139,3 +139,79 @@ def test_a_mixture_of_plain_and_asynchronous_parts_loses_nothing(app):
         app.run()
     app.configure()
     app.saves_each_once()
+
+
+@on(ASYNCPG, PSYCOPG, *SESSIONS)
+@pytest.mark.parametrize("fault", ["deadlock", "bad record"])
+@pytest.mark.parametrize("patience", [0, 60])
+def test_no_task_of_gather_writes_after_the_rollback(app, monkeypatch, fault, patience):
+    async def write(db, n):
+        async with lock:
+            await asyncio.sleep(0.003)
+            await app.stack.execute(db, f"INSERT INTO saved VALUES ({n})")
+            if "Session" in app.name:
+                await db.commit()
+        if (n, fault) == (12, "bad record"):
+            raise ValueError
+
+    async def handler(db, batches):
+        await asyncio.gather(*(write(db, n) for n in numbers(batches)))
+
+    lock = asyncio.Lock()
+    monkeypatch.setattr("krc.sql._bridge.TASKS_SECONDS", patience)
+    if fault == "deadlock":
+        app.fail_inserts_once("40P01")
+        app.saves_each_once(handler, records=10)
+    else:
+        app.sets_aside([12], handler, records=10)
+
+
+@on(PSYCOPG)
+def test_other_tasks_cost_no_connection_and_a_pool_gets_its_own_back_once(app):
+    async def main():
+        pool = psycopg_pool.AsyncConnectionPool(app.server.url, min_size=1, open=False)
+        async with pool, pool.connection() as db:  # its workers are other tasks
+            app.connect = lambda: db
+            async with app.join() as consumer:
+                await consumer.run_async(app.save)
+
+    app.fail_inserts_once("40P01")
+    asyncio.run(main())
+    assert app.saved() == [*range(30)]
+
+
+@on(*SESSIONS)
+def test_an_exception_may_close_an_async_session(app):
+    async def handler(db, batches):
+        with contextlib.suppress(ValueError):
+            async with db:
+                await app.stack.execute(db, "INSERT INTO saved VALUES (99)")
+                raise ValueError
+        await app.save(db, batches)
+
+    app.saves_each_once(handler)
+
+
+@on(SESSIONS[0])
+@pytest.mark.parametrize("is_of_handler", [False, True])
+def test_only_the_stray_writes_of_the_handler_get_a_warning(app, caplog, is_of_handler):
+    async def helper():
+        await has_begun.wait()
+        async with app.connect.begin() as own:
+            await app.stack.execute(own, "DELETE FROM other")
+
+    async def main():
+        async def handler(db, batches):
+            has_begun.set()
+            await (helper() if is_of_handler else of_server)
+            await app.save(db, batches)
+
+        of_server = asyncio.create_task(helper())
+        async with app.join() as consumer:
+            await consumer.run_async(handler, 7)
+        await of_server
+
+    has_begun = asyncio.Event()
+    asyncio.run(main())
+    line = f"{__file__}:{helper.__code__.co_firstlineno + 3}: "
+    assert [message.startswith(line) for message in caplog.messages] == [True] * is_of_handler

@@ -85,3 +85,45 @@ def test_mistakes_that_would_keep_django_from_committing(app):
         app.run(lambda db, batches: (create(db, batches), close_old_connections()))
     connection.settings_dict["AUTOCOMMIT"] = False
     app.saves_each_once(create)
+
+
+@everywhere
+def test_the_hooks_of_saved_records_run_once_though_some_fail(app):
+    def hook(n):
+        announced.append(n)
+        if n % 10 == 5:
+            raise RuntimeError(n)
+
+    def handler(_, batches):
+        for n in numbers(batches):
+            transaction.on_commit(functools.partial(hook, n))
+            table("saved").create(n=n)
+
+    announced = []
+    app.redefine("CHECK (n <> 12)")
+    with pytest.raises(RuntimeError) as raised:
+        app.sets_aside([12], handler, records=30)
+    assert raised.value.args == (announced[5],) and sorted(announced) == app.saved()
+    app.sets_aside([12], handler)
+
+
+@on(POSTGRES)
+@pytest.mark.parametrize("fault", ["40P01", "lost", "idle", "22000"])
+def test_a_helper_that_reconnects_writes_nothing_twice(app, fault):
+    def handler(_, batches):
+        for n in numbers(batches):
+            if (fault, next(calls)) == ("idle", 3):
+                pid = connection.connection.info.backend_pid
+                app.query(f"SELECT pg_terminate_backend({pid}, 60000)")
+            with contextlib.suppress(Exception):
+                if not connection.is_usable():
+                    connection.connect()
+                table("saved").create(n=n)
+
+    calls = iter(range(999))
+    if fault != "idle":
+        app.fail_inserts_once(fault)
+    if fault == "22000":
+        with pytest.raises(errors.StateError, match=r"has called connect\(\)"):
+            app.run(handler, records=10)
+    app.saves_each_once(handler, records=10)

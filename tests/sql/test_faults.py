@@ -4,6 +4,9 @@ The faults come from outside, so a member may be any program: COMMAND... URL TOP
 Its handler inserts each record's partition and offset into `saved`, and then adds the number of
 records to `n` in the rows 1, 2 and 3 of `counters`, with one UPDATE each.  It exits with 0 after
 SIGTERM, and with another status if its handler fails for good.
+
+For the members in Python, every seventh record is bad, and goes into `aside`.  The handler and the
+database reject these in turn.
 """
 
 import contextlib
@@ -60,7 +63,10 @@ class Trial:
             self.relay = cleanup.enter_context(Relay(server.address))
             self.url = url_of(server, name, self.relay.port)
         self.judges_connection = self.connect()
-        self.query("CREATE TABLE saved (part INTEGER, at BIGINT)")
+        self.has_bad_records = command[0] == sys.executable
+        check = ", CHECK (part = 9 OR at % 14 <> 9)" * self.has_bad_records
+        self.query(f"CREATE TABLE saved (part INTEGER, at BIGINT{check})")
+        self.query("CREATE TABLE aside (part INTEGER, at BIGINT)")
         self.query("CREATE TABLE counters (id INTEGER PRIMARY KEY, n INTEGER)")
         self.query("INSERT INTO counters VALUES (1, 0), (2, 0), (3, 0)")
         with producing:
@@ -100,14 +106,17 @@ class Trial:
 
     def judge(self):
         def has_caught_up():
-            assert all(member.poll() is None for member in self.members)
+            assert [member.poll() for member in self.members] == [None] * len(self.members)
             rows = "SELECT next_offset FROM krc_checkpoints"
             has_tables = self.query("SELECT * FROM saved LIMIT 1")
             return has_tables and self.query(rows) == [(self.end,)] * PARTITIONS
 
         wait_until("the rows at the end", has_caught_up, 2 * PATIENCE)
         expected = [(part, at) for part in range(PARTITIONS) for at in range(self.end)]
+        bad = [row for row in expected if self.has_bad_records and row[1] % 7 == 2]
+        expected = sorted(set(expected) - set(bad))
         assert sorted(self.query("SELECT * FROM saved")) == expected
+        assert sorted(self.query("SELECT * FROM aside")) == bad
         assert self.query("SELECT n FROM counters") == [(len(expected),)] * 3
 
     def at_the_next_commit(self, delivers, number=None):

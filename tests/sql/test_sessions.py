@@ -3,6 +3,7 @@
 import contextlib
 import gc
 import warnings
+from concurrent.futures import ThreadPoolExecutor
 
 import flask
 import flask_sqlalchemy
@@ -38,6 +39,17 @@ class Saved(Base):
 class Other(Base):
     __tablename__ = "other"
     n: Mapped[int] = mapped_column(primary_key=True, autoincrement=False)
+
+
+class Total(Base):
+    """The table `other`, after a test has added a column."""
+
+    __table__ = sqlalchemy.Table(
+        "other",
+        sqlalchemy.MetaData(),
+        sqlalchemy.Column("n", sqlalchemy.Integer, primary_key=True, autoincrement=False),
+        sqlalchemy.Column("m", sqlalchemy.Integer),
+    )
 
 
 def add(db, batches):
@@ -91,6 +103,14 @@ def test_helpers_that_use_and_remove_a_scoped_session(app):
     is_atomic(app, handler)
 
 
+def flask_site(app):
+    site = flask.Flask("shop")
+    site.config["SQLALCHEMY_DATABASE_URI"] = app.stack.engine.url
+    extension = flask_sqlalchemy.SQLAlchemy(site)
+    app.connect = lambda: extension.session
+    return site, extension
+
+
 @on(SESSION)
 def test_flask_also_with_a_context_inside_the_handler(app):
     def handler(_, batches):
@@ -98,10 +118,7 @@ def test_flask_also_with_a_context_inside_the_handler(app):
             add(extension.session, batches)
             extension.session.commit()
 
-    site = flask.Flask("shop")
-    site.config["SQLALCHEMY_DATABASE_URI"] = app.stack.engine.url
-    extension = flask_sqlalchemy.SQLAlchemy(site)
-    app.connect = lambda: extension.session
+    site, extension = flask_site(app)
     with site.app_context():
         is_atomic(app, handler)
         assert extension.session.query(Saved).count() == 30  # it has its engine again
@@ -233,3 +250,210 @@ def test_closing_the_session_does_not_drop_its_work_silently(app, by_statement):
     with pytest.raises(errors.StateError, match=r"closed a Session.*commit\(\) first"):
         app.run(handler)
     app.saves_each_once(lambda db, batches: handler(db, batches, commits=True))
+
+
+@on(SESSION)
+def test_a_session_that_keeps_its_objects_sees_the_changes_of_other_members(app):
+    def handler(db, batches):
+        app.query("UPDATE other SET m = m + 100")
+        kept.append(total := db.get(Total, 1))
+        total.m += len(numbers(batches))
+
+    kept = []
+    app.query("ALTER TABLE other ADD m INTEGER", "INSERT INTO other VALUES (1, 0)")
+    app.connect = sessionmaker(app.stack.engine, expire_on_commit=False)
+    app.run(handler, records=10)
+    assert app.query("SELECT m FROM other") == [(330,)]
+
+
+# ---- Changes that are dropped on purpose
+
+
+def add_and_fail(session):
+    session.add(Saved(n=98))
+    if session.join_transaction_mode == "create_savepoint":
+        session.flush()
+        session.add(Saved(n=99))
+    raise ValueError
+
+
+def by_with(db, session):
+    with contextlib.suppress(ValueError), session:
+        add_and_fail(session)
+
+
+def by_finally(db, session):
+    with contextlib.suppress(ValueError):
+        try:
+            add_and_fail(session)
+        finally:
+            session.close()
+
+
+def by_dead_letter(db, session):
+    try:
+        session.add(Saved(n=99))
+        raise ValueError
+    except ValueError:
+        db.execute(sqlalchemy.text("DELETE FROM other"))
+    finally:
+        session.close()
+
+
+def by_inner_savepoint(db, session):
+    with session, contextlib.suppress(ValueError), session.begin_nested():
+        add_and_fail(session)
+
+
+def by_outer_savepoint(db, session):
+    savepoint = db.begin_nested()
+    with session:
+        session.add(Saved(n=98))
+    session.add(Saved(n=99))
+    savepoint.rollback()
+
+
+ON_ANY_SESSION = by_with, by_finally, by_inner_savepoint
+
+
+@pytest.mark.parametrize(
+    ("app", "drop"),
+    [(SESSION, it) for it in ON_ANY_SESSION]
+    + [(CONNECTION, it) for it in (*ON_ANY_SESSION, by_dead_letter, by_outer_savepoint)],
+    indirect=["app"],
+)
+def test_an_exception_or_a_rollback_drops_changes_on_purpose(app, drop):
+    def handler(db, batches):
+        drop(db, db if isinstance(db, Session) else Session(db))
+        app.save(db, batches)
+
+    app.saves_each_once(handler)
+
+
+@on(CONNECTION)
+def test_an_earlier_exception_excuses_no_forgotten_commit(app):
+    def handler(db, batches):
+        try:
+            raise ValueError
+        except ValueError:
+            with Session(db) as session:
+                add(session, batches)
+
+    with pytest.raises(errors.StateError, match="unflushed"):
+        app.run(handler)
+
+
+# ---- Bad records
+
+
+def merge_and_commit(db, batches):
+    rows = []  # the traceback keeps them in the Session
+    for n in numbers(batches):
+        rows.append(db.merge(Saved(n=n)))
+        db.commit()
+
+
+@pytest.mark.parametrize(
+    ("app", "handler"),
+    [(row, it) for row in SESSIONS for it in (add, merge_and_commit)]
+    + [(CONNECTION, it) for it in (flush, with_pandas, wrap)]
+    + [(row, flush) for row in ("sqlite: sqlite3 in Connection", "mariadb: pymysql in Connection")],
+    indirect=["app"],
+)
+def test_a_record_that_fails_at_a_flush_is_set_aside(app, handler):
+    app.redefine("CHECK (n NOT IN (3, 4, 25))")
+    app.sets_aside([3, 4, 25], handler, records=30)
+
+
+# ---- Scopes
+
+
+@on(*SESSIONS)
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize("helper_writes", [False, True])
+def test_the_context_of_a_helper_keeps_the_objects_of_its_caller(app, caplog, helper_writes):
+    def helper(row):
+        with site.app_context():
+            session.query(Saved).count()
+            n = row.n  # the caller's Session loads this
+            if helper_writes:
+                session.add(Saved(n=n))
+                session.commit()
+            return n
+
+    def handler(_, batches):
+        for n in numbers(batches):
+            with site.app_context() if n % 2 else contextlib.nullcontext():
+                session.add(row := Total(n=n))
+                session.commit()
+                row.m = helper(row)
+                session.commit()
+            if n == 12:
+                raise ValueError
+
+    app.query("ALTER TABLE other ADD m INTEGER")
+    site, extension = flask_site(app)
+    app.connect = session = extension.session
+    with site.app_context():
+        app.run(handler, on_bad=lambda *_: None)
+    good = [n for n in range(30) if n != 12]
+    assert sorted(app.query("SELECT * FROM other")) == [(n, n) for n in good]
+    assert app.saved() == good * helper_writes and len(caplog.messages) == 1
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("end", ["rollback", "close", "commit inside", "flush and rollback"])
+def test_the_commit_of_a_helper_outlasts_a_caller_that_has_not_written(app, caplog, end):
+    def handler(db, batches):
+        db.query(Saved).count()
+        if "rollback" in end:
+            db.add(Saved(n=99))
+        if "flush" in end:
+            db.flush()
+        with site.app_context():
+            add(extension.session, batches)
+            extension.session.flush()
+            (db if end == "commit inside" else extension.session).commit()
+        db.close() if end == "close" else db.rollback()
+
+    site, extension = flask_site(app)
+    app.connect = extension.session
+    with site.app_context():
+        app.run(handler)
+    assert app.saved() == ([] if "flush" in end else [*range(30)])
+    assert caplog.text.count("what a helper had committed") == ("flush" in end)
+
+
+# ---- Writes outside krc's transaction
+
+
+@on(SESSION, CONNECTION)
+def test_a_write_through_another_session_gets_one_warning_in_each_run(app, caplog):
+    def helper(statement):
+        with sessionmaker(app.stack.engine).begin() as own:
+            own.execute(statement)
+
+    def sound(db, batches):
+        helper(sqlalchemy.select(Other))
+        with ThreadPoolExecutor(1) as application:
+            application.submit(helper, sqlalchemy.delete(Other)).result()
+        app.save(db, batches)
+
+    app.saves_each_once(sound)
+    helper(sqlalchemy.delete(Other))
+    app.fail_inserts_once("lost")
+    for run in 1, 2:
+        app.query("UPDATE krc_checkpoints SET next_offset = 0")
+        app.run(lambda *given: (helper(sqlalchemy.delete(Other)), app.save(*given)))
+        assert caplog.text.count(f"{__file__}:{helper.__code__.co_firstlineno + 2}: ") == run
+
+
+@on(SESSION, CONNECTION)
+@pytest.mark.parametrize("is_of_test", [False, True])
+def test_an_outer_transaction_is_committed_with_a_warning(app, caplog, is_of_test):
+    with app.stack.engine.connect() as connection:
+        outer = connection.begin() if is_of_test else None
+        connection.exec_driver_sql("SET TIME ZONE 'UTC'")
+        app.connect = sessionmaker(connection) if "Session" in app.name else lambda: connection
+        app.saves_each_once()
+    assert ("which krc now commits" in caplog.text) == (outer is not None)

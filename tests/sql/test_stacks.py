@@ -60,6 +60,47 @@ def test_a_member_that_wakes_after_its_successor(app):
     app.saves_each_once(app.stack.handler(late), records=30)
 
 
+@on(*ALL)
+def test_the_fence_of_a_single_row(app):
+    def late(batches):
+        if not app.saved():
+            move = f"SET next_offset = 10 WHERE partition_id = {batches[0].partition}"
+            app.query(*inserts(batches), f"UPDATE krc_checkpoints {move}")
+        return inserts(batches)
+
+    app.saves_each_once(app.stack.handler(late), records=10)
+
+
+@on("postgresql: psycopg", "postgresql: asyncpg", "postgresql: asyncpg in AsyncSession")
+def test_a_new_column_outdates_a_cached_statement(app):
+    def statements(batches):
+        if next(calls) == 20:
+            app.query("ALTER TABLE other ADD COLUMN m INTEGER")
+        return ["SELECT * FROM other", *inserts(batches)]
+
+    if app.name == "asyncpg":  # execute() caches nothing without arguments
+        app.stack.execute = lambda db, statement: db.fetch(statement)
+    calls = iter(range(99))
+    app.saves_each_once(app.stack.handler(statements), records=1)
+    assert next(calls) == 31
+
+
+@on("postgresql: psycopg", "postgresql: asyncpg", "mariadb: pymysql", "mariadb: MySQLdb")
+@pytest.mark.parametrize("kind", [ConnectionError, TimeoutError])
+def test_an_error_of_a_generator_is_none_of_the_database(app, kind):
+    def rows():
+        yield (1,)
+        raise kind("of another service")
+
+    def handler(db, _):
+        if app.stack.is_async:
+            return db.executemany("INSERT INTO saved VALUES ($1)", rows())
+        db.cursor().executemany("INSERT INTO saved VALUES (%s)", rows())
+
+    with pytest.raises(kind, match="another service"):
+        app.run(handler, retry_seconds=0)
+
+
 @on(*ON_POSTGRES)
 def test_a_handler_may_change_the_search_path(app):
     app.saves_each_once(app.stack.handler(lambda b: [*inserts(b), "SET LOCAL search_path = x"]))
@@ -156,11 +197,37 @@ def test_connections_return_to_the_pool_of_psycopg(app, close_returns):
             assert db.autocommit
 
 
+@on("postgresql: psycopg")
+@pytest.mark.parametrize("way", ["with", "putconn", "callback", "never"])
+def test_the_program_may_return_its_connection_too(app, way):
+    with psycopg_pool.ConnectionPool(app.server.url, min_size=1) as pool:
+        with contextlib.ExitStack() as ending:
+            db = ending.enter_context(pool.connection()) if way == "with" else pool.getconn()
+            if way == "callback":
+                ending.callback(pool.putconn, db)
+            app.connect = lambda: db
+            app.saves_each_once()
+            if way == "putconn":
+                pool.putconn(db)
+        with pool.connection(), pytest.raises(psycopg_pool.PoolTimeout):
+            pool.getconn(0.1)
+
+
+@on("postgresql: psycopg")
+def test_a_connection_that_only_krc_has_stays_open(app, caplog):
+    with psycopg_pool.ConnectionPool(app.server.url, min_size=1) as pool:
+        app.connect = lambda: pool.getconn()
+        app.saves_each_once()
+    assert not caplog.text
+
+
 @on("postgresql: psycopg2")
 def test_connections_return_to_the_pool_of_psycopg2(app):
     app.connect = psycopg2.pool.ThreadedConnectionPool(1, 1, app.server.url).getconn
     app.fail_inserts_once("lost")
-    app.saves_each_once()
+    used = []
+    app.saves_each_once(lambda db, batches: (used.append(db), app.save(db, batches)))
+    app.connect.__self__.putconn(used[-1])
     app.connect().close()
 
 

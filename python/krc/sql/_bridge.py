@@ -2,13 +2,28 @@
 
 import asyncio
 import contextlib
+import contextvars
+import gc
 import inspect
 import threading
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import Any
 
 Job = tuple[Callable[[], Any], "Future[Any]"]
+
+TASKS_SECONDS = 1.0  # how long a rollback waits for the tasks that the handler has left running
+
+# Each call of the handler has a value of its own, which the tasks that it starts inherit.
+present_call: contextvars.ContextVar[object] = contextvars.ContextVar("krc.sql call")
+
+
+def is_started_by(call: object, task: "asyncio.Task[Any]") -> bool:
+    """Before Python 3.12, only the garbage collector shows a task's context."""
+    get_context = getattr(task, "get_context", None)
+    found = [get_context()] if get_context else gc.get_referents(task)
+    found.append(getattr(task, "_context", None))  # of a task that is written in Python
+    return any(isinstance(it, contextvars.Context) and it.get(present_call) is call for it in found)
 
 
 class Bridge:
@@ -17,6 +32,7 @@ class Bridge:
         self._loop = asyncio.get_running_loop()
         self._jobs: asyncio.Queue[Job | None] = asyncio.Queue()  # None: the thread has ended
         self._error: BaseException | None = None
+        self._call = object()
         self._task = asyncio.create_task(self._serve(run), name="krc.sql")
 
     # ---- In the thread
@@ -26,6 +42,22 @@ class Bridge:
         outcome: Future[Any] = Future()
         self._loop.call_soon_threadsafe(self._jobs.put_nowait, (work, outcome))
         return outcome.result()
+
+    def call_handler(self, start: Callable[[], Awaitable[object]]) -> object:
+        async def call() -> object:
+            self._call = object()
+            present_call.set(self._call)
+            try:
+                return await start()
+            finally:
+                present_call.set(None)
+
+        return self.wait(call)
+
+    def wait_for_tasks(self) -> bool:
+        """Returns whether all tasks of the handler's last call have ended.  asyncio.gather() raises
+        the first error while its other tasks go on, and these must not write after a rollback."""
+        return bool(self.wait(self._wait_for_tasks))
 
     def _run(self, run: Callable[["Bridge"], None]) -> None:
         try:
@@ -49,6 +81,15 @@ class Bridge:
             except BaseException as error:
                 self.is_cancelled |= isinstance(error, asyncio.CancelledError)
                 outcome.set_exception(error)
+
+    async def _wait_for_tasks(self) -> bool:
+        call, self._call = self._call, object()
+        deadline = self._loop.time() + TASKS_SECONDS
+        while tasks := [task for task in asyncio.all_tasks() if is_started_by(call, task)]:
+            if (left := deadline - self._loop.time()) <= 0:
+                return False
+            await asyncio.wait(tasks, timeout=left)
+        return True
 
     async def _next_job(self) -> Job | None:
         """asyncio.run() ends by cancelling all tasks, but the thread needs this one to clean up."""

@@ -15,18 +15,24 @@ from .. import (
     EventType,
     Findings,
     Properties,
+    Record,
     Stats,
     TokenSource,
     errors,
 )
 from .. import Consumer as KafkaConsumer
+from ._bad_records import Handler, OnBad
+from ._failures import WrongFunction
+from ._log import explain
 from ._placing import GroupOffsets
 from ._progress import Progress
 from ._registry import RegistryGuard
-from ._run import Handler, Run, Settings
+from ._run import Run, Settings
 from ._source import Path, Source
 from ._start import Starts
-from .stacks import is_scoped_session, open_async_stack, open_stack
+from .stacks import open_async_stack, open_stack
+from .stacks.library import outdated_libraries
+from .stacks.sqlalchemy import is_scoped_session
 
 if TYPE_CHECKING:
     from ._bridge import Bridge
@@ -157,6 +163,8 @@ class Consumer(Generic[Connection]):
         *,
         retry_seconds: float = 60,
         interval_seconds: float = 0.1,
+        on_bad: Callable[[Connection, Record, Exception], object] | None = None,
+        max_bad_in_a_row: int | None = 20,
     ) -> None:
         """Calls handler(db, batches) until stop() or the end, each time in a transaction that also
         moves the checkpoints.  The batches have about that many records, and never twice as many.
@@ -167,8 +175,15 @@ class Consumer(Generic[Connection]):
         the records again.  After a lost connection, a deadlock or a timeout, it
         tries again for `retry_seconds`, and then raises StoreError.  So the handler may see a
         record several times, but only one of its transactions commits.
+
+        With `on_bad`, a ValueError, KeyError or TypeError, or the database's error for bad data,
+        does not end the run.  krc undoes the handler's writes, and calls it with fewer records
+        until one fails alone.  It then calls on_bad(db, record, error), in the transaction that
+        passes this record.  After `max_bad_in_a_row` bad records without a good one, run() rolls
+        back, and raises the last error; None lifts that limit.
         """
-        self.__run(handler, Settings(records, retry_seconds, interval_seconds), None)
+        settings = Settings(records, retry_seconds, interval_seconds, max_bad_in_a_row)
+        self.__run(handler, on_bad, settings, None)
 
     async def run_async(
         self,
@@ -177,17 +192,23 @@ class Consumer(Generic[Connection]):
         *,
         retry_seconds: float = 60,
         interval_seconds: float = 0.1,
+        on_bad: Callable[[Connection, Record, Exception], Awaitable[object]] | None = None,
+        max_bad_in_a_row: int | None = 20,
     ) -> None:
-        """run() for a coroutine function.  The handler, `connect` and `on_event` run in the
-        caller's event loop.  If this is cancelled, it ends the present transaction first."""
+        """run() for coroutine functions.  The handler, `on_bad`, `connect` and `on_event` run in
+        the caller's event loop.  If this is cancelled, it ends the present transaction first."""
         from ._bridge import Bridge  # here, because asyncio is slow to import
 
-        settings = Settings(records, retry_seconds, interval_seconds)
-        await Bridge(lambda bridge: self.__run(handler, settings, bridge)).result()
+        settings = Settings(records, retry_seconds, interval_seconds, max_bad_in_a_row)
+        await Bridge(lambda bridge: self.__run(handler, on_bad, settings, bridge)).result()
 
-    def __run(self, handler: Handler, settings: Settings, bridge: "Bridge | None") -> None:
+    def __run(
+        self, handler: Handler, on_bad: OnBad | None, settings: Settings, bridge: "Bridge | None"
+    ) -> None:
         if not callable(handler):
             raise TypeError("the handler must be a function of a connection and a list of batches")
+        if on_bad is not None and not callable(on_bad):
+            raise TypeError("on_bad must be a function of a connection, a record and an exception")
         if self.__is_member is None:
             raise errors.StateError("there is nothing to read: call join() or subscribe() first")
         if not self.__running.acquire(blocking=False):
@@ -197,21 +218,29 @@ class Consumer(Generic[Connection]):
             if bridge and self.__is_closed:  # `async with` has ended before the task began
                 return
             consumer, source, connect = self.__consumer, self.__source, self.__connect
-            consumer.set_max_poll_records(min(settings.records, source.max_poll_records))
             starts = Starts(source, self.__is_member)
             choice: GroupOffsets = self.__group_offsets or (None if self.__is_member else "ignore")
-            self.__progress = Progress(consumer, source, starts, self.__stats, choice)
+            self.__progress = Progress(
+                consumer, source, starts, self.__stats, choice, self.__is_member
+            )
             Run(
                 consumer,
                 self.__progress,
                 lambda: open_async_stack(connect, bridge.wait) if bridge else open_stack(connect),
                 source.group,
-                awaited(handler, bridge) if bridge else handler,
+                awaited(handler, bridge),
+                None if on_bad is None else awaited(on_bad, bridge),
                 settings,
+                source.max_poll_records,
                 self.__stats,
                 self.__registry_guard,
                 is_stopped=lambda: self.__is_stopped or bool(bridge and bridge.is_cancelled),
+                wait_for_tasks=bridge.wait_for_tasks if bridge else None,
             ).until_the_end()
+        except (AttributeError, TypeError, errors.StateError, errors.StoreError) as error:
+            for sentence in outdated_libraries():
+                explain(error, sentence)
+            raise
         finally:
             self.__bridge = None
             self.__running.release()
@@ -254,12 +283,16 @@ def flattened(names: Iterable[object]) -> list[str]:
     return found
 
 
-def awaited(handler: Handler, bridge: "Bridge") -> Handler:
-    def start(db: object, batches: list[Batch]) -> object:
-        if not inspect.isawaitable(result := handler(db, batches)):
-            raise TypeError(
-                "run_async() needs a coroutine function: use `async def` and no `yield`"
+def awaited(function: Callable[..., object], bridge: "Bridge | None") -> Callable[..., object]:
+    def start(*arguments: object) -> Awaitable[object]:
+        if not inspect.isawaitable(result := function(*arguments)):
+            raise WrongFunction(
+                "run_async() needs a coroutine function, as the handler and as on_bad: use "
+                "`async def` and no `yield`"
             )
         return result
 
-    return lambda db, batches: bridge.wait(lambda: start(db, batches))
+    if bridge is None:
+        return function
+    call = bridge.call_handler
+    return lambda *arguments: call(lambda: start(*arguments))

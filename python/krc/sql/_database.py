@@ -7,9 +7,9 @@ from typing import NamedTuple, NoReturn
 
 from .. import errors
 from ._dialects import DIALECTS, Statement, mariadb_or_mysql
-from ._failures import SAFE, TEMPORARY, Cause, Doubt, cause_of, driver_errors, first_line, is_named
+from ._failures import SAFE, TEMPORARY, Cause, Doubt, cause_of, driver_errors, first_line
 from ._watchdog import Watchdog, shut_down
-from .stacks.base import Result, Stack
+from .stacks.base import Result, Stack, is_named
 
 CURES = {
     Cause.NO_TABLE: "restore the table with its rows, and keep your migrations from dropping it",
@@ -34,8 +34,10 @@ def string(value: str | bytes | None) -> str:
 
 
 class Database:
-    def __init__(self, stack: Stack, watchdog: Watchdog) -> None:
-        self.stack, self.watchdog = stack, watchdog
+    def __init__(
+        self, stack: Stack, watchdog: Watchdog, wait_for_tasks: Callable[[], bool] | None = None
+    ) -> None:
+        self.stack, self.watchdog, self._wait_for_tasks = stack, watchdog, wait_for_tasks
         self.dialect = DIALECTS[stack.family]
         # The qualified names of krc's tables, because a handler may change the search path.
         self.tables: dict[str, str] = {}
@@ -57,6 +59,14 @@ class Database:
             with contextlib.suppress(Exception), self.watchdog.watching(self.stack):
                 self.stack.close(is_reusable)  # it may be broken, or closed already
 
+    def end_tasks(self) -> None:
+        """Waits for the tasks that the handler has left running, or else closes the connection."""
+        if self._wait_for_tasks and not self._wait_for_tasks():
+            self.is_closed = True
+            shut_down(self.stack)
+            with contextlib.suppress(Exception):
+                self.stack.revoke()
+
     # ---- Failures
 
     def doubt_about(self, *raised: BaseException) -> Doubt | None:
@@ -76,7 +86,7 @@ class Database:
 
     def _fail(self, action: Action, error: Exception) -> NoReturn:
         self.raise_if_temporary(error)
-        cause = next(map(cause_of, driver_errors(error)), Cause.OTHER)
+        cause = next(map(cause_of, driver_errors(error)), None) or Cause.OTHER
         if cause is Cause.DUPLICATE:  # another member was first
             raise Doubt(error, cause) from error
         cure = action.if_denied if cause is Cause.DENIED else CURES.get(cause)
@@ -142,6 +152,7 @@ class Database:
             raise errors.StoreError(f"cannot {action.what}: {first_line(error)}; {SAFE}") from error
 
     def _abandon(self, error: BaseException) -> None:
+        self.end_tasks()
         if self.is_closed:
             return
         is_unusable = isinstance(error, Doubt) and error.cause is Cause.CONNECTION

@@ -2,7 +2,7 @@
 
 import contextlib
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 
 from .. import Consumer, errors
 from ._failures import Doubt, log
@@ -13,7 +13,7 @@ from ._source import Source, identify, partitions_of
 from ._tables import Loss, Place, Row, Tables, new_token
 
 # The rows keep their offsets, because the topic may be restored.  A token that begins like this
-# shows every member that the loss is recorded.
+# shows every member that the deletion is recorded.
 RECORDED = "deleted-"
 MESSAGE = "the topic was deleted, with any records from this offset on"
 
@@ -26,33 +26,55 @@ def is_subscribed(topic: str, names: Collection[str]) -> bool:
     return False
 
 
+def record(rows: Mapping[Place, Row], lost: Collection[Place], tables: Tables) -> dict[Place, Row]:
+    moves = {place: (row, row.checkpoint) for place, row in rows.items()}
+    losses = [Loss(*p, rows[p].checkpoint[0], None, "deleted", MESSAGE) for p in sorted(lost)]
+    token = tables.save(None, moves, losses, token=RECORDED + new_token()[len(RECORDED) :])
+    for topic in sorted({topic for topic, _ in lost}):
+        log.error('the topic "%s" was deleted; krc_losses says where saving has ended', topic)
+    return {place: Row(row.checkpoint, token) for place, row in rows.items()}
+
+
 class Deletions:
-    def __init__(self, consumer: Consumer, source: Source, group: Group) -> None:
+    def __init__(
+        self,
+        consumer: Consumer,
+        source: Source,
+        group: Group,
+        is_member: bool,
+        complete_row: Callable[[Place], Row | None],
+    ) -> None:
         self._consumer, self._source, self._group = consumer, source, group
-        self._missed: dict[Place, Row] = {}  # the last review has not found these rows' topics
+        self._complete_row = complete_row
+        self._revoked: dict[Place, Row | None] = {}  # the results of complete_row() at that time
+        self._reviews_max = 3 if is_member else 2
+        self._missed: dict[tuple[Place, Row], int] = {}  # how many reviews have found no topic
         self._foreign: dict[Place, Row] = {}  # these topics may never have been in this cluster
 
     def is_gone(self, place: Place, row: Row) -> bool:
-        return row.token.startswith(RECORDED) or place in self._missed
+        return row.token.startswith(RECORDED) or (place, row) in self._missed
+
+    def note_revocation(self, places: Iterable[Place]) -> None:
+        """A group revokes the partitions of a deleted topic before a review can ask for them."""
+        self._revoked |= {place: self._complete_row(place) for place in places}
 
     def review(self, rows: Mapping[Place, Row], tables: Tables) -> dict[Place, Row]:
-        """Returns the rows that it has changed.  A member may still save what it has fetched, so a
-        loss is recorded when a second review finds the same row."""
+        """Returns the rows that it has changed.  A partition's owner may still save what it has
+        fetched, or declare it complete, so a loss is recorded only when its row has rested."""
         before, self._missed = self._missed, {}
         try:
-            self._missed = self._without_topics(rows)
-            lost = {place: row for place, row in self._missed.items() if before.get(place) == row}
+            missed = self._without_topics(rows)
+            self._missed = {it: before.get(it, 0) + 1 for it in missed.items()}
+            self._revoked = {p: row for p, row in self._revoked.items() if p in missed}
+            complete = {p: row for p, row in missed.items() if self._is_complete(p, row)}
+            lost = dict(it for it, reviews in self._missed.items() if reviews >= self._reviews_max)
             lost = self._of_this_cluster(lost) if lost else {}
         except (errors.Error, Doubt):  # the next review asks again
             return {}
-        if not lost:
-            return {}
-        moves = {place: (row, row.checkpoint) for place, row in lost.items()}
-        losses = [Loss(*p, row.checkpoint[0], None, "deleted", MESSAGE) for p, row in lost.items()]
-        token = tables.save(None, moves, losses, token=RECORDED + new_token()[len(RECORDED) :])
-        for topic in sorted({topic for topic, _ in lost}):
-            log.error('the topic "%s" was deleted; krc_losses says where saving has ended', topic)
-        return {place: Row(row.checkpoint, token) for place, row in lost.items()}
+        return record(lost | complete, lost.keys() - complete, tables) if lost or complete else {}
+
+    def _is_complete(self, place: Place, row: Row) -> bool:
+        return row in (self._revoked.get(place), self._complete_row(place))
 
     def _without_topics(self, rows: Mapping[Place, Row]) -> dict[Place, Row]:
         """Kafka deletes a group's offsets with their topic, so few topics must be looked up."""

@@ -4,14 +4,16 @@ A savepoint ends with its transaction, so it shows whether the handler has left 
 Releasing it costs a round trip, so where it can, the UPDATE of the rows checks a label instead.
 """
 
+import contextlib
+import enum
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .. import errors
 from ._database import BEGIN, CURES, Action, Database
-from ._dialects import POSTGRESQL, SET_LABEL
-from ._failures import SAFE, Cause, Doubt, driver_errors, has_cause, log
+from ._dialects import POSTGRESQL, SET_LABEL, SQLITE
+from ._failures import SAFE, Cause, Doubt, WrongFunction, driver_errors, has_cause, log
 
 Work = Callable[[Any], object]
 
@@ -23,31 +25,104 @@ ENDED = (
 )
 SAVEPOINT = "SAVEPOINT krc_handler"
 ROLL_BACK = f"ROLLBACK TO {SAVEPOINT}"
+SCHEMA_ROLLS_BACK = "SELECT 1 FROM sqlite_master WHERE sql LIKE '%ROLLBACK%'"
 INCOMPLETE_ROLLBACK = 1196  # the warning ER_WARNING_NOT_COMPLETE_ROLLBACK
 
 
-def call_handler(database: Database, work: Work) -> None:
-    stack = database.stack
-    database.command(BEGIN, f"{SAVEPOINT}; {SET_LABEL}" if stack.takes_label else SAVEPOINT)
-    try:
-        with database.watchdog.watching(
-            None, "a transaction is open: the handler has not returned"
-        ):
-            if (result := work(stack.db)) is not None:
+class Savepoint(enum.Enum):
+    ABSENT = enum.auto()
+    CLEAN = enum.auto()  # nothing was written since it was set
+    USED = enum.auto()  # a call has succeeded since, and only the label checks that so far
+    LOST = enum.auto()  # a failed call has taken the whole transaction with it
+
+
+class Calls:
+    """The calls of the program's functions in one transaction.  `check` follows each of them."""
+
+    def __init__(self, database: Database, check: Callable[[], None] | None = None) -> None:
+        self._database, self._stack, self._check = database, database.stack, check
+        self.savepoint = Savepoint.ABSENT
+
+    def call(
+        self, work: Work, is_bad: Callable[[Exception], bool] | None = None
+    ) -> Exception | None:
+        """If `is_bad` accepts an error, this undoes the work, and returns that error."""
+        self._set_savepoint()
+        try:
+            self._run(work)
+        except Exception as error:
+            self._recover(error, is_bad)
+            return error
+        self._verify()
+        return None
+
+    def _set_savepoint(self) -> None:
+        statement = f"{SAVEPOINT}; {SET_LABEL}" if self._stack.takes_label else SAVEPOINT
+        if self.savepoint is Savepoint.ABSENT:
+            self._database.command(BEGIN, statement)
+        elif self.savepoint is Savepoint.USED:
+            release_savepoint(self._database, f"; {statement}")
+
+    def _run(self, work: Work) -> None:
+        self._stack.before_handler()
+        complaint = "a transaction is open: the handler has not returned"
+        with self._database.watchdog.watching(None, complaint):
+            if (result := work(self._stack.db)) is not None:
                 refuse_unfinished(result)
-            stack.after_handler()
-    except Exception as error:
-        if doubt := examine(database, error, *stack.seen_errors()):
-            raise doubt from error
+            self._stack.after_handler()
+        if self._check:
+            self._check()
+
+    def _verify(self) -> None:
+        database, stack = self._database, self._stack
+        if stack.has_committed():
+            raise errors.StateError(ENDED)
+        if (swallowed := stack.seen_errors()) and (doubt := database.doubt_about(*swallowed)):
+            is_ended = has_committed(database, doubt, *swallowed)
+            raise errors.StateError(ENDED) if is_ended else doubt from swallowed[0]
+        self.savepoint = Savepoint.USED if stack.can_check_label() else Savepoint.ABSENT
+        if self.savepoint is Savepoint.ABSENT:
+            release_savepoint(database)
+
+    def _recover(self, error: Exception, is_bad: Callable[[Exception], bool] | None) -> None:
+        database, raised = self._database, [error, *self._stack.seen_errors()]
+        doubt = database.doubt_about(*raised)
+        database.end_tasks()
+        if is_bad and not doubt and is_bad(error):
+            self.savepoint = Savepoint.LOST if database.is_closed else self._undo(error)
+            return
+        if has_committed(database, doubt, *raised):
+            log.error("%s", ENDED)
+        elif doubt or isinstance(error, errors.RegistryDownError):
+            raise doubt or Doubt(error) from error
         if has_cause(error, Cause.POOLER):
             log.error("a prepared statement of the handler has failed; %s", CURES[Cause.POOLER])
-        raise
-    if stack.has_committed():
-        raise errors.StateError(ENDED)
-    if (swallowed := stack.seen_errors()) and database.doubt_about(*swallowed):
-        raise examine(database, *swallowed) or errors.StateError(ENDED) from swallowed[0]
-    if not stack.can_check_label():
-        release_savepoint(database)
+        raise error
+
+    def _undo(self, error: Exception) -> Savepoint:
+        try:
+            self._stack.undo_handler()
+            self._stack.command(ROLL_BACK)
+        except errors.Error:
+            raise
+        except Exception as failure:
+            self._database.raise_if_temporary(failure)
+            if not self._has_rolled_back(error):
+                raise errors.StateError(ENDED) from error
+            return Savepoint.LOST
+        return Savepoint.CLEAN
+
+    def _has_rolled_back(self, error: Exception) -> bool:
+        """The savepoint is gone.  After a commit, another call would save records twice."""
+        if (is_committed := self._stack.has_committed()) is not None:
+            return not is_committed
+        if self._database.dialect is not SQLITE or not has_cause(error, Cause.DUPLICATE):
+            return False
+        return bool(self._database.execute(CHECK, SCHEMA_ROLLS_BACK).rows)
+
+
+def call_handler(database: Database, work: Work) -> None:
+    Calls(database).call(work)
 
 
 def refuse_unfinished(result: object) -> None:
@@ -55,7 +130,7 @@ def refuse_unfinished(result: object) -> None:
         result.close()
     if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
         cure = "use run_async(), and await it" if inspect.isawaitable(result) else "remove `yield`"
-        raise TypeError(
+        raise WrongFunction(
             f"the handler has returned a {type(result).__name__}, and so has not done its work: "
             f"{cure}; {SAFE}"
         )
@@ -69,23 +144,11 @@ def succeeds(database: Database, statement: str) -> bool:
     return True
 
 
-def examine(database: Database, *raised: BaseException) -> Doubt | None:
-    """Returns a Doubt if it is safe and useful to call a failed handler again."""
-    has_committed = database.stack.has_committed()
-    if has_committed is None:
-        has_committed = seems_committed(database, *raised)
-    if has_committed:
-        log.error("%s", ENDED)
-        return None
-    doubt = database.doubt_about(*raised)
-    if doubt is None and isinstance(raised[0], errors.RegistryDownError):
-        return Doubt(raised[0])
-    return doubt
-
-
-def seems_committed(database: Database, *raised: BaseException) -> bool:
-    doubt = database.doubt_about(*raised)
-    if doubt and doubt.cause is Cause.CONNECTION:
+def has_committed(database: Database, doubt: Doubt | None, *raised: BaseException) -> bool:
+    """Whether a failed handler seems to have committed, so that it must not be called again."""
+    if (known := database.stack.has_committed()) is not None:
+        return known
+    if database.is_closed or (doubt and doubt.cause is Cause.CONNECTION):
         return False
     if database.dialect is not POSTGRESQL and any(driver_errors(*raised)):
         return False  # some errors roll the whole transaction back, with its savepoint
@@ -100,9 +163,9 @@ def seems_committed(database: Database, *raised: BaseException) -> bool:
     return not has_rolled_back
 
 
-def release_savepoint(database: Database) -> None:
+def release_savepoint(database: Database, more: str = "") -> None:
     try:
-        database.stack.command(f"RELEASE {SAVEPOINT}")
+        database.stack.command(f"RELEASE {SAVEPOINT}{more}")
     except Exception as error:
         database.raise_if_temporary(error)
         if not succeeds(database, ROLL_BACK):
@@ -134,11 +197,17 @@ class Probation:
         self._proofs_left, self._empty = self.PROOFS if is_first_run else 0, 0
 
     def call(self, database: Database, work: Work) -> None:
+        with self.watching(database):
+            call_handler(database, work)
+
+    @contextlib.contextmanager
+    def watching(self, database: Database) -> Iterator[None]:
         if not self._proofs_left:
-            return call_handler(database, work)
+            yield
+            return
         # PostgreSQL counts in each transaction anew, and a query would take its snapshot early.
         before = 0 if database.dialect is POSTGRESQL else count_writes(database)
-        call_handler(database, work)
+        yield
         if count_writes(database) > before:
             self._proofs_left, self._empty = self._proofs_left - 1, 0
             return

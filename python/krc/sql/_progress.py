@@ -8,7 +8,7 @@ placed again is dropped.
 import contextlib
 from collections.abc import Callable, Iterable
 
-from .. import Batch, Consumer, Event, EventType, Rebalance, Stats, errors
+from .. import Batch, Consumer, Event, EventType, Position, Rebalance, Stats, errors
 from ._database import Database
 from ._deletions import Deletions
 from ._group import Group
@@ -31,6 +31,7 @@ class Progress:
         starts: Starts,
         stats: Stats | None,
         group_offsets: GroupOffsets,
+        is_member: bool,
     ) -> None:
         self._consumer, self._source, self.starts, self._stats = consumer, source, starts, stats
         self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
@@ -41,7 +42,7 @@ class Progress:
         self._has_saved = False  # since the last copy to the group
         self._group = Group(consumer)
         self._placing = Placing(source, self._group, starts, group_offsets)
-        self._deletions = Deletions(consumer, source, self._group)
+        self._deletions = Deletions(consumer, source, self._group, is_member, self._complete_row)
 
     # ---- What the consumer delivers
 
@@ -55,6 +56,8 @@ class Progress:
             self.copy_to_group(self.rows)  # if all members are stopping, no successor will
         if event.type in OF_GROUP:
             places = list(event.partitions) if isinstance(event, Rebalance) else places
+            if event.type is EventType.REVOKED:
+                self._deletions.note_revocation(places)
             self._forget(places)
             for place in places if event.type is EventType.ASSIGNED else ():
                 self.must_place = True
@@ -83,12 +86,37 @@ class Progress:
         self.must_place = True
         return failed
 
+    def count_records(self) -> int:
+        return sum(map(len, self.batches))
+
+    def _position(self, place: Place) -> Position | None:
+        """A revoked partition stays assigned until the next poll, so it may be placed once more."""
+        try:
+            return self._consumer.position(*place)
+        except errors.NotFoundError:
+            return None
+
+    def lag_of(self, place: Place) -> int | None:
+        return now.lag if (now := self._position(place)) else 0
+
+    def may_have_backlog(self) -> bool:
+        return not self._consumer.ended and any(self.lag_of(place) != 0 for place in self.rows)
+
     def is_stuck(self, place: Place, row: Row) -> bool:
         """Whether this member still has to move that row."""
-        if self.rows.get(place) != row:
+        if self.rows.get(place) != row or not (now := self._position(place)):
             return False
-        now = self._consumer.position(*place)
         return now.lag != 0 or now.position != row.checkpoint.next_offset
+
+    def _complete_row(self, place: Place) -> Row | None:
+        """Returns the partition's row if its last fetch has shown that everything is saved."""
+        if place not in self.rows or place in self._unsaved():
+            return None
+        if not (now := self._position(place)) or now.position != now.high_watermark:
+            return None
+        # The position may include a batch that no poll has returned yet.
+        is_at_end = self._consumer.checkpoint(*place).next_offset == now.high_watermark
+        return self.rows[place] if is_at_end else None
 
     # ---- The database
 
@@ -97,7 +125,7 @@ class Progress:
         if self._stats is not None:
             self._stats.set_saved(*place, row.checkpoint.next_offset)
 
-    def save(self, tables: Tables, call: Call, with_markers: bool) -> bool:
+    def save(self, tables: Tables, call: Call, with_markers: bool, token: str = "") -> bool:
         """Returns whether it has committed a transaction.  `with_markers`: also move the rows of
         partitions that have delivered no record."""
         moves = {p: (self.rows[p], self._consumer.checkpoint(*p)) for p in self._unsaved()}
@@ -117,7 +145,7 @@ class Progress:
             losses.append(Loss(*place, end.next_offset, None, "recreated", "the partition is gone"))
         batches = list(self.batches)  # the handler may change its list
         work = (lambda: call(tables.database, batches)) if batches else None
-        token = tables.save(work, moves, losses)
+        token = tables.save(work, moves, losses, token=token)
         for place, (_, at) in moves.items():
             self._set_row(place, Row(at, token))
         self.batches, self.losses, self.moving, self._has_saved = [], [], {}, True

@@ -1,27 +1,32 @@
 """The loop of run() and run_async(): gather records, save them, and try again after any doubt."""
 
 import contextlib
+import functools
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import Any
 
 from .. import Batch, Consumer, Stats, errors
+from ._bad_records import BadRecords, Handler, OnBad
 from ._database import Database
 from ._failures import Cause, Doubt, Overtaken
 from ._handler import Probation
+from ._log import Warnings
 from ._progress import Progress
 from ._registry import RegistryGuard
 from ._retries import Retries
+from ._sizes import Sizes
 from ._tables import Tables
 from ._watchdog import Watchdog
 from .stacks.base import Stack
 
-Handler = Callable[[Any, list[Batch]], object]
-
 REVIEW_SECONDS = 3.0  # between two comparisons of positions, rows and the group
 WAIT_SECONDS = 0.1  # until a waiting member notices stop(), or a new partition
 NAP_SECONDS = 0.05  # between polls while a transaction fills, so that each fetch gets more
+
+
+def is_integer(value: object) -> bool:
+    return hasattr(value, "__index__") and not isinstance(value, bool)
 
 
 @dataclass
@@ -29,9 +34,10 @@ class Settings:
     records: int
     retry_seconds: float
     interval_seconds: float
+    max_bad_in_a_row: int | None
 
     def __post_init__(self) -> None:
-        if isinstance(self.records, bool) or not hasattr(self.records, "__index__"):
+        if not is_integer(self.records):
             raise TypeError(f"records must be an int, not {self.records!r}")
         for name in "retry_seconds", "interval_seconds":
             if not hasattr(value := getattr(self, name), "__float__"):
@@ -42,6 +48,11 @@ class Settings:
             )
         if not self.interval_seconds >= 0:
             raise errors.InvalidError("interval_seconds must be 0 or greater")
+        if (limit := self.max_bad_in_a_row) is not None:
+            if not is_integer(limit):
+                raise TypeError(f"max_bad_in_a_row must be an int or None, not {limit!r}")
+            if limit < 1:
+                raise errors.InvalidError("max_bad_in_a_row must be 1 or greater, or None")
 
 
 @dataclass
@@ -51,10 +62,13 @@ class Run:
     open_stack: Callable[[], Stack]
     group: str
     handler: Handler
+    on_bad: OnBad | None
     settings: Settings
+    max_poll_records: int
     stats: Stats | None
     registry_guard: RegistryGuard
     is_stopped: Callable[[], bool]
+    wait_for_tasks: Callable[[], bool] | None
 
     def __post_init__(self) -> None:
         self._retries = Retries(self.settings.retry_seconds)
@@ -63,6 +77,20 @@ class Run:
         self._probation: Probation | None = None
         self._has_connected = False
         self._review_at = self._save_at = 0.0
+        self._warnings, self._sizes = Warnings(), Sizes(self.settings.records)
+        self._batch_max: int | None = None
+        self._limit_batches()
+        self._bad_records = None if self.on_bad is None else self._open_bad_records(self.on_bad)
+
+    def _open_bad_records(self, on_bad: OnBad) -> BadRecords:
+        return BadRecords(
+            functools.partial(self._call, self.handler),
+            functools.partial(self._call, on_bad),
+            self.settings.max_bad_in_a_row,
+            part_max=2 * self.settings.records - 1,
+            stats=self.stats,
+            has_backlog=self.progress.may_have_backlog,
+        )
 
     def until_the_end(self) -> None:
         with self._watchdog:
@@ -81,7 +109,7 @@ class Run:
     def _attempt(self) -> bool:
         """Returns whether the run is over."""
         try:
-            is_over = self._round(self._tables or self._open())
+            is_over = self._round()
         except Doubt as doubt:
             self._recover(doubt)
             return self.is_stopped()
@@ -92,15 +120,17 @@ class Run:
         self._retries.succeed(self.progress.is_stuck)
         return is_over
 
-    def _round(self, tables: Tables) -> bool:
+    def _round(self) -> bool:
         progress = self.progress
+        self._connected()
         failure = self._gather()
         is_stopped = self.is_stopped()
         has_ended = not progress.batches and self.consumer.ended
         is_due = is_stopped or has_ended or time.monotonic() >= self._review_at
-        self._save(tables, is_due, failure)
+        self._save(is_due, failure)
         if is_due or progress.must_place:
-            has_sought = progress.place(tables)
+            has_sought = progress.place(self._connected())
+            self._settle()
             if has_ended and progress.starts.is_waiting:
                 self._sleep(WAIT_SECONDS)  # polls return at once
             has_ended = has_ended and not has_sought and not progress.starts.is_waiting
@@ -109,12 +139,14 @@ class Run:
             self._review_at = time.monotonic() + REVIEW_SECONDS
         return is_stopped or has_ended
 
-    def _save(self, tables: Tables, with_markers: bool, failure: errors.Error | None) -> None:
+    def _save(self, with_markers: bool, failure: errors.Error | None) -> None:
         """Raises a poll's `failure` afterwards.  Polls report it once, so no retry may drop it."""
         try:
-            if self.progress.save(tables, self._call_handler, with_markers):
+            if self._commit(with_markers):
                 self._count_commit(succeeded=True)
-                tables.database.stack.after_commit()
+                self._sizes.note_commit()
+                self._settle()
+                self._connected().database.stack.after_commit()
         except Doubt:
             if failure is None:
                 raise
@@ -124,14 +156,36 @@ class Run:
         if failure is not None:
             raise failure
 
-    def _call_handler(self, database: Database, batches: list[Batch]) -> None:
-        def work(db: object) -> object:
-            self._save_at = time.monotonic() + self.settings.interval_seconds
-            with self.registry_guard:
-                return self.handler(db, batches)
+    def _commit(self, with_markers: bool) -> bool:
+        """Returns whether it has committed a transaction."""
+        progress = self.progress
+        if self._bad_records is None or not progress.batches:
+            return progress.save(self._connected(), self._call_handler, with_markers)
+        transact = functools.partial(self._transact, with_markers)
+        is_committed = self._bad_records.save(progress.batches, transact)
+        progress.moving = {}  # a postponed transaction keeps its batches, and has not failed
+        return is_committed
 
+    def _call_handler(self, database: Database, batches: list[Batch]) -> None:
         assert self._probation is not None
-        self._probation.call(database, work)
+        self._probation.call(database, lambda db: self._call(self.handler, db, batches))
+
+    def _transact(self, with_markers: bool, work: Callable[[Database], None], token: str) -> None:
+        def call(database: Database, _batches: list[Batch]) -> None:
+            assert self._probation is not None
+            with self._probation.watching(database):
+                work(database)
+
+        self.progress.save(self._connected(), call, with_markers, token)
+
+    def _call(self, function: Callable[..., object], *arguments: object) -> object:
+        self._save_at = time.monotonic() + self.settings.interval_seconds
+        with self.registry_guard:
+            return function(*arguments)
+
+    def _settle(self) -> None:
+        if self._bad_records is not None:
+            self._bad_records.settle(self.progress.rows)
 
     def _count_commit(self, succeeded: bool) -> None:
         if self.stats is not None:
@@ -139,14 +193,21 @@ class Run:
 
     # ---- Gathering
 
+    def _limit_batches(self) -> None:
+        if (limit := min(self._sizes.records, self.max_poll_records)) != self._batch_max:
+            self.consumer.set_max_poll_records(limit)
+            self._batch_max = limit
+
     def _gather(self) -> errors.Error | None:
         """Takes the batches of one transaction.  Returns a poll's error, which must wait until they
         are saved.  Each poll ends with all its events handled, so no position has passed a loss
         that is not known."""
         progress, count, has_napped = self.progress, 0, False
         timeout = 0 if progress.must_place else WAIT_SECONDS
+        wanted = max(self._sizes.records, progress.count_records())  # a postponed one doubles
+        self._limit_batches()
         try:
-            while count < self.settings.records and not self.is_stopped():
+            while count < wanted and not self.is_stopped():
                 if (batch := self.consumer.poll(timeout)) is None:
                     left = self._seconds_to_fill()
                     if left <= 0 or (not has_napped and self._has_backlog()):
@@ -175,9 +236,14 @@ class Run:
 
     def _has_backlog(self) -> bool:
         last = self.progress.batches[-1]
-        return bool(self.consumer.position(last.topic, last.partition).lag)
+        return bool(self.progress.lag_of((last.topic, last.partition)))
 
     # ---- Connections and failures
+
+    def _connected(self) -> Tables:
+        if self._tables and self._tables.database.is_closed:
+            self._tables = None
+        return self._tables or self._open()
 
     def _open(self) -> Tables:
         try:
@@ -188,7 +254,8 @@ class Run:
                 raise
             raise Doubt(error, Cause.CONNECTION) from error
         self._has_connected = True
-        tables = Tables(Database(stack, self._watchdog), self.group)
+        stack.use_warnings(self._warnings)
+        tables = Tables(Database(stack, self._watchdog, self.wait_for_tasks), self.group)
         try:
             tables.prepare()
             self._probation = self._probation or Probation(is_first_run=not tables.read())
@@ -206,10 +273,12 @@ class Run:
     def _recover(self, doubt: Doubt) -> None:
         if not isinstance(doubt, Overtaken):
             self._count_commit(succeeded=False)
-        if doubt.cause is Cause.CONNECTION or (self._tables and self._tables.database.is_closed):
+        if doubt.cause is Cause.CONNECTION:
             self._disconnect(is_reusable=False)
         self._save_at = 0
-        pause = self._retries.fail(doubt, self.progress.drop_unsaved(), time.monotonic())
+        if shrinks := doubt.cause is Cause.CONFLICT and self.progress.count_records() > 1:
+            self._sizes.note_conflict()
+        pause = self._retries.fail(doubt, self.progress.drop_unsaved(), time.monotonic(), shrinks)
         self._sleep(pause)
         if pause and self._tables is None:
             self._follow_the_ends()

@@ -34,6 +34,7 @@ class Watchdog:
     def __init__(self, is_stopped: Callable[[], bool]) -> None:
         self._is_stopped = is_stopped
         self._step: Step | None = None
+        self._warnings: dict[str, int] = {}  # the latest count for each complaint
         self._is_over = threading.Event()
 
     def __enter__(self) -> None:
@@ -60,8 +61,10 @@ class Watchdog:
             if (step := self._step) is None:
                 continue
             elapsed = time.monotonic() - step.since
+            if step.stack is None:  # a handler that is always slow is news only if it gets slower
+                step.warnings = self._warnings.get(step.complaint, 0)
             if elapsed >= HUNG_SECONDS * 2**step.warnings:
-                step.warnings += 1
+                step.warnings = self._warnings[step.complaint] = step.warnings + 1
                 advice = f"check the server and its locks; if you end this process, {SAFE}"
                 log.warning("%s for %.0f s; %s", step.complaint, elapsed, advice)
             if step.warnings and step.stack and self._is_stopped() and step is self._step:

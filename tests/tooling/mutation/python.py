@@ -22,11 +22,14 @@ from python_mutants import definitions_in
 from run import read_explained
 
 # These need no other process and no real clock, so each test takes milliseconds.
-JUDGES = "rules", "fence", "transaction", "steps", "placing"
+JUDGES = "rules", "fence", "transaction", "steps", "placing", "bad_records"
 # The files, each with the definitions that are not mutated because they only wait for threads.
 FILES = {
+    "_bad_records.py": (),
+    "_blame.py": (),
     "_consumer.py": {"__aexit__"},
     "_database.py": (),
+    "_deferred.py": (),
     "_deletions.py": (),
     "_failures.py": (),
     "_group.py": (),
@@ -39,6 +42,8 @@ FILES = {
     "_retries.py": (),
     "_rules.py": (),
     "_run.py": (),
+    "_search.py": (),
+    "_sizes.py": (),
     "_source.py": {"in_one_thread"},
     "_start.py": (),
     "_tables.py": (),

@@ -10,7 +10,7 @@ from types import SimpleNamespace
 
 import krc.sql
 from krc import EARLIEST, LATEST, STORED, Checkpoint, CommittedOffset, EventType, errors
-from krc.sql import _consumer, _group, _progress, _run, _source, _start, _watchdog
+from krc.sql import _bad_records, _consumer, _group, _progress, _run, _source, _start, _watchdog
 from krc.sql._marks import identity_of
 from krc.sql.stacks.sqlite import Sqlite
 
@@ -36,6 +36,11 @@ class Batch(list):
     def __init__(self, place, offset):
         super().__init__([offset])
         self.topic, self.partition = place
+
+    def __getitem__(self, index):
+        """Returns a record, though iterating yields its offset."""
+        offset = super().__getitem__(index)
+        return SimpleNamespace(**vars(self), offset=offset, value=b"")
 
 
 class Client:
@@ -78,7 +83,9 @@ class Client:
         self.at[topic, partition] = checkpoint.next_offset
 
     def position(self, *place):
-        at, end = self.at[place], self.stage.ends[place]
+        if place not in self.at:
+            raise errors.NotFoundError(place)
+        at, end = self.at[place], (self.stage.last_ends | self.stage.ends).get(place)
         end = None if place in self.stage.leaderless else end
         lag = None if end is None else end - at
         return SimpleNamespace(position=at if at >= 0 else None, lag=lag, high_watermark=end)
@@ -239,6 +246,7 @@ class Stage:
         self.cluster, self.ids, self.ends, self.log_start = "here", {"t": "t1"}, {A: 2, B: 2}, 0
         self.offsets, self.events, self.leaderless, self.damaged = {}, [], set(), set()
         self.properties = {"bootstrap.servers": "127.0.0.1:1", "group.id": "g"}  # nobody connects
+        self.last_ends = {}  # what fetches have shown before a deletion
         self.sizes, self.asked, self.has_end = [], [], True
         self.db = sqlite3.connect(":memory:", check_same_thread=False)
         self.db.executescript(f"{krc.sql.schema('sqlite')} CREATE TABLE saved (t, p, o)")
@@ -248,7 +256,7 @@ class Stage:
         patch(_consumer, "open_async_stack", lambda connect, wait: wait(connect))
         patch(_source, "Consumer", lambda given, **_: Scout(self, given))
         patch(_watchdog.Watchdog, "__enter__", lambda _: None)
-        for module in _group, _run, _start:
+        for module in _bad_records, _group, _run, _start:
             patch(module, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self.sleep))
         for module in _progress, _source, _start:
             patch(module, "in_one_thread", lambda work, *_: work())
@@ -290,6 +298,7 @@ class Stage:
 
     def delete(self, topic):
         self.ids.pop(topic, None)
+        self.last_ends |= self.ends
         self.ends = {place: at for place, at in self.ends.items() if place[0] != topic}
         self.offsets = {place: at for place, at in self.offsets.items() if place[0] != topic}
 

@@ -1,6 +1,8 @@
 """krc.sql on sqlite3: starts, operations and mistakes.  tests/sql/ has the other databases."""
 
 import contextlib
+import json
+import pickle
 import re
 import sqlite3
 import threading
@@ -10,6 +12,7 @@ from pathlib import Path
 import logs
 import pytest
 from brokers import Cluster, committed, until
+from krc.testing import write_log
 
 import krc.sql
 from krc import errors
@@ -245,6 +248,68 @@ def test_properties_are_resolved_as_a_consumer_does(tmp_path):
     names = "group.id", "bootstrap.servers", "sasl.password", "enable.auto.commit", "log.dirs"
     found = krc.resolve_properties({"group.id": "b"}, names, config_file=file)
     assert found == dict(zip(names, ["b", "h:1", "[hidden]", "false"], strict=False))
+
+
+@pytest.mark.parametrize("records", [1, 7, 500])
+@pytest.mark.parametrize("is_cluster", [False, True])
+def test_a_mistake_in_the_handler_sets_no_sound_record_aside(site, tmp_path, records, is_cluster):
+    def handler(_, batches):
+        return [json.loads(record.value) for batch in batches for record in batch]
+
+    if not is_cluster:
+        site.properties = {"log.dirs": tmp_path / "logs"}
+        for partition in range(5):
+            write_log(tmp_path / "logs", "t", ["{}"] * 5, partition)
+    for _ in range(2):
+        with pytest.raises(TypeError, match="memoryview"):
+            site.catch_up(handler, records=records, on_bad=lambda *_: None)
+    assert site.query("SELECT max(next_offset) FROM krc_checkpoints") == [(0,)]
+
+
+def test_a_record_that_cannot_be_decoded_is_set_aside_and_counted(site, tmp_path):
+    def handler(db, batches):
+        rows = [(value,) for batch in batches for value in batch.decoded_values()]
+        db.executemany("INSERT INTO saved VALUES (?)", rows)
+
+    def set_aside(db, record, error):
+        assert isinstance(error, errors.DecodeError) and record.key_bytes() is None
+        db.execute("INSERT INTO saved VALUES (?)", [record.value_bytes()])
+
+    write_log(tmp_path / "logs", "t", ["1", "{", None, "4"])
+    properties = {"log.dirs": tmp_path / "logs", "decode.value": "json"}
+    with krc.sql.Consumer(properties, site.connect, stats=(stats := krc.Stats())) as consumer:
+        consumer.join("t")
+        consumer.run(handler, on_bad=set_aside)
+    assert site.saved() == [1, b"{", None, 4] and "\nkrc_bad_records_total 1\n" in stats.text()
+
+
+def test_a_slice_of_a_batch_is_a_batch(site):
+    with krc.Consumer(site.properties) as consumer:
+        consumer.subscribe("t")
+        batch = consumer.poll()
+        for part in slice(None), slice(2, 5), slice(-3, 99), slice(5, 2), slice(0):
+            for it in batch[part], batch[:][part], pickle.loads(pickle.dumps(batch))[part]:
+                assert (it.topic, it.partition, it.topic_id) == ("t", 0, batch.topic_id)
+                assert [record.value_bytes() for record in it] == batch.value_bytes()[part]
+                assert [record.key_bytes() for record in it] == batch.key_bytes()[part]
+                assert it.next_offset == part.indices(10)[1]
+        consumer.commit(batch[2:5])
+        assert committed(site.properties, ("t", 0)) == 5
+        with pytest.raises(errors.InvalidError, match="same Batch"):
+            consumer.done(batch[5:])
+        with pytest.raises(ValueError, match="step"):
+            batch[::2]
+
+
+def test_a_deleted_topic_has_no_committed_offset_and_no_position(site):
+    with krc.Consumer(site.properties) as consumer:
+        consumer.subscribe("t")
+        consumer.commit(consumer.poll())
+        site.tell("delete t")
+        assert consumer.committed([("t", 0)]) == {("t", 0): None}
+        consumer.seek("t", 0, krc.LATEST)
+        with pytest.raises(errors.TimedOutError, match='"t" was deleted'):
+            consumer.locate("t", 0)
 
 
 def test_the_module_uses_only_the_public_interface():

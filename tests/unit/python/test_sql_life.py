@@ -321,13 +321,13 @@ def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_run
         if is_running:
             until(lambda: {at.offset for at in life.group().values()} == {8})
             life.cluster.tell("delete sales")
-        until(lambda: life.query(query))
+        until(lambda: life.query("SELECT * FROM krc_checkpoints WHERE token LIKE 'deleted-%'"))
     with running(life, how, "sales", "t"), krc.Consumer(life.cluster.properties) as judge:
         for end in range(1, 5):
             life.append(life.cluster, "t", 0, [end])
             until(lambda e=end: getattr(judge.committed([("t", 0)])["t", 0], "offset", 0) == e)
-    end = 8 if is_running else 4
-    assert sorted(life.query(query)) == [("sales", p, end, None, "deleted") for p in (0, 1)]
+    lost = () if is_running else (0, 1)  # a running service knows that it has saved everything
+    assert sorted(life.query(query)) == [("sales", p, 4, None, "deleted") for p in lost]
     assert "do not follow" not in "".join(warnings(caplog))
 
 

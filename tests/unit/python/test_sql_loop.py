@@ -7,12 +7,14 @@ import sqlite3
 import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
+from types import SimpleNamespace
 
 import logs
 import pytest
 from brokers import until
 from krc.sql._failures import Cause, Doubt
 from krc.sql._retries import Retries
+from krc.sql._watchdog import Watchdog
 from krc.testing import write_log
 from test_sql import Site, save
 
@@ -189,6 +191,22 @@ def test_a_slow_handler_is_logged_and_may_finish(site, monkeypatch, caplog):
 
     monkeypatch.setattr("krc.sql._watchdog.HUNG_SECONDS", 0.05)
     assert site.catch_up(handler) == site.records
+
+
+def test_a_handler_that_is_always_slow_is_logged_again_only_if_it_gets_slower(caplog, monkeypatch):
+    def calls():
+        for seconds in 12, 12, 12, 25:
+            with watchdog.watching(None, "slow"):
+                clock.now += seconds
+                yield False
+        yield True
+
+    clock = SimpleNamespace(now=0, monotonic=lambda: clock.now)
+    monkeypatch.setattr("krc.sql._watchdog.time", clock)
+    watchdog, is_over = Watchdog(bool), calls()
+    watchdog._is_over = SimpleNamespace(wait=lambda _: next(is_over))
+    watchdog._watch()
+    assert [it.partition(";")[0] for it in caplog.messages] == ["slow for 12 s", "slow for 25 s"]
 
 
 @pytest.mark.parametrize(("period", "warnings"), [(3, 0), (4, 1)])

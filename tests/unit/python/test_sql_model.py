@@ -1,7 +1,7 @@
 """Random faults around krc.sql, on sqlite3 and scripted brokers.  SEEDS=200 tries more.
 
 An episode may begin with a truncation or a recreation.  Consumers that outlive the episodes then
-run into faults, and at last one catches up.  Each record must be saved once, or lost once.
+run into faults, and at last one catches up.  Each record must be saved, set aside or lost once.
 """
 
 import contextlib
@@ -15,6 +15,14 @@ import pytest
 from brokers import Cluster, committed
 
 import krc.sql
+
+# By a value's remainder: the ways in which the handler fails for a bad record.
+TRAPS = {
+    3: lambda db: int("bad"),
+    4: lambda db: db.execute("INSERT INTO traps VALUES (NULL, 0, NULL)"),
+    11: lambda db: db.execute("INSERT INTO traps VALUES (0, NULL, NULL)"),
+    17: lambda db: db.execute("INSERT INTO traps VALUES (random(), 0, 'nobody')"),
+}
 
 
 class Killed(BaseException):
@@ -35,9 +43,14 @@ class World:
         self.db = stack.enter_context(contextlib.closing(sqlite3.connect(path)))
         self.copy = stack.enter_context(contextlib.closing(sqlite3.connect(":memory:")))
         unique = self.random.choice(["", "UNIQUE"])
-        self.db.executescript(f"PRAGMA synchronous = OFF; CREATE TABLE saved (value {unique})")
+        self.db.executescript(f"""PRAGMA synchronous = OFF;
+            CREATE TABLE saved (value {unique}); CREATE TABLE aside (value {unique});
+            CREATE TABLE traps (id PRIMARY KEY NOT NULL, harsh NOT NULL ON CONFLICT ROLLBACK,
+                parent REFERENCES traps DEFERRABLE INITIALLY DEFERRED)""")
         policy = self.random.choice(["nearest", "earliest", "latest"])
         self.properties = cluster.properties | {"auto.offset.reset": policy}
+        self.properties["batch.merge.records"] = 500 * (seed % 2)
+        self.has_bad_records = seed % 4 < 2
         self.idle = []
         self.run()
 
@@ -118,17 +131,36 @@ class World:
                     raise Killed
 
         db = sqlite3.connect(self.path, factory=Faulty)
-        db.execute("PRAGMA synchronous = OFF")
+        db.executescript("PRAGMA synchronous = OFF; PRAGMA foreign_keys = ON")
         return db
+
+    def trap_of(self, value):
+        return TRAPS.get(value % 23) if self.has_bad_records else None
+
+    def is_locked(self):
+        """A member that froze with SQLite's only write lock would have no successor."""
+        with contextlib.closing(sqlite3.connect(self.path, timeout=0)) as db:
+            with contextlib.suppress(sqlite3.OperationalError):
+                return not db.execute("BEGIN EXCLUSIVE")
+        return True
 
     def run(self, is_new=False):
         def save(db, batches):
             assert 0 < sum(map(len, batches)) < 2 * records
-            if self.strikes("freeze"):
+            if not self.is_locked() and self.strikes("freeze"):
                 for step in self.random.choices([self.run, self.restore, self.trim], k=2):
                     step()
             rows = [(int(value),) for batch in batches for value in batch.value_bytes()]
             db.executemany("INSERT INTO saved VALUES (?)", rows)
+            for trap in filter(None, (self.trap_of(value) for (value,) in rows)):
+                trap(db)
+            suffer()
+
+        def set_aside(db, record, _error):
+            db.execute("INSERT INTO aside VALUES (?)", [int(record.value_bytes())])
+            suffer()
+
+        def suffer():
             if self.strikes("kill"):
                 raise Killed
             if self.strikes("deadlock"):
@@ -140,7 +172,8 @@ class World:
         else:
             consumer = self.idle.pop(self.random.randrange(len(self.idle)))
         with contextlib.suppress(Killed):
-            consumer.run(save, records := self.random.choice([1, 4, 500]))
+            records = self.random.choice([1, 4, 500])
+            consumer.run(save, records, on_bad=set_aside if self.has_bad_records else None)
         self.idle.append(consumer)
 
     def run_into_fault(self):
@@ -153,7 +186,7 @@ class World:
     # ---- The judge
 
     def episode(self):
-        self.db.executescript("DELETE FROM saved; DELETE FROM krc_losses")
+        self.db.executescript("DELETE FROM saved; DELETE FROM aside; DELETE FROM krc_losses")
         self.back_up()
         self.breaks = self.random.choice([self.grow, self.truncate, self.recreate])()
         steps = [self.produce, self.trim, self.elect, self.back_up, self.restore]
@@ -164,6 +197,9 @@ class World:
         losses = self.db.execute(query).fetchall()
         assert sorted(loss[:3] for loss in losses if loss[3] is None) == self.breaks
         counts = Counter(value for (value,) in self.db.execute("SELECT * FROM saved"))
+        aside = [value for (value,) in self.db.execute("SELECT * FROM aside")]
+        assert all(map(self.trap_of, aside)) and not any(map(self.trap_of, counts))
+        counts.update(aside)
         for _, number, start, end in (loss for loss in losses if loss[3] is not None):
             assert end <= self.logs[number].start
             counts.update(v for at, v in self.logs[number].due.items() if start <= at < end)
@@ -173,7 +209,7 @@ class World:
             log.due = {}
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", 3))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", 4))))
 def test_each_record_is_saved_once_or_lost_once(tmp_path, seed):
     with Cluster() as cluster, contextlib.ExitStack() as stack:
         world = World(cluster, tmp_path / "db", seed, stack)

@@ -395,6 +395,12 @@ def test_a_silent_coordinator_is_asked_once_in_a_review(stage, caplog):
 # ---- Deleted topics
 
 
+def delete_unread(stage):
+    stage.produce(A)
+    stage.produce(B)
+    stage.delete("t")
+
+
 def test_a_deleted_topic_is_recorded_once_when_its_rows_rest(stage, caplog):
     def save_elsewhere():
         assert not stage.losses()
@@ -405,7 +411,7 @@ def test_a_deleted_topic_is_recorded_once_when_its_rows_rest(stage, caplog):
     stage.set_rows({A: 2, B: 2, ("t", 2): 0, ("v", 0): 1})
     stage.query("UPDATE krc_checkpoints SET checkpoint = NULL WHERE partition_id = 2")
     stage.open().events.pop(1)
-    stage.run(lambda: stage.delete("t"), stage.later, save_elsewhere, *[stage.later] * 3)
+    stage.run(lambda: delete_unread(stage), stage.later, save_elsewhere, *[stage.later] * 4)
     assert stage.losses() == [(*A, 2, None, "deleted"), (*B, 3, None, "deleted")]
     assert stage.group() == {U: 1} and caplog.text.count('"t" was deleted') == 2
     assert stage.count("seek") == 2
@@ -422,7 +428,35 @@ def test_only_a_topic_of_this_cluster_counts_as_deleted(stage, how, cluster):
 
 def test_the_last_topic_of_a_cluster_can_be_deleted_too(stage):
     steps = lambda: stage.announce("ASSIGNED", U), lambda: stage.announce("REVOKED", U)
-    assert len(stage.run(*steps, lambda: stage.delete("t"), stage.later).losses()) == 2
+    assert len(stage.run(*steps, lambda: delete_unread(stage), *[stage.later] * 2).losses()) == 2
+
+
+@pytest.mark.parametrize(
+    ("story", "lost"),
+    [
+        ("delete", []),
+        ("delete revoke", []),
+        ("produce delete", [A]),
+        ("produce delete revoke", [A]),
+        ("delete fence", [A]),
+        ("revoke, later, delete", [A]),  # the next owner may have seen more records
+    ],
+)
+def test_a_deleted_topic_is_no_loss_if_its_owner_has_saved_everything(stage, story, lost):
+    acts = {"delete": lambda: stage.delete("t"), "produce": stage.produce, "later": stage.later}
+    acts["revoke"] = lambda: stage.announce("REVOKED", A)
+    acts["fence"] = lambda: stage.announce("FENCED", A)
+    steps = [lambda it=it: [acts[word]() for word in it.split()] for it in story.split(",")]
+    steps += [stage.later] * 3
+    stage.set_rows({A: 0, B: 0})
+    assert [loss[:2] for loss in stage.run(stage.later, *steps).losses()] == lost
+    assert not stage.query("SELECT * FROM krc_checkpoints WHERE token NOT LIKE 'deleted-%'")
+
+
+def test_records_that_a_revocation_has_dropped_are_lost_with_their_topic(stage):
+    stage.set_rows({A: 0, B: 2})
+    stage.at("batch", None, lambda: (stage.delete("t"), stage.announce("REVOKED", A)))
+    assert stage.run(*[stage.later] * 3).losses() == [(*A, 0, None, "deleted")]
 
 
 def test_a_deleted_topic_that_comes_back_continues_at_its_row(stage):

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import logging
 import sqlite3
+import sys
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -14,6 +15,7 @@ import krc.sql
 from krc import EventType, errors
 from krc.sql._failures import Cause, Doubt, Overtaken
 from krc.sql._retries import Retries, names_of
+from krc.sql._sizes import Sizes
 
 
 @pytest.fixture
@@ -218,6 +220,44 @@ def test_the_pauses_grow_and_only_lasting_trouble_is_a_warning(stage, caplog):
     assert "".join(it.levelname[0] for it in caplog.records) == "IIWWIIW"
     with pytest.raises(errors.StoreError, match=": t-0: locked"):
         retries.fail(conflict, {A: "row", B: "row"}, 50)
+
+
+def test_a_stuck_partition_may_go_without_a_further_event(stage):
+    stage.at("handler", deadlock)
+    stage.at("seek", *[None] * 3, lambda: stage.reader.at.pop(A))
+    assert stage.run().saved() == {B: [0, 1]}
+
+
+def test_transactions_shrink_after_a_conflict_and_grow_back(stage):
+    limits = []
+    stage.ends = {A: 56, B: 0}
+    stage.at("handler", deadlock, lambda: limits.append(stage.reader.max_poll_records))
+    assert stage.run(records=16).sizes == [16, 2, 2, 2, 2, 4, 4, 8, 16, 16] and limits == [2]
+
+
+def test_a_lost_connection_shrinks_nothing(stage):
+    stage.at("handler", stage.cut)
+    assert stage.run(records=4).sizes == [4, 4]
+
+
+def test_each_conflict_slows_the_growth():
+    for conflicts, commits in (1, 4), (2, 16), (5, 1024), (6, 1024):
+        sizes = Sizes(8)
+        for _ in range(conflicts):
+            sizes.note_commit()
+            sizes.note_conflict()
+        for _ in range(commits):
+            assert sizes.records == 1
+            sizes.note_commit()
+        assert sizes.records == 2
+
+
+def test_a_row_gets_three_chances_in_smaller_transactions(stage):
+    stage.ends = {A: 2, B: 0}
+    stage.at("handler", *[lambda: (stage.later(), deadlock())] * 4)
+    with pytest.raises(errors.StoreError, match="retry_seconds"):
+        stage.run(records=9999, retry_seconds=1)
+    assert stage.sizes == [2] * 4
 
 
 def test_a_message_names_six_partitions():
@@ -497,6 +537,17 @@ def test_wrong_calls(stage):
     assert stage.moments == ["leave"]
     with pytest.raises(TypeError, match="handler"):
         stage.open().service.run(None)
+
+
+@pytest.mark.parametrize("version", ["1.4.54", "2.0.0"])
+def test_a_failure_names_a_library_that_is_too_old(stage, monkeypatch, caplog, version):
+    module = SimpleNamespace(__name__="sqlalchemy", __version__=version)
+    monkeypatch.setitem(sys.modules, "sqlalchemy", module)
+    stage.at("connect", AttributeError())
+    with pytest.raises(AttributeError):
+        stage.run()
+    advice = "SQLAlchemy 1.4.54 is too old for krc.sql: upgrade it to 2.0 or later"
+    assert caplog.messages == [advice] * (version < "2")
 
 
 def test_a_second_run_at_once_is_refused(stage):

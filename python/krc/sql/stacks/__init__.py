@@ -1,47 +1,25 @@
 """Finds the stack for what connect() returns.  This package is private.
 
 krc depends on no driver or framework, and loads none that the application has not loaded.
+A new stack is a file that registers a Library, and its name in the import below.
 """
 
 import inspect
 from collections.abc import Callable
 from typing import Any
 
-from .asyncpg import Asyncpg
-from .base import Stack, Wait, is_a, unsupported
-from .django import Django
-from .drivers import driver_of
-from .psycopg import AsyncPsycopg
-from .sqlalchemy import Connection
-from .sqlalchemy_async import InGreenlet, adapted_driver_of
-from .sqlalchemy_session import Session
-
-
-def is_scoped_session(thing: object) -> bool:
-    return is_a(thing, "sqlalchemy.orm", "scoped_session")
+from . import asyncpg, django, mysql, psycopg, psycopg2, sqlalchemy, sqlite  # noqa: F401
+from .base import Stack, Wait
+from .library import first_stack, stack_of, unsupported
 
 
 def open_stack(connect: Callable[[], Any]) -> Stack:
-    db = connect()
-    if is_scoped_session(db):
-        return Session(db, driver_of, scope=db)
-    if is_a(db, "sqlalchemy.orm", "Session"):
-        return Session(db, driver_of, scope=connect if is_scoped_session(connect) else None)
-    if is_a(db, "sqlalchemy.engine"):
-        return Connection(db, driver_of)
-    if hasattr(db, "in_atomic_block"):  # django.db.connection is a proxy
-        return Django(db)
-    if inspect.iscoroutine(db):
+    if inspect.iscoroutine(db := connect()):
         db.close()  # it is refused below, and Python need not warn as well
-    return driver_of(db, lender=getattr(connect, "__self__", None))
+    return stack_of(db, connect)
 
 
 def open_async_stack(connect: Callable[[], Any], wait: Wait) -> Stack:
-    db = wait(connect)
-    if is_a(db, "asyncpg"):
-        return Asyncpg(db, wait)
-    if is_a(db, "psycopg", "AsyncConnection"):
-        return AsyncPsycopg(db, wait)
-    if is_a(db, "sqlalchemy.ext.asyncio", "AsyncSession"):
-        return InGreenlet(db, wait, lambda session: Session(session, adapted_driver_of))
+    if stack := first_stack("open_async", db := wait(connect), wait):
+        return stack
     raise unsupported(db)

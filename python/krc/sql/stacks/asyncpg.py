@@ -1,11 +1,15 @@
-"""asyncpg."""
+"""asyncpg, alone and inside an AsyncSession."""
 
 import sys
+import traceback
 from typing import Any
 
-from .base import Result, Stack, Values, Wait
+from .base import Adapter, Result, Stack, Values, Wait, is_a, is_named
+from .library import Cause, Library
+from .postgresql import cause_of_state
 
 CLOSE_SECONDS = 5
+TRANSPORTS = "asyncio", "async_timeout", "ssl", "uvloop"
 
 
 class Asyncpg(Stack):
@@ -59,3 +63,50 @@ class Asyncpg(Stack):
 
     def fileno(self) -> int:
         return int(self.db._transport.get_extra_info("socket").fileno())
+
+
+class AsyncpgAdapter(Adapter):
+    """The adapter begins a transaction at its first statement, so krc cannot bypass it."""
+
+    family, placeholder = Asyncpg.family, Asyncpg.placeholder
+
+    def prepare(self) -> None:
+        if self.db.autocommit:
+            self.db.set_isolation_level(None)  # the server's default
+
+    def is_lost(self) -> bool:
+        return bool(self.db.driver_connection.is_closed())
+
+    def fileno(self) -> int:
+        return int(self.db.driver_connection._transport.get_extra_info("socket").fileno())
+
+
+def has_raised(error: BaseException) -> bool:
+    """asyncpg does not wrap these.  Those of a generator that it has called are the program's."""
+    if not is_named(error, "ConnectionError", "TimeoutError", "OverflowError"):
+        return False
+    frames = traceback.walk_tb(error.__traceback__)
+    modules = [frame.f_globals.get("__name__", "").partition(".")[0] for frame, _ in frames]
+    return [module for module in modules if module not in TRANSPORTS][-1:] == ["asyncpg"]
+
+
+def cause_of(error: BaseException) -> Cause:
+    if is_named(error, "IntegrityConstraintViolationError"):
+        return Cause.DUPLICATE
+    if is_named(error, "ConnectionError", "TimeoutError", "InternalClientError"):
+        return Cause.CONNECTION  # it raises the last one if an idle session was ended
+    if isinstance(error, OverflowError):  # in COPY
+        return Cause.BAD_DATA
+    sqlstate = getattr(error, "sqlstate", None)
+    return cause_of_state(sqlstate, getattr(error, "server_source_function", None))
+
+
+Library(
+    "asyncpg",
+    "asyncpg",
+    oldest="0.28",
+    cause_of=cause_of,
+    has_raised=has_raised,
+    open_async=lambda db, wait: Asyncpg(db, wait) if is_a(db, "asyncpg") else None,
+    open_adapted=lambda db, adapter: AsyncpgAdapter(adapter) if is_a(db, "asyncpg") else None,
+).register()

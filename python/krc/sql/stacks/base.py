@@ -1,9 +1,13 @@
 """The seam between krc's loop and the application's way to reach its database."""
 
 import abc
+import contextlib
 import sys
 from collections.abc import Callable, Sequence
+from types import SimpleNamespace
 from typing import Any, NamedTuple
+
+from .._log import Warnings
 
 Values = tuple[object, ...]
 Wait = Callable[[Callable[[], Any]], Any]  # calls a function in the event loop, and awaits it
@@ -53,6 +57,10 @@ class Stack(abc.ABC):
         """Unless `is_reusable`, no pool may hand this connection out again."""
         self.db.close()
 
+    def revoke(self) -> None:
+        """Closes the connection so that tasks that still use `db` can write nothing."""
+        self.close(is_reusable=False)
+
     @abc.abstractmethod
     def is_lost(self) -> bool:
         """Whether the connection has broken, which is not so if the program has closed it."""
@@ -62,6 +70,18 @@ class Stack(abc.ABC):
         return int(self.db.fileno())
 
     # ---- For frameworks, which keep state of their own in a transaction
+
+    def use_warnings(self, warnings: Warnings) -> None:
+        """Takes the run's warnings, before prepare()."""
+        return
+
+    def before_handler(self) -> None:
+        """Notes the state to which undo_handler() returns."""
+        return
+
+    def undo_handler(self) -> None:
+        """Forgets a failed call of the handler.  krc then rolls back to its own savepoint."""
+        return
 
     def after_handler(self) -> None:
         """Writes what the handler has left pending, or raises an exception if that is lost."""
@@ -80,6 +100,15 @@ class Stack(abc.ABC):
         return None
 
 
+class Adapter(Stack):
+    """`db` is SQLAlchemy's adapter, which gives an asynchronous driver the DB-API."""
+
+    def execute(self, statement: str, values: Values = ()) -> Result:
+        with contextlib.closing(self.db.cursor()) as cursor:
+            cursor.execute(statement, values or None)
+            return result_of(cursor)
+
+
 def result_of(cursor: Any) -> Result:
     return Result(cursor.fetchall() if cursor.description else (), cursor.rowcount)
 
@@ -89,10 +118,12 @@ def is_a(thing: object, module: str, name: str = "Connection") -> bool:
     return isinstance(thing, getattr(sys.modules.get(module), name, ()))
 
 
-def unsupported(db: object) -> TypeError:
-    return TypeError(
-        f"connect() has returned a {type(db).__module__}.{type(db).__name__}: run() needs a "
-        "connection of sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, or Django's connection "
-        "or SQLAlchemy's Session or Connection on one of these; run_async() needs a connection of "
-        "asyncpg, psycopg's AsyncConnection, or SQLAlchemy's AsyncSession"
-    )
+def is_named(error: BaseException, *names: str) -> bool:
+    """Each driver has classes of its own, but the DB-API prescribes their names."""
+    return any(kind.__name__ in names for kind in type(error).__mro__)
+
+
+def is_kept_elsewhere(owner: object, attribute: str) -> bool:
+    """Whether anything but this attribute refers to its value."""
+    probe = SimpleNamespace(value=object())
+    return sys.getrefcount(getattr(owner, attribute)) > sys.getrefcount(probe.value)

@@ -6,9 +6,15 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from ... import errors
-from .._failures import SAFE
+from .._log import SAFE, log
 from .base import Result, Stack, Values
-from .drivers import driver_of
+from .library import Library, stack_of
+
+RECONNECTED = (
+    "the handler has called connect(), which would write outside krc's transaction: remove that "
+    "call, because krc reconnects by itself, and catch database errors only around an atomic "
+    f"block; {SAFE}"
+)
 
 
 class Django(Stack):
@@ -20,12 +26,13 @@ class Django(Stack):
                 "TransactionTestCase"
             )
         db.ensure_connection()
-        self._driver = driver_of(db.connection)
+        self._driver = stack_of(db.connection)
         self.family, self.placeholder = self._driver.family, self._driver.placeholder
         self._atomic = importlib.import_module("django.db.transaction").atomic
         self._block = contextlib.ExitStack()
         self._errors: list[BaseException] = []
         self._hooks: list[object] = []
+        self._earlier_hooks = 0  # from before the present call of the handler
 
     def prepare(self) -> None:
         if not self.db.get_autocommit():  # `atomic` would only set a savepoint
@@ -38,9 +45,16 @@ class Django(Stack):
         return self._driver.execute(statement, values)
 
     def begin(self) -> None:
-        self._errors = []
         self._block.enter_context(self._atomic(self.db.alias))
         self._block.enter_context(self.db.execute_wrapper(self._note_error))
+        self.db.connect = self._refuse_to_connect
+        self._block.callback(delattr, self.db, "connect")
+
+    def _refuse_to_connect(self) -> None:
+        """Django's connect() would forget the atomic block, and turn autocommit on."""
+        lost = self.db.Database.InterfaceError("the connection is lost")
+        self._errors.append(lost if self.is_lost() else errors.StateError(RECONNECTED))
+        raise self._errors[-1]
 
     def _note_error(self, execute: Callable[..., object], *arguments: object) -> object:
         try:
@@ -49,12 +63,25 @@ class Django(Stack):
             self._errors.append(error)
             raise
 
-    def after_handler(self) -> None:
+    def before_handler(self) -> None:
+        self._errors, self._earlier_hooks = [], len(self.db.run_on_commit)
+
+    def undo_handler(self) -> None:
+        self._refuse_other_connections()
+        self.db.set_rollback(False)
+        del self.db.run_on_commit[self._earlier_hooks :]
+
+    def _refuse_other_connections(self) -> None:
         if self.db.closed_in_transaction:
             raise errors.StateError(
                 "the handler has closed the connection: remove its call of close() or "
                 f"close_old_connections(), because krc reconnects by itself; {SAFE}"
             )
+        if any(isinstance(error, errors.StateError) for error in self._errors):
+            raise errors.StateError(RECONNECTED)
+
+    def after_handler(self) -> None:
+        self._refuse_other_connections()
         if self.db.needs_rollback:
             raise errors.StateError(
                 "the handler has ignored a database error, or called set_rollback(), so Django "
@@ -69,8 +96,18 @@ class Django(Stack):
         self._block.close()
 
     def after_commit(self) -> None:
-        self.db.run_on_commit, self._hooks = self._hooks, []
-        self.db.run_and_clear_commit_hooks()
+        """Django stops at a hook that fails, but here the later hooks belong to other records."""
+        hooks, self._hooks, failures = self._hooks, [], []
+        for hook in hooks:
+            self.db.run_on_commit = [hook]
+            try:
+                self.db.run_and_clear_commit_hooks()
+            except Exception as error:
+                failures.append(error)
+        if len(failures) > 1:
+            log.error("%d on_commit hooks have failed; run() raises the first error", len(failures))
+        if failures:
+            raise failures[0]
 
     def rollback(self) -> None:
         if self.db.in_atomic_block and not self.db.closed_in_transaction:
@@ -97,3 +134,11 @@ class Django(Stack):
 
     def has_committed(self) -> bool | None:
         return False if self.db.closed_in_transaction else None
+
+
+Library(
+    "django",
+    "Django",
+    oldest="4.2",
+    open=lambda db, _: Django(db) if hasattr(db, "in_atomic_block") else None,  # it may be a proxy
+).register()

@@ -1,8 +1,45 @@
-"""PyMySQL and mysqlclient, for MariaDB and MySQL."""
+"""PyMySQL, mysqlclient and aiomysql, for MariaDB and MySQL."""
 
 import sys
 
-from .base import Result, Stack, Values, result_of
+from .base import Adapter, Result, Stack, Values, is_a, result_of
+from .library import Cause, Library
+
+CAUSES: dict[object, Cause] = {
+    1020: Cause.CONFLICT,  # ER_CHECKREAD, with innodb_snapshot_isolation
+    1205: Cause.CONFLICT,  # ER_LOCK_WAIT_TIMEOUT
+    1213: Cause.CONFLICT,  # ER_LOCK_DEADLOCK
+    1317: Cause.CONFLICT,  # ER_QUERY_INTERRUPTED
+    1969: Cause.CONFLICT,  # MariaDB's ER_STATEMENT_TIMEOUT
+    3024: Cause.CONFLICT,  # MySQL's ER_QUERY_TIMEOUT
+    3572: Cause.CONFLICT,  # MySQL's ER_LOCK_NOWAIT
+    1053: Cause.CONNECTION,  # ER_SERVER_SHUTDOWN
+    1290: Cause.CONNECTION,  # ER_OPTION_PREVENTS_STATEMENT, with read_only
+    1927: Cause.CONNECTION,  # MariaDB's ER_CONNECTION_KILLED
+    4031: Cause.CONNECTION,  # MySQL's ER_CLIENT_INTERACTION_TIMEOUT
+    1044: Cause.DENIED,  # ER_DBACCESS_DENIED_ERROR
+    1142: Cause.DENIED,  # ER_TABLEACCESS_DENIED_ERROR
+    1143: Cause.DENIED,  # ER_COLUMNACCESS_DENIED_ERROR
+    1146: Cause.NO_TABLE,  # ER_NO_SUCH_TABLE
+    1054: Cause.NO_COLUMN,  # ER_BAD_FIELD_ERROR
+    # Not every driver raises DataError or IntegrityError for these.
+    1048: Cause.BAD_DATA,  # ER_BAD_NULL_ERROR
+    1241: Cause.BAD_DATA,  # ER_OPERAND_COLUMNS, for a list in place of a value
+    1292: Cause.BAD_DATA,  # ER_TRUNCATED_WRONG_VALUE
+    1300: Cause.BAD_DATA,  # ER_INVALID_CHARACTER_STRING
+    1364: Cause.BAD_DATA,  # ER_NO_DEFAULT_FOR_FIELD
+    1365: Cause.BAD_DATA,  # ER_DIVISION_BY_ZERO
+    1366: Cause.BAD_DATA,  # ER_TRUNCATED_WRONG_VALUE_FOR_FIELD
+    1367: Cause.BAD_DATA,  # ER_ILLEGAL_VALUE_FOR_TYPE
+    1411: Cause.BAD_DATA,  # ER_WRONG_VALUE_FOR_TYPE
+    1525: Cause.BAD_DATA,  # ER_WRONG_VALUE
+    1690: Cause.BAD_DATA,  # ER_DATA_OUT_OF_RANGE
+    3140: Cause.BAD_DATA,  # MySQL's ER_INVALID_JSON_TEXT
+    3141: Cause.BAD_DATA,  # MySQL's ER_INVALID_JSON_TEXT_IN_PARAM
+    3819: Cause.BAD_DATA,  # MySQL's ER_CHECK_CONSTRAINT_VIOLATED
+    4025: Cause.BAD_DATA,  # MariaDB's ER_CONSTRAINT_FAILED
+    4078: Cause.BAD_DATA,  # MariaDB's ER_ILLEGAL_PARAMETER_DATA_TYPES2_FOR_OPERATION
+}
 
 
 class Mysqlclient(Stack):
@@ -34,3 +71,47 @@ class PyMySQL(Mysqlclient):
 
     def fileno(self) -> int:
         return int(self.db._sock.fileno())
+
+
+class AiomysqlAdapter(Adapter):
+    family = "mysql"
+
+    def prepare(self) -> None:
+        self.db.autocommit(False)
+
+    def is_lost(self) -> bool:
+        return bool(self.db.driver_connection.closed)
+
+    def fileno(self) -> int:
+        return int(self.db.driver_connection._writer.get_extra_info("socket").fileno())
+
+
+def cause_of(error: BaseException) -> Cause:
+    code = error.args[0] if error.args else None
+    if str(code).endswith("can not be used with MySQL"):  # NaN or infinity
+        return Cause.BAD_DATA
+    return CAUSES.get(code, Cause.OTHER)
+
+
+Library(
+    "pymysql",
+    "PyMySQL",
+    oldest="1.0",
+    version="VERSION",
+    cause_of=cause_of,
+    open=lambda db, _: PyMySQL(db) if is_a(db, "pymysql.connections") else None,
+).register()
+Library(
+    "MySQLdb",
+    "mysqlclient",
+    oldest="2.1",
+    version="version_info",
+    cause_of=cause_of,
+    open=lambda db, _: Mysqlclient(db) if is_a(db, "MySQLdb.connections") else None,
+).register()
+Library(
+    "aiomysql",  # it raises the errors of PyMySQL
+    "aiomysql",
+    oldest="0.1",
+    open_adapted=lambda db, adapter: AiomysqlAdapter(adapter) if is_a(db, "aiomysql") else None,
+).register()

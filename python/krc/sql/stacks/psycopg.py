@@ -1,11 +1,12 @@
 """psycopg 3, with and without asyncio."""
 
+import copy
 import sys
 from typing import Any
 
-from .base import Result, Stack, Values, Wait
-
-IDLE, IN_TRANSACTION = 0, 2  # libpq's PQTRANS_IDLE and PQTRANS_INTRANS
+from .base import Result, Stack, Values, Wait, is_a, is_kept_elsewhere
+from .library import Library
+from .postgresql import IDLE, IN_TRANSACTION, cause_in_psycopg, ignore_return
 
 
 class Psycopg(Stack):
@@ -32,6 +33,10 @@ class Psycopg(Stack):
 
     def _call(self, method: Any, *arguments: object) -> None:
         method(*arguments)
+
+    @staticmethod
+    def _do_nothing() -> object:
+        return None
 
     def prepare(self) -> None:
         # A pooler announces a process id of its own.  Without one, the server may keep its plans.
@@ -72,13 +77,20 @@ class Psycopg(Stack):
         pool = getattr(self.db, "_pool", None)  # psycopg_pool marks the connections that it lends
         if pool is None:
             return self._call(self.db.close)
+        self._cursor = None
+        if not is_reusable or is_kept_elsewhere(self, "db"):
+            return self._discard(pool)
         try:
-            if is_reusable:
-                self._set_autocommit(self._had_autocommit)
-            else:
-                self.db.pgconn.finish()  # with `close_returns`, close() would leave it open
+            self._set_autocommit(self._had_autocommit)
         finally:
             self._call(pool.putconn, self.db)
+
+    def _discard(self, pool: Any) -> None:
+        """The program may still use or return its object, so the pool gets a closed copy."""
+        self.db.pgconn.finish()  # with `close_returns`, close() would leave it open
+        method = "_putconn" if hasattr(pool, "_putconn") else "putconn"  # before version 3.2
+        ignore_return(self.db, pool, method, self._do_nothing)
+        self._call(pool.putconn, copy.copy(self.db))
 
     def is_lost(self) -> bool:
         return bool(self.db.broken)
@@ -97,6 +109,10 @@ class AsyncPsycopg(Psycopg):
     def _call(self, method: Any, *arguments: object) -> None:
         self._wait(lambda: method(*arguments))
 
+    @staticmethod
+    async def _do_nothing() -> None:
+        return None
+
     def execute(self, statement: str, values: Values = ()) -> Result:
         async def run() -> Result:
             cursor = self._plain_cursor("Async")
@@ -107,3 +123,22 @@ class AsyncPsycopg(Psycopg):
 
     def command(self, statement: str) -> None:
         self.execute(statement)
+
+
+def open_async(db: Any, wait: Wait) -> Stack | None:
+    return AsyncPsycopg(db, wait) if is_a(db, "psycopg", "AsyncConnection") else None
+
+
+def open_adapted(db: Any, adapter: Any) -> Stack | None:
+    return open_async(db, lambda work: adapter.run_async(lambda _: work()))
+
+
+Library(
+    "psycopg",
+    "psycopg",
+    oldest="3.1",
+    cause_of=cause_in_psycopg,
+    open=lambda db, _: Psycopg(db) if is_a(db, "psycopg") else None,
+    open_async=open_async,
+    open_adapted=open_adapted,
+).register()

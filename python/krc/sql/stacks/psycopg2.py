@@ -3,8 +3,9 @@
 import sys
 from typing import Any
 
-from .base import Result, Stack, Values, result_of
-from .psycopg import IN_TRANSACTION
+from .base import Result, Stack, Values, is_a, result_of
+from .library import Library
+from .postgresql import IN_TRANSACTION, cause_in_psycopg, ignore_return
 
 
 class Psycopg2(Stack):
@@ -27,9 +28,20 @@ class Psycopg2(Stack):
         self.db.close()
         if self._pool is not None:
             self._pool.putconn(self.db)  # the pool opens another connection when it needs one
+            ignore_return(self.db, self._pool, "putconn", lambda: None)
 
     def can_check_label(self) -> bool:
         return bool(self.db.info.transaction_status == IN_TRANSACTION)
 
     def is_lost(self) -> bool:
         return bool(self.db.closed > 1)  # close() sets it to 1
+
+
+def open_stack(db: Any, connect: object) -> Stack | None:
+    if not is_a(db, "psycopg2.extensions", "connection"):
+        return None
+    lender = getattr(connect, "__self__", None)
+    return Psycopg2(db, lender if is_a(lender, "psycopg2.pool", "AbstractConnectionPool") else None)
+
+
+Library("psycopg2", "psycopg2", oldest="2.9", cause_of=cause_in_psycopg, open=open_stack).register()

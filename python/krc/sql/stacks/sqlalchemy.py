@@ -1,70 +1,30 @@
-"""SQLAlchemy's Connection.  krc's own statements go directly to the driver inside it."""
+"""SQLAlchemy, which has three stacks: a Connection, a Session and an AsyncSession."""
 
-from collections.abc import Callable, Sequence
 from typing import Any
 
-from ... import errors
-from .base import Result, Stack, Values
-from .sqlalchemy_events import Observer
+from .base import Stack, Wait, is_a
+from .library import Library, stack_of
+from .sqlalchemy_async import InGreenlet, adapted_driver_of
+from .sqlalchemy_connection import Connection
+from .sqlalchemy_session import Session
 
 
-class Connection(Stack):
-    def __init__(self, connection: Any, driver_of: Callable[[Any], Stack]) -> None:
-        super().__init__(connection)
-        self._connection = connection
-        try:
-            self._driver = driver_of(connection.connection.dbapi_connection)
-        except TypeError:
-            connection.close()
-            raise
-        self.family, self.placeholder = self._driver.family, self._driver.placeholder
-        self._observer = Observer(connection)
+def is_scoped_session(thing: object) -> bool:
+    return is_a(thing, "sqlalchemy.orm", "scoped_session")
 
-    def prepare(self) -> None:
-        self._connection.commit()
-        self._driver.prepare()
 
-    def execute(self, statement: str, values: Values = ()) -> Result:
-        if self._connection.closed:  # the pool may have lent the driver's connection again
-            raise errors.StateError("SQLAlchemy has closed the connection")
-        return self._driver.execute(statement, values)
+def open_stack(db: Any, connect: object) -> Stack | None:
+    if is_scoped_session(db):
+        return Session(db, stack_of, scope=db)
+    if is_a(db, "sqlalchemy.orm", "Session"):
+        return Session(db, stack_of, scope=connect if is_scoped_session(connect) else None)
+    return Connection(db, stack_of) if is_a(db, "sqlalchemy.engine") else None
 
-    def begin(self) -> None:
-        self._observer.begin()
-        self._connection.begin()
-        self._driver.begin()
 
-    def after_handler(self) -> None:
-        self._observer.refuse_lost_changes()
+def open_async(db: Any, wait: Wait) -> Stack | None:
+    if not is_a(db, "sqlalchemy.ext.asyncio", "AsyncSession"):
+        return None
+    return InGreenlet(db, wait, lambda session: Session(session, adapted_driver_of))
 
-    def commit(self) -> None:
-        self._connection.commit()
-        if self.family == "sqlite":  # SQLAlchemy does not know of the explicit BEGIN
-            self._driver.commit()
 
-    def rollback(self) -> None:
-        self._observer.forget_abandoned()
-        self._connection.rollback()
-        if not self._connection.closed:
-            self._driver.rollback()  # one of krc's statements may have begun a transaction
-
-    def close(self, is_reusable: bool) -> None:
-        self._observer.close()
-        if self.family != "sqlite":
-            self._connection.invalidate()  # its pool must not hand out the changed settings
-        self._connection.close()
-
-    def is_lost(self) -> bool:
-        if self._observer.has_disconnected or self._connection.invalidated:
-            return True
-        return not self._connection.closed and self._driver.is_lost()
-
-    def fileno(self) -> int:
-        return self._driver.fileno()
-
-    def seen_errors(self) -> Sequence[BaseException]:
-        """A handler may recover with a savepoint of its own, as on a plain connection."""
-        return self._observer.errors if self._observer.has_committed is False else ()
-
-    def has_committed(self) -> bool | None:
-        return self._observer.has_committed
+Library("sqlalchemy", "SQLAlchemy", oldest="2.0", open=open_stack, open_async=open_async).register()

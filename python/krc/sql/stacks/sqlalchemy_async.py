@@ -1,12 +1,11 @@
 """SQLAlchemy's AsyncSession, which is a plain Session that runs in a greenlet of the event loop."""
 
-import contextlib
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, cast
 
-from .asyncpg import Asyncpg
-from .base import Result, Stack, Values, Wait, is_a, result_of
-from .psycopg import AsyncPsycopg
+from .._log import Warnings
+from .base import Result, Stack, Values, Wait
+from .library import first_stack, names_with
 
 Outcome = TypeVar("Outcome")
 
@@ -32,6 +31,15 @@ class InGreenlet(Stack):
     def begin(self) -> None:
         self._run(self._plain.begin)
 
+    def use_warnings(self, warnings: Warnings) -> None:
+        self._plain.use_warnings(warnings)
+
+    def before_handler(self) -> None:
+        self._plain.before_handler()
+
+    def undo_handler(self) -> None:
+        self._run(self._plain.undo_handler)
+
     def after_handler(self) -> None:
         self._run(self._plain.after_handler)
 
@@ -43,6 +51,9 @@ class InGreenlet(Stack):
 
     def close(self, is_reusable: bool) -> None:
         self._run(lambda: self._plain.close(is_reusable))
+
+    def revoke(self) -> None:
+        self._run(self._plain.revoke)
 
     def is_lost(self) -> bool:
         return self._run(self._plain.is_lost)
@@ -57,69 +68,10 @@ class InGreenlet(Stack):
         return self._plain.has_committed()
 
 
-class Adapter(Stack):
-    """`db` is SQLAlchemy's adapter, which gives an asynchronous driver the DB-API."""
-
-    def execute(self, statement: str, values: Values = ()) -> Result:
-        with contextlib.closing(self.db.cursor()) as cursor:
-            cursor.execute(statement, values or None)
-            return result_of(cursor)
-
-
-class AsyncpgAdapter(Adapter):
-    """The adapter begins a transaction at its first statement, so krc cannot bypass it."""
-
-    family, placeholder = Asyncpg.family, Asyncpg.placeholder
-
-    def prepare(self) -> None:
-        if self.db.autocommit:
-            self.db.set_isolation_level(None)  # the server's default
-
-    def is_lost(self) -> bool:
-        return bool(self.db.driver_connection.is_closed())
-
-    def fileno(self) -> int:
-        return int(self.db.driver_connection._transport.get_extra_info("socket").fileno())
-
-
-class AiomysqlAdapter(Adapter):
-    family = "mysql"
-
-    def prepare(self) -> None:
-        self.db.autocommit(False)
-
-    def is_lost(self) -> bool:
-        return bool(self.db.driver_connection.closed)
-
-    def fileno(self) -> int:
-        return int(self.db.driver_connection._writer.get_extra_info("socket").fileno())
-
-
-class AiosqliteAdapter(Adapter):
-    family, placeholder = "sqlite", "?"
-
-    def prepare(self) -> None:
-        self.db.commit()
-
-    def begin(self) -> None:
-        if not self.db.driver_connection.in_transaction:
-            self.execute("BEGIN")
-
-    def is_lost(self) -> bool:
-        return False
-
-
 def adapted_driver_of(adapter: Any) -> Stack:
-    raw = adapter.driver_connection
-    if is_a(raw, "psycopg", "AsyncConnection"):
-        return AsyncPsycopg(raw, lambda work: adapter.run_async(lambda _: work()))
-    if is_a(raw, "asyncpg"):
-        return AsyncpgAdapter(adapter)
-    if is_a(raw, "aiomysql"):
-        return AiomysqlAdapter(adapter)
-    if is_a(raw, "aiosqlite"):
-        return AiosqliteAdapter(adapter)
+    if stack := first_stack("open_adapted", raw := adapter.driver_connection, adapter):
+        return stack
     raise TypeError(
-        f"the AsyncSession uses {type(raw).__module__}: give its engine the driver asyncpg, "
-        "psycopg, aiomysql or aiosqlite"
+        f"the AsyncSession uses {type(raw).__module__}: give its engine one of the drivers "
+        f"{names_with('open_adapted')}"
     )

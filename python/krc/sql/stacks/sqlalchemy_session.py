@@ -1,35 +1,19 @@
 """SQLAlchemy's Session.  krc binds it to one Connection, where its transactions are savepoints."""
 
 import contextlib
-import threading
+import functools
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from .._failures import log
 from .base import Stack, is_a
-from .sqlalchemy import Connection
-from .sqlalchemy_events import binds_of
+from .sqlalchemy_connection import Connection
+from .sqlalchemy_events import binds_of, expunge
+from .sqlalchemy_scopes import Scopes, factory_of
 
-
-class Factory(threading.local):
-    """Replaces the factory of a scoped_session.  In krc's thread it returns krc's Session, so that
-    writes stay in the transaction after remove(), and in a new context of Flask."""
-
-    session: object = None
-    installing = threading.Lock()
-
-    def __init__(self, create: Callable[[], object]) -> None:
-        self._create = create
-
-    def __call__(self) -> object:
-        return self._create() if self.session is None else self.session
-
-
-def factory_of(scope: Any) -> Any:
-    with Factory.installing:
-        if not isinstance(scope.registry.createfunc, Factory):
-            scope.registry.createfunc = Factory(scope.registry.createfunc)
-        return scope.registry.createfunc
+SECOND_ENGINE = (
+    "the Session also uses %r, outside krc's transaction, so what it writes there may be saved "
+    "twice: bind those models to the Session's default engine"
+)
 
 
 class Session(Connection):
@@ -41,47 +25,81 @@ class Session(Connection):
         self._bind = binds.pop() if session.bind is None and len(binds) == 1 else session.get_bind()
         is_connected = is_a(self._bind, "sqlalchemy.engine")
         super().__init__(self._bind if is_connected else self._bind.connect(), driver_of)
-        self.db, self._choose_bind, self._has_warned = db, session.get_bind, False
-        self._changes = contextlib.ExitStack()
-        self._change(session, "bind", self._connection)
-        self._change(session, "get_bind", self._get_bind)  # Flask-SQLAlchemy ignores `bind`
-        self._change(session, "join_transaction_mode", "create_savepoint")
-        if scope is not None:
-            self._change(factory_of(scope), "session", session)
+        self.db, self._changes = db, contextlib.ExitStack()
+        self._asks_for_savepoints = session.join_transaction_mode == "create_savepoint"
+        self._bind_session(session, self._change)
+        self._scopes = None if scope is None else self._open_scopes(scope)
+        # The keys of the objects that the Session had at these moments.
+        self._at_begin: set[object] = set()
+        self._before_handler: set[object] = set()
+
+    def _bind_session(self, session: Any, change: Callable[..., None] = setattr) -> None:
+        """Flask-SQLAlchemy ignores `bind`, so get_bind() is replaced, too."""
+        change(session, "bind", self._connection)
+        change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
+        change(session, "join_transaction_mode", "create_savepoint")
+
+    def _open_scopes(self, scope: Any) -> Scopes:
+        scopes = Scopes(scope, self._bind_session, self._observer)
+        self._changes.callback(scopes.close)
+        self._change(factory_of(scope), "scopes", scopes)
+        for method in "commit", "rollback":
+            self._change(self._session, method, scopes.after_inner(method))
+        return scopes
 
     def _change(self, owner: object, name: str, value: object) -> None:
         self._changes.callback(setattr, owner, name, getattr(owner, name))
         setattr(owner, name, value)
 
-    def _get_bind(self, *arguments: Any, **named: Any) -> Any:
-        bind = self._choose_bind(*arguments, **named)
+    def _get_bind(self, choose: Callable[..., Any], /, *arguments: Any, **named: Any) -> Any:
+        bind = choose(*arguments, **named)
         if bind in (self._bind, self._connection):
             return self._connection
-        if not self._has_warned and not getattr(named.get("clause"), "is_select", False):
-            self._has_warned = True
-            log.warning(
-                "the Session also uses %r, outside krc's transaction, so what it writes there may "
-                "be saved twice: bind those models to the Session's default engine",
-                bind,
-            )
+        if not getattr(named.get("clause"), "is_select", False):
+            self._warnings.give(SECOND_ENGINE, bind)
         return bind
+
+    def _expects_rollback(self) -> bool:
+        return self._asks_for_savepoints or super()._expects_rollback()
 
     def begin(self) -> None:
         self._session.expire_all()  # another member may have changed the rows
+        self._at_begin = set(self._session.identity_map.keys())
         super().begin()
 
+    def before_handler(self) -> None:
+        self._before_handler = set(self._session.identity_map.keys())
+        super().before_handler()
+
     def after_handler(self) -> None:
+        if self._scopes:
+            self._scopes.end_inner("commit")
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
 
+    def undo_handler(self) -> None:
+        self._return_to(self._before_handler)
+        super().undo_handler()
+
     def rollback(self) -> None:
-        with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
-            self._session.rollback()
-        if self._observer.has_written:  # objects that look committed may have no rows
-            self._session.expire_all()
-            self._session.expunge_all()
+        self._return_to(self._at_begin)
         super().rollback()
+
+    def _return_to(self, keys: set[object]) -> None:
+        session = self._session
+        self._observer.forget_savepoints()
+        for one in *(self._scopes.innermost_first() if self._scopes else ()), session:
+            with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
+                one.rollback()
+        if self._observer.has_written:  # newer objects that look committed may have no rows
+            session.expire_all()
+            expunge(session, (it for key, it in session.identity_map.items() if key not in keys))
+
+    def revoke(self) -> None:
+        """The Session stays bound to the closed connection.  With its engine, it could commit."""
+        self._connection.invalidate()
+        super().close(is_reusable=False)
 
     def close(self, is_reusable: bool) -> None:
         self._changes.close()

@@ -1,0 +1,57 @@
+"""Decides whether an exception of the handler can be the fault of a record."""
+
+from .. import errors
+from ._failures import TEMPORARY, Cause, WrongFunction, cause_of, members_of, walk, wrapped_by
+from ._log import explain
+from .stacks.base import is_named
+
+OF_DATA = Cause.BAD_DATA, Cause.DUPLICATE
+UNUSABLE_SCHEMA = "the record is not set aside: it may be sound, but krc cannot use its schema"
+
+
+def is_rejected_data(error: BaseException) -> bool:
+    return any(cause_of(it) in OF_DATA for it in walk(wrapped_by, error))
+
+
+def decode_error_in(error: BaseException) -> errors.DecodeError | None:
+    return next((it for it in walk(wrapped_by, error) if isinstance(it, errors.DecodeError)), None)
+
+
+def points_at_record(error: BaseException) -> bool:
+    if members := members_of(error):  # after one task's error, the database fails the others, too
+        others = [it for it in members if not points_at_record(it)]
+        return others != members and all(any(map(cause_of, walk(wrapped_by, x))) for x in others)
+    return (
+        isinstance(error, ValueError | KeyError | TypeError)
+        or isinstance(getattr(error, "orig", None), ValueError | LookupError | TypeError)
+        or is_rejected_data(error)
+        or decode_error_in(error) is not None
+    )
+
+
+def points_elsewhere(error: BaseException) -> bool:
+    if isinstance(error, errors.Error):
+        return not isinstance(error, errors.DecodeError)
+    return (
+        isinstance(error, WrongFunction)
+        or is_named(error, "ConnectionError", "TimeoutError", "SSLError")
+        or cause_of(error) in TEMPORARY
+    )
+
+
+def blames_record(error: Exception, ambient: BaseException | None = None) -> bool:
+    """`ambient` is the exception that the caller of run() is handling, which proves nothing."""
+
+    def links(one: BaseException) -> list[object]:
+        found = *wrapped_by(one), one.__context__, *members_of(one)  # also after `from None`
+        return [it for it in found if it is not ambient]
+
+    chain = [*walk(links, error)]
+    for cause in chain:
+        if isinstance(cause, errors.SchemaError):
+            explain(error, UNUSABLE_SCHEMA if cause is error else f"{cause}; {UNUSABLE_SCHEMA}")
+            return False
+    of_database = {*filter(None, map(cause_of, chain))}
+    if of_database and of_database.isdisjoint(OF_DATA):  # such as a missing table
+        return False
+    return points_at_record(error) and not any(map(points_elsewhere, chain))

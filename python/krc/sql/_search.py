@@ -1,0 +1,69 @@
+"""Chooses the parts of a transaction's records that the handler gets, to find the bad ones.
+
+It does no I/O.  Records have indexes that run through all batches.  What it has learned stays valid
+if the transaction is rolled back and begins again.
+"""
+
+import bisect
+import itertools
+
+from .. import Batch, Record
+from ._blame import decode_error_in
+
+
+class Search:
+    def __init__(self, batches: list[Batch], part_max: int) -> None:
+        self._batches, self._part_max = batches, part_max
+        self._starts = [0, *itertools.accumulate(map(len, batches))]
+        self.count = self._starts[-1]
+        self.bad: dict[int, Exception] = {}  # these records have failed alone
+        self._failed: dict[int, int] = {}  # the end of the shortest failed part at each start
+        self._suspects = range(0)  # the latest failure comes from one of these
+
+    def batches_of(self, part: range) -> list[Batch]:
+        first = bisect.bisect_right(self._starts, part.start) - 1
+        end = bisect.bisect_left(self._starts, part.stop)
+        batches = self._batches[first:end]
+        if excess := self._starts[end] - part.stop:
+            batches[-1] = batches[-1][:-excess]
+        if excess := part.start - self._starts[first]:
+            batches[0] = batches[0][excess:]
+        return batches
+
+    def record_at(self, index: int) -> Record:
+        number = bisect.bisect_right(self._starts, index) - 1
+        return self._batches[number][index - self._starts[number]]
+
+    def part_at(self, start: int) -> range:
+        """Returns the part to try next.  It includes no part that has failed, so a search ends."""
+        stop = min(start + min(self._length_at(start), self._part_max), self.count)
+        failed = self._failed.keys() & range(start, stop) if self._failed else ()
+        return range(start, min([stop, *(self._failed[index] - 1 for index in failed)]))
+
+    def _length_at(self, start: int) -> int:
+        suspects = self._suspects
+        if start < suspects.start:
+            return suspects.start - start
+        if start in suspects:
+            return max(1, (suspects.stop - start) // 2)
+        # A failed call wastes its work, so expect the next bad record at the average distance.
+        return max(start // len(self.bad), start - suspects.start) if self.bad else self.count
+
+    def note_failure(self, part: range, error: Exception) -> None:
+        self._failed[part.start] = part.stop
+        self._suspects = self._named_by(error, part) or part
+        if len(part) == 1:
+            self.bad[part.start] = error
+
+    def _named_by(self, error: Exception, part: range) -> range | None:
+        """A DecodeError names its record, which saves the halving."""
+        if (named := decode_error_in(error)) is None:
+            return None
+        start = part.start
+        for batch in self.batches_of(part):
+            is_there = (batch.topic, batch.partition) == (named.topic, named.partition)
+            for index, offset in enumerate(batch.offsets() if is_there else (), start):
+                if offset == named.offset:
+                    return range(index, index + 1)
+            start += len(batch)
+        return None

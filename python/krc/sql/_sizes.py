@@ -1,0 +1,25 @@
+"""Chooses how many records a transaction gets.
+
+Members that change the same rows deadlock less often in small transactions.  A deadlock can cost a
+second, so each further conflict makes the size grow back more slowly.
+"""
+
+SHRINK = 8
+PATIENCE_MAX = 1024
+
+
+class Sizes:
+    def __init__(self, records_max: int) -> None:
+        self.records = self._records_max = records_max
+        self._patience = 1  # the commits in a row after which the size doubles
+        self._commits = 0
+
+    def note_conflict(self) -> None:
+        self.records = max(1, self.records // SHRINK)
+        self._patience, self._commits = min(4 * self._patience, PATIENCE_MAX), 0
+
+    def note_commit(self) -> None:
+        self._commits += 1
+        if self._commits >= self._patience:
+            self.records = min(2 * self.records, self._records_max)
+            self._patience, self._commits = max(1, self._patience // 2), 0

@@ -1,0 +1,111 @@
+"""on_bad on each stack and database.  test_faults.py adds kills, cuts and deadlocks."""
+
+import json
+
+import pytest
+from krc.testing import write_log
+from sites import inserts, numbers, on
+from test_stacks import ALL, ON_POSTGRES, ON_SQLITE
+
+from krc import errors
+
+PLAIN = "postgresql: psycopg", "postgresql: psycopg2", "sqlite: sqlite3"
+PLAIN += "mariadb: pymysql", "mariadb: MySQLdb", "mysql8: pymysql", "mysql8: MySQLdb"
+SQLITE = *ON_SQLITE, "sqlite: sqlite3", "sqlite: sqlite3 in Connection"
+
+
+def one_by_one(batches):
+    for n in numbers(batches):
+        yield f"INSERT INTO saved VALUES ({n})"
+        if n in (0, 13):
+            raise KeyError(n)
+
+
+@on(*ALL, *SQLITE[-2:], "mariadb: pymysql in Connection", "pgbouncer: asyncpg")
+def test_errors_of_python_and_of_the_database(app, caplog):
+    app.redefine("CHECK (n NOT IN (14, 29))")
+    app.sets_aside([0, 13, 14, 29], app.stack.handler(one_by_one), records=15)
+    assert ["is set aside" in message for message in caplog.messages] == [True] * 4
+
+
+@on(*ON_POSTGRES, *SQLITE)
+def test_deferred_constraints_beside_an_old_orphan(app):
+    def statements(batches):
+        yield from inserts(batches)
+        yield from (f"INSERT INTO parents VALUES ({n})" for n in numbers(batches) if n % 9 != 4)
+
+    app.query("DROP TABLE IF EXISTS parents", "CREATE TABLE parents (n INTEGER PRIMARY KEY)")
+    app.redefine("REFERENCES parents DEFERRABLE INITIALLY DEFERRED")
+    if app.server.dialect == "sqlite":
+        app.query("CREATE TABLE IF NOT EXISTS old (n REFERENCES parents)")
+        app.query("INSERT INTO old VALUES (99)")
+        app.stack.enforce_foreign_keys()
+    app.sets_aside([4, 13, 22], app.stack.handler(statements), records=15)
+
+
+@on(*PLAIN, "postgresql: asyncpg")
+def test_values_of_json_that_a_driver_or_a_server_rejects(app):
+    def handler(db, batches):
+        rows = [(json.loads(value),) for batch in batches for value in batch.value_bytes()]
+        mark = {"sqlite3": "?", "asyncpg": "$1"}.get(app.name, "%s")
+        cursor = db if app.stack.is_async else db.cursor()
+        return cursor.executemany(f"INSERT INTO saved VALUES ({mark})", rows)
+
+    bad = "null", '"five"', '{"a": 1}', "[1, 2]", "NaN", "9" * 30, r'"\u0000"', r'"\ud800"', "{"
+    write_log(app.folder, "t", bad, 3)
+    app.redefine("NOT NULL CHECK (n < 99)")
+    found = set()
+    on_bad = app.stack.handler(lambda record, _: found.add(record.value_bytes().decode()) or ())
+    app.saves_each_once(handler, on_bad=on_bad)
+    assert found == set(bad)
+
+
+@on(*ON_POSTGRES)
+@pytest.mark.parametrize("fault", ["40001", "lost"])
+def test_a_temporary_failure_during_the_search(app, fault):
+    app.fail_inserts_once(fault)
+    app.sets_aside([0, 13], app.stack.handler(one_by_one), records=30)
+
+
+@on(*PLAIN[:4], "postgresql: psycopg in Connection")
+def test_a_handler_that_commits_and_fails_is_not_called_again(app):
+    def handler(db, batches):
+        app.save(db, batches)
+        db.commit()
+        raise ValueError
+
+    with pytest.raises(errors.StateError, match="will repeat"):
+        app.sets_aside([], handler)
+    assert len(app.saved()) == 7 and app.position() == 0
+
+
+@on(*SQLITE)
+def test_a_constraint_that_rolls_the_whole_transaction_back(app):
+    def statements(batches):
+        return [f"INSERT INTO saved VALUES (nullif({n}, 12))" for n in numbers(batches)]
+
+    app.redefine("NOT NULL ON CONFLICT ROLLBACK")
+    app.sets_aside([12], app.stack.handler(statements))
+
+
+@on(*PLAIN[:4], "postgresql: psycopg in Session", "postgresql: psycopg in Django")
+def test_a_late_member_takes_no_duplicate_for_a_bad_record(app, caplog):
+    def late(batches):
+        if next(calls) == 0:
+            app.query(*inserts(batches), "UPDATE krc_checkpoints SET next_offset = 10")
+        return inserts(batches)
+
+    app.redefine("UNIQUE")
+    for limit in 20, None:
+        calls = iter(range(999))
+        app.sets_aside([], app.stack.handler(late), records=30, max_bad_in_a_row=limit)
+        app.query("DELETE FROM saved", "UPDATE krc_checkpoints SET next_offset = 0")
+    assert not caplog.text
+
+
+@on("postgresql: asyncpg", "postgresql: psycopg")
+def test_an_on_bad_that_would_not_run_is_refused(app):
+    on_bad = (lambda *_: None) if app.stack.is_async else lambda _, *given: (yield)
+    with pytest.raises(TypeError, match="yield"):
+        app.run(app.stack.handler(one_by_one), on_bad=on_bad)
+    assert 0 not in app.saved() and app.position() == len(app.saved())
