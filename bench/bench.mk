@@ -55,7 +55,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
-BENCH_PARTS := headlines programs size sql decoding habits latency distance tiered connect archives restore backup
+BENCH_PARTS := headlines programs size sql bad-records decoding habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -126,6 +126,10 @@ bench-sql: $B/measure $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(D
 bench-sql: $B/delay $(PEERS)/rdkafka-sqlite $(addprefix $(BUILD)/tests/sql/service-,POSTGRES SQLITE)
 bench-sql: ## krc.sql and the saver in C, beside the usual loops on confluent-kafka and librdkafka
 	@PATH="$(abspath $(DRIVERS))/bin:$$PATH" $(BENCH_PYTHON) bench/saving.py $(BENCH_OUT)
+
+.PHONY: bench-bad-records
+bench-bad-records: $(PACKAGE)/_lists.abi3.so $(DRIVERS)/installed ## what on_bad costs in krc.sql
+	@PATH="$(abspath $(DRIVERS))/bin:$$PATH" $(BENCH_PYTHON) bench/bad_records.py $(BENCH_OUT)
 
 .PHONY: bench-decoding
 bench-decoding: $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed judges
