@@ -31,6 +31,7 @@ class Member(contextlib.ExitStack):
         self.rival = self.enter_context(postgres.connect(dbname=self.name))
         self.db.execute("CREATE TABLE saved (part int, at bigint, began timestamptz DEFAULT now())")
         self.db.execute("CREATE TABLE counters AS SELECT generate_series(1, 3) AS id, 0 AS n")
+        self.db.execute("CREATE VIEW aside AS SELECT part, at FROM saved")  # for rejected records
         broker.helper("create", self.name, 1)
 
     def column(self, query):
