@@ -330,6 +330,24 @@ def test_an_exception_or_a_rollback_drops_changes_on_purpose(app, drop):
     app.saves_each_once(handler)
 
 
+@on(SESSION, CONNECTION)
+def test_a_close_after_an_exception_that_has_left_no_trace_gets_one_warning(app, caplog):
+    def handler(db, batches):
+        for n in *numbers(batches), "bad":
+            session = db if isinstance(db, Session) else Session(db)
+            try:
+                session.add(row := Saved())
+                row.n = int(n)
+                session.commit()
+            except ValueError:
+                pass
+            finally:
+                session.close()
+
+    app.saves_each_once(handler)
+    assert [message.startswith(__file__) for message in caplog.messages] == [True]
+
+
 @on(CONNECTION)
 def test_an_earlier_exception_excuses_no_forgotten_commit(app):
     def handler(db, batches):

@@ -11,7 +11,7 @@ from ._failures import SAFE, TEMPORARY, Cause, Doubt, cause_of, driver_errors, f
 from ._watchdog import Watchdog, shut_down
 from .stacks.base import Result, Stack, is_named
 
-CURES = {
+CURES: dict[Cause | None, str] = {
     Cause.NO_TABLE: "restore the table with its rows, and keep your migrations from dropping it",
     Cause.NO_COLUMN: "give the table the columns of krc.sql.schema()",
     Cause.POOLER: "behind a pooler, turn prepared statements off: prepare_threshold=None in "
@@ -86,7 +86,7 @@ class Database:
 
     def _fail(self, action: Action, error: Exception) -> NoReturn:
         self.raise_if_temporary(error)
-        cause = next(map(cause_of, driver_errors(error)), None) or Cause.OTHER
+        cause = next(map(cause_of, driver_errors(error)), None)
         if cause is Cause.DUPLICATE:  # another member was first
             raise Doubt(error, cause) from error
         cure = action.if_denied if cause is Cause.DENIED else CURES.get(cause)

@@ -79,7 +79,7 @@ class Run:
         self._review_at = self._save_at = 0.0
         self._warnings, self._sizes = Warnings(), Sizes(self.settings.records)
         self._batch_max: int | None = None
-        self._limit_batches()
+        self._limit_batches()  # a closed consumer fails here, before connect() is called
         self._bad_records = None if self.on_bad is None else self._open_bad_records(self.on_bad)
 
     def _open_bad_records(self, on_bad: OnBad) -> BadRecords:

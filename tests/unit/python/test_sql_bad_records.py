@@ -40,7 +40,7 @@ def test_errors_that_blame_a_record():
         linked(
             of_driver("django", 4025, name="IntegrityError"), context=of_driver("MySQLdb", 4025)
         ),
-        group(sqlite3.DataError(), state(ABORTED), ValueError()),
+        group(sqlite3.DataError(), linked(Exception(), orig=state(ABORTED)), ValueError()),
     ):
         assert blames_record(error), repr(error)
 
@@ -53,6 +53,7 @@ def test_errors_that_blame_no_record():
         *(linked(ValueError(), context=it, suppress_context=True) for it in others),
         *(group(ValueError(), it) for it in (*others, IndexError())),
         group(sqlite3.DataError(), state(DEADLOCK)),
+        group(sqlite3.DataError(), state(ABORTED), IndexError()),
         group(linked(state(ABORTED), context=sqlite3.DataError())),
         linked(RuntimeError(), cause=ValueError()),
         linked(RuntimeError(), context=sqlite3.DataError()),
@@ -127,6 +128,9 @@ def test_a_decode_error_leads_straight_to_its_record():
     error = error_in(B, errors.DecodeError, 7)
     *_, sizes = search_through([range(10), range(100, 110)], lambda it: 107 in it and error)
     assert sizes == [20, 17, 1, 2]
+    named = {n: error_in(A, errors.DecodeError, n) for n in (9, 14)}
+    *_, sizes = search_through([range(20)], lambda it: next(filter(None, map(named.get, it)), None))
+    assert sizes == [20, 9, 1, 10, 4, 1, 5]
 
 
 # ---- Undoing a call
@@ -320,7 +324,7 @@ def test_a_task_that_goes_on_costs_the_connection_but_no_record(stage, monkeypat
 
 
 @pytest.mark.parametrize("records", [1, 2, 500])
-@pytest.mark.parametrize("letters", ["bbgbbgbb", "gbTTTtbg", "bb"])
+@pytest.mark.parametrize("letters", ["bbgbbgbb", "gbTTTtbg", "bb", "b" + "tg" * 3 + "bb"])
 def test_fewer_bad_records_in_a_row_pass(stage, letters, records):
     assert stage.add(letters).sort(records=records, max_bad_in_a_row=3).is_complete()
     assert len(stage.counted) == len(stage.aside()) and all(stage.commits) and stage.now < 1
@@ -346,6 +350,26 @@ def test_restarts_do_not_drain_a_backlog(stage, caplog, records):
 @pytest.mark.parametrize(("letters", "tries"), [("bttttttg", 4), ("bg" + "t" * 9, 2)])
 def test_a_postponed_transaction_doubles_until_it_has_a_good_record(stage, letters, tries):
     assert stage.add(letters).sort(records=1).is_complete() and stage.count("on_bad") == tries
+    assert len(stage.commits) == stage.count("COMMIT")
+
+
+@pytest.mark.parametrize("letters", ["gbgg", "tgbb" + "g" * 4])
+def test_nothing_is_postponed_with_or_after_a_good_record(stage, letters):
+    assert stage.add(letters).sort(records=2).count("on_bad") == letters.count("b")
+
+
+@pytest.mark.parametrize("why", ["the end", "a revocation"])
+def test_the_lag_of_a_partition_that_will_not_be_read_is_no_backlog(stage, why):
+    stage.add("b").leaderless.add(B)
+    stage.at("on_bad", None if why == "the end" else lambda: stage.reader.at.pop(B))
+    assert stage.sort(*[None] * (why != "the end")).count("on_bad") == 1
+
+
+def test_a_postponed_transaction_has_not_failed(stage):
+    stage.add("bg").at("poll", None, None, errors.RefusedError())
+    with pytest.raises(errors.RefusedError):
+        stage.sort()
+    assert stage.count("on_bad") == 1 and not stage.commits and not stage.aside()
 
 
 def test_a_postponed_transaction_has_a_largest_size(stage, monkeypatch):
@@ -363,9 +387,10 @@ def test_a_first_bad_record_waits_only_for_a_backlog_and_not_for_ever(stage, has
     assert stage.add("b").sort(check).is_complete()
 
 
-def test_none_lifts_the_limit_and_warnings_have_a_limit_of_their_own(stage, caplog):
-    stage.add("b" * 22).sort(lambda: stage.add("b").later(60), max_bad_in_a_row=None)
-    assert stage.is_complete() and len(stage.counted) == 23
+@pytest.mark.parametrize("count", [21, 22])
+def test_none_lifts_the_limit_and_warnings_have_a_limit_of_their_own(stage, caplog, count):
+    stage.add("b" * count).sort(lambda: stage.add("b").later(60), max_bad_in_a_row=None)
+    assert stage.is_complete() and len(stage.counted) == count + 1
     assert [it[:4] for it in caplog.messages] == ["t-0:"] * 20 + ["more", "t-0:"]
 
 

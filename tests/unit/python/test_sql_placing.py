@@ -453,6 +453,31 @@ def test_a_deleted_topic_is_no_loss_if_its_owner_has_saved_everything(stage, sto
     assert not stage.query("SELECT * FROM krc_checkpoints WHERE token NOT LIKE 'deleted-%'")
 
 
+def test_a_member_leaves_the_owner_two_reviews_to_declare_a_partition_complete(stage):
+    def review():
+        marked = stage.query("SELECT * FROM krc_checkpoints WHERE token LIKE 'deleted-%'")
+        seen.append((len(marked), len(stage.losses())))
+        stage.later()
+
+    seen = []
+    stage.run(lambda: (stage.produce(), stage.delete("t")), *[review] * 4)
+    assert seen == [(0, 0), (1, 0), (1, 0), (2, 1)]
+
+
+def test_a_partition_that_becomes_complete_at_the_last_review_is_no_loss(stage):
+    steps = lambda: (stage.leaderless.add(A), stage.delete("t")), stage.later, stage.later
+    assert not stage.run(*steps, stage.leaderless.clear, stage.later).losses()
+
+
+def test_a_batch_that_no_poll_has_returned_is_lost_with_its_topic(stage):
+    def delete():
+        stage.reader.at[A] = stage.ends[A] = 3
+        stage.reader.checkpoint = lambda *_: stage.checkpoint("t", 2)
+        stage.delete("t")
+
+    assert stage.run(delete, *[stage.later] * 3).losses() == [(*A, 2, None, "deleted")]
+
+
 def test_records_that_a_revocation_has_dropped_are_lost_with_their_topic(stage):
     stage.set_rows({A: 0, B: 2})
     stage.at("batch", None, lambda: (stage.delete("t"), stage.announce("REVOKED", A)))

@@ -153,6 +153,12 @@ def test_what_is_polled_during_an_outage_is_read_again(stage):
     assert stage.run(records=1).is_complete() and stage.sleeps == [0.1] * 5
 
 
+def test_a_pause_after_a_lost_connection_is_followed_by_polls(stage):
+    stage.at("COMMIT", stage.cut, lambda: (stage.later(1), stage.cut()))
+    moments = stage.run().moments
+    assert moments[moments.index("sleep") + len(stage.sleeps)] == "poll"
+
+
 def test_the_polls_of_an_outage_end_in_time_or_with_the_records(stage):
     for polls, during in (1, stage.later), (4, None):
         stage.set_rows({A: 0, B: 0})
@@ -191,12 +197,13 @@ def test_each_success_renews_the_time_for_retries(stage):
 def test_a_revocation_ends_the_clock_of_a_row(stage):
     stage.ends[B] = 0
     stage.at("handler", lambda: (stage.announce("REVOKED", A), deadlock()), deadlock)
-    assert stage.run(lambda: stage.announce("ASSIGNED", A), retry_seconds=0).is_complete()
+    stage.run(lambda: stage.announce("ASSIGNED", A), records=1, retry_seconds=0)
+    assert stage.is_complete()
 
 
 def test_the_clock_of_a_row_ends_when_nothing_is_left_to_save(stage):
     stage.at("handler", lambda: (stage.ends.update({A: 0, B: 0}), deadlock()), deadlock)
-    assert stage.run(lambda: stage.produce(A, 2), retry_seconds=0).is_complete()
+    assert stage.run(lambda: stage.produce(A, 2), records=1, retry_seconds=0).is_complete()
 
 
 def test_the_clock_of_a_row_runs_while_only_markers_are_unsaved(stage):
@@ -226,6 +233,27 @@ def test_a_stuck_partition_may_go_without_a_further_event(stage):
     stage.at("handler", deadlock)
     stage.at("seek", *[None] * 3, lambda: stage.reader.at.pop(A))
     assert stage.run().saved() == {B: [0, 1]}
+
+
+def test_the_clock_of_a_row_ends_when_it_moves_though_a_rewind_may_bring_it_back(stage):
+    stage.at("handler", deadlock, lambda: stage.leaderless.add(A), *[None] * 2, deadlock)
+    steps = lambda: (stage.set_rows({A: 0}), stage.later()), stage.leaderless.clear
+    assert stage.run(*steps, records=1, retry_seconds=0).rows() == stage.ends
+
+
+def test_chances_are_counted_for_each_row_while_it_is_stuck():
+    retries, conflict = Retries(0), Doubt("locked", Cause.CONFLICT)
+    for now in range(6):
+        retries.succeed(lambda *_, now=now: now != 3)
+        retries.fail(conflict, {A: "row"}, now, shrinks=True)
+    with pytest.raises(errors.StoreError, match=": t-0: locked"):
+        retries.fail(conflict, {A: "row", B: "row"}, 6, shrinks=True)
+
+
+def test_all_connections_of_a_run_share_its_warnings(stage, monkeypatch, caplog):
+    monkeypatch.setattr("sql_stage.Connection.use_warnings", lambda _, it: it.give("take care"))
+    stage.at("COMMIT", stage.cut)
+    assert stage.run().run().count("connect") == 3 and caplog.text.count("take care") == 2
 
 
 def test_transactions_shrink_after_a_conflict_and_grow_back(stage):
@@ -501,7 +529,7 @@ def test_what_does_not_wait_for_the_interval(stage, why):
     stage.at("handler", faults.get(why))
     stage.at("batch", *[None] * 3, stage.stop if why == "stop" else None)
     steps = [None] * (why in faults)
-    stage.run(*steps, records=9 if why == "retry" else 3, interval_seconds=1)
+    stage.run(*steps, records=99 if why == "retry" else 3, interval_seconds=1)
     assert stage.saved() == {A: [0, 1], B: [0, 1]} and not stage.sleeps
 
 
@@ -562,6 +590,7 @@ def test_a_member_that_is_closed_leaves_after_its_transaction(stage):
     assert stage.moments.index("leave") == len(stage.moments) - 1
     with pytest.raises(errors.StateError, match="closed"):
         stage.run()
+    assert stage.count("connect") == 1
 
 
 def test_a_scoped_session_is_a_function_that_connects(stage, monkeypatch):
@@ -584,6 +613,9 @@ def test_run_async_awaits_the_handler_and_on_event(stage):
     stage.at("connect", asyncio.get_running_loop)
     with pytest.raises(TypeError, match="async def"):
         asyncio.run(service.run_async(stage.handler))
+    stage.at("handler", ValueError())
+    with pytest.raises(ValueError):
+        asyncio.run(service.run_async(handler))
     asyncio.run(service.run_async(handler))
     service.close()
     asyncio.run(service.run_async(handler))

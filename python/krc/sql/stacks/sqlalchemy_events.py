@@ -1,9 +1,11 @@
 """Observes what a handler does on SQLAlchemy's Connection, also through Sessions of its own."""
 
+import dis
 import functools
 import importlib
 import re
 import sys
+import traceback
 import weakref
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -21,6 +23,10 @@ SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", r
 UNDONE_COMMIT = (
     "a Session's rollback() has also undone what a helper had committed in a scope of its own, "
     "because both share krc's transaction: commit or roll back before you call that helper"
+)
+PROBABLY_ON_PURPOSE = (
+    "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
+    "saved: if that is intended, call its expunge_all() first"
 )
 
 # By Connection.  SQLAlchemy cannot remove a listener while other threads use it, so the two that
@@ -77,6 +83,17 @@ def expunge(session: Any, objects: Iterable[object]) -> None:
     for one in list(objects):
         if one in session:  # a cascade may have taken it already
             session.expunge(one)
+
+
+def line_that_may_skip_commit() -> str | None:
+    """Returns the caller of close() if its function has both a commit() and an `except`.  When a
+    `finally` runs, the exception that was caught there has left no other trace."""
+    for frame, line in traceback.walk_stack(sys._getframe()):
+        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("krc", "sqlalchemy"):
+            code = frame.f_code
+            catches = any("EXC_MATCH" in it.opname for it in dis.get_instructions(code))
+            return f"{code.co_filename}:{line}" if catches and "commit" in code.co_names else None
+    return None
 
 
 @dataclass
@@ -234,6 +251,8 @@ class Observer:
             return
         if self.writes < writes:
             self._complaint = "closed a Session, which has rolled back its uncommitted changes"
+        elif loses_changes and watch.begun_under is None and (line := line_that_may_skip_commit()):
+            self.warnings.give(PROBABLY_ON_PURPOSE, line)
         elif loses_changes:
             self._complaint = "closed a Session with unflushed changes"
 
