@@ -19,7 +19,8 @@ import krc.sql
 
 RUNS, PARTITIONS = int(os.environ.get("BENCH_RUNS", 7)), 6
 BAD_VALUES = {"none": "", "no JSON": "{", "no such field": "{}", "no integer": '{"amount": "x"}'}
-COLUMNS = ["statement", "bad records", "records a second without `on_bad`", "with it"]
+ROWS = [*(("values", kind) for kind in BAD_VALUES), ("records", "no such field")]
+COLUMNS = ["statement", "loop over", "bad records", "records a second without `on_bad`", "with it"]
 COLUMNS += ["ratio of times", "ratio of CPU times"]
 
 Write = Callable[[Any, list[tuple[str]]], None]
@@ -37,6 +38,14 @@ def executemany(db: Any, rows: list[tuple[str]]) -> None:
 
 def save(write: Write, db: Any, batches: list[krc.Batch]) -> None:
     write(db, [(str(sale["amount"]),) for batch in batches for sale in batch.decoded_values()])
+
+
+def save_records(write: Write, db: Any, batches: list[krc.Batch]) -> None:
+    rows = []
+    for batch in batches:
+        for record in batch:
+            rows.append((str(record.decoded_value()["amount"]),))
+    write(db, rows)
 
 
 def set_aside(db: Any, record: krc.Record, error: Exception) -> None:
@@ -57,6 +66,9 @@ def save_by_halving(write: Write, db: Any, batches: list[krc.Batch]) -> None:
                 set_aside(db, records[0], error)
 
     book([record for batch in batches for record in batch])
+
+
+LOOPS = {"values": save, "records": save_records}
 
 
 def fill(folder: str, total: int, bad_value: str) -> int:
@@ -81,12 +93,12 @@ def seconds_of(database: Postgres, folder: str, handler: Any, on_bad: Any) -> tu
         return time.monotonic() - began, time.process_time() - cpu
 
 
-def line_of(database: Postgres, write: Write, kind: str, total: int) -> list[str]:
+def line_of(database: Postgres, write: Write, loop: str, kind: str, total: int) -> list[str]:
     old: list[tuple[float, float]] = []
     new: list[tuple[float, float]] = []
     with tempfile.TemporaryDirectory() as folder:
         bad = fill(folder, total, BAD_VALUES[kind])
-        ways = (old, save_by_halving if bad else save, None), (new, save, set_aside)
+        ways = (old, save_by_halving if bad else save, None), (new, LOOPS[loop], set_aside)
         for times, handler, on_bad in ways * RUNS:
             times.append(seconds_of(database, folder, functools.partial(handler, write), on_bad))
             counts = database.query("SELECT count(*), (SELECT count(*) FROM bad) FROM sales")
@@ -94,7 +106,7 @@ def line_of(database: Postgres, write: Write, kind: str, total: int) -> list[str
                 raise SystemExit("not each record was saved or set aside once")
     speeds = (f"{total / median(seconds for seconds, _ in it):,.0f}" for it in (old, new))
     ratios = (median(b[i] / a[i] for a, b in zip(old, new, strict=True)) for i in (0, 1))
-    return [f"`{write.__name__}`", kind, *speeds, *map("{:.2f}".format, ratios)]
+    return [f"`{write.__name__}`", loop, kind, *speeds, *map("{:.2f}".format, ratios)]
 
 
 def section() -> str:
@@ -103,17 +115,18 @@ def section() -> str:
         database.query(krc.sql.schema("postgresql"), "CREATE TABLE sales (amount integer)")
         database.query("CREATE TABLE bad (value bytea, error text)")
         lines = [
-            line_of(database, write, kind, total * (1 if BAD_VALUES[kind] else 6))
+            line_of(database, write, loop, kind, total * (1 if BAD_VALUES[kind] else 6))
             for write, total in ((copy, 24_000), (executemany, 6_000))
-            for kind in BAD_VALUES
+            for loop, kind in ROWS
         ]
     return f"""## Setting bad records aside
 
 `krc.sql` saves a backlog of JSON from a log directory in PostgreSQL on loopback, with psycopg and
 500 records in a transaction (`make bench-bad-records`). Either no record is bad, or one in a
 hundred, at random places. Without `on_bad`, the handler then halves its list under savepoints of
-its own. A ratio below 1 favours `on_bad`. The figures are medians of {RUNS} pairs of runs, and CPU
-time is the client's.
+its own. With it, the handler loops over `decoded_values()`, or over records, which shows krc where
+it has failed. A ratio below 1 favours `on_bad`. The figures are medians of {RUNS} pairs of runs,
+and CPU time is the client's.
 
 {table(COLUMNS, lines)}
 """

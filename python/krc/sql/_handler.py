@@ -60,7 +60,7 @@ class Calls:
         statement = f"{SAVEPOINT}; {SET_LABEL}" if self._stack.takes_label else SAVEPOINT
         if self.savepoint is Savepoint.ABSENT:
             self._database.command(BEGIN, statement)
-        elif self.savepoint is Savepoint.USED:
+        elif self.savepoint is Savepoint.USED:  # the label of the first call may be rolled back
             release_savepoint(self._database, f"; {statement}")
 
     def _run(self, work: Work) -> None:

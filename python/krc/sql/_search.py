@@ -6,9 +6,17 @@ if the transaction is rolled back and begins again.
 
 import bisect
 import itertools
+import traceback
 
-from .. import Batch, Record
+from .. import Batch, Record, errors
 from ._blame import decode_error_in
+
+
+def record_in_hand(error: Exception) -> Record | None:
+    """Returns a record that the handler had in a variable when it failed."""
+    frames = traceback.walk_tb(error.__traceback__)
+    values = (value for frame, _ in frames for value in frame.f_locals.values())
+    return next((value for value in values if type(value) is Record), None)
 
 
 class Search:
@@ -19,6 +27,7 @@ class Search:
         self.bad: dict[int, Exception] = {}  # these records have failed alone
         self._failed: dict[int, int] = {}  # the end of the shortest failed part at each start
         self._suspects = range(0)  # the latest failure comes from one of these
+        self._guess: range | None = None  # the latest record that the handler had in hand
 
     def batches_of(self, part: range) -> list[Batch]:
         first = bisect.bisect_right(self._starts, part.start) - 1
@@ -56,9 +65,17 @@ class Search:
             self.bad[part.start] = error
 
     def _named_by(self, error: Exception, part: range) -> range | None:
-        """A DecodeError names its record, which saves the halving."""
-        if (named := decode_error_in(error)) is None:
+        """A hint saves the halving, but its record must still fail alone.  A handler that writes
+        after its loop has the wrong record in hand, so one wrong guess ends the guessing."""
+        if named := decode_error_in(error):
+            return self._find(named, part)
+        is_trusted = self._guess is None or self._guess.start in self.bad
+        if not is_trusted or not (record := record_in_hand(error)):
             return None
+        self._guess = self._find(record, part)
+        return self._guess
+
+    def _find(self, named: Record | errors.Error, part: range) -> range | None:
         start = part.start
         for batch in self.batches_of(part):
             is_there = (batch.topic, batch.partition) == (named.topic, named.partition)

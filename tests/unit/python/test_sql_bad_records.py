@@ -133,6 +133,23 @@ def test_a_decode_error_leads_straight_to_its_record():
     assert sizes == [20, 9, 1, 10, 4, 1, 5]
 
 
+@pytest.mark.parametrize("fails_in_loop", [True, False])
+def test_the_record_in_hand_is_tried_first_until_that_is_wrong(monkeypatch, fails_in_loop):
+    def error_of(numbers):
+        try:
+            for n in numbers:
+                record = SimpleNamespace(topic="t", partition=0, offset=n)
+                assert not fails_in_loop or record.offset not in (9, 12)
+            assert not {9, 12} & {*numbers}
+        except AssertionError as error:
+            return error
+
+    monkeypatch.setattr("krc.sql._search.Record", SimpleNamespace)
+    _, bad, sizes = search_through([range(20)], error_of)
+    expected = [20, 9, 1, 10, 2, 1] if fails_in_loop else [20, 19, 9, 5, 2, 1]
+    assert bad == [9, 12] and sizes[:6] == expected
+
+
 # ---- Undoing a call
 
 

@@ -2,6 +2,7 @@
 
 import abc
 import contextlib
+import functools
 import sys
 from collections.abc import Callable, Sequence
 from types import SimpleNamespace
@@ -118,9 +119,15 @@ def is_a(thing: object, module: str, name: str = "Connection") -> bool:
     return isinstance(thing, getattr(sys.modules.get(module), name, ()))
 
 
+@functools.lru_cache  # the search for bad records examines many exceptions
+def names_of_bases(kind: Any) -> frozenset[str]:
+    return frozenset(base.__name__ for base in kind.__mro__)
+
+
 def is_named(error: BaseException, *names: str) -> bool:
     """Each driver has classes of its own, but the DB-API prescribes their names."""
-    return any(kind.__name__ in names for kind in type(error).__mro__)
+    kind: Any = type(error)
+    return not names_of_bases(kind).isdisjoint(names)
 
 
 def is_kept_elsewhere(owner: object, attribute: str) -> bool:
