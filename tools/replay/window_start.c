@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "replay/added.h"
-#include "replay/backup_window.h"
-#include "replay/deleted_start.h"
+#include "window/backup_window.h"
+#include "window/deleted_start.h"
 
 /* It is followed by the start and end times, and the log start offset or ENDED_BEFORE_START. */
 #define DOUBTED_START_PREFIX "krc-doubted-start "

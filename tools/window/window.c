@@ -11,8 +11,8 @@
 #include "consumer/config/derive.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
-#include "replay/backup_window.h"
-#include "replay/deleted_start.h"
+#include "window/backup_window.h"
+#include "window/deleted_start.h"
 
 static bool has_found_time(const struct krc_offset_query *q)
 {

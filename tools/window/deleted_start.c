@@ -2,7 +2,7 @@
  * Decides whether deleted records may belong to a window.  Each step drops the partitions that it proves
  * sound: the log starts at 0, retention cannot have reached the window, or an older record is still there.
  */
-#include "replay/deleted_start.h"
+#include "window/deleted_start.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* Finds out whether a backup has all of a window of time. */
-#ifndef KRC_REPLAY_BACKUP_WINDOW_H
-#define KRC_REPLAY_BACKUP_WINDOW_H
+#ifndef KRC_WINDOW_BACKUP_WINDOW_H
+#define KRC_WINDOW_BACKUP_WINDOW_H
 
 #include "admin/settings/retention.h"
 #include "archive/reading/partition.h"

@@ -1,5 +1,5 @@
 /* Compares a window with a backup's record of runs, its restore points, and the times of its files. */
-#include "replay/backup_window.h"
+#include "window/backup_window.h"
 
 #include <stdio.h>
 
