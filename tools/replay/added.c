@@ -1,4 +1,4 @@
-/* Keeps the number of partitions that each topic had when a replay with a moving start began. */
+/* Keeps the number of partitions that each topic had when a replay began. */
 #include "replay/added.h"
 
 #include <stdio.h>
@@ -15,6 +15,7 @@ struct krc_first_count {
     int64_t present, listed; /* the partitions in the cluster, and in this run */
     int64_t stored;          /* the highest partition in the output, plus 1 */
     int64_t first;           /* 0: not known yet */
+    bool is_moving;          /* the start of this run moves with time */
     bool is_upper_bound;     /* `first` was counted by a later run than the first one */
     char metadata[56];
 };
@@ -31,6 +32,12 @@ static bool has_moving_start(const struct krc_replay_run *run, const struct krc_
            (p->start == KRC_STORED && krc_config_skips_existing(run->config));
 }
 
+/* An output that starts at the beginning keeps the count too, because a later run may move its start. */
+static bool needs_count(const struct krc_replay_run *run, const struct krc_replay_partition *p)
+{
+    return has_moving_start(run, p) || (p->start < 0 && !krc_policy_of(run->config)->keeps_anchors);
+}
+
 static int count_listed(struct krc_replay_run *run, const struct krc_replay_partition *p,
                         krc_error *error)
 {
@@ -40,10 +47,12 @@ static int count_listed(struct krc_replay_run *run, const struct krc_replay_part
         krc_topic_with_partition(&run->client->cluster.metadata, p->topic, p->partition);
     if (c != NULL) {
         c->listed++;
+        c->is_moving |= has_moving_start(run, p);
     } else if (topic != NULL) {
         KRC_TRY(KRC_GROW(all->list, all->count, error));
         KRC_TRY(krc_partition_map_add(&all->indexes, p->topic, 0, all->count, error));
-        all->list[all->count++] = (struct krc_first_count){topic->partition_count, .listed = 1};
+        all->list[all->count++] = (struct krc_first_count){topic->partition_count, .listed = 1,
+                                                           .is_moving = has_moving_start(run, p)};
     }
     return KRC_OK;
 }
@@ -75,7 +84,7 @@ int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
 {
     const struct krc_first_counts *all = &run->first_counts;
     for (size_t i = 0; run->client != NULL && i < run->options->partition_count; i++)
-        if (has_moving_start(run, &run->options->partitions[i]))
+        if (needs_count(run, &run->options->partitions[i]))
             KRC_TRY(count_listed(run, &run->options->partitions[i], error));
     if (all->count == 0)
         return KRC_OK;
@@ -99,7 +108,7 @@ int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_repl
 bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic)
 {
     const struct krc_first_count *c = first_count_of(run, topic);
-    return c != NULL && c->is_upper_bound;
+    return c != NULL && c->is_moving && c->is_upper_bound;
 }
 
 const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic)

@@ -20,7 +20,7 @@ int64_t krc_run_start_of(const struct krc_replay_run *run,
 /* Whether the output began without a count, so that any partition that it lacks may have been added. */
 bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic);
 
-/* Returns the metadata for the topic's offsets, which is "" unless its start moves with time. */
+/* Returns the metadata for the topic's offsets, which is "" if it starts at a fixed offset or time. */
 const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "consumer/source/places.h"
 #include "replay/added.h"
 #include "window/backup_window.h"
 #include "window/deleted_start.h"
@@ -45,27 +46,64 @@ const char *krc_writer_start_metadata(const struct krc_partition_writer *w)
     return *count != '\0' ? count : w->doubted_start;
 }
 
-static void report_doubted_start(const struct krc_partition_writer *w)
+/* Whether the offsets from the output's first one to this run's start are known to have no records. */
+static bool has_nothing_before_start(const struct krc_partition_writer *w)
+{
+    const struct krc_log_place *place =
+        w->client != NULL ? NULL
+                          : krc_log_places_get(&w->run->places, w->place.topic, w->place.partition);
+    struct krc_item item = {.to = w->committed.from};
+    struct krc_buffer scratch = {0};
+    struct krc_source *source;
+    krc_error ignored; /* the doubt then stays */
+    if (item.to >= w->start || place == NULL ||
+        krc_place_source_new(&source, place, w->run->config, w->tracker.source->filter.codecs,
+                             &ignored) < 0)
+        return item.to >= w->start;
+    bool is_empty = true;
+    while (is_empty && item.to < w->start)
+        is_empty = source->ops->fetch(source, item.to, false, &scratch, &item, &ignored) > 0 &&
+                   item.type == KRC_ITEM_PASSED && item.why[0] == '\0';
+    source->ops->close(source);
+    krc_buffer_free(&scratch);
+    return is_empty;
+}
+
+static void report_early_start(const struct krc_partition_writer *w)
+{
+    struct krc_event note = krc_note_event(
+        KRC_KIND_WINDOW_UNPROVEN, w->place.topic,
+        "the source had not reached the start time at this output's first run, so the output "
+        "begins too early; to get only the range of time, replay it into a new output");
+    note.partition = w->place.partition;
+    krc_run_report(w->run, &note);
+}
+
+static void report_deleted_start(const struct krc_partition_writer *w, int64_t log_start)
+{
+    const struct krc_event note = krc_deleted_start_note(
+        KRC_KIND_WINDOW_UNPROVEN, w->place.topic, w->place.partition, log_start,
+        w->tracker.stored.found ? "they were gone at this output's first run, so read the "
+                                  "range from an archive into a new output"
+                                : KRC_BACKUP_START_ADVICE);
+    krc_run_report(w->run, &note);
+}
+
+/* Looking up a time passes markers and aborted records.  If the log has only got those since the first
+ * run, the output's start is as good as the new one. */
+static void report_doubted_start(struct krc_partition_writer *w)
 {
     char window[sizeof w->doubted_start];
     size_t len = krc_until_is_time(w->until) ? print_window(w, window) : 0;
     if (len == 0 || !krc_has_prefix(w->doubted_start, window))
         return;
     int64_t log_start = strtoll(w->doubted_start + len, NULL, 10);
-    struct krc_event note = krc_note_event(
-        KRC_KIND_WINDOW_UNPROVEN, w->place.topic,
-        "the source had not reached the start time at this output's first run, so the output "
-        "begins too early; to get only the range of time, replay it into a new output");
-    note.partition = w->place.partition;
     if (log_start != ENDED_BEFORE_START)
-        note = krc_deleted_start_note(
-            KRC_KIND_WINDOW_UNPROVEN, w->place.topic, w->place.partition, log_start,
-            w->tracker.stored.found ? "they were gone at this output's first run, so read the "
-                                      "range from an archive into a new output"
-                                    : KRC_BACKUP_START_ADVICE);
-    else if (!w->tracker.stored.found || w->start <= w->committed.from)
-        return;
-    krc_run_report(w->run, &note);
+        report_deleted_start(w, log_start);
+    else if (w->tracker.stored.found && !has_nothing_before_start(w))
+        report_early_start(w);
+    else if (w->tracker.stored.found)
+        w->start = krc_least(w->start, w->committed.from);
 }
 
 static bool is_new_to_output(const struct krc_partition_writer *w)

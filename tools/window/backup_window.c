@@ -15,10 +15,10 @@ static int64_t window_end_ms(const struct krc_backup_window *w)
     return krc_until_is_time(w->until) ? krc_until_time(w->until) : INT64_MAX;
 }
 
-static void doubt_window(const struct krc_backup_window *w, const struct krc_manifest_history *h,
-                         const char *text)
+static void remark_on_window(const struct krc_backup_window *w, enum krc_kind kind,
+                             const struct krc_manifest_history *h, const char *text)
 {
-    struct krc_event note = krc_note_event(w->kind, h != NULL ? h->topic : "", text);
+    struct krc_event note = krc_note_event(kind, h != NULL ? h->topic : "", text);
     note.partition = h != NULL ? h->partition : -1;
     w->report(w->arg, &note);
 }
@@ -141,21 +141,41 @@ static bool has_files_within(const struct krc_manifest_history *h, int64_t start
     return false;
 }
 
+/*
+ * A restore writes the old records again, with their timestamps, so the next history overlaps the one
+ * that is read.  It then adds nothing to a window that was saved before, or of which it has no newer record.
+ */
+static bool only_repeats(const struct krc_backup_window *w, const struct krc_manifest_history *read,
+                         const struct krc_manifest_history *later)
+{
+    const struct krc_point_log *after_end = log_in_point(&w->points[KRC_AFTER_END], read);
+    int64_t end_ms = window_end_ms(w), unseen_ms = w->start_ms;
+    for (size_t i = 0; i < read->file_count; i++)
+        unseen_ms =
+            krc_greatest(unseen_ms, krc_least(read->files[i].span.max_time_ms, end_ms - 1) + 1);
+    if (!has_files_within(later, 0, unseen_ms))
+        return false;
+    return unseen_ms == end_ms || !has_files_within(later, unseen_ms, end_ms) ||
+           (after_end != NULL && after_end->history == read->number);
+}
+
 /* A reader follows the full copies of its log, but no other kind of history. */
 static void check_later_histories(const struct krc_backup_window *w,
                                   const struct krc_manifest_history *h)
 {
     char text[200];
+    const struct krc_manifest_history *read = h;
     for (bool is_read = true; !h->is_newest;) {
         h++;
         is_read &= krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY;
+        read = is_read ? h : read;
         if (is_read || !has_files_within(h, w->start_ms, window_end_ms(w)))
             continue;
         snprintf(text, sizeof text,
                  "the range of time reaches into history %d, which is not read; to get its "
                  "records, read the range into a new output with -X archive.history=%d",
                  (int)h->number, (int)h->number);
-        doubt_window(w, h, text);
+        remark_on_window(w, only_repeats(w, read, h) ? KRC_KIND_OTHER : w->kind, h, text);
     }
 }
 
@@ -186,18 +206,20 @@ static void check_end_of_log(const struct krc_backup_window *w,
     const struct krc_point_log *log = log_in_point(&w->points[KRC_AFTER_END], h);
     if (log != NULL || (log = log_in_point(newest, h)) != NULL) {
         if (is_held_up(w, log, saved))
-            doubt_window(w, h,
-                         "the backup has stopped at an open transaction, so the range of "
-                         "time may lack its last records; " READ_AGAIN_LATER);
+            remark_on_window(w, w->kind, h,
+                             "the backup has stopped at an open transaction, so the range of "
+                             "time may lack its last records; " READ_AGAIN_LATER);
     } else if (is_deleted_at(newest, h)) {
+        /* The topic may have been idle, and no later run could tell, so this is only a note. */
         if (!is_deleted_at(&w->points[KRC_BEFORE_START], h))
-            doubt_window(w, h,
-                         "the topic was deleted, and its last restore point is from before "
-                         "the end time, so the range may lack the topic's last records");
+            remark_on_window(w, KRC_KIND_OTHER, h,
+                             "the topic was deleted, and its last restore point is from before "
+                             "the end time, so the range may lack the topic's last records");
     } else if (newest->omits_topics || (newest->id > 0 && h->file_count > 0)) {
-        doubt_window(w, h,
-                     "the backup's last restore point lacks this partition, so the range of time "
-                     "may lack its last records; " READ_AGAIN_LATER);
+        remark_on_window(
+            w, w->kind, h,
+            "the backup's last restore point lacks this partition, so the range of time "
+            "may lack its last records; " READ_AGAIN_LATER);
     }
 }
 
@@ -215,8 +237,8 @@ int krc_check_backup_end(struct krc_backup_window *w, const struct krc_log_place
     if (end_ms <= w->saved_ms && !has_files_within(saved->history, end_ms, INT64_MAX))
         check_end_of_log(w, saved);
     if (end_ms > w->saved_ms && w->saved_ms >= 0 && w->until < 0 && w->backup != previous)
-        doubt_window(w, NULL,
-                     "the range of time ends after the backup's last complete run (see "
-                     "krc status), so it lacks any later records; " READ_AGAIN_LATER);
+        remark_on_window(w, w->kind, NULL,
+                         "the range of time ends after the backup's last complete run (see "
+                         "krc status), so it lacks any later records; " READ_AGAIN_LATER);
     return KRC_OK;
 }

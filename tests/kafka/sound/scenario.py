@@ -17,6 +17,7 @@ from aging import LONG_TRANSACTION_SECONDS, SIZE_LIMIT, TOPICS, OldCluster
 from common import KRC, attempt, check, run, same, summary
 from kafka import Broker, Helper, Node, free_ports
 from processes import PATIENCE, end_all, start, wait_until
+from ranges import export_ranges
 
 ALL = f"^({'|'.join(TOPICS)})$"
 EXAMPLES = Path(KRC).parent / "examples"
@@ -173,6 +174,7 @@ class Story:
         with Helper(self.standby.bootstrap, self.folder) as helper:
             settings = helper("settings", "clicks")
         same("the standby's size limit", True, f"retention.bytes={SIZE_LIMIT}" in settings)
+        export_ranges(self)
 
 
 def main(folder):

@@ -77,12 +77,49 @@ def test_a_run_vouches_only_for_its_topics(t, way, event):
     selection = ["-tother"] * (event == "left out")
     t.back_up(*selection)
     assert t.saved(way, T0, T0 + 9) == ([0], False)
-    assert t.saved(way, T0, end) == ([0], True)
+    assert t.saved(way, T0, end) == ([0], event == "left out")
+    if event != "left out":
+        read = command("read", "-tt", "-d", t.backup, f"-o@{T0}", f"--until=@{end}", text=True)
+        assert "the topic was deleted" in read.stderr
     later = tick(), tick()
     t.back_up(*selection)
     assert t.saved(way, *later) == ([], event == "left out")
     t.back_up()
-    assert t.saved(way, T0, end) == (([0, 1], False) if event == "left out" else ([0], True))
+    assert t.saved(way, T0, end) == ([0, 1] if event == "left out" else [0], False)
+
+
+@each_way
+def test_a_restore_spoils_only_the_windows_that_have_later_records(t, way):
+    start = tick()
+    t.produce(tick())
+    inside = tick()
+    t.produce(tick())
+    idle, saved = tick(), tick()
+    t.back_up()
+    t.tell("delete t")
+    command("restore", "-d", t.backup, "-tt", "-b", t.address, "--execute", status=None)
+    t.produce(tick())
+    end = tick()
+    t.back_up()
+    assert t.saved(way, start, inside) == ([0], False)
+    assert t.saved(way, start, saved) == ([0, 1], False)
+    assert t.saved(way, idle, saved) == ([], False)
+    assert t.saved(way, start, end) == ([0, 1], True) and "archive.history=2" in t.said
+
+
+@pytest.mark.parametrize("source", ["saved", "export"])
+@pytest.mark.parametrize("later_records", [0, 1])
+def test_a_finished_window_stays_sound_before_aborted_records(t, source, later_records, tmp_path):
+    t.produce(T0)
+    window = tick(), tick()
+    for _ in range(3):
+        t.back_up()
+        assert getattr(t, source)("replay", *window, to=tmp_path / "out") == ([], False)
+        assert source == "export" or t.said == ""
+        t.produce(tick(), 7)
+        t.finish(7, commits=False)
+        for _ in range(later_records):
+            t.produce(tick())
 
 
 @each_way

@@ -239,6 +239,17 @@ def test_a_continued_replay_has_all_of_an_added_partition(t, start, tmp_path):
     assert offsets_in(tmp_path / "out", 2) == [0, 1, 2]
 
 
+@pytest.mark.parametrize("first", [[], ["--from-beginning"]])
+def test_a_later_relative_start_does_not_shorten_an_added_partition(t, first, tmp_path):
+    replay = "replay", "-qtt", "-b", t.address, "--to", tmp_path / "out", "--strict"
+    t.produce(T0)
+    command(*replay, *first)
+    t.tell("grow t 2")
+    t.tell("produce t 1 0", T0, "k v k v")
+    assert not command(*replay, "-o@-1h").stderr
+    assert offsets_in(tmp_path / "out", 1) == [0, 1]
+
+
 @pytest.mark.parametrize("start", ["-oend", "-o@-1h"])
 @pytest.mark.parametrize("is_killed_again", [False, True])
 def test_without_a_stored_count_a_missing_partition_keeps_the_start(
