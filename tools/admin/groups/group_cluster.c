@@ -31,7 +31,7 @@ struct query {
     const struct krc_group_type *type; /* to ask for; NULL: not known */
     int32_t listed_by;                 /* the broker that has listed it; -1: none */
     bool has_offsets;
-    bool lacks_name;    /* an offset's topic id is not in the metadata */
+    bool needs_names;   /* krc or the broker does not know a topic id */
     bool is_unstable;   /* some offsets are pending in open transactions */
     bool reads_pending; /* now requests the last stable offsets instead */
     int rc;             /* KRC_E_NOMEM: an answer was lost */
@@ -135,7 +135,7 @@ static void add_offsets(struct query *g, const struct krc_offset_fetch_topic *t,
     const struct krc_topic *topic =
         by_id ? krc_topic_find_id(&g->reading->client->cluster.metadata, &t->id) : NULL;
     const char *name = topic != NULL ? topic->name : by_id ? NULL : topic_text(g, t->name);
-    g->lacks_name |= by_id && topic == NULL;
+    g->needs_names |= by_id && topic == NULL;
     for (int32_t i = 0; name != NULL && i < t->partition_count; i++)
         add_offset(g, name, by_id ? &t->id : &none, &t->partitions[i]);
 }
@@ -146,6 +146,10 @@ static enum krc_response_action take_offsets(struct krc_request *call,
     struct query *g = call->arg;
     const struct krc_offset_fetch_response *r = answer->response;
     *code = first_code(g, r);
+    if (*code == KRC_KAFKA_UNKNOWN_TOPIC_ID && answer->version >= 10) {
+        g->needs_names = true; /* the id of a deleted topic would be rejected for ever */
+        return done(call);
+    }
     /* for a group that never existed, some versions return an error, others no offsets */
     if (*code != 0 && *code != KRC_KAFKA_GROUP_ID_NOT_FOUND)
         return krc_request_action(call, *code);
@@ -179,7 +183,7 @@ static bool put_offsets(struct query *g, struct krc_request *call)
         .require_stable = true};
     *call = (struct krc_request){
         .api = &krc_offset_fetch_api, .body = &g->request.offsets, .take = take_offsets};
-    if (g->lacks_name || g->reading->client->cluster.metadata.all_generation == 0)
+    if (g->needs_names || g->reading->client->cluster.metadata.all_generation == 0)
         call->highest = 9; /* later versions have only the topics' ids */
     return !krc_group_is_share(&g->group);
 }
@@ -187,7 +191,7 @@ static bool put_offsets(struct query *g, struct krc_request *call)
 static bool put_offsets_by_name(struct query *g, struct krc_request *call)
 {
     put_offsets(g, call);
-    return g->lacks_name;
+    return g->needs_names;
 }
 
 static bool put_last_stable_offsets(struct query *g, struct krc_request *call)
