@@ -47,7 +47,10 @@ def export_ranges(story):
     helper("delete", "range-busy")
     krc("restore", "-d", folder / "ranges", "-trange-busy", "-b", cluster.address, "--execute")
     krc(*back_up)
-    export_range("range-before-a-restore")
+    # This export rightly warns that the topic has a newer log, but it lacks nothing.
+    before = folder / "range-before-a-restore"
+    krc("replay", "-d", folder / "ranges", "--to", before, "-o", start, "--until", end, "--strict")
+    same(before.name, 3, int(krc("read", "-qd", before, "--count")))
 
     export("range-grown", grown, 4)
     helper("partitions", "range-busy", 2)
