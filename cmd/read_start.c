@@ -145,12 +145,12 @@ bool read_explain_beyond_end(const struct cmd_offset_spec *from, const struct kr
     if (event->type != KRC_EVENT_TRUNCATED || event->from != from->number ||
         event->account.to > event->account.from)
         return false;
-    CMD_FIND(
-        NOTE, KRC_NOWHERE,
-        "-o %" PRId64 " is beyond the end of %s-%" PRId32
-        ": nothing is lost, unless the log once reached that offset and was then truncated; %s",
-        from->number, event->topic, event->partition,
-        cmd_is_likely_ms(from->number) ? "for a time, use -o @MS"
-                                       : "krc topics shows the end offsets");
+    CMD_FIND(NOTE, KRC_NOWHERE,
+             "-o %" PRId64 " is beyond the end of %s-%" PRId32
+             ": krc reports a possible loss, because it cannot tell a mistyped offset from a "
+             "truncated log; %s",
+             from->number, event->topic, event->partition,
+             cmd_is_likely_ms(from->number) ? "for a time, use -o @MS"
+                                            : "krc topics shows the end offsets");
     return true;
 }

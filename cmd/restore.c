@@ -137,13 +137,14 @@ static void summarise(const struct restore *r)
         }
     if (!r->source.messages.quiet)
         report_changed_offsets(r);
+    int64_t records = r->execute ? sum_up(r->plan).records : sum_up(r->plan).total_offsets;
+    char what[80];
+    snprintf(what, sizeof what, "%" PRId64 " record%s and %zu group%s", records,
+             records == 1 ? "" : "s", groups, groups == 1 ? "" : "s");
     if (!r->execute)
-        cmd_say_dry_run("dry run: nothing changed; use --execute to restore %" PRId64
-                        " records and %zu groups",
-                        sum_up(r->plan).total_offsets, groups);
+        cmd_say_dry_run("dry run: nothing changed; use --execute to restore %s", what);
     else if (!r->source.messages.quiet)
-        cmd_log(&info, "restored %" PRId64 " records and %zu groups", sum_up(r->plan).records,
-                groups);
+        cmd_log(&info, "restored %s", what);
 }
 
 /* ---- Running --------------------------------------------------------------------------------- */

@@ -20,6 +20,7 @@ static const struct {
     {"", "group|groups|consumer-groups|lag", "use krc offsets groups, or krc offsets lag -g GROUP"},
     {"", "get|list|describe|cluster|metadata", "use krc topics or krc offsets groups"},
     {"", "reset|seek", "use krc offsets reset"},
+    {"", "count|wc", "use krc read -t TOPIC --count"},
     {"", "produce", "krc only reads, except for krc restore"},
     {"offsets", "describe",
      "use krc offsets list -g GROUP, or krc offsets groups for the total lag"},
@@ -122,6 +123,8 @@ static const struct {
     {"read|replay", "--last", "use --tail N for records, or -o @-2h for a time"},
     {"read|replay", "--limit", "use -c N"},
     {"read|replay", "-H|--filter-header", "use --header NAME=VALUE"},
+    {"read", "--no-commit|--nocommit|--no-auto-commit|--no-join|--read-only|--peek",
+     "leave it out, because krc read moves no group in Kafka unless a flag asks for that"},
     {"read", "-k", "use -K DELIMITER to print keys, or use --key KEY to select one"},
     {"read|replay", "-k|--filter-key", "use --key KEY"},
     {"read|replay", "--filter-value", "use --grep TEXT"},
@@ -196,6 +199,16 @@ static bool is_operand(const struct cmd_command *command, const char *typed)
            (strcmp(typed, "-d") == 0 || strcmp(typed, "--log-dir") == 0);
 }
 
+/* Names that differ in one of these beginnings look alike, but mean the opposite. */
+static bool is_opposite(const char *a, const char *b)
+{
+    static const char *const beginnings[] = {"no", "un", "dis", "dont", "skip", "excl", "min"};
+    for (size_t i = 0; i < sizeof beginnings / sizeof *beginnings; i++)
+        if ((strstr(a, beginnings[i]) == a) != (strstr(b, beginnings[i]) == b))
+            return true;
+    return false;
+}
+
 int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
 {
     const char *instead = instead_of(command, typed);
@@ -215,7 +228,7 @@ int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
     if (other != NULL)
         return cmd_usage("%s: does not use %s, which is a flag of krc %s", command->name, typed,
                          other->name);
-    if (krc_nearest_is_near(&nearest))
+    if (krc_nearest_is_near(&nearest) && !is_opposite(nearest.to, nearest.name))
         return cmd_usage("%s: unknown flag %s; did you mean --%s?", command->name, typed,
                          nearest.name);
     return cmd_usage("%s: unknown flag %s", command->name, typed);

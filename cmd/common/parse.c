@@ -12,6 +12,7 @@
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
 #include "cmd/common/report.h"
+#include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 
 enum { FLAGS_MAX = 72, ABBREVIATIONS_MAX = 40 };
@@ -208,9 +209,9 @@ static int check_repeat(struct parser *parser, const struct cmd_command *self, i
     }
     const struct cmd_flag *flag = parser->flags[i];
     const char *before = parser->given[i];
-    parser->given[i] = value;
+    parser->given[i] = value != NULL ? value : "";
     if (flag->repeat == CMD_REPEAT_SETS || before == NULL || *before == '\0' ||
-        strcmp(before, value) == 0)
+        strcmp(before, parser->given[i]) == 0)
         return CMD_DONE;
     if (flag->repeat == CMD_REPEAT_REFUSED)
         return cmd_usage("%s: --%s is given twice, as \"%s\" and \"%s\": give one %s", self->name,
@@ -232,6 +233,13 @@ static int refuse_one_dash(const struct cmd_command *self, const char *word)
     return cmd_usage("%s: unknown flag %s; did you mean -%s?", self->name, word, word);
 }
 
+/* Whether a word looks like an offset or a time. */
+static bool is_start(const char *word)
+{
+    return *word == '@' || (*word != '\0' && word[strspn(word, "0123456789")] == '\0') ||
+           cmd_parse_moment(word, &(int64_t){0});
+}
+
 /* An operand too many: what may have been meant. */
 static int refuse_operand(const struct parser *parser, const struct cmd_command *self,
                           const char *word)
@@ -239,6 +247,10 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
     if (strstr(word, u8"\u2013") == word || strstr(word, u8"\u2014") == word)
         return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
                          word);
+    if (is_given(parser, "--from-beginning") && is_start(word))
+        return cmd_usage("%s: unexpected argument \"%s\": --from is short for --from-beginning, "
+                         "which takes no value; use -o %s%s instead",
+                         self->name, word, cmd_parse_moment(word, &(int64_t){0}) ? "@" : "", word);
     if (is_flag(parser, "--count") && *word != '\0' && word[strspn(word, "0123456789")] == '\0')
         return cmd_usage(
             "%s: unexpected argument \"%s\"; to stop after that many records, use -c %s",

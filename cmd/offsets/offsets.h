@@ -125,7 +125,7 @@ void offsets_explain_shift(const struct offsets_options *options, krc_plan *cons
 
 /* Reports partitions of the list's topics that have no row.  Call it after offsets_measure, which
  * loads those topics. */
-void offsets_report_uncounted(const struct offsets_options *options, const krc_admin *admin,
+void offsets_report_uncounted(const struct offsets_options *options, krc_admin *admin,
                               const krc_committed_list *list);
 
 /* Reports the errors of individual groups.  Returns whether any group had an error. */

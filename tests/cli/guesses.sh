@@ -111,6 +111,11 @@ read -o @2026-01-01T10:00:99|use stored, earliest
 read -o json|use -J
 read -o 0=5|use -p PARTITION -o N
 read -f %v|use %s for the value
+read --from 2026-01-01T10:00|use -o @2026-01-01T10:00 instead
+read --from @-2h|use -o @-2h instead
+read --from 300|use -o 300 instead
+read --no-commit|moves no group
+count|use krc read -t TOPIC --count
 read --from-timestamp 5|use -o @TIME
 offsets at -t t:0:1700000000000|use krc offsets at @MS
 offsets reset --to-datetime 1700000000|use 2023-11-14T22:13:20.000Z
@@ -172,6 +177,12 @@ PYTHON
 said 'to end the CSV at the present end of the topic, add -e'
 run 2 offsets lag -b "$address" --csv
 said 'use -J for JSON lines'
+
+for typed in 'read --no-commit' 'read --uncommit' 'offsets reset --no-execute' 'restore --transactions' \
+    'txns abort --exclude-open' 'offsets import --no-dry-run' 'read --no-skip-corrupt'; do
+    run 2 $typed
+    never_said 'did you mean'
+done
 
 # ---- Groups
 group="-b $address -t t -g g"
@@ -273,6 +284,7 @@ run 0 read $logs -t t -o 3 --until 4
 never_said 'is empty'
 run 3 read -b "$address" -t t -o 1000 -e
 said '-o 1000 is beyond the end of t-'
+never_said 'nothing is lost'
 run 3 read $logs -t t -o 1700000000000
 said 'for a time, use -o @MS'
 run 0 offsets at @1700000000000000 $logs
