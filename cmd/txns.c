@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cmd/cmd.h"
+#include "cmd/common/blockers.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/verdict.h"
@@ -38,18 +40,23 @@ static void report_doubt(const struct txns *t, const struct krc_transaction *tra
                 transaction->producer_id);
 }
 
-/* If a partition or the ids cannot be read, the rest is still listed. */
+/* If a partition or the ids cannot be read, the rest is still listed.  On a terminal, a cluster's
+ * partitions without a transaction give way to those that have one. */
 static void add_partitions(struct txns *t, const krc_transaction_list *list)
 {
     const struct krc_transaction_summary *s;
     const krc_error *id_error;
+    bool shows_all =
+        !t->rows.is_cluster || krc_transaction_count(list) == 0 || !isatty(STDOUT_FILENO);
     for (size_t i = 0; (id_error = krc_transaction_id_error_at(list, i)) != NULL; i++)
         cmd_fail(id_error);
     for (size_t i = 0; (s = krc_transaction_summary_at(list, i)) != NULL; i++) {
         if (s->error.code < 0)
             cmd_fail(&s->error);
-        else
+        else if (shows_all || s->count > 0)
             txns_add_partition(&t->rows, list, s);
+        else
+            t->rows.left_out++;
         for (size_t n = s->first; n < s->first + s->count; n++)
             report_doubt(t, krc_transaction_at(list, n));
     }
@@ -67,8 +74,12 @@ static int list(struct txns *t, krc_error *error)
         rc = krc_admin_list_transactions(t->admin, t->options, &found, error);
     }
     add_partitions(t, found);
+    if (rc >= 0)
+        rc = txns_print(&t->rows, error);
+    if (t->rows.is_cluster)
+        cmd_explain_blockers(&t->source, found, NULL);
     krc_transaction_list_free(found);
-    return rc < 0 ? rc : txns_print(&t->rows, error);
+    return rc;
 }
 
 static int run(void *arg)

@@ -13,6 +13,7 @@ struct txns_rows {
     bool json, all;
     bool is_cluster;   /* the partitions are read from a cluster */
     bool asks_cluster; /* a cluster is available, so the coordinators are shown */
+    size_t left_out;   /* partitions without a transaction that the table does not show */
     int64_t now_ms;
     struct cmd_table partitions, transactions;
 };

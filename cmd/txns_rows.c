@@ -68,6 +68,7 @@ void txns_begin(struct txns_rows *rows)
                        WIDTH(cluster_partition_columns));
         cmd_table_init(&rows->transactions, cluster_transaction_columns,
                        WIDTH(cluster_transaction_columns));
+        rows->transactions.keeps_rows_whole = true;
     } else {
         cmd_table_init(&rows->partitions, partition_columns, WIDTH(partition_columns));
         cmd_table_init(&rows->transactions, transaction_columns,
@@ -231,6 +232,9 @@ int txns_print(const struct txns_rows *rows, krc_error *error)
     int rc = cmd_table_print(&rows->partitions, stdout, error);
     if (rc < 0 || rows->transactions.count == 0)
         return rc;
+    if (rows->left_out > 0)
+        printf("%zu other partition%s no open transaction.\n", rows->left_out,
+               rows->left_out == 1 ? " has" : "s have");
     putchar('\n');
     return cmd_table_print(&rows->transactions, stdout, error);
 }

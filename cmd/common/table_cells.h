@@ -25,8 +25,9 @@ struct cmd_table {
     /* The width of the widest cell in each column. */
     int widths[CMD_COLUMNS_MAX];
     enum { CMD_TABLE_KEEPS, CMD_TABLE_MEASURES, CMD_TABLE_STREAMS } mode;
-    FILE *out;   /* only for CMD_TABLE_STREAMS */
-    bool failed; /* out of memory */
+    FILE *out;             /* only for CMD_TABLE_STREAMS */
+    bool keeps_rows_whole; /* a terminal that is too narrow gets a paragraph for each row */
+    bool failed;           /* out of memory */
 };
 
 #endif

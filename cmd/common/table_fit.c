@@ -238,6 +238,10 @@ bool cmd_table_print_fitted(const struct cmd_table *table, FILE *out)
     measure_cells(&l);
     if (measure_titles(&l) <= l.limit)
         return false;
+    if (table->keeps_rows_whole && !fits(&l, l.all)) {
+        print_paragraphs(&l, l.all);
+        return true;
+    }
     column_set above = columns_above(&l), rest = l.all & ~above;
     print_paragraph(&l, above, l.first_row);
     (can_split(&l, rest) ? print_split : print_paragraphs)(&l, rest);

@@ -2,8 +2,10 @@
  * krc offsets groups: a line for each group, with its state and total lag.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "base/json_writer.h"
+#include "cmd/common/blockers.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"
@@ -15,6 +17,7 @@ struct summary {
     const struct krc_group *group;
     int64_t lag; /* of all partitions that have one; -1: none has, or one could not be measured */
     bool is_upper_bound;
+    bool is_blocked; /* set only for a terminal, because scripts rely on the columns */
     size_t rows;     /* partitions with a committed offset */
     size_t left_out; /* of `lag`: they have no log, or their offset is not one of it */
 };
@@ -23,6 +26,7 @@ struct listing {
     const struct offsets_options *options;
     struct offsets_rows rows;
     krc_lag_list *lags; /* of each committed offset */
+    krc_transaction_list *blockers;
     struct cmd_table table;
     bool failed;
 };
@@ -50,10 +54,13 @@ static void add_text(struct cmd_table *table, const char *text)
 
 static void add_note(struct cmd_table *table, const struct summary *s)
 {
-    if (s->left_out == 0)
-        add_text(table, s->is_upper_bound ? OFFSETS_UPPER_BOUND : NULL);
+    const char *before = s->is_blocked ? "blocked; " : "";
+    if (s->left_out == 0 && !s->is_upper_bound)
+        add_text(table, s->is_blocked ? "blocked" : NULL);
+    else if (s->left_out == 0)
+        cmd_table_add(table, "%s%s", before, OFFSETS_UPPER_BOUND);
     else
-        cmd_table_add(table, "%s of %zu of %zu partitions",
+        cmd_table_add(table, "%s%s of %zu of %zu partitions", before,
                       s->is_upper_bound ? OFFSETS_UPPER_BOUND : "lag", s->rows - s->left_out,
                       s->rows);
 }
@@ -121,8 +128,11 @@ static bool next(const struct listing *l, size_t *group, size_t *row, struct sum
     *s = (struct summary){
         .id = has_group ? g->id : r->group, .group = has_group ? g : &only_offsets, .lag = -1};
     *group += has_group;
-    for (; r != NULL && strcmp(r->group, s->id) == 0; r = krc_committed_at(l->rows.list, ++*row))
+    for (; r != NULL && strcmp(r->group, s->id) == 0; r = krc_committed_at(l->rows.list, ++*row)) {
+        s->is_blocked |=
+            cmd_is_blocked(l->blockers, krc_lag_at(l->lags, *row)) && isatty(STDOUT_FILENO);
         s->rows++;
+    }
     add_up(s, l->lags, *row - s->rows);
     return true;
 }
@@ -134,7 +144,7 @@ static int list_groups(struct listing *l, krc_error *error)
     for (size_t i = 0; i < krc_lag_count(l->lags); i++)
         l->failed |= offsets_report_lag(krc_lag_at(l->lags, i));
     for (size_t group = 0, row = 0; next(l, &group, &row, &s);)
-        has_notes |= s.is_upper_bound || s.left_out > 0;
+        has_notes |= s.is_upper_bound || s.left_out > 0 || s.is_blocked;
     cmd_table_init(&l->table, columns, sizeof columns / sizeof *columns - !has_notes);
     for (size_t group = 0, row = 0; next(l, &group, &row, &s);)
         if (s.rows == 0 && l->options->source.selection.count > 0)
@@ -165,8 +175,11 @@ int offsets_groups(const struct offsets_options *options)
     }
     if (rc == KRC_OK) {
         offsets_report_uncounted(options, admin, l.rows.list);
+        l.blockers = cmd_find_blockers(&options->source, admin, l.lags);
         rc = list_groups(&l, &error);
+        cmd_explain_blockers(&options->source, l.blockers, l.lags);
     }
+    krc_transaction_list_free(l.blockers);
     offsets_free(&l.rows);
     krc_lag_list_free(l.lags);
     krc_admin_close(admin);

@@ -4,10 +4,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/commit_metadata.h"
 #include "base/json_writer.h"
 #include "cmd/common/run.h"
+#include "cmd/common/blockers.h"
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
@@ -19,6 +21,7 @@ struct listing {
     const struct krc_group *group;   /* NULL: not known */
     const struct krc_member *member; /* the partition's member; NULL: none */
     const struct krc_lag *lag;       /* NULL: no log was named */
+    bool is_blocked; /* set only for a terminal, because scripts rely on the columns */
 };
 
 /* A number of a row, with its names in tables and in JSON. */
@@ -147,7 +150,8 @@ static enum krc_range range(const struct listing *l)
 
 static const char *note(const struct listing *l)
 {
-    return offsets_note(range(l), l->row->is_pending);
+    const char *text = offsets_note(range(l), l->row->is_pending);
+    return text == NULL && l->is_blocked ? "blocked" : text;
 }
 
 static bool is_upper_bound(const struct listing *l)
@@ -328,8 +332,10 @@ static int list_rows(const struct offsets_options *options, krc_admin *admin,
     if (rc == KRC_OK && offsets_have_log(options))
         rc = offsets_measure(admin, rows->list,
                              CMD_OPTIONS({"exact", CMD_IF(options->exact), NULL}), &lags, error);
+    krc_transaction_list *blockers = cmd_find_blockers(&options->source, admin, lags);
     for (size_t i = 0; rc == KRC_OK && lags != NULL && i < count; i++) {
         listings[i].lag = krc_lag_at(lags, i);
+        listings[i].is_blocked = cmd_is_blocked(blockers, listings[i].lag) && isatty(STDOUT_FILENO);
         *failed |= offsets_report_lag(listings[i].lag);
     }
     if (rc == KRC_OK)
@@ -342,6 +348,8 @@ static int list_rows(const struct offsets_options *options, krc_admin *admin,
         rc = print_table(listings, count, where, error);
     for (size_t i = 0; rc == KRC_OK && options->json && i < count; i++)
         print_json(&listings[i], where);
+    cmd_explain_blockers(&options->source, blockers, lags);
+    krc_transaction_list_free(blockers);
     free(listings);
     krc_lag_list_free(lags);
     return rc;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cmd/common/blockers.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
@@ -134,6 +135,17 @@ static struct view_row row_of(const struct taking *t, const struct krc_committed
     return view_row_of(has_group ? row->group : NULL, &lag);
 }
 
+static void mark_blocked(struct taking *t, const krc_lag_list *lags)
+{
+    struct view_rows rows = t->snapshot->rows[VIEW_PARTITIONS];
+    krc_transaction_list *blockers = cmd_find_blockers(&t->options->source, t->gather->admin, lags);
+    for (size_t i = 0; i < rows.count; i++)
+        if (rows.list[i].state == STATE_CAUGHT_UP && cmd_is_blocked(blockers, krc_lag_at(lags, i)))
+            rows.list[i].state = STATE_BLOCKED;
+    cmd_explain_blockers(&t->options->source, blockers, lags);
+    krc_transaction_list_free(blockers);
+}
+
 static int measure(struct taking *t)
 {
     struct snapshot *s = t->snapshot;
@@ -158,6 +170,7 @@ static int measure(struct taking *t)
         s->is_incomplete |= offsets_report_lag(lag);
         without_log += lag->error.code == KRC_E_NOT_FOUND;
     }
+    mark_blocked(t, lags);
     if (without_log > 0)
         cmd_say("sums of lag leave out %s without a log", view_count(without_log, "row").text);
     krc_lag_list_free(lags);

@@ -127,7 +127,7 @@ static void write_row(FILE *out, const struct view_row *row)
     html(out, "<td>");
     if (row->state != STATE_NONE)
         html(out, "<mark class='%s'>%s</mark>",
-             row->state >= STATE_NO_LOG ? "lost" : part_classes[row->lag > 0],
+             row->state >= STATE_BLOCKED ? "lost" : part_classes[row->lag > 0],
              view_state(row).text);
     html(out, "</td></tr>\n");
 }

@@ -285,6 +285,22 @@ static void draw_tabs(struct pen *p, const struct snapshot *snapshot)
         put_right(p, PLAIN, totals.text, p->screen->width - p->column - 1);
 }
 
+/* Breaks a text at blanks.  It may take a sixth of the screen, and then loses its middle. */
+static void put_wrapped(struct pen *p, const char *style, const char *text)
+{
+    const struct screen *s = p->screen;
+    for (int lines = s->height / 6; lines > 1 && p->column + width_of(s, text) > s->width;
+         lines--) {
+        const char *blank = memrchr(text, ' ', strnlen(text, (size_t)(s->width - p->column) + 1));
+        if (blank == NULL)
+            break;
+        put(p, style, view_format("%.*s", (int)(blank - text), text).text);
+        end_line(p);
+        text = blank + 1;
+    }
+    put_left(p, style, text, s->width - p->column);
+}
+
 static void draw_message(struct pen *p)
 {
     const struct screen *s = p->screen;
@@ -293,7 +309,7 @@ static void draw_message(struct pen *p)
         put_left(p, ALARM, s->problem, s->width);
     } else if (notes > 0) {
         put(p, DIM, notes > 1 ? view_format("1 of %zu: ", notes).text : "");
-        put_left(p, "33", s->snapshot->notes[0], s->width - p->column);
+        put_wrapped(p, "33", s->snapshot->notes[0]);
     }
     end_line(p);
 }
@@ -340,7 +356,8 @@ static void draw_keys(struct pen *p)
 
 static int page_of(const struct screen *s)
 {
-    return s->height > OTHER_LINES ? s->height - OTHER_LINES : 1;
+    int rows = s->height - OTHER_LINES - s->wrapped_lines;
+    return rows > 0 ? rows : 1;
 }
 
 static void scroll(struct screen *s, int64_t rows)
@@ -353,15 +370,17 @@ static void scroll(struct screen *s, int64_t rows)
 void screen_draw(struct screen *s, FILE *out)
 {
     struct pen p = {.screen = s, .out = out};
-    scroll(s, 0);
-    int64_t count = (int64_t)s->rows.count;
-    int64_t end = s->height > 0 && count > page_of(s) ? s->top + page_of(s) : count;
     lay_out(&p, s);
     draw_heading(&p);
     if (s->snapshot != NULL)
         draw_tabs(&p, s->snapshot);
     end_line(&p);
+    int message_line = p.line;
     draw_message(&p);
+    s->wrapped_lines = p.line - message_line - 1;
+    scroll(s, 0);
+    int64_t count = (int64_t)s->rows.count;
+    int64_t end = s->height > 0 && count > page_of(s) ? s->top + page_of(s) : count;
     draw_titles(&p);
     for (int64_t i = s->top; i < end; i++)
         draw_row(&p, &s->rows.list[s->is_reversed ? count - 1 - i : i]);

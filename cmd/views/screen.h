@@ -21,7 +21,8 @@ struct screen {
     enum view_order order;
     bool is_reversed, is_typing;
     char filter[256];
-    int64_t top; /* the first visible row */
+    int wrapped_lines; /* the lines that the message takes beyond its first */
+    int64_t top;       /* the first visible row */
 
     struct view_rows rows; /* filtered and sorted; the caller frees the list */
     int name_widths[2];

@@ -301,9 +301,9 @@ struct view_text view_partition(const char *topic, int32_t partition)
 
 struct view_text view_state(const struct view_row *row)
 {
-    static const char *const names[] = {"-",         "caught up", "keeps up", "",
-                                        "behind",    "never",     "stalled",  "no log",
-                                        "recreated", "past end",  "lost"};
+    static const char *const names[] = {"-",      "caught up", "keeps up", "",
+                                        "behind", "never",     "stalled",  "blocked",
+                                        "no log", "recreated", "past end", "lost"};
     bool may_be_caught_up =
         row->is_upper_bound && row->state >= STATE_BEHIND && row->state <= STATE_STALLED;
     return row->state == STATE_CATCHING_UP

@@ -20,6 +20,7 @@ enum view_state {
     STATE_BEHIND, /* there is lag, and it is too early to tell its trend */
     STATE_NEVER,
     STATE_STALLED,
+    STATE_BLOCKED, /* the group waits for an old transaction */
     STATE_NO_LOG,
     STATE_RECREATED,
     STATE_PAST_END,

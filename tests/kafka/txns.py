@@ -8,6 +8,7 @@ import tempfile
 import time
 
 import tools
+from blocked import Stuck
 from common import attempt, check, differ, krc, run
 from kafka import Broker, Helper
 from logs import TRANSACTIONAL, Record, batch
@@ -263,6 +264,12 @@ def check_txns():
     with tempfile.TemporaryDirectory() as folder, Broker(folder, more=SETTINGS) as broker, \
             Helper(broker.bootstrap, folder) as helper:
         it = Transactions(broker, helper)
+        stuck = Stuck(broker.bootstrap, helper)
+        stuck.begin()
+        attempt("txns: why a consumer is stuck", stuck.check_answers)
+        attempt("txns: the way out", stuck.check_way_out)
+        produce(broker.bootstrap, "stuck", 3, STRANGER + 3, 0, age_ms=3_600_000)
+        attempt("txns: stuck behind a hanging transaction", stuck.check_hanging)
         it.produce()
         for part in (it.check_open, it.check_producers, it.check_listed, it.check_described,
                      it.check_hanging, it.check_ends, it.check_beside_folder, it.check_ended,
