@@ -40,6 +40,7 @@ COMMANDS = {
 }
 for server in "postgresql", "pgbouncer", "sqlite":
     COMMANDS[server, "C"] = [BUILD / f"tests/sql/{'SQLITE' if server == 'sqlite' else 'POSTGRES'}"]
+COMMANDS["postgresql", "batches in C"] = [*COMMANDS["postgresql", "C"], "--batches"]
 FAULTS = "cuts_during_commit", "deadlock", "kills", "failing_handler", "frozen_member", "sigterm"
 WITHOUT_SERVER = "kill_at_work", "failing_handler", "sigterm"  # SQLite has no socket, and one lock
 PARTITIONS = 3
