@@ -1020,7 +1020,7 @@ START_TEST(invalid_options_are_named)
     REFUSES(options.config = NULL, "set `config` and `topics`");
     REFUSES(options.topics = NULL, "set `config` and `topics`");
     REFUSES(options.db = NULL, "set either `database` or `db`");
-    REFUSES(options.database = "x", "set either `database` or `db`");
+    REFUSES(options.database = ":memory:", "set either `database` or `db`");
     REFUSES(options.save = NULL, "set either `save` or `handle`");
     REFUSES(options.handle = handle_batch_of_letters, "set either `save` or `handle`");
     REFUSES((options.handle = handle_batch_of_letters, options.save = NULL), "`bad` needs `save`");

@@ -53,6 +53,7 @@ START_TEST(all_properties)
         {"auto.offset.reset", "nearest"},
         {"basic.auth.credentials.source", ""},
         {"basic.auth.user.info", ""},
+        {"batch.merge.records", "0"},
         {"bearer.auth.cache.expiry.buffer.seconds", "300"},
         {"bearer.auth.client.id", ""},
         {"bearer.auth.client.secret", ""},
