@@ -583,6 +583,12 @@ struct krc_migration {
     /* A target offset before the `passed` records, or the same as `offset` if there are no such
      * records. */
     int64_t safe_offset;
+    /* At least this many of the copy's records from `offset` on are aborted in the source, or not
+     * yet committed there.  A copier that uses read_uncommitted writes them as ordinary records. */
+    int64_t aborted;
+    /* In a translation, a later target offset that avoids all `reprocessed` and `aborted` records,
+     * or -1 if krc knows none.  It is right if only the copier has written to the copy. */
+    int64_t clean_offset;
     /* may grow: later versions can add fields here */
 };
 
@@ -1028,7 +1034,9 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     history             which history of a truncated or recreated log to restore, counted from 1
  *                         (default: the newest)
  *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
- *     no-groups           neither read nor change any group
+ *     no-groups           restore no group's offsets
+ *     allow-members       write a topic although members of a service on krc.sql would read it, and
+ *                         save its records again; otherwise krc_admin_restore fails with KRC_E_BUSY
  *     drop-metadata       commit the groups' offsets without their metadata
  *     replication-factor  the replication factor of new topics, or -1 for the target's default
  *                         (default: the saved factor)

@@ -86,6 +86,7 @@
       "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
       "has, or it has not compared all unread records. Or the offset may be wrong for its " \
       "consumer: because of a rehearsal, its commit metadata, or another history of an archive. " \
+      "Or a translated offset would make its consumer reprocess records, or get aborted ones. " \
       "Or somebody has committed an offset in a standby that may skip records.", \
       "Follow the message, or read the evidence of that partition. If the search was cut short, " \
       "raise --unread-max.") \

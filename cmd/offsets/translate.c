@@ -49,6 +49,10 @@ static void print_json(const struct krc_translated *row)
         krc_line_count(&line, "passed", m->passed);
         krc_line_count(&line, "safeOffset", m->safe_offset);
     }
+    if (m->aborted > 0)
+        krc_line_count(&line, "aborted", m->aborted);
+    if (m->clean_offset >= 0)
+        krc_line_count(&line, "cleanOffset", m->clean_offset);
     krc_line_end(&line);
 }
 
@@ -251,9 +255,11 @@ static const struct cmd_note notes[] = {
     {"Forms", "  Spark          startingOffsets, or a Structured Streaming checkpoint\n"
               "  Kafka Connect  a sink's GET /connectors/NAME/offsets\n"
               "  CSV and JSON   all that krc offsets import reads\n"},
-    {"Exit status", "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found, and "
-                    "nothing was written; or the output was written, but a copy is behind or may "
-                    "lack unread records, or an offset skips records that only the copy has.\n"},
+    {"Exit status",
+     "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found, and "
+     "nothing was written; or the output was written, but a copy is behind or may "
+     "lack unread records, or an offset skips records that only the copy has. With --strict, the "
+     "status is also 3 if the consumer may reprocess records, or would get aborted ones.\n"},
     {0},
 };
 

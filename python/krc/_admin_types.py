@@ -2,6 +2,7 @@
 
 Later versions may add fields, and values of enums.  A topic id is written as Kafka's tools do.
 """
+
 import enum
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
@@ -13,6 +14,7 @@ from .errors import Error
 @dataclass(frozen=True, kw_only=True)
 class Member:
     """A member of a group."""
+
     id: str
     client_id: str
     host: str
@@ -23,6 +25,7 @@ class Member:
 @dataclass(frozen=True, kw_only=True)
 class Group:
     """A group that consumes topics.  An offset store knows only its id."""
+
     id: str
     type: str | None  # "classic", "consumer", "streams", or "share", which has no offsets
     state: str | None  # Kafka's name: "Stable", "Empty", ...
@@ -38,6 +41,7 @@ class Group:
 
 class OffsetRange(enum.Enum):
     """An offset, compared with its log."""
+
     IN_RANGE = 1
     BELOW_START = 2  # its record is gone
     BEYOND_END = 3
@@ -46,6 +50,7 @@ class OffsetRange(enum.Enum):
 @dataclass(frozen=True)
 class Committed:
     """A group's committed offset in a partition.  The fields after `topic_id` are only results."""
+
     group: str
     topic: str
     partition: int
@@ -72,6 +77,7 @@ class Committed:
 @dataclass(frozen=True, kw_only=True)
 class Lag:
     """A group's lag in a partition."""
+
     group: str
     topic: str
     partition: int
@@ -93,6 +99,7 @@ class Lag:
 
 class Verdict(enum.Enum):
     """How certain the offset in the target of a migration is."""
+
     NOT_FOUND = 0
     BY_TIMESTAMP = 1  # records may be read again; see also Migration.is_incomplete
     EXACT = 2  # the offset of the very record that the group would read next
@@ -102,6 +109,7 @@ class Verdict(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class Migration:
     """What the search has found in a partition; docs/migrate/verdicts.md explains it."""
+
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int
@@ -128,11 +136,14 @@ class Migration:
     next_offset: int | None = None  # of the copy's first record from `offset` on, or its end
     passed: int | None = 0  # unread records before `offset` that only the copy has; None: unknown
     safe_offset: int | None = None  # before those records; without any, the same as `offset`
+    aborted: int = 0  # records from `offset` on that the source has aborted, or not yet committed
+    clean_offset: int | None = None  # in a translation: after the reprocessed and aborted records
 
 
 @dataclass(frozen=True, kw_only=True)
 class Comparison:
     """A partition and its copy; docs/reference/migration.md has the counts."""
+
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int
@@ -174,6 +185,7 @@ class Comparison:
 
 class ChangeStatus(enum.Enum):
     """The last four occur only in migrations and restores."""
+
     PLANNED = 0  # Plan.apply will commit it
     APPLIED = 1
     APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
@@ -185,6 +197,7 @@ class ChangeStatus(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class Change:
     """What a plan does to a group's offset in a partition; in a migration, to the target's."""
+
     group: str
     topic: str
     partition: int
@@ -199,6 +212,7 @@ class Change:
 @dataclass(frozen=True, kw_only=True)
 class Translated:
     """An offset in a file."""
+
     place: str  # "line 2, column 7"; in a checkpoint "offsets/4, line 3, column 11"
     migration: Migration
 
@@ -206,6 +220,7 @@ class Translated:
 @dataclass(frozen=True, kw_only=True)
 class Restored:
     """A partition of a restore."""
+
     topic: str  # in the backup
     to_topic: str  # in the target
     partition: int
@@ -220,6 +235,7 @@ class Restored:
 
 class Severity(enum.Enum):
     """How much a finding of a restore matters."""
+
     WARNING = 0
     INCOMPLETE = 1  # the target will differ from the original
     OBSTACLE = 2  # Restore.apply will not begin
@@ -228,6 +244,7 @@ class Severity(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class RestoreFinding:
     """What would go wrong in a restore, or has."""
+
     severity: Severity
     topic: str  # in the backup; "": none
     message: str
@@ -235,6 +252,7 @@ class RestoreFinding:
 
 class Presence(enum.Enum):
     """Whether a committed file is in its archive."""
+
     PRESENT = 0  # it may have more than its committed bytes
     STAGED = 1  # committed; this run or the next will give it its name
     MISSING = 2  # it was moved or deleted
@@ -244,6 +262,7 @@ class Presence(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class RestorePoint:
     """A state of the saved topics and their groups, as back_up() has recorded it."""
+
     id: int
     time_ms: int
     is_consistent: bool  # proven: each transaction is whole or absent, and the groups agree
@@ -255,6 +274,7 @@ class RestorePoint:
 @dataclass(frozen=True, kw_only=True)
 class BackupStatus:
     """The result of check_backup().  It is true if the backup is healthy.  None: unknown."""
+
     is_ok: bool
     problem: str | None  # the first reason why it is not
     point: int | None  # the id of the newest restore point
@@ -283,6 +303,7 @@ class BackupStatus:
 @dataclass(frozen=True, kw_only=True)
 class Pruned:
     """What prune() expires in one history of a partition."""
+
     topic: str
     partition: int
     history: int
@@ -296,6 +317,7 @@ class Pruned:
 @dataclass(frozen=True, kw_only=True)
 class ArchiveFile:
     """A file that a replay has committed."""
+
     path: str  # the archive, followed by the name
     name: str
     topic: str
@@ -315,6 +337,7 @@ class ArchiveFile:
 @dataclass(frozen=True, kw_only=True)
 class Verified:
     """One history of a partition that was verified."""
+
     topic: str
     partition: int
     history: int
@@ -327,6 +350,7 @@ class Verified:
 
 class TransactionState(enum.Enum):
     """Whether a transaction has ended, and how."""
+
     OPEN = 0
     COMMITTED = 1
     ABORTED = 2
@@ -337,6 +361,7 @@ class TransactionState(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class TransactionalId:
     """What its coordinator knows of a transactional id."""
+
     name: str
     coordinator: int | None  # a broker's id
     state: str | None  # Kafka's name: "Ongoing", "CompleteCommit", ...
@@ -347,6 +372,7 @@ class TransactionalId:
 @dataclass(frozen=True, kw_only=True)
 class Transaction:
     """A transaction's part in one partition."""
+
     topic: str
     partition: int
     state: TransactionState
@@ -367,6 +393,7 @@ class Transaction:
 @dataclass(frozen=True, kw_only=True)
 class TransactionSummary:
     """The transactions of a partition."""
+
     topic: str
     partition: int
     committed: int | None  # this and the next: only in a log directory
@@ -386,6 +413,7 @@ class TransactionSummary:
 @dataclass(frozen=True, kw_only=True)
 class AdminProgress:
     """A result of a long call, as soon as it is known."""
+
     done: int  # partitions
     total: int
     comparison: Comparison | None  # of a comparison, when a partition is finished

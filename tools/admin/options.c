@@ -133,6 +133,7 @@ static const struct row {
     ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
     ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
     ROW(NO_GROUPS, "no-groups", SWITCH),
+    ROW(ALLOW_MEMBERS, "allow-members", SWITCH),
     ROW(AS_IT_WAS, "as-it-was", SWITCH),
     ROW(STANDBY, "standby", SWITCH),
     ROW(SAVED_RETENTION, "saved-retention", SWITCH),

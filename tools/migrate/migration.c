@@ -82,7 +82,8 @@ static int add_change(struct planning *p, const struct krc_committed *row,
                                     .topic_id = row->topic_id,
                                     .committed = row->offset,
                                     .group = row->group,
-                                    .next_offset = -1};
+                                    .next_offset = -1,
+                                    .clean_offset = -1};
     added->change.migration = found;
     KRC_TRY(krc_plan_share_text(p->plan, &found->group, added->change.group, p->error));
     return krc_plan_share_text(p->plan, &found->topic, earlier, p->error);
@@ -219,6 +220,7 @@ static struct krc_migrate_options search_options(struct planning *p)
                    : p->is_history                               ? KRC_FOREIGN_UNCHECKED
                                                                  : KRC_FOREIGN_PASSED,
         .allows_beyond_end = krc_option_number(o, KRC_OPTION_ALLOW_BEYOND_END),
+        .finds_clean_offsets = p->m->is_of_file && !p->is_history,
         .texts = &p->plan->arena,
         .labels = {.map_topic = krc_option_label(o, KRC_OPTION_MAP_TOPIC),
                    .unread_max = krc_option_label(o, KRC_OPTION_UNREAD_MAX),

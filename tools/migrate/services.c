@@ -8,14 +8,7 @@
 #include "admin/groups/service_mark.h"
 #include "base/topic_partition.h"
 #include "migrate/applying.h"
-
-/* A count that is unknown is negative. */
-static bool is_exact_migration(const struct krc_migration *m)
-{
-    return m->verdict != KRC_VERDICT_NOT_FOUND && m->verdict != KRC_VERDICT_SAME &&
-           m->reprocessed >= 0 && m->reprocessed == m->reprocessed_uncommitted && m->missing == 0 &&
-           !m->is_incomplete && !krc_migration_is_unproven(m);
-}
+#include "migrate/exactness.h"
 
 /* Returns the outcome for the service, or an error. */
 static int mark_migrated(krc_plan *plan, size_t i, krc_error *error)
@@ -34,10 +27,10 @@ static int mark_migrated(krc_plan *plan, size_t i, krc_error *error)
         return KRC_SERVICE_NONE;
     if (m->report.drops_metadata)
         return KRC_SERVICE_UNMARKED;
-    move.is_exact = has_ids && is_exact_migration(found);
+    move.is_exact = has_ids && krc_is_exact_migration(found);
     if ((p->metadata = krc_format_service_move(&plan->arena, &move)) == NULL)
         return krc_fail_nomem(error, sizeof move);
-    return move.is_exact || found->committed == 0 ? KRC_SERVICE_FOLLOWS : KRC_SERVICE_REFUSES;
+    return move.is_exact ? KRC_SERVICE_FOLLOWS : KRC_SERVICE_REFUSES;
 }
 
 int krc_migration_set_metadata(const krc_admin *source, const krc_admin *target, krc_plan *plan,

@@ -9,6 +9,10 @@
 #include "base/findings/findings.h"
 
 #define SUM_UP(findings, ...) krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE, __VA_ARGS__)
+#define GETS_ABORTED "would get %lld record%s that the source has aborted, or not yet committed"
+#define ABORTED_CURE                                                     \
+    "let it catch up in the source first, or copy the topic again with " \
+    "isolation.level=read_committed"
 
 struct krc_advice krc_advice_of(const krc_options *options)
 {
@@ -122,6 +126,22 @@ static void name_ahead(krc_findings *findings, const krc_plan *plan, bool has_ma
     }
 }
 
+static void name_aborted(krc_findings *findings, const krc_plan *plan)
+{
+    const struct krc_change *c;
+    long long records = 0;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        const struct krc_change *next = krc_plan_at(plan, i + 1);
+        records += c->migration->aborted;
+        if (records == 0 || (next != NULL && strcmp(next->group, c->group) == 0 &&
+                             strcmp(next->topic, c->topic) == 0))
+            continue;
+        SUM_UP(findings, "in topic %s, group %s " GETS_ABORTED ": " ABORTED_CURE, c->topic,
+               c->group, records, records == 1 ? "" : "s");
+        records = 0;
+    }
+}
+
 static void name_skipped(krc_findings *findings, const krc_plan *plan)
 {
     const struct krc_change *c, *last = NULL;
@@ -155,6 +175,7 @@ void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has
                "check and move them again, run without this report before the consumers start "
                "there",
                t.recalled, t.all);
+    name_aborted(findings, plan);
     name_ahead(findings, plan, has_many_groups, advice);
     name_skipped(findings, plan);
 }
@@ -177,12 +198,45 @@ void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct 
                count);
 }
 
+/* Like other findings about a partition, this one also gets a warning for the readers of a table. */
+static void name_unwanted(krc_findings *findings, const struct krc_translated *row)
+{
+    const struct krc_migration *m = row->migration;
+    long long repeats = m->reprocessed - m->reprocessed_uncommitted;
+    char what[128] = "may reprocess records", text[800];
+    char cure[160] = "read the evidence before you use the output";
+    if (m->verdict == KRC_VERDICT_NOT_FOUND || (m->aborted == 0 && (repeats == 0 || m->is_partial)))
+        return;
+    if (m->aborted > 0)
+        snprintf(what, sizeof what, GETS_ABORTED, (long long)m->aborted,
+                 m->aborted == 1 ? "" : "s");
+    else if (repeats > 0)
+        snprintf(what, sizeof what, "may reprocess up to %lld record%s", repeats,
+                 repeats == 1 ? "" : "s");
+    if (m->clean_offset >= 0 && m->extra >= 0) /* the source had records to compare */
+        snprintf(cure, sizeof cure, "use offset %lld instead", (long long)m->clean_offset);
+    else if (m->clean_offset >= 0)
+        snprintf(cure, sizeof cure,
+                 "use offset %lld instead, if the copier has finished, and nobody else has written "
+                 "to the copy",
+                 (long long)m->clean_offset);
+    else if (m->aborted > 0)
+        snprintf(cure, sizeof cure, ABORTED_CURE);
+    snprintf(text, sizeof text, "%.150s: from offset %lld of %.249s-%d, the consumer %s: %s",
+             row->place, (long long)m->offset, m->to_topic, (int)m->partition, what, cure);
+    krc_tell(findings, KRC_FOUND_OFFSET_UNPROVEN,
+             KRC_IN_OFFSETS(m->topic, m->partition, m->committed, -1), "%s", text);
+    SUM_UP(findings, "%s", text);
+}
+
 void krc_sum_up_translation(krc_findings *findings, const struct krc_translated *rows, size_t count,
                             const struct krc_advice *advice)
 {
     struct search_totals t = {0};
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         count_search(&t, rows[i].migration, false);
+        name_unwanted(findings, &rows[i]);
+    }
     if (t.unfound > 0)
         SUM_UP(findings, "%zu of %zu offsets were not found: nothing was written", t.unfound,
                count);

@@ -9,8 +9,8 @@ from .. import STORED, CommittedOffset, Consumer, errors
 from ._failures import Doubt, log
 from ._group import Group, Offsets
 from ._losses import UNREAD
-from ._marks import Identity, identity_of, move_of
-from ._refusals import REASONS, refusal
+from ._marks import Identity, identity_of, is_marked, move_of
+from ._refusals import REASONS, doubtful_start, other_cluster, refusal
 from ._retries import names_of
 from ._rules import Facts, Verdict, decide
 from ._source import TEMPORARY_ERRORS, Source, checkpoints_at, identify, partitions_of
@@ -68,13 +68,29 @@ class Placing:
         if moved:
             take_over(moved[0], rows, tables, scout())
             return None
+        for topic, number in found[Verdict.CONTINUE]:
+            self._check_cluster(topics[topic], number, scout)
         if ahead and self._choice == "follow":
             rows |= follow({place: rows[place] for place in ahead}, tables, scout())
         if found[Verdict.REWOUND] and not self._has_warned:
             self._warn_of_rewind(found[Verdict.REWOUND], topics)
         for topic in sorted({p[0] for p in places if p not in rows and p in offsets}):
+            if topics[topic].is_doubtful:
+                log.warning("%s", doubtful_start(topics[topic], self._source.group))
             rows |= self._starts.insert(topic, offsets, rows, tables, scout())
         return rows
+
+    def _check_cluster(self, facts: Facts, number: int, scout: Scout) -> None:
+        """libkrc decides whether another cluster's row counts, but cannot name a service's cure."""
+        row, place = facts.rows.get(number), (facts.topic, number)
+        if row and identity_of(row).is_other_cluster(facts.here):
+            scout().assign(*place, start=row.next_offset)
+            try:
+                scout().seek_checkpoint(*place, row)
+            except errors.MismatchError as error:
+                error.args = (other_cluster(facts, number, self._source.group),)
+                raise
+            scout().unassign(*place)
 
     # ---- The facts
 
@@ -112,6 +128,8 @@ class Placing:
                 if not identity_of(row).is_other_cluster(here)
             }
             facts[topic] = Facts(topic, here, committed, all_rows, present)
+            if facts[topic].is_doubtful:
+                facts[topic].has_marks_elsewhere = has_marks_elsewhere(topic, scout())
         return facts
 
     def _identify(self, topic: str, named_ids: set[str], scout: Scout) -> Identity:
@@ -138,6 +156,12 @@ class Placing:
             )
 
 
+def has_marks_elsewhere(topic: str, scout: Consumer) -> bool:
+    """Leaves out the topic itself, which another member may have started in the meantime."""
+    others = [place for place in scout.partitions() if place[0] != topic]
+    return any(map(is_marked, scout.committed(others).values()))
+
+
 def take_over(facts: Facts, rows: Mapping[Place, Row], tables: Tables, scout: Consumer) -> None:
     """Moves all rows of a topic to the copy.  A row at 0 needs no move to continue at 0."""
     old_name, starts = facts.old_name, {}
@@ -158,5 +182,13 @@ def take_over(facts: Facts, rows: Mapping[Place, Row], tables: Tables, scout: Co
 def follow(rows: Mapping[Place, Row], tables: Tables, scout: Consumer) -> dict[Place, Row]:
     new = checkpoints_at(scout, dict.fromkeys(rows, STORED))
     token = tables.save(None, {place: (row, new[place]) for place, row in rows.items()}, [])
-    log.info("%scontinuing after another client's commit", names_of(list(rows)))
+    for place, row in rows.items():
+        log.warning(
+            "%sskipping offsets %d to %d, because another client has committed them; if it has "
+            'only read them, they are missing in the database. Remove group_offsets="follow" as '
+            "soon as the deploy is over",
+            names_of([place]),
+            row.checkpoint.next_offset,
+            new[place].next_offset - 1,
+        )
     return {place: Row(at, token) for place, at in new.items()}

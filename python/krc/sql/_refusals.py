@@ -4,23 +4,47 @@ import shlex
 from collections.abc import Callable
 
 from .. import errors
+from ._marks import identity_of
 from ._rules import Facts, Verdict
+
+ADDRESSES = "Add the brokers' addresses to each command"
+
+
+def renaming(facts: Facts, old_name: str) -> str:
+    return f" --map-topic {old_name}={facts.topic}" if old_name != facts.topic else ""
 
 
 def translation(facts: Facts, old_name: str) -> str:
-    rename = f" --map-topic {old_name}={facts.topic}" if old_name != facts.topic else ""
     return (
-        f'export only the rows of "{old_name}" as CSV (topic, partition_id and next_offset), run '
-        f"krc offsets translate{rename} from the old cluster or the backup to this cluster, and "
-        "write the new topic and offsets into the rows, with NULL in the column checkpoint"
+        f'export only the rows of "{old_name}" to old.csv (topic, partition_id and next_offset), '
+        f"run krc offsets translate{renaming(facts, old_name)} --from-file old.csv --to-file "
+        "new.csv --strict from the old cluster or the backup to this cluster, follow its warnings, "
+        "and write the new topic and offsets into the rows, with NULL in the column checkpoint"
     )
+
+
+def migration(facts: Facts, old_name: str, group: str) -> str:
+    """Only the rows say what is saved, so --force may overwrite whatever the group has here."""
+    return (
+        "stop all members and MirrorMaker's sync of offsets, and run krc offsets migrate "
+        f"-g {group} -t {old_name}{renaming(facts, old_name)} --force --execute from that cluster "
+        "to this one"
+    )
+
+
+def last_resort(facts: Facts, old_name: str) -> str:
+    """A migration cannot help if the old cluster is gone, or its group has lost the marks."""
+    return f"If the migration fails, or this refusal comes again, {translation(facts, old_name)}"
 
 
 def moved_inexactly(facts: Facts, _partition: int, _group: str) -> str:
     number = facts.unproven[0]
     offset, move = facts.all_rows[facts.old_name][number].next_offset, facts.moves.get(number)
     if facts.move_of_row(number):
-        why = "krc could not prove that its new offset neither repeats nor skips records"
+        why = (
+            "krc could not prove that its new offset neither repeats nor skips records, nor brings "
+            "aborted ones"
+        )
     elif move and move.from_offset != offset:
         why = f"the group was moved from offset {move.from_offset}"
     else:
@@ -42,13 +66,17 @@ def unknown_cluster(facts: Facts, _partition: int, _group: str) -> str:
 
 
 def not_moved(facts: Facts, _partition: int, group: str) -> str:
+    original = str(facts.original)
+    carried_on = (
+        "; if another client has saved all records up to the group's offsets, use --to-current "
+        "in that command"
+    )
     return (
-        f'it has no rows in krc_checkpoints, but another cluster\'s topic "{facts.original}" has, '
-        "and a copy's records would be saved again; for a cutover, stop all members, and run "
-        f"krc offsets migrate -g {group} -t {facts.original} --map-topic "
-        f"{facts.original}={facts.topic} --execute from that cluster to this one. Only if this "
-        f"topic is no copy, run krc offsets reset -g {group} -t {facts.topic} --to-earliest "
-        "--execute"
+        f'it has no rows in krc_checkpoints, but another cluster\'s topic "{original}" has, and a '
+        "copy's records would be saved again or skipped; for a cutover, "
+        f"{migration(facts, original, group)}. Only if this topic is no copy, run krc offsets "
+        f"reset -g {group} -t {facts.topic} --to-earliest --execute"
+        f"{carried_on if facts.offsets else ''}. {last_resort(facts, original)}"
     )
 
 
@@ -65,21 +93,24 @@ def rows_lost(facts: Facts, _partition: int, group: str) -> str:
     )
 
 
-def other_client(facts: Facts, partition: int, _group: str) -> str:
+def other_client(facts: Facts, partition: int, group: str) -> str:
     return (
         f"another client has committed offset {facts.offsets[partition].offset} in partition "
         f"{partition}, but the row in krc_checkpoints is at {facts.rows[partition].next_offset}; "
         "if that client has saved the records in between, as in a rolling deploy, pass "
-        'group_offsets="follow" to krc.sql.Consumer. If it has not, pass group_offsets="ignore"'
+        'group_offsets="follow" to krc.sql.Consumer until the deploy is over. If it has saved '
+        f"nothing, stop all members, and run krc offsets delete -g {group} -t {facts.topic} "
+        '--execute; or pass group_offsets="ignore"'
     )
 
 
-def left_behind(facts: Facts, partition: int, _group: str) -> str:
+def left_behind(facts: Facts, partition: int, group: str) -> str:
     return (
         f"the checkpoint is from cluster {facts.stranded[partition].cluster_id}, and the group's "
         "offsets in this cluster are not from krc.sql; if another client has saved all records up "
         "to these offsets, delete this topic's rows in krc_checkpoints, and the service starts "
-        f"there. Otherwise {translation(facts, facts.old_name)}"
+        f"there. Otherwise {migration(facts, facts.old_name, group)}. "
+        f"{last_resort(facts, facts.old_name)}"
     )
 
 
@@ -95,6 +126,27 @@ REASONS: dict[Verdict, Callable[[Facts, int, str], str]] = {
 
 def refusal(verdict: Verdict, facts: Facts, partition: int, group: str) -> errors.Error:
     reason = REASONS[verdict](facts, partition, shlex.quote(group))
-    if "--execute" in reason:
-        reason += ". Add the brokers' addresses to each command"
-    return errors.MismatchError(f'group "{group}" cannot continue in "{facts.topic}": {reason}')
+    return errors.MismatchError(
+        f'group "{group}" cannot continue in "{facts.topic}": {reason}. {ADDRESSES}'
+    )
+
+
+def other_cluster(facts: Facts, partition: int, group: str) -> str:
+    return (
+        f"{facts.topic}-{partition}: the checkpoint is from cluster "
+        f'"{identity_of(facts.rows[partition]).cluster_id}", and this is cluster '
+        f'"{facts.here.cluster_id}", where its offset could skip or repeat records; if the topic '
+        f"was copied, {migration(facts, facts.topic, shlex.quote(group))}. "
+        f"{last_resort(facts, facts.topic)}. {ADDRESSES}"
+    )
+
+
+def doubtful_start(facts: Facts, group: str) -> str:
+    start = "at another client's offsets" if facts.offsets else "by auto.offset.reset"
+    return (
+        f'group "{group}" starts "{facts.topic}" {start}, although krc_checkpoints has rows of '
+        f'another cluster\'s topic "{facts.original}"; if this is a copy of that topic, records '
+        "may be saved again or skipped. To start over, "
+        f"{migration(facts, str(facts.original), shlex.quote(group))}, and delete the rows of "
+        f'"{facts.topic}" and the results that were saved from it. {ADDRESSES}'
+    )

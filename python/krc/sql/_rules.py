@@ -1,4 +1,4 @@
-"""Decides where a service continues, without I/O.  The manual shows the same table."""
+"""Decides where a service continues, without I/O.  docs/internals/services.md shows the table."""
 
 import enum
 from collections.abc import Callable, Collection, Mapping
@@ -32,6 +32,7 @@ class Facts:
     offsets: Mapping[int, CommittedOffset]
     all_rows: Mapping[str, Rows]
     present_ids: Collection[str] = ()  # of this cluster's topics that a move names as its source
+    has_marks_elsewhere: bool = False  # in the group's other topics; known only if `is_doubtful`
 
     @property
     def rows(self) -> Rows:
@@ -67,12 +68,14 @@ class Facts:
 
     @cached_property
     def unproven(self) -> list[int]:
-        """The partitions whose rows are above 0, and were not moved exactly as they are now."""
-        return [
-            number
-            for number, row in sorted(self.all_rows.get(self.old_name, {}).items())
-            if row.next_offset > 0 and not ((move := self.move_of_row(number)) and move.is_exact)
-        ]
+        """The partitions whose rows were not moved exactly as they are now."""
+        return [n for n in sorted(self.all_rows.get(self.old_name, {})) if not self.is_proven(n)]
+
+    def is_proven(self, number: int) -> bool:
+        """A row at 0 needs no move, but an inexact move shows that the copy is flawed."""
+        if self.all_rows[self.old_name][number].next_offset == 0:
+            return number not in self.moves or self.moves[number].is_exact
+        return bool((move := self.move_of_row(number)) and move.is_exact)
 
     @cached_property
     def lacks_cluster(self) -> bool:
@@ -84,15 +87,29 @@ class Facts:
 
     @cached_property
     def original(self) -> str | None:
-        """Another cluster's topic that has rows, and of which this one may be a copy.  On the way
-        back from a cutover, the prefix is on the other side."""
-        for name, rows in sorted(self.all_rows.items()):
-            is_alike = has_prefix(self.topic, name) or (
-                self.has_marks and has_prefix(name, self.topic)
-            )
-            if is_alike and any(identity_of(x).is_other_cluster(self.here) for x in rows.values()):
-                return name
-        return None
+        """If this topic has no rows: another cluster's topic that has, and of which it may be a
+        copy.  On the way back from a cutover, the prefix is on the other side."""
+        names = [
+            name
+            for name, rows in sorted(self.all_rows.items())
+            if has_prefix(self.topic, name) or has_prefix(name, self.topic)
+            if any(identity_of(row).is_other_cluster(self.here) for row in rows.values())
+        ]
+        return min(names, key=len) if names and not self.rows else None
+
+    @property
+    def is_doubtful(self) -> bool:
+        """Whether this may be a copy whose start neither krc nor an operator has chosen."""
+        is_chosen = self.offsets and not any(map(is_of_other_client, self.offsets.values()))
+        return bool(self.original and not is_chosen)
+
+    @property
+    def needs_move(self) -> bool:
+        if not self.original:
+            return False
+        if not self.offsets:
+            return has_prefix(self.topic, self.original)
+        return self.has_marks or (self.is_doubtful and self.has_marks_elsewhere)
 
     def edited(self, number: int) -> bool:
         return is_edited(self.rows[number])
@@ -121,7 +138,7 @@ TABLE: list[tuple[Verdict, Callable[[Facts, int], object]]] = [
     (Verdict.TAKE_OVER, lambda f, n: f.stranded and f.moves and not f.unproven),
     (Verdict.MOVED_INEXACTLY, lambda f, n: f.stranded and f.moves),
     (Verdict.UNKNOWN_CLUSTER, lambda f, n: f.lacks_cluster),
-    (Verdict.NOT_MOVED, lambda f, n: not f.rows and f.original and (f.has_marks or not f.offsets)),
+    (Verdict.NOT_MOVED, lambda f, n: f.needs_move),
     (Verdict.ROWS_LOST, lambda f, n: not f.rows and f.has_marks),
     (Verdict.OTHER_CLIENT, lambda f, n: f.is_ahead(n, is_of_other_client) and not f.edited(n)),
     (Verdict.REWOUND, lambda f, n: f.is_ahead(n, is_marked) and not (f.moves and f.edited(n))),

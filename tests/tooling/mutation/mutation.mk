@@ -5,9 +5,10 @@ WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the other modules, only the files below.  FILE chooses any other one.
 MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch examples/saver_src \
-                   $(addprefix tools/,admin/settings archive backup/points backup/prune migrate/compare)
+                   $(addprefix tools/,admin/settings archive backup/points backup/prune backup/restore migrate migrate/compare)
 MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c))) \
                    consumer/checkpoint.c consumer/checkpoint_text.c consumer/merge.c consumer/source/history_put.c \
+                   tools/migrate/exactness.c tools/backup/restore/exactness.c \
                    $(patsubst %,tools/migrate/compare/%.c,cleanup keys policy retention) \
                    kafka/cluster/fetch/remote.c kafka/cluster/fetch/remote_size.c tools/admin/settings/retention.c \
                    $(patsubst %,tools/archive/%.c,carried commit descent expiry identity left_out manifest proof summary surplus) \
@@ -18,6 +19,7 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_examples/saver_src := tests/unit/saver/test_saver.c
+OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.
 JUDGES_kafka/cluster/fetch := tests/unit/kafka/cluster/test_remote.c

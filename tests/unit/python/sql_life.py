@@ -5,10 +5,11 @@ import itertools
 import re
 import shlex
 import sqlite3
+from concurrent.futures import ThreadPoolExecutor
 
 import logs
 import pytest
-from brokers import Cluster
+from brokers import Cluster, until
 
 import krc.sql
 
@@ -18,6 +19,12 @@ PARTITIONS = range(2)
 def command(*words):
     """It must succeed.  Returns its messages."""
     return logs.krc(*words, text=True).stderr
+
+
+def commands_in(message):
+    """Returns the words of each command that a message names, after "krc offsets"."""
+    lines = re.findall(r"krc offsets (.*? --(?:execute|strict))", str(message))
+    return [shlex.split(line) for line in lines]
 
 
 class Life(contextlib.ExitStack):
@@ -54,11 +61,28 @@ class Life(contextlib.ExitStack):
             self.append(self.cluster, self.topic, partition, values, commits)
             self.logs[partition] += values if commits is not False else []
 
-    def mirror(self, name):
+    def read(self, level="read_committed"):
+        values = [[] for _ in PARTITIONS]
+        with krc.Consumer(self.cluster.properties | {"isolation.level": level}) as consumer:
+            consumer.subscribe(self.topic, start=krc.EARLIEST, until=krc.PRESENT_END)
+            for batch in consumer:
+                values[batch.partition] += map(int, batch.value_bytes())
+        return values
+
+    def end_of(self, partition):
+        with krc.Consumer(self.cluster.properties) as consumer:
+            return consumer.log_offsets(self.topic, partition).high_watermark
+
+    def look(self, partitions=PARTITIONS):
+        """Another client of the group reads to the end, and saves nothing."""
+        for partition in partitions:
+            self.cluster.tell("commit", self.topic, partition, self.end_of(partition))
+
+    def mirror(self, name, contents=None):
         """Makes a copy without markers the present topic."""
-        self.origin = "-b", self.cluster.address
+        self.origin, self.old_cluster = ("-b", self.cluster.address), self.cluster
         self.old_name, self.topic, self.cluster = self.topic, name, self.new_cluster(name)
-        for partition, values in enumerate(self.logs):
+        for partition, values in enumerate(contents or self.logs):
             self.append(self.cluster, name, partition, values)
 
     # ---- Commands
@@ -79,29 +103,49 @@ class Life(contextlib.ExitStack):
             self.folder / str(next(self.numbers)),
             [*map(list, self.logs)],
         )
+        self.continue_backup()
+
+    def continue_backup(self):
         command("backup", "-b", self.cluster.address, "-t", self.topic, "--to", self.backup)
 
-    def restore(self, is_in_place):
+    def restore(self, is_in_place, *more):
         self.origin, self.old_name, self.logs = ("-d", self.backup), self.topic, self.saved_logs
         if is_in_place:
             self.cluster.tell("delete", self.topic)
         else:
             self.cluster = self.new_cluster()
-        command("restore", *self.origin, "-b", self.cluster.address, "--execute")
+        command("restore", *self.origin, "-b", self.cluster.address, "--execute", *more)
+
+    def obey(self, words, status=0):
+        """Runs a command of a refusal as it is printed, with only the addresses added."""
+        has_two_sides = words[0] in ("migrate", "translate")
+        addresses = self.sides()[:4] if has_two_sides else ("-b", self.cluster.address)
+        if words[0] == "translate":
+            self.export_rows()
+        return logs.krc("offsets", *words, *addresses, text=True, status=status, cwd=self.folder)
+
+    def export_rows(self):
+        columns = "topic,partition_id,next_offset"
+        rows = self.query(f"SELECT {columns} FROM krc_checkpoints WHERE topic = '{self.old_name}'")
+        lines = columns, *(",".join(map(str, row)) for row in rows)
+        (self.folder / "old.csv").write_text("\n".join(lines))
+        (self.folder / "new.csv").unlink(missing_ok=True)
+
+    def load_rows(self, warnings=""):
+        """Writes the translated offsets into the rows, or those that the warnings recommend."""
+        better = dict(re.findall(r"-(\d+), the consumer .* use offset (\d+) instead", warnings))
+        for line in (self.folder / "new.csv").read_text().split()[1:]:
+            topic, number, offset = line.split(",")
+            self.query(
+                f"UPDATE krc_checkpoints SET topic = '{topic}', checkpoint = NULL, "
+                f"next_offset = {better.get(number, offset)} "
+                f"WHERE topic = '{self.old_name}' AND partition_id = {number}"
+            )
 
     def translate(self, *more):
-        """Follows the advice of a refusal."""
-        old, new = (self.folder / f"{next(self.numbers)}.csv" for _ in range(2))
-        columns = "topic,partition_id,next_offset"
-        rows = self.query(f"SELECT {columns} FROM krc_checkpoints")
-        old.write_text("\n".join([columns, *(",".join(map(str, row)) for row in rows)]))
-        files = "--from-file", old, "--to-file", new
-        said = command("offsets", "translate", *files, *self.sides(), *more)
-        for topic, number, offset in (line.split(",") for line in new.read_text().split()[1:]):
-            self.query(
-                f"UPDATE krc_checkpoints SET topic = '{topic}', next_offset = {offset}, "
-                f"checkpoint = NULL WHERE partition_id = {number}"
-            )
+        files = "--from-file", "old.csv", "--to-file", "new.csv"
+        said = self.obey(["translate", *files, *self.sides()[4:], "--strict", *more]).stderr
+        self.load_rows()
         return said
 
     # ---- The service
@@ -130,14 +174,35 @@ class Life(contextlib.ExitStack):
             it.subscribe(self.topic, until=krc.PRESENT_END)
             it.run(save)
 
+    def catch_up_in_the_source(self):
+        copy = self.cluster, self.topic
+        self.cluster, self.topic = self.old_cluster, self.old_name
+        self.run()
+        self.cluster, self.topic = copy
+
+    @contextlib.contextmanager
+    def serving(self, how, *topics, more=None, **options):
+        properties = self.cluster.properties | (more or {})
+        with (
+            ThreadPoolExecutor() as pool,
+            krc.sql.Consumer(properties, self.connect, **options) as it,
+        ):
+            getattr(it, how)(*topics)
+            yield (run := pool.submit(it.run, save))
+        run.result()
+
+    def join(self, **options):
+        with self.serving("join", self.topic, **options) as run:
+            last = {log[-1] for log in self.logs}
+            until(lambda: run.done() or last <= set(self.saved()))
+
     def refuses(self, words, run=None):
         """Returns the commands that the refusal names.  It must have changed nothing."""
         before = self.group(), self.query("SELECT * FROM krc_checkpoints"), self.saved()
         with pytest.raises(krc.errors.MismatchError, match=words) as refusal:
             (run or self.run)()
         assert (self.group(), self.query("SELECT * FROM krc_checkpoints"), self.saved()) == before
-        commands = re.findall(r"krc offsets (.*? --execute)", str(refusal.value))
-        return [shlex.split(line) for line in commands]
+        return commands_in(refusal.value)
 
     def run_other_client(self):
         with (

@@ -2,11 +2,11 @@
 
 import contextlib
 import logging
-from concurrent.futures import ThreadPoolExecutor
 
+import logs
 import pytest
 from brokers import until
-from sql_life import Life, command, save
+from sql_life import Life, command, commands_in, save
 
 import krc.sql
 
@@ -30,37 +30,36 @@ def warnings(caplog):
     return [one.getMessage() for one in caplog.records if one.levelno >= logging.WARNING]
 
 
-@contextlib.contextmanager
-def running(life, how, *topics, more=None, **options):
-    properties = life.cluster.properties | (more or {})
-    with ThreadPoolExecutor() as pool, krc.sql.Consumer(properties, life.connect, **options) as it:
-        getattr(it, how)(*topics)
-        yield (run := pool.submit(it.run, save))
-    run.result()
-
-
-def join(life, **options):
-    with running(life, "join", life.topic, **options) as run:
-        last = {log[-1] for log in life.logs}
-        until(lambda: run.done() or last <= set(life.saved()))
-
-
 # ---- Other clients and commands
 
 
 def test_a_member_follows_another_client_only_if_it_is_told_to(life):
     life.run_other_client()
     life.produce()
-    life.refuses('group_offsets="follow"', lambda: join(life))
-    join(life, group_offsets="follow")
+    life.refuses('group_offsets="follow"', life.join)
+    life.join(group_offsets="follow")
     assert life.is_complete()
 
 
-@pytest.mark.parametrize("run", [Life.run, lambda life: join(life, group_offsets="ignore")])
+@pytest.mark.parametrize("run", [Life.run, lambda life: life.join(group_offsets="ignore")])
 def test_a_client_that_has_only_read_is_ignored(life, run):
     with life.undoing_the_database():
         life.run_other_client()
     run(life)
+    assert life.is_complete()
+
+
+def test_follow_names_the_offsets_that_it_skips(life, caplog):
+    life.look([1])
+    life.run(group_offsets="follow")
+    (warning,) = warnings(caplog)
+    assert "sales-1: skipping offsets 4 to 7" in warning
+
+
+def test_a_look_is_cured_without_a_change_of_the_code(life):
+    life.look()
+    life.obey(*life.refuses("another client has committed", life.join))
+    life.join()
     assert life.is_complete()
 
 
@@ -167,8 +166,7 @@ def test_a_copy_under_a_prefix_waits_for_its_migration(life, is_synced):
     life.mirror("old.sales")
     if is_synced:
         life.cluster.tell("commit old.sales 0 1 krc.sql")
-    migrate, _ = life.refuses("for a cutover")
-    command("offsets", *migrate, *life.sides()[:4])
+    life.obey(life.refuses("for a cutover")[0])
     assert completes(life)
 
 
@@ -208,7 +206,171 @@ def test_rows_stay_with_an_original_in_the_same_cluster(life):
     life.refuses("rows")
 
 
+def test_a_look_at_a_copy_gets_a_warning_that_leads_back(life, caplog):
+    life.mirror("old.sales")
+    life.look()
+    life.run()
+    life.obey(*commands_in(*warnings(caplog)))
+    life.query("DELETE FROM krc_checkpoints WHERE topic = 'old.sales'")
+    assert completes(life)
+
+
+@pytest.mark.parametrize("offset", [1, 5])
+def test_unmarked_offsets_of_a_copy_are_refused_in_a_marked_group(life, offset):
+    life.mirror("old.sales")
+    life.cluster.tell("commit t 0 0 krc.sql")
+    life.cluster.tell("commit old.sales 0", offset)
+    life.obey(life.refuses("for a cutover")[0])
+    assert completes(life)
+
+
+@pytest.mark.parametrize("verb", ["reset", "import"])
+def test_an_operators_offsets_count_in_a_marked_group(life, caplog, verb):
+    life.mirror("old.sales")
+    life.cluster.tell("commit t 0 0 krc.sql")
+    (file := life.folder / "offsets.csv").write_text("g,old.sales,0,3\ng,old.sales,1,3")
+    words = [file] if verb == "import" else ["-gg", "-told.sales", "--to-offset", 3]
+    life.offsets(verb, *words, "--execute")
+    assert {at.metadata for at in life.group().values()} == {"krc-reset"}
+    assert completes(life) and not warnings(caplog)
+
+
+@pytest.mark.parametrize("name", ["sales", "old.sales"])
+def test_the_printed_migration_overrides_mirrormakers_offsets(life, name):
+    life.mirror(name)
+    life.cluster.tell("commit", name, "0 5 krc.sql")
+    life.obey(life.refuses("krc offsets migrate")[0])
+    assert completes(life)
+
+
+def test_a_cluster_that_has_moved_with_its_offsets(life):
+    life.cluster.tell("identify elsewhere")
+    life.refuses("the checkpoint is from cluster")
+    assert completes(
+        life, properties=life.cluster.properties | {"offset.store.moved.cluster": True}
+    )
+
+
+@pytest.mark.parametrize("kind", ["aborted", "open", "retried"])
+def test_copies_of_uncommitted_records_are_refused(life, kind):
+    life.cluster.tell("produce sales 0 1", logs.TIME + 99, "k 99")
+    if kind != "open":
+        life.cluster.tell("mark sales 0 1 0")
+    if kind == "retried":
+        life.append(life.cluster, "sales", 0, [99], commits=True)
+    life.mirror("sales", life.read("read_uncommitted"))
+    for _ in range(2):  # the second run has only the report
+        said = life.migrate("--report", life.folder / "report")
+        assert "group g would get 1 record that the source has aborted" in said
+    assert "catch up in the source" in life.obey(*life.refuses("aborted ones"), status=3).stderr
+
+
+def test_no_offset_is_named_that_skips_an_open_transaction(life):
+    life.run()
+    life.cluster.tell("produce sales 0 1", logs.TIME + 99, "k 99")
+    life.mirror("sales", life.read("read_uncommitted"))
+    assert "use offset" not in life.obey(life.refuses("translate")[-1], status=3).stderr
+
+
+def test_any_group_is_warned_of_aborted_records(life):
+    life.look()
+    life.produce()
+    life.produce(commits=False)
+    life.mirror("sales", life.read("read_uncommitted"))
+    assert "would get 6 records that the source has aborted" in life.migrate()
+
+
+def test_a_row_at_0_gets_no_aborted_records(tmp_path):
+    with Life(tmp_path) as life:
+        life.run()
+        for commits in True, False, True:
+            life.produce(commits=commits)
+        life.mirror("sales", life.read("read_uncommitted"))
+        life.migrate()
+        life.refuses("aborted ones")
+
+
+def test_rows_at_0_follow_a_sound_copy(tmp_path):
+    with Life(tmp_path) as life:
+        life.run()
+        life.produce(partitions=[0])
+        life.mirror("sales")
+        assert "takes the new offsets over" in life.migrate() and completes(life)
+
+
+def test_a_moved_producer_is_not_taken_for_aborted_records(life):
+    life.produce(commits=False)
+    life.mirror("sales")
+    life.produce()
+    assert "aborted" not in life.migrate() and completes(life)
+
+
+@pytest.mark.parametrize("flaw", ["expired", "copied twice", "aborted"])
+def test_a_translation_names_the_offset_that_repeats_nothing(life, flaw):
+    life.produce(commits=False, partitions=[0])
+    if flaw != "copied twice":
+        life.run()
+    first, second = life.read("read_uncommitted" if flaw == "aborted" else "read_committed")
+    if flaw == "expired":
+        life.cluster.tell("trim sales 0", life.end_of(0))
+    life.mirror("sales", [first * (2 if flaw == "copied twice" else 1), second])
+    life.migrate()
+    (translate,) = life.refuses("neither repeats nor skips")
+    assert "use offset" in life.obey([it for it in translate if it != "--strict"]).stderr
+    life.load_rows(life.obey(translate, status=3).stderr)
+    life.produce()
+    assert completes(life)
+
+
+def test_no_offset_is_named_that_skips_a_moved_producers_record(life):
+    life.mirror("sales", [[*life.logs[0], 99, *life.logs[0]], life.logs[1]])
+    said = life.obey(life.refuses("translate")[-1], status=3).stderr
+    assert "may reprocess up to 6 records" in said and "use offset" not in said
+
+
 # ---- Disasters
+
+
+@pytest.mark.parametrize("more", [[], ["--force"], ["--no-groups"]])
+def test_a_restore_does_not_write_to_a_running_service(life, more):
+    life.back_up()
+    restore = "restore", "-d", life.backup, "-b", life.cluster.address, *more
+    with life.serving("join", "sales"), krc.Consumer(life.cluster.properties) as judge:
+        until(life.is_complete)
+        life.cluster.tell("delete sales")
+        command(*restore)
+        assert b"--allow-members" in logs.krc(*restore, "--execute", status=1).stderr
+        assert judge.partitions() == [("t", 0)]
+        logs.krc(*restore, "--execute", "--allow-members", status=None)
+        assert life.read() == life.logs
+
+
+def test_a_finished_restore_can_be_repeated_beside_the_service(life):
+    life.back_up()
+    life.restore(is_in_place=True)
+    with life.serving("join", "sales"):
+        until(life.is_complete)
+        command("restore", *life.origin, "-b", life.cluster.address, "--execute")
+
+
+def test_a_restore_beside_the_original_names_the_groups(life):
+    life.back_up()
+    restore = "restore", "-d", life.backup, "--map-topic", "sales=again", "-b"
+    said = command(*restore, life.cluster.address)
+    assert said.count("group g gets offsets in topic again") == said.count("--no-groups") == 1
+    assert "--no-groups" not in command(*restore, life.new_cluster().address)
+
+
+@pytest.mark.parametrize("start", [4, 6])
+def test_a_topic_as_it_was_must_have_the_unread_records(life, start):
+    life.back_up()
+    life.cluster.tell("trim sales 0", start)
+    life.continue_backup()
+    life.restore(True, "--as-it-was")
+    if start > 4:
+        life.refuses("neither repeats nor skips")
+        life.restore(is_in_place=True)
+    assert completes(life)
 
 
 @pytest.mark.parametrize("is_in_place", [False, True])
@@ -317,12 +479,12 @@ def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_run
     query = "SELECT topic, partition_id, from_offset, to_offset, reason FROM krc_losses"
     if not is_running:
         life.cluster.tell("delete sales")
-    with running(life, how, "sales", "t"):
+    with life.serving(how, "sales", "t"):
         if is_running:
             until(lambda: {at.offset for at in life.group().values()} == {8})
             life.cluster.tell("delete sales")
         until(lambda: life.query("SELECT * FROM krc_checkpoints WHERE token LIKE 'deleted-%'"))
-    with running(life, how, "sales", "t"), krc.Consumer(life.cluster.properties) as judge:
+    with life.serving(how, "sales", "t"), krc.Consumer(life.cluster.properties) as judge:
         for end in range(1, 5):
             life.append(life.cluster, "t", 0, [end])
             until(lambda e=end: getattr(judge.committed([("t", 0)])["t", 0], "offset", 0) == e)
@@ -334,7 +496,7 @@ def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_run
 def test_latest_reads_a_topic_that_appears_later(life):
     life.cluster.tell("delete t")
     more = {"auto.offset.reset": "latest", "metadata.max.age.ms": 50}
-    with running(life, "subscribe", "^.*sales", more=more):
+    with life.serving("subscribe", "^.*sales", more=more):
         until(life.is_complete)
         with contextlib.closing(life.connect()) as lock:
             lock.execute("BEGIN EXCLUSIVE")  # the records come before the first row

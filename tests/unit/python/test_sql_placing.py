@@ -8,6 +8,7 @@ from sql_stage import A, B, Stage, U, error_in
 
 from krc import errors
 from krc.sql._deletions import is_subscribed
+from krc.sql._marks import Identity
 from krc.sql._source import Source
 
 DIRECTORY = {"log.dirs": "logs", "group.id": "g"}
@@ -195,7 +196,7 @@ def test_another_client_is_followed_only_on_request(stage, caplog, how, choice, 
     with pytest.raises(errors.MismatchError, match="group_offsets"):
         stage.run()
     assert stage.open(how, group_offsets=choice).run().saved() == {A: saved, B: [0, 1]}
-    assert len(stage.sizes) == 1 and ("another client" in caplog.text) == (choice == "follow")
+    assert len(stage.sizes) == 1 and ("offsets 0 to 0" in caplog.text) == (choice == "follow")
 
 
 @pytest.mark.parametrize(
@@ -285,6 +286,39 @@ def test_a_copy_without_offsets_is_not_read_again(stage):
     stage.offsets.clear()
     with pytest.raises(errors.MismatchError, match="for a cutover"):
         stage.open(topics="old.t").run()
+
+
+@pytest.mark.parametrize("metadata", ["", "krc.sql"])
+def test_another_clients_offsets_in_a_copy_are_never_taken_silently(stage, caplog, metadata):
+    cut_over(stage, "old.t")
+    stage.commit(("old.t", 0), 1)
+    stage.create("u", 0, 0)
+    stage.commit(U, 0, metadata)
+    with pytest.raises(errors.MismatchError) if metadata else contextlib.nullcontext():
+        stage.open(topics="old.t").run()
+    assert ("at another client's offsets" in caplog.text) == (not metadata)
+
+
+def test_a_faster_members_mark_does_not_turn_the_warning_into_a_refusal(stage):
+    cut_over(stage, "old.t")
+    stage.commit(("old.t", 0), 1)
+    stage.at("committed", None, lambda: stage.commit(("old.t", 0), 1, "krc.sql"))
+    assert stage.open(topics="old.t").run().saved() == {("old.t", 0): [1]}
+
+
+def test_the_way_back_without_offsets_gets_a_warning(stage, caplog):
+    stage.set_rows({("old.t", 0): 1})
+    stage.cluster = "there"
+    assert stage.run() and 'starts "t" by auto.offset.reset' in caplog.text
+
+
+def test_libkrc_decides_about_the_rows_of_another_cluster(stage, monkeypatch):
+    stage.set_rows({A: 0, B: 0})
+    stage.cluster = "there"
+    with pytest.raises(errors.MismatchError, match="krc offsets migrate -g g -t t --force"):
+        stage.run()
+    monkeypatch.setattr("sql_stage.identity_of", lambda _: Identity())
+    assert stage.open().run().is_complete()
 
 
 def test_a_takeover_frees_the_old_name_for_a_local_topic(stage):

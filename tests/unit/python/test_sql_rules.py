@@ -29,11 +29,11 @@ def moved(name="t", source="old@5", target="new@3", exact=1):
     return at(3, f"krc.sql moved topic={name} from={source} to={target} exact={exact}")
 
 
-def case(verdict, rows, *offsets, topic="t", here=HERE, present=()):
+def case(verdict, rows, *offsets, topic="t", here=HERE, present=(), marks=False):
     """`rows` are those of "t", or a dict of them by topic."""
     topics = rows if isinstance(rows, dict) else {"t": rows}
     topics = {name: dict(enumerate(own)) for name, own in topics.items()}
-    return verdict, (topic, here, dict(enumerate(offsets)), topics, present)
+    return verdict, (topic, here, dict(enumerate(offsets)), topics, present, marks)
 
 
 FOREIGN, DELETED, REBUILT = row(5, "old", "there"), row(5, "old"), row(5, "old", "")
@@ -42,6 +42,8 @@ CASES = [
     case("TAKE_OVER", [DELETED, row(0, "old")], moved()),
     case("TAKE_OVER", [FOREIGN], moved(), topic="copy"),
     case("TAKE_OVER", [FOREIGN], moved(), moved(name="other"), topic="copy"),
+    case("TAKE_OVER", [row(0, "old")], moved()),
+    case("MOVED_INEXACTLY", [row(0, "old")], moved(source="old@0", exact=0)),
     case("MOVED_INEXACTLY", [DELETED, row(1, "old")], moved()),
     case("MOVED_INEXACTLY", [DELETED, row()], moved(), moved()),
     case("MOVED_INEXACTLY", [FOREIGN], moved(exact=0)),
@@ -54,6 +56,10 @@ CASES = [
     case("NOT_MOVED", [FOREIGN], marked(3), topic="a.t"),
     case("NOT_MOVED", {"a.t": [FOREIGN]}, marked(3)),
     case("NOT_MOVED", [Checkpoint(0), FOREIGN], topic="a.t"),
+    case("NOT_MOVED", [FOREIGN], at(3), topic="a.t", marks=True),
+    case("NOT_MOVED", [FOREIGN], at(3, "krc-reset"), at(3), topic="a.t", marks=True),
+    case("NOT_MOVED", {"a.t": [FOREIGN]}, at(3), marks=True),
+    case("NOT_MOVED", {"b.a.t": [FOREIGN], "t": [FOREIGN]}, topic="a.t"),
     case("ROWS_LOST", {}, moved()),
     case("ROWS_LOST", {"other": [FOREIGN]}, marked(3)),
     case("ROWS_LOST", [DELETED], moved(), topic="copy", present={"old"}),
@@ -78,6 +84,7 @@ CASES = [
     case("CONTINUE", [Checkpoint(2)], moved()),
     case("CONTINUE", {"t": [FOREIGN], "a.t": [row()]}, moved(), topic="a.t"),
     case("CONTINUE", [FOREIGN], at(3), topic="a.t"),
+    case("CONTINUE", [FOREIGN], at(3, "krc-reset"), topic="a.t", marks=True),
     case("CONTINUE", [FOREIGN], topic="at"),
     case("CONTINUE", [row()], topic="a.t"),
     case("CONTINUE", {"a.t": [FOREIGN]}),

@@ -43,7 +43,7 @@ const char *krc_service_outcome_text(enum krc_service_outcome outcome)
             "it stopped until the offsets are committed",
         [KRC_SERVICE_REFUSES] = "and may refuse to start, because not all of its new offsets are "
                                 "proven to repeat and skip "
-                                "nothing: translate its rows with krc offsets translate then",
+                                "nothing: follow the advice in its refusal then",
         [KRC_SERVICE_UNMARKED] =
             "and may save its records again, because its metadata is dropped: run this again for "
             "that group, and keep the metadata",
@@ -61,23 +61,44 @@ void krc_warn_of_service_store(const krc_admin *admin)
                        admin->store);
 }
 
-void krc_plan_unmark_services(const krc_admin *admin, krc_plan *plan)
+/* Returns whether the group has a marked offset in any topic.  The list is sorted by group, and
+ * `*next` is the first row that an earlier call has not passed. */
+static bool has_marked_offset(const krc_committed_list *offsets, const char *group, size_t *next)
 {
-    const char *named = NULL;
-    krc_warn_of_service_store(admin);
-    for (size_t i = 0; admin->store == NULL && i < plan->count; i++) {
-        const struct krc_change *c = &plan->list[i].change;
+    const struct krc_committed *row;
+    for (; (row = krc_committed_at(offsets, *next)) != NULL && strcmp(row->group, group) <= 0;
+         ++*next)
+        if (strcmp(row->group, group) == 0 && krc_is_service_mark(row->metadata))
+            return true;
+    return false;
+}
+
+static void unmark_group(const krc_admin *admin, const krc_plan *plan, struct krc_planned *first,
+                         const struct krc_planned *end)
+{
+    bool was_moved = false;
+    for (struct krc_planned *p = first; p < end; p++) {
+        const struct krc_change *c = &p->change;
         const struct krc_committed *old =
             krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
-        if (!krc_is_service_mark(plan->list[i].metadata) &&
-            (old == NULL || !krc_is_service_mark(old->metadata)))
-            continue;
-        bool was_moved = old != NULL && old->metadata != NULL &&
-                         strstr(old->metadata, SERVICE_MARK " moved") != NULL;
-        plan->list[i].metadata = RESET_MARK;
-        if (named == NULL || strcmp(named, c->group) != 0)
-            krc_admin_warn(admin, KRC_SERVICE_MESSAGE, c->group,
-                           was_moved ? TABLE_DECIDES MOVE_ERASED : TABLE_DECIDES);
-        named = c->group;
+        was_moved |= old != NULL && old->metadata != NULL &&
+                     strstr(old->metadata, SERVICE_MARK " moved") != NULL;
+        p->metadata = RESET_MARK;
+    }
+    krc_admin_warn(admin, KRC_SERVICE_MESSAGE, first->change.group,
+                   was_moved ? TABLE_DECIDES MOVE_ERASED : TABLE_DECIDES);
+}
+
+void krc_plan_unmark_services(const krc_admin *admin, krc_plan *plan)
+{
+    size_t next_old = 0;
+    krc_warn_of_service_store(admin);
+    for (size_t i = 0; admin->store == NULL && i < plan->count;) {
+        struct krc_planned *first = &plan->list[i];
+        bool is_service = has_marked_offset(plan->old_offsets, first->change.group, &next_old);
+        for (; i < plan->count && strcmp(plan->list[i].change.group, first->change.group) == 0; i++)
+            is_service |= krc_is_service_mark(plan->list[i].metadata);
+        if (is_service)
+            unmark_group(admin, plan, first, plan->list + i);
     }
 }

@@ -1,7 +1,7 @@
 /*
  * The commit metadata of a service that keeps its positions in the table krc_checkpoints.  The tools
  * never open its database, so this metadata is all that they and the service know of each other.
- * docs/reference/continuing.md has the three forms.
+ * docs/internals/services.md has the three forms.
  */
 #ifndef KRC_ADMIN_GROUPS_SERVICE_MARK_H
 #define KRC_ADMIN_GROUPS_SERVICE_MARK_H
@@ -34,7 +34,8 @@ enum krc_service_outcome {
 
 const char *krc_service_outcome_text(enum krc_service_outcome outcome);
 
-/* For a reset or an import: replaces the marks in a plan, and warns that the table decides. */
+/* For a reset or an import: marks each change of a service's group as an operator's choice, and
+ * warns that the table decides. */
 void krc_plan_unmark_services(const krc_admin *admin, krc_plan *plan);
 
 /* Warns if the handle's offset store is the database of such a service. */

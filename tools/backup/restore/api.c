@@ -4,6 +4,7 @@
 #include "admin/calls.h"
 #include "backup/restore/earlier_point.h"
 #include "backup/restore/own_point.h"
+#include "backup/restore/services.h"
 #include "backup/restore/standby.h"
 #include "backup/restore/survey.h"
 #include "consumer/config/derive.h"
@@ -191,7 +192,7 @@ static int plan(krc_restore *r)
                           KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
                           KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
                           KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION) |
-                          KRC_USES(DROP_METADATA) | KRC_USES(STANDBY);
+                          KRC_USES(DROP_METADATA) | KRC_USES(STANDBY) | KRC_USES(ALLOW_MEMBERS);
     KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(r->error, KRC_E_STATE,
@@ -309,6 +310,8 @@ static int execute(krc_restore *r)
         KRC_TRY(connect_to_target(r));
     if (r->topic_count == 0) /* all are stuck */
         return krc_restore_unmark_point(r, NULL);
+    if (!r->allows_members)
+        KRC_TRY(krc_restore_refuse_running_services(r));
     krc_restore_connect_ahead(r);
     if (r->backup.keeps_to_point &&
         !r->marks.is_read) /* finds their coordinator before any change */

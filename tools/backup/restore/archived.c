@@ -88,6 +88,7 @@ static int add_archived_part(struct krc_restore_input *b, const struct krc_archi
     part->history = h->number;
     part->topic_id = h->topic_id;
     part->was_truncated = h->cause == KRC_HISTORY_TRUNCATED;
+    part->is_filtered = h->manifest->settings.is_filtered;
     part->is_saved_anew = krc_is_new_full_copy(h);
     part->saved_from = part->was_truncated || h->manifest->settings.is_shared ? 0 : h->account.from;
     part->expired_until = end_of_expired(b, p);

@@ -160,6 +160,7 @@ static int read_group(struct group_set *w, struct target_group *g)
             krc_committed_find(w->offsets, c->group, c->topic, c->partition);
         c->old_offset = old == NULL ? -1 : old->offset;
         g->rows[i].had_metadata = old != NULL && old->metadata != NULL && old->metadata[0] != '\0';
+        g->rows[i].exists = group != NULL;
         g->rows[i].reads_original =
             krc_committed_find(w->offsets, c->group, g->rows[i].topic->name, c->partition) != NULL;
     }

@@ -51,13 +51,14 @@ struct krc_input_part {
     struct krc_uuid topic_id;
     /* The log was truncated, so its first records come from an earlier history. */
     bool was_truncated;
+    bool is_filtered;   /* the archive has only the records that a filter has selected */
     bool is_saved_anew; /* the history before is another copy of the same log */
     bool is_doubtful; /* there are several histories, and saved offsets may belong to any of them */
     /* The offset at which the replay began, or 0 if it is unknown. */
     int64_t saved_from;
     /* All pruned offsets are below this offset. */
     int64_t expired_until;
-    /* With as-it-was, no group continues below this offset, although a standby has earlier records. */
+    /* With as-it-was, no group continues below this offset, even if a standby has earlier records. */
     int64_t deleted_until;
     /* From this offset on, a later history has different records. */
     int64_t current_until;

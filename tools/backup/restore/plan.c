@@ -374,6 +374,8 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(keep_label(r, KRC_OPTION_SAVED_RETENTION, &r->retention_label));
     r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
     KRC_TRY(keep_label(r, KRC_OPTION_DROP_METADATA, &r->metadata_label));
+    r->allows_members = krc_option_number(r->options, KRC_OPTION_ALLOW_MEMBERS);
+    KRC_TRY(keep_label(r, KRC_OPTION_ALLOW_MEMBERS, &r->members_label));
     KRC_TRY(keep_label(r, KRC_OPTION_STANDBY, &r->standby_label));
     KRC_TRY(krc_arena_keep(&r->arena, &r->store_path, store, r->error));
     KRC_TRY(krc_restore_open_store(r, false));

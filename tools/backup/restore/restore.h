@@ -148,8 +148,8 @@ struct krc_restore {
     krc_config *config;
     /* `store_path` is NULL if there is no store. */
     const char *store_path, *force_label, *exclude_label, *retention_label, *metadata_label,
-        *standby_label;
-    bool forces, wants_saved_retention, drops_metadata, has_alter_api;
+        *standby_label, *members_label;
+    bool forces, wants_saved_retention, drops_metadata, allows_members, has_alter_api;
     bool follows; /* the option "standby" */
     /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
     bool needs_point;
@@ -423,6 +423,7 @@ struct krc_restore_group {
     int64_t source;
     /* In the target, the group has a committed offset under the topic's old name. */
     bool reads_original;
+    bool exists;       /* the target knows the group */
     bool had_metadata; /* the offset that the group had in the target came with metadata */
     /* The offsets that a restore with this store has committed last, and is about to commit; -1: none. */
     int64_t own_offset, next_offset;

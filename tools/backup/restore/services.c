@@ -1,24 +1,14 @@
 /*
- * Turns the saved marks of services into moves (admin/groups/service_mark.h).
+ * Turns the saved marks of services into moves (admin/groups/service_mark.h), and keeps a restore
+ * from writing to a running service.
  */
 #include "backup/restore/services.h"
 
+#include "admin/groups/group_cluster.h"
 #include "admin/groups/service_mark.h"
+#include "admin/groups/subscribers.h"
 #include "archive/identity.h"
-
-/* A loss that the group had already passed does not matter to it. */
-static bool lacks_unread_records(const krc_restore *r, const struct krc_restore_group *g)
-{
-    const struct krc_input_part *part = g->partition->part;
-    const struct krc_finding *f;
-    int64_t lost_until = part->is_incomplete ? INT64_MAX : 0, known_until = -1;
-    for (size_t i = 0; part->is_incomplete && (f = krc_finding_at(&r->findings, i)) != NULL; i++)
-        if (f->severity >= KRC_FINDING_INCOMPLETE && f->partition == part->partition &&
-            f->topic != NULL && strcmp(f->topic, part->topic) == 0)
-            lost_until = known_until = krc_greatest(known_until, f->to < 0 ? INT64_MAX : f->to);
-    return g->source < lost_until || g->source < part->saved_from ||
-           g->source < part->expired_until || g->source < part->late_start;
-}
+#include "backup/restore/exactness.h"
 
 static enum krc_service_outcome outcome_for_service(const krc_restore *r,
                                                     const struct krc_restore_group *g)
@@ -28,9 +18,7 @@ static enum krc_service_outcome outcome_for_service(const krc_restore *r,
         return KRC_SERVICE_NONE;
     if (r->drops_metadata)
         return KRC_SERVICE_UNMARKED;
-    return krc_uuid_is_zero(id) || g->source != g->saved->offset || lacks_unread_records(r, g)
-               ? KRC_SERVICE_REFUSES
-               : KRC_SERVICE_FOLLOWS;
+    return krc_is_exact_restore(r, g) ? KRC_SERVICE_FOLLOWS : KRC_SERVICE_REFUSES;
 }
 
 static int name_service(krc_restore *r, const struct krc_restore_group *first,
@@ -40,7 +28,8 @@ static int name_service(krc_restore *r, const struct krc_restore_group *first,
     if (first->has_members)
         KRC_TRY(KRC_REPORT(r, WARNING, KRC_IN_GROUP(group), KRC_SERVICE_MESSAGE, group,
                            "and has members in the target, which would save the restored records "
-                           "again: stop them until the restore is complete"));
+                           "again if they read the restored topics: in that case, stop them until "
+                           "the restore is complete"));
     return krc_report(&r->findings,
                       outcome == KRC_SERVICE_FOLLOWS ? KRC_FOUND_NOTE : KRC_FOUND_WARNING,
                       KRC_IN_GROUP(group), r->error, KRC_SERVICE_MESSAGE, group,
@@ -78,4 +67,59 @@ int krc_restore_mark_service(const krc_restore *r, const struct krc_restore_grou
         return KRC_OK;
     *metadata = krc_format_service_move(texts, &move);
     return *metadata != NULL ? KRC_OK : krc_fail_nomem(r->error, sizeof move);
+}
+
+/* ---- Running services ------------------------------------------------------------------------ */
+
+/* Lists each service with the topics that this run writes to, as the index of the topic. */
+static int list_services(const krc_restore *r, krc_committed_list *services)
+{
+    const struct krc_committed *row;
+    for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
+        if (!krc_restore_lacks_records(t))
+            continue;
+        for (size_t i = 0; (row = krc_committed_at(t->saved.offsets, i)) != NULL; i++)
+            if (krc_is_service_mark(row->metadata) &&
+                krc_committed_find(services, row->group, t->name, 0) == NULL)
+                KRC_TRY(
+                    krc_committed_put(services, row->group, t->name, 0, t - r->topics, r->error));
+    }
+    return KRC_OK;
+}
+
+/* Under its old name, a topic may match a pattern that the coordinator does not know. */
+static int refuse_if_read(krc_restore *r, const struct krc_group *group,
+                          const struct krc_restore_topic *t)
+{
+    if (group == NULL || group->member_count == 0)
+        return KRC_OK;
+    int would_read = strcmp(t->name, t->to_name) == 0
+                         ? 1
+                         : krc_group_may_subscribe(r->client, group, t->to_name, r->error);
+    if (would_read <= 0)
+        return would_read;
+    return krc_fail(r->error, KRC_E_BUSY,
+                    "cannot restore topic %s: group %s is a running service (krc.sql), which would "
+                    "save the records again; stop its members until the restore is complete, or "
+                    "use %s if they do not read this topic",
+                    t->to_name, group->id, r->members_label);
+}
+
+int krc_restore_refuse_running_services(krc_restore *r)
+{
+    const struct krc_committed *row;
+    krc_committed_list *services = krc_committed_list_new(), *offsets = krc_committed_list_new();
+    krc_group_list *groups = krc_group_list_new();
+    int rc = services == NULL || offsets == NULL || groups == NULL
+                 ? krc_fail_nomem(r->error, sizeof *services)
+                 : list_services(r, services);
+    if (rc >= 0 && krc_committed_count(services) > 0)
+        rc = krc_groups_read_listed(r->client, services, offsets, groups, r->error);
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(services, i)) != NULL; i++)
+        rc = refuse_if_read(r, krc_group_find(groups, row->group), &r->topics[row->offset]);
+    krc_group_list_free(groups);
+    krc_committed_list_free(offsets);
+    krc_committed_list_free(services);
+    /* A drill needs no right on groups, and any other plan has named the groups that it cannot read. */
+    return rc == KRC_E_REFUSED || rc == KRC_E_UNSUPPORTED ? KRC_OK : rc;
 }

@@ -79,18 +79,27 @@ static void note_deleted_records(krc_restore *r)
 
 /* ---- Groups ---------------------------------------------------------------------------------- */
 
+static bool is_beside_original(const krc_restore *r, const struct krc_restore_group *g)
+{
+    const struct krc_log_place *place = g->partition->part->place;
+    bool is_own_cluster = place != NULL && place->cluster_id[0] != '\0' &&
+                          strcmp(place->cluster_id, krc_cluster_name(r->logs)) == 0;
+    return strcmp(g->topic->name, g->topic->to_name) != 0 && (g->reads_original || is_own_cluster);
+}
+
 static void note_drill(krc_restore *r)
 {
+    const char *named = NULL;
     for (size_t i = 0; i < r->group_count; i++) {
         const struct krc_restore_group *g = &r->groups[i];
-        if (g->change.old_offset < 0 && g->reads_original) {
-            RESTORE_NOTE(r, g->topic->name,
-                         "groups keep their names, so group %s gets offsets in topic %s; for a "
-                         "test restore that changes no group, use %s",
-                         g->change.group, g->topic->to_name,
-                         krc_option_label(r->options, KRC_OPTION_NO_GROUPS));
-            return;
-        }
+        if (!g->exists || g->change.old_offset >= 0 || !is_beside_original(r, g) ||
+            (named != NULL && strcmp(named, g->change.group) == 0))
+            continue;
+        named = g->change.group;
+        RESTORE_NOTE(r, g->topic->name,
+                     "groups keep their names, so group %s gets offsets in topic %s; for a "
+                     "test restore that changes no group, use %s",
+                     named, g->topic->to_name, krc_option_label(r->options, KRC_OPTION_NO_GROUPS));
     }
 }
 
@@ -153,8 +162,7 @@ int krc_restore_report_side_effects(krc_restore *r)
         note_deleted_records(r);
     if (!krc_input_wants_groups(&r->backup))
         return KRC_OK;
-    if (krc_option_text(r->options, KRC_OPTION_TOPIC_PREFIX) != NULL)
-        note_drill(r);
+    note_drill(r);
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++)
         if (krc_restore_is_untouched(t) && strcmp(t->name, t->to_name) == 0)
             return check_unselected_inputs(r, t);

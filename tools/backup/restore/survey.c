@@ -56,7 +56,7 @@ static int start_at_log_start(struct krc_restore_input *b, struct krc_input_part
                           "its log start offsets",
                           part->topic, krc_option_label(b->options, KRC_OPTION_AS_IT_WAS),
                           (long long)b->point.id);
-    part->deleted_until = krc_has_checkpoint(part) ? range.from : 0;
+    part->deleted_until = range.from;
     if (range.from == 0 || (krc_has_checkpoint(part) && part->from >= range.from))
         return KRC_OK;
     KRC_TRY(apply_start(b, part, &range, error));

@@ -2,7 +2,7 @@
  * Counts what a group will miss or read again in the copy of its original log (FROM).
  *
  * Three passes fill a table of contents: FROM's unread records, the copy from the place on, and, if
- * the copy has anything else, FROM's processed records.  audit.h has the rules.
+ * the copy has anything else, FROM's processed and aborted records.  audit.h has the rules.
  */
 #include "migrate/match/audit.h"
 
@@ -20,6 +20,7 @@ struct entry {
     int64_t offset;  /* of the first record of FROM with it; -1: none was found */
     int64_t copies;  /* in the copy, other than those that are in step */
     int32_t unread;  /* in FROM, likewise */
+    int32_t aborted; /* in FROM, including those after its last stable offset */
     uint32_t first;  /* the index of the first unread record with it */
     uint32_t reach;  /* the cursor's furthest position after a copy of it */
     bool is_done;    /* FROM has it below the committed offset */
@@ -49,8 +50,9 @@ struct auditing {
     int64_t last_at;  /* the offset of its last record */
     int64_t earliest; /* timestamp of the copy's records that are out of step */
 
-    bool may_be_gone; /* FROM may have lost the original of such a record */
-    bool has_aborted; /* or have aborted it */
+    int64_t originals_from; /* FROM has no original of such a record before this offset */
+    bool may_be_gone;       /* FROM may have lost the original of such a record */
+    bool has_aborted;       /* or have aborted it */
 };
 
 /* ---- The table ------------------------------------------------------------------------------- */
@@ -213,12 +215,78 @@ static int read_processed(struct auditing *a, krc_error *error)
     if (s->window.count > 0)
         from = s->window.begins ? start : krc_least(from, s->window.marks[0].offset);
     KRC_TRY(krc_migrate_log_read(s->from, from, s->committed, take_processed, a, &unseen, error));
+    a->originals_from = krc_least(from, s->committed);
     a->may_be_gone = unseen.gone > 0 || (from == start && start > 0);
     a->has_aborted = unseen.aborted > 0;
     return KRC_OK;
 }
 
+static int subtract_committed(void *arg, const struct krc_mark *mark, krc_error *error)
+{
+    struct entry *entry = find(arg, mark);
+    (void)error;
+    if (entry != NULL)
+        entry->aborted--;
+    return 0;
+}
+
+static int add_uncommitted(void *arg, const struct krc_mark *mark, krc_error *error)
+{
+    struct entry *entry = find(arg, mark);
+    (void)error;
+    if (entry != NULL)
+        entry->aborted++;
+    return 0;
+}
+
+/* Returns how many copies no committed record of FROM explains. */
+static int64_t surplus_of(const struct entry *e)
+{
+    return e->is_done ? 0 : krc_greatest(e->copies - e->unread, 0);
+}
+
+static bool has_surplus(const struct auditing *a)
+{
+    for (size_t i = 0; i < a->count; i++)
+        if (surplus_of(&a->entries[i]) > 0)
+            return true;
+    return false;
+}
+
+/* An aborted record may equal its committed retry, so the two isolation levels are subtracted. */
+static int read_aborted_originals(struct auditing *a, krc_error *error)
+{
+    struct krc_migrate_log *from = a->search->from;
+    int64_t start = a->originals_from, until = a->audit->is_partial ? a->unread_end : INT64_MAX;
+    int64_t undecided = krc_greatest(from->log.high_watermark - from->log.last_stable_offset, 0);
+    struct krc_unseen unseen;
+    krc *uncommitted;
+    if (from->options->foreign == KRC_FOREIGN_UNCHECKED || !has_surplus(a))
+        return KRC_OK;
+    KRC_TRY(krc_migrate_log_read(from, start, until, subtract_committed, a, &unseen, error));
+    if (unseen.aborted == 0 && undecided == 0)
+        return KRC_OK;
+    struct krc_migrate_log whole = *from;
+    whole.log.last_stable_offset += undecided;
+    KRC_TRY(from->options->open_uncommitted(from->options->arg, &uncommitted, error));
+    return krc_migrate_log_read_aside(&whole, uncommitted, start, until, add_uncommitted, a, error);
+}
+
 /* ---- Counting -------------------------------------------------------------------------------- */
+
+static void count_unwanted(struct auditing *a)
+{
+    struct krc_audit *audit = a->audit;
+    for (size_t i = 0; i < a->count; i++) {
+        const struct entry *e = &a->entries[i];
+        if (e->aborted > 0)
+            audit->aborted_copies += krc_least(e->aborted, surplus_of(e));
+        else if (e->offset < 0)
+            audit->unexplained += e->copies;
+        if (e->is_done || (e->aborted > 0 && e->offset < 0))
+            audit->unwanted_end = krc_greatest(audit->unwanted_end, e->seen_at + 1);
+    }
+}
 
 static void count_again(struct auditing *a)
 {
@@ -236,7 +304,8 @@ static void count_again(struct auditing *a)
         }
     }
     bool may_repeat = a->may_be_gone || (a->has_aborted && repeats > 0);
-    a->audit->again += repeats + (may_repeat ? suspects : a->has_aborted ? leading_suspects : 0);
+    a->audit->suspected = may_repeat ? suspects : a->has_aborted ? leading_suspects : 0;
+    a->audit->again += repeats + a->audit->suspected;
 }
 
 /* The last record of the copy that FROM has; NULL: none, or it is in step. */
@@ -354,6 +423,7 @@ static int count_all(struct auditing *a, krc_error *error)
     int64_t at = copied_to(a, last);
     KRC_TRY(krc_migrate_log_read(s->from, at, a->unread_end, count_processed, &to_come, &unseen,
                                  error));
+    count_unwanted(a);
     count_again(a);
     size_t passed = count_missing(a), next = last != NULL && last->is_done ? 0 : a->cursor;
     /* what the copier has yet to copy, and the group has had or will get from a retry */
@@ -397,6 +467,7 @@ static int run(struct auditing *a, krc_error *error)
     a->audit->compared = (int64_t)a->unread_count;
     KRC_TRY(read_copy(a, take_copy, error));
     KRC_TRY(read_processed(a, error));
+    KRC_TRY(read_aborted_originals(a, error));
     KRC_TRY(count_all(a, error));
     KRC_TRY(check_gap_before(a, error));
     return check_trimmed(a, error);
@@ -410,6 +481,7 @@ int krc_audit_run(const struct krc_search *search, const struct krc_place *place
                          .audit = audit,
                          .is_in_step = place->is_exact,
                          .unread_end = search->committed,
+                         .originals_from = search->committed,
                          .step_at = -1,
                          .earliest = INT64_MAX};
     *audit =

@@ -14,6 +14,7 @@
  * - The copier is expected to continue after the last record that it has copied.  So the processed
  *   records that it has yet to copy count as read again.  So do FROM's aborted records, which it
  *   may copy in addition to their retries.
+ * - A record of the copy is an *aborted copy* if FROM delivers it only with read_uncommitted.
  * - With read_uncommitted, the group also reads the copier's aborted and open transactions.
  *
  * Identical records cannot be told apart.  They count as unread as long as the place is exact and
@@ -45,12 +46,17 @@ struct krc_audit {
     bool is_behind; /* the copier has not reached the committed offset */
     bool has_gaps;  /* the copy has offsets without a record, as compaction leaves them */
 
-    int64_t again;   /* upper bound of the records read again with read_committed; -1: unknown */
-    int64_t aborted; /* upper bound of the additional records read with read_uncommitted */
+    int64_t again;     /* upper bound of the records read again with read_committed; -1: unknown */
+    int64_t suspected; /* how many of `again` are records that FROM does not deliver */
+    int64_t aborted;   /* upper bound of the additional records read with read_uncommitted */
 
     /* How many records the copy has from the new offset on that the original log does not
      * deliver. */
     int64_t extra;
+    int64_t aborted_copies;
+    int64_t unexplained; /* how many of the `extra` records are not aborted copies */
+    /* The offset after the last copy of a processed or an aborted record; 0: there is none. */
+    int64_t unwanted_end;
     /* The offset of the copy's first record from the group's new offset on; if there is none, the
      * last stable offset. */
     int64_t next_offset;

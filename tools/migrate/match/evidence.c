@@ -16,7 +16,8 @@ void krc_forget_results(struct krc_migration *m)
 {
     m->verdict = KRC_VERDICT_NOT_FOUND;
     m->error_code = KRC_OK;
-    m->next_offset = -1;
+    m->next_offset = m->clean_offset = -1;
+    m->aborted = 0;
     m->offset = m->record_offset = m->reprocessed = m->missing = m->not_copied = m->extra = -1;
     m->reprocessed_uncommitted = m->passed = m->neighbours_before = m->neighbours_after = 0;
     m->by_neighbours = m->ignores_timestamps = m->is_incomplete = m->is_partial = false;
@@ -138,6 +139,28 @@ int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset
     return KRC_OK;
 }
 
+/* A second audit proves that the later offset skips only unwanted records.  If the source has no
+ * record left, and all were read, every copied record is unwanted. */
+static int find_clean_offset(struct migrating *g, const struct krc_search *s,
+                             const struct krc_audit *audit)
+{
+    const struct krc_place place = {audit->unwanted_end, true, s->committed};
+    struct krc_audit later;
+    bool may_commit_more = g->from->log.high_watermark > g->from->log.last_stable_offset;
+    if (!g->options->finds_clean_offsets || may_commit_more || g->m->is_incomplete ||
+        g->m->reprocessed < 0)
+        return KRC_OK;
+    if (s->window.count == 0 && audit->again > 0) {
+        g->m->clean_offset = g->to->log.last_stable_offset;
+    } else if (place.offset > 0) {
+        KRC_TRY(krc_audit_run(s, &place, &later, g->error));
+        if (later.again == later.suspected && later.aborted_copies == 0 && later.first_absent < 0 &&
+            later.unexplained == audit->unexplained)
+            g->m->clean_offset = place.offset;
+    }
+    return KRC_OK;
+}
+
 static int audit_place(struct migrating *g, const struct krc_search *s)
 {
     struct krc_migration *m = g->m;
@@ -150,6 +173,8 @@ static int audit_place(struct migrating *g, const struct krc_search *s)
     m->next_offset = audit.next_offset;
     report_missing(g, &audit);
     report_again(g, &audit);
+    m->aborted = audit.aborted_copies;
+    KRC_TRY(find_clean_offset(g, s, &audit));
     if (m->is_incomplete)
         m->verdict = KRC_VERDICT_BY_TIMESTAMP;
     if (s->window.count == 0 || audit.is_partial)

@@ -73,20 +73,6 @@ static uint64_t key_of(const struct krc_search *s, const struct krc_mark *mark)
     return mark->content.low + (s->timed ? (uint64_t)mark->timestamp_ms : 0);
 }
 
-/* Reads a log past what is kept of it, and without an effect on its search. */
-static int read_aside(const struct krc_migrate_log *side, krc *handle, int64_t from, int64_t until,
-                      krc_mark_fn *each, void *arg, krc_error *error)
-{
-    bool is_direct = true;
-    struct krc_migrate_log aside = {.handle = handle,
-                                    .topic = side->topic,
-                                    .partition = side->partition,
-                                    .options = side->options,
-                                    .is_direct = &is_direct};
-    krc_migrate_log_set_offsets(&aside, side->log);
-    return krc_migrate_log_read(&aside, from, until, each, arg, NULL, error);
-}
-
 /* ---- Shifts ---------------------------------------------------------------------------------- */
 
 static int take_one(void *arg, const struct krc_mark *mark, krc_error *error)
@@ -113,9 +99,10 @@ static int is_shifted_alike(const struct krc_search *s, struct pair pair, krc_er
         return 0;
     if (known->shift.is_tried && known->shift.by == shift)
         return known->shift.holds;
-    KRC_TRY(read_aside(s->from, s->from->handle, start, pair.here + 1, take_one, &here, error));
-    KRC_TRY(
-        read_aside(s->to, s->to->handle, start + shift, pair.there + 1, take_one, &there, error));
+    KRC_TRY(krc_migrate_log_read_aside(s->from, s->from->handle, start, pair.here + 1, take_one,
+                                       &here, error));
+    KRC_TRY(krc_migrate_log_read_aside(s->to, s->to->handle, start + shift, pair.there + 1,
+                                       take_one, &there, error));
     known->shift.is_tried = true;
     known->shift.by = shift;
     known->shift.holds = here.offset >= 0 && there.offset - here.offset == shift &&
@@ -189,7 +176,7 @@ static int read_aborted(struct finding *f, krc_error *error)
     int64_t until = f->ahead < ANCHORS_AHEAD ? INT64_MAX : f->originals[f->count - 1].offset;
     krc *uncommitted;
     KRC_TRY(from->options->open_uncommitted(from->options->arg, &uncommitted, error));
-    return read_aside(from, uncommitted, f->start, until, take_aborted, f, error);
+    return krc_migrate_log_read_aside(from, uncommitted, f->start, until, take_aborted, f, error);
 }
 
 /* ---- Runs ------------------------------------------------------------------------------------ */

@@ -364,3 +364,16 @@ int krc_migrate_log_read(struct krc_migrate_log *side, int64_t from, int64_t unt
     krc_buffer_free(&marking.scratch);
     return rc;
 }
+
+int krc_migrate_log_read_aside(const struct krc_migrate_log *side, krc *handle, int64_t from,
+                               int64_t until, krc_mark_fn *each, void *arg, krc_error *error)
+{
+    bool is_direct = true;
+    struct krc_migrate_log aside = {.handle = handle,
+                                    .topic = side->topic,
+                                    .partition = side->partition,
+                                    .options = side->options,
+                                    .is_direct = &is_direct};
+    krc_migrate_log_set_offsets(&aside, side->log);
+    return krc_migrate_log_read(&aside, from, until, each, arg, NULL, error);
+}

@@ -166,6 +166,11 @@ int krc_migrate_log_read(struct krc_migrate_log *side, int64_t from, int64_t unt
                          krc_mark_fn *each, void *arg, struct krc_unseen *unseen,
                          krc_error *error) KRC_MUST_USE;
 
+/* Reads a log directly with another handle, or its own, without an effect on its search. */
+int krc_migrate_log_read_aside(const struct krc_migrate_log *side, krc *handle, int64_t from,
+                               int64_t until, krc_mark_fn *each, void *arg,
+                               krc_error *error) KRC_MUST_USE;
+
 /* Like krc_migrate_log_read, with whole records, which are always read directly. */
 typedef int krc_migrate_record_fn(void *arg, const struct krc_record *record,
                                   const krc_batch *batch, krc_error *error);

@@ -7,6 +7,7 @@
  *      "toOffset":…,"verdict":…,"committed":…,                                  what became of it
  *      "recordOffset":…,"before":…,"after":…,"byNeighbours":…,"timestampsLeftOut":…,"again":…,
  *      "againUncommitted":…,"missing":…,"notCopied":…,"extra":…,"incomplete":…,
+ *      "aborted":…,                                                             unless it is 0
  *      "passed":…,"safeOffset":…,                                               unless none is passed
  *      "previousOffset":…,"previousLeaderEpoch":…,"previousMetadata":…,          for an undo
  *      "evidence":…,"version":1}                                                why
@@ -168,6 +169,8 @@ static void print_result(const struct krc_report_entry *entry, bool is_committed
         at = put_truth_member(at, "incomplete", m->is_incomplete);
     else
         at = put_word_member(at, "incomplete", NULL);
+    if (m->aborted > 0)
+        at = put_count_member(at, "aborted", m->aborted);
     if (m->passed != 0) {
         at = put_count_member(at, "passed", m->passed);
         at = put_count_member(at, "safeOffset", m->safe_offset);
@@ -361,6 +364,7 @@ static void recall_findings(const struct krc_json *line, struct krc_migration *m
     m->missing = krc_json_natural_of(line, "missing", INT32_MAX);
     m->not_copied = krc_json_natural_of(line, "notCopied", INT32_MAX);
     m->extra = krc_json_natural_of(line, "extra", INT64_MAX);
+    m->aborted = krc_greatest(krc_json_natural_of(line, "aborted", INT64_MAX), 0);
     m->is_incomplete = is_true(line, "incomplete");
     bool passes = krc_json_member(line, "passed") != NULL;
     m->passed = passes ? krc_json_natural_of(line, "passed", INT32_MAX) : 0;

@@ -34,7 +34,8 @@ struct krc_migrate_options {
     int64_t
         unread_max; /* unread records of a partition to compare, up to INT32_MAX; 0: 1,000,000 */
     enum krc_foreign_policy foreign;
-    bool allows_beyond_end; /* an offset beyond the end of the source stands for that end */
+    bool finds_clean_offsets; /* this may take a second audit */
+    bool allows_beyond_end;   /* an offset beyond the end of the source stands for that end */
 
     struct krc_arena *texts; /* owns the texts that explain the verdicts */
 
