@@ -41,10 +41,10 @@ class Bench:
     def __init__(self, broker: Broker, registry: Registry) -> None:
         self.broker, self.registry = broker, registry
         as_avro = Topic(Path(broker.folder), registry).avro(ORDER)
-        self.encoders = {"json": json.dumps, "avro": as_avro}
+        self.encoders: dict[str, Callable[..., str | bytes]] = {"json": json.dumps, "avro": as_avro}
 
     def value(self, kind: str) -> str | bytes:
-        texts = {name: random.randbytes(4).hex() for name in TEXTS}
+        texts: dict[str, object] = {name: random.randbytes(4).hex() for name in TEXTS}
         return self.encoders[kind]({"amount": random.randrange(10_000), **texts})
 
     def produce_sample(self, kind: str, shape: str) -> None:
@@ -88,7 +88,8 @@ class Bench:
                     if done > 0 and time.monotonic() > began + SECONDS_MAX:
                         break
                     time.sleep(0.01)
-                return done / (time.monotonic() - began)
+                seconds = time.monotonic() - began
+        return done / seconds
 
     def rates(self, program: Program) -> list[str]:
         jobs = [(it, shape) for shape in SHAPES for it in (program.command, program.peer)][:-1]
@@ -132,7 +133,8 @@ class Bench:
                     responses.read(int.from_bytes(responses.read(4), "big"))
                     if (sent := sent + PARTITIONS) % (20 * PARTITIONS) == 0:
                         behind = max(behind, sent - running.count())
-                return sent / (time.monotonic() - began), behind / LIVE_RATE
+                seconds = time.monotonic() - began
+        return sent / seconds, behind / LIVE_RATE
 
 
 def programs_section(bench: Bench) -> str:

@@ -77,7 +77,7 @@ def find(path: Path, name: str) -> Definition | None:
 def public_names(path: Path) -> list[str]:
     body = parse(path).body
     lists = [vars(node)["value"] for node in body if name_of(node) == "__all__"]
-    names = [name for it in lists for name in ast.literal_eval(it)] or map(name_of, body)
+    names = [name for it in lists for name in ast.literal_eval(it)] or list(map(name_of, body))
     public = sorted((name for name in names if not name.startswith("_")), key=str.lower)
     return [it for it in FIRST if it in public] + [it for it in public if it not in FIRST]
 
