@@ -1,49 +1,17 @@
 """Admin, and its plans."""
-
 import datetime
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
 from . import _admin_native as native
 from . import errors
-from ._admin_calls import (
-    Object,
-    Options,
-    Selection,
-    change_of,
-    comparison_of,
-    each,
-    encoded,
-    finding_of,
-    groups_of,
-    lag_of,
-    path_of,
-    paths_of,
-    progress_of,
-    row_of,
-)
-from ._admin_lists import (
-    AnyOffsets,
-    Offsets,
-    Rows,
-    Transactions,
-    Translation,
-    commit_options,
-    list_of,
-    new_list,
-)
+from ._admin_calls import (Object, Options, Selection, change_of, comparison_of, each, encoded,
+                           finding_of, groups_of, lag_of, path_of, paths_of, progress_of, row_of)
+from ._admin_lists import (AnyOffsets, Offsets, Rows, Transactions, Translation, commit_options,
+                           list_of, new_list)
 from ._admin_native import lib
-from ._admin_types import (
-    AdminProgress,
-    Change,
-    Committed,
-    Comparison,
-    Group,
-    Lag,
-    Restored,
-    RestoreFinding,
-    Severity,
-)
+from ._admin_types import (AdminProgress, Change, Committed, Comparison, Group, Lag, Restored,
+                           RestoreFinding, Severity)
 from ._calls import Config, Path, Properties, call, integer, partition_of, whole
 from ._findings import Findings
 from ._handle import Handle, exclusive
@@ -72,19 +40,12 @@ class Admin(Handle):
     only call close().  `on_progress` runs in any thread; an exception in it ends the call, and is
     raised there.  A forked process needs an Admin of its own.
     """
-
     _noun, _handlers = "admin handle", "on_progress, a signal handler or a logging handler"
 
-    def __init__(
-        self,
-        properties: Properties,
-        *,
-        config_file: Path | None = None,
-        findings: Findings | None = None,
-    ) -> None:
-        super().__init__(
-            Config(properties, config_file, None, findings), lib.krc_admin_open, lib.krc_admin_close
-        )
+    def __init__(self, properties: Properties, *, config_file: Path | None = None,
+                 findings: Findings | None = None) -> None:
+        super().__init__(Config(properties, config_file, None, findings), lib.krc_admin_open,
+                         lib.krc_admin_close)
 
     def close(self) -> None:
         """Results stay valid, but plans can no longer be applied.  A call that waits raises
@@ -111,19 +72,16 @@ class Admin(Handle):
 
     def _call_with(self, other: "Admin", function: Callable[..., int], *arguments: object) -> None:
         """For a function of two handles.  Interrupting either interrupts both."""
-
         def work() -> None:
             self._config.partner, other._config.partner = other._config, self._config
             if self._config.is_closing or other._config.is_closing:  # while it waited for a lock
                 self._config.interrupt()
             self._long_call(function, other._handle, *arguments)
-
         first, second = sorted((self, other), key=id)  # one order, so that threads cannot deadlock
         first._holding(work if first is second else lambda: second._holding(work))
 
-    def _reporting(
-        self, options: Options, on_progress: OnProgress | None, work: Callable[[], None]
-    ) -> None:
+    def _reporting(self, options: Options, on_progress: OnProgress | None,
+                   work: Callable[[], None]) -> None:
         """An exception cannot pass through the library: it interrupts `work` instead."""
         raised: list[BaseException] = []
 
@@ -134,7 +92,6 @@ class Admin(Handle):
             except BaseException as error:
                 raised.append(error)
                 self._config.interrupt()
-
         callback = native.OnProgress(report)
         if on_progress is not None:
             lib.krc_options_set_progress(options, callback, None)
@@ -159,16 +116,12 @@ class Admin(Handle):
 
     def describe_group(self, group: str) -> Group:
         """NotFoundError: there is no such group."""
-        (found,) = self._describe(encoded(group))
+        found, = self._describe(encoded(group))
         return found
 
     def _describe(self, group: bytes | None, partial: bool = False) -> list[Group]:
-        self._call(
-            lib.krc_admin_describe_groups,
-            group,
-            Options(partial=partial),
-            groups := Object(lib.krc_group_list_free),
-        )
+        self._call(lib.krc_admin_describe_groups, group, Options(partial=partial),
+                   groups := Object(lib.krc_group_list_free))
         return list(groups_of(groups).values())
 
     def delete_group(self, group: str) -> None:
@@ -177,14 +130,8 @@ class Admin(Handle):
 
     # ---- Committed offsets
 
-    def fetch_offsets(
-        self,
-        group: str | None = None,
-        *,
-        partitions: Selection | None = None,
-        skip_unreadable: bool = False,
-        partial: bool = False,
-    ) -> Offsets:
+    def fetch_offsets(self, group: str | None = None, *, partitions: Selection | None = None,
+                      skip_unreadable: bool = False, partial: bool = False) -> Offsets:
         """The offsets of a group, or of all groups.  If one of those cannot be read, its error is
         raised; with `skip_unreadable` it is in the result's `groups` instead.  `partial` is as in
         list_groups.
@@ -194,13 +141,8 @@ class Admin(Handle):
         RefusedError, and one without an offset NotFoundError.
         """
         rows, groups = Object(lib.krc_committed_list_free), Object(lib.krc_group_list_free)
-        self._call(
-            lib.krc_admin_fetch_offsets,
-            None if group is None else encoded(group),
-            Options(partial=partial).select(partitions),
-            rows,
-            groups,
-        )
+        self._call(lib.krc_admin_fetch_offsets, None if group is None else encoded(group),
+                   Options(partial=partial).select(partitions), rows, groups)
         offsets = Offsets()._read(rows)
         offsets.groups = groups_of(groups)
         for one in offsets.groups.values():
@@ -220,22 +162,17 @@ class Admin(Handle):
         group has members."""
         self._call(lib.krc_admin_set_offsets, list_of(offsets), commit_options())
 
-    def delete_offsets(
-        self, group: str, partitions: Iterable[tuple[str, int]] | Mapping[tuple[str, int], int]
-    ) -> None:
+    def delete_offsets(self, group: str, partitions: Iterable[tuple[str, int]] |
+                       Mapping[tuple[str, int], int]) -> None:
         """Deletes a group's offsets of these partitions.  With a mapping, a store raises
         MismatchError if it has other offsets than these."""
         expected = partitions if isinstance(partitions, Mapping) else {}
         pairs = (partition_of(pair, "a list of such pairs") for pair in partitions)
-        self._call(
-            lib.krc_admin_delete_offsets,
-            list_of(Committed(group, *pair, expected.get(pair)) for pair in pairs),
-            None,
-        )
+        self._call(lib.krc_admin_delete_offsets,
+                   list_of(Committed(group, *pair, expected.get(pair)) for pair in pairs), None)
 
-    def measure_lag(
-        self, offsets: str | AnyOffsets, *, exact: bool = False, read_max: int | None = None
-    ) -> list[Lag]:
+    def measure_lag(self, offsets: str | AnyOffsets, *, exact: bool = False,
+                    read_max: int | None = None) -> list[Lag]:
         """The lag of a read_committed consumer at these offsets, or at those of this group.  A row
         whose log cannot be read has an `error`.
 
@@ -249,15 +186,9 @@ class Admin(Handle):
 
     # ---- Plans
 
-    def plan_reset(
-        self,
-        group: str,
-        *,
-        to: int | datetime.datetime | None = None,
-        to_time_ms: int | None = None,
-        shift_by: int | None = None,
-        partitions: Selection | None = None,
-    ) -> "Plan":
+    def plan_reset(self, group: str, *, to: int | datetime.datetime | None = None,
+                   to_time_ms: int | None = None, shift_by: int | None = None,
+                   partitions: Selection | None = None) -> "Plan":
         """Plans to move a group, as one of these says:
 
             to           an offset, EARLIEST or LATEST; STORED commits the same offset again
@@ -269,48 +200,26 @@ class Admin(Handle):
         has an offset.  An offset outside the log is replaced by the log's start or end.
         """
         target, value = reset_target(to, to_time_ms, shift_by)
-        self._call(
-            lib.krc_admin_plan_reset,
-            encoded(group),
-            target,
-            integer(value),
-            Options().select(partitions),
-            plan := Object(lib.krc_plan_free),
-        )
+        self._call(lib.krc_admin_plan_reset, encoded(group), target, integer(value),
+                   Options().select(partitions), plan := Object(lib.krc_plan_free))
         return Plan(self, plan)
 
     def plan_import(self, offsets: AnyOffsets, *, reset: bool = False) -> "Plan":
         """Plans to commit these offsets with their metadata and leader epochs, and keeps them
         inside their logs.  With `reset`, all logs must exist, and only the offsets are used."""
-        self._call(
-            lib.krc_admin_plan_import,
-            list_of(offsets),
-            commit_options(reset=reset),
-            plan := Object(lib.krc_plan_free),
-        )
+        self._call(lib.krc_admin_plan_import, list_of(offsets), commit_options(reset=reset),
+                   plan := Object(lib.krc_plan_free))
         return Plan(self, plan)
 
-    def plan_migration(
-        self,
-        target: "Admin",
-        offsets: str | AnyOffsets,
-        *,
-        to_group: str | None = None,
-        map_topic: Mapping[str, str] | None = None,
-        topic_prefix: str | None = None,
-        force: bool = False,
-        report: Path | None = None,
-        same_offsets: bool = False,
-        ignore_timestamps: bool = False,
-        ignore_header: str | Iterable[str] = (),
-        ignore_headers: bool = False,
-        window_ms: int | None = None,
-        unread_max: int | None = None,
-        skip_active: bool = False,
-        safe_offsets: bool = False,
-        drop_metadata: bool = False,
-        on_progress: OnProgress | None = None,
-    ) -> "Plan":
+    def plan_migration(self, target: "Admin", offsets: str | AnyOffsets, *,
+                       to_group: str | None = None, map_topic: Mapping[str, str] | None = None,
+                       topic_prefix: str | None = None, force: bool = False,
+                       report: Path | None = None, same_offsets: bool = False,
+                       ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
+                       ignore_headers: bool = False, window_ms: int | None = None,
+                       unread_max: int | None = None, skip_active: bool = False,
+                       safe_offsets: bool = False, drop_metadata: bool = False,
+                       on_progress: OnProgress | None = None) -> "Plan":
         """Plans to move groups to the copies of their topics in `target`, where records may have
         other offsets.  `offsets` is a group's name, or offsets here: fetch_offsets() has those of
         all groups.  Stop their consumers first.  A partition that fails does not fail the call:
@@ -336,33 +245,20 @@ class Admin(Handle):
         """
         check_target(target)
         options = Options(
-            to_group=to_group,
-            map_topic=topic_pairs(map_topic),
-            topic_prefix=topic_prefix,
-            force=force,
-            report=path_of(report),
-            same_offsets=same_offsets,
-            ignore_timestamps=ignore_timestamps,
-            ignore_header=names_of(ignore_header),
-            skip_active=skip_active,
-            safe_offsets=safe_offsets,
-            drop_metadata=drop_metadata,
-            ignore_headers=ignore_headers,
-            window_ms=window_ms,
-            unread_max=unread_max,
-        )
+            to_group=to_group, map_topic=topic_pairs(map_topic),
+            topic_prefix=topic_prefix, force=force, report=path_of(report),
+            same_offsets=same_offsets, ignore_timestamps=ignore_timestamps,
+            ignore_header=names_of(ignore_header), skip_active=skip_active,
+            safe_offsets=safe_offsets, drop_metadata=drop_metadata,
+            ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max)
         own = offsets._own_list() if isinstance(offsets, Offsets) else None
         rows, plan = own or self._list_of(offsets), Object(lib.krc_plan_free)
-        self._reporting(
-            options,
-            on_progress,
-            lambda: self._call_with(target, lib.krc_admin_plan_migration, rows, options, plan),
-        )
+        self._reporting(options, on_progress, lambda: self._call_with(
+            target, lib.krc_admin_plan_migration, rows, options, plan))
         return Plan(target, plan)
 
-    def plan_undo(
-        self, report: Path, *, only_group: str | Iterable[str] | None = None, force: bool = False
-    ) -> "Plan":
+    def plan_undo(self, report: Path, *, only_group: str | Iterable[str] | None = None,
+                  force: bool = False) -> "Plan":
         """Plans to put back the offsets that this target had before the migrations in a report;
         where it had none, to delete them.  `only_group` selects groups by their names in the
         source.  Groups with members stay, and without `force` so do offsets that have changed
@@ -370,12 +266,8 @@ class Admin(Handle):
         groups = None if only_group is None else names_of(only_group)
         if groups == []:  # to the library, that means all
             raise errors.InvalidError("no group is selected: name some, or pass None for all")
-        self._call(
-            lib.krc_admin_plan_undo,
-            path_of(report),
-            Options(only_group=groups, force=force),
-            plan := Object(lib.krc_plan_free),
-        )
+        self._call(lib.krc_admin_plan_undo, path_of(report),
+                   Options(only_group=groups, force=force), plan := Object(lib.krc_plan_free))
         return Plan(self, plan)
 
     # ---- Offsets outside Kafka
@@ -387,26 +279,16 @@ class Admin(Handle):
         self._call(lib.krc_admin_read_offsets, path_of(path), Options(group=group), rows)
         return Offsets()._read(rows)
 
-    def translate_offsets(
-        self,
-        target: "Admin",
-        from_file: Path | None = None,
-        to_file: Path | None = None,
-        *,
-        text: str | bytes | None = None,
-        topics: str | Iterable[str] | None = None,
-        map_topic: Mapping[str, str] | None = None,
-        topic_prefix: str | None = None,
-        same_offsets: bool = False,
-        ignore_timestamps: bool = False,
-        ignore_header: str | Iterable[str] = (),
-        ignore_headers: bool = False,
-        window_ms: int | None = None,
-        unread_max: int | None = None,
-        safe_offsets: bool = False,
-        allow_beyond_end: bool = False,
-        on_progress: OnProgress | None = None,
-    ) -> Translation:
+    def translate_offsets(self, target: "Admin", from_file: Path | None = None,
+                          to_file: Path | None = None, *, text: str | bytes | None = None,
+                          topics: str | Iterable[str] | None = None,
+                          map_topic: Mapping[str, str] | None = None,
+                          topic_prefix: str | None = None, same_offsets: bool = False,
+                          ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
+                          ignore_headers: bool = False, window_ms: int | None = None,
+                          unread_max: int | None = None, safe_offsets: bool = False,
+                          allow_beyond_end: bool = False,
+                          on_progress: OnProgress | None = None) -> Translation:
         """Writes a file, a checkpoint directory of Spark, or a `text` again, with the offsets and
         topic names of the copies in `target`.  `to_file` must not exist; a directory needs it.
         With `topics`, the others stay as they are.  With `allow_beyond_end`, an offset beyond the
@@ -417,64 +299,41 @@ class Admin(Handle):
         if (from_file is None) == (text is None) or (text is not None and to_file is not None):
             raise TypeError("pass either from_file, with or without to_file, or text")
         options = Options(
-            map_topic=topic_pairs(map_topic),
-            topic_prefix=topic_prefix,
-            same_offsets=same_offsets,
-            ignore_timestamps=ignore_timestamps,
-            ignore_header=names_of(ignore_header),
-            ignore_headers=ignore_headers,
-            window_ms=window_ms,
-            unread_max=unread_max,
-            safe_offsets=safe_offsets,
-            allow_beyond_end=allow_beyond_end,
-        )
+            map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, same_offsets=same_offsets,
+            ignore_timestamps=ignore_timestamps, ignore_header=names_of(ignore_header),
+            ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max,
+            safe_offsets=safe_offsets, allow_beyond_end=allow_beyond_end)
         options.select(topics)
         data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
         function = lib.krc_admin_translate_file if data is None else lib.krc_admin_translate_text
         given = (path_of(from_file), path_of(to_file)) if data is None else (data, len(data))
         found = Object(lib.krc_translation_free)
-        self._reporting(
-            options, on_progress, lambda: self._call_with(target, function, *given, options, found)
-        )
+        self._reporting(options, on_progress,
+                        lambda: self._call_with(target, function, *given, options, found))
         if self._config.findings:
             lib.krc_findings_add_translation(self._config.findings, found)
         return Translation(found)
 
     # ---- Comparing a copy
 
-    def compare(
-        self,
-        target: "Admin",
-        partitions: Selection | None = None,
-        *,
-        map_topic: Mapping[str, str] | None = None,
-        topic_prefix: str | None = None,
-        ignore_timestamps: bool = False,
-        ignore_header: str | Iterable[str] = (),
-        ignore_headers: bool = False,
-        allow_cleanup: bool = False,
-        on_progress: OnProgress | None = None,
-    ) -> list[Comparison]:
+    def compare(self, target: "Admin", partitions: Selection | None = None, *,
+                map_topic: Mapping[str, str] | None = None, topic_prefix: str | None = None,
+                ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
+                ignore_headers: bool = False, allow_cleanup: bool = False,
+                on_progress: OnProgress | None = None) -> list[Comparison]:
         """Compares the committed records of these topics or pairs of topic and partition, or of
         all topics but "__*", with their copies in `target`, whatever their offsets are.  The
         keywords are those of plan_migration.  A partition that cannot be read does not fail the
         call: check `is_equal` of each row.  `allow_cleanup` excuses the differences that the
         source's retention or compaction explains; check `is_sound` then."""
         check_target(target)
-        options = Options(
-            map_topic=topic_pairs(map_topic),
-            topic_prefix=topic_prefix,
-            ignore_timestamps=ignore_timestamps,
-            ignore_headers=ignore_headers,
-            ignore_header=names_of(ignore_header),
-            allow_cleanup=allow_cleanup,
-        ).select(partitions)
+        options = Options(map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix,
+                          ignore_timestamps=ignore_timestamps, ignore_headers=ignore_headers,
+                          ignore_header=names_of(ignore_header),
+                          allow_cleanup=allow_cleanup).select(partitions)
         found = Object(lib.krc_comparison_list_free)
-        self._reporting(
-            options,
-            on_progress,
-            lambda: self._call_with(target, lib.krc_admin_compare, options, found),
-        )
+        self._reporting(options, on_progress,
+                        lambda: self._call_with(target, lib.krc_admin_compare, options, found))
         return list(map(comparison_of, each(lib.krc_comparison_at, found)))
 
     # ---- Backup and restore
@@ -489,7 +348,6 @@ class Admin(Handle):
         def save(*arguments: object) -> int:
             results.append(lib.krc_admin_save_groups(*arguments))
             return results[-1]
-
         self._call(save, path_of(directory), Options().select(topics))
         return results[-1]
 
@@ -584,13 +442,9 @@ class Admin(Handle):
 
     # ---- Transactions
 
-    def list_transactions(
-        self,
-        partitions: Selection | None = None,
-        *,
-        coordinators: str | None = None,
-        on_progress: OnProgress | None = None,
-    ) -> Transactions:
+    def list_transactions(self, partitions: Selection | None = None, *,
+                          coordinators: str | None = None,
+                          on_progress: OnProgress | None = None) -> Transactions:
         """The open transactions of these topics or pairs of topic and partition, or of all.  A
         partition that cannot be read does not fail the call: check Transactions.is_complete.
 
@@ -599,32 +453,17 @@ class Admin(Handle):
         """
         options = Options(coordinators=coordinators).select(partitions)
         found = Object(lib.krc_transaction_list_free)
-        self._reporting(
-            options,
-            on_progress,
-            lambda: self._call(lib.krc_admin_list_transactions, options, found),
-        )
+        self._reporting(options, on_progress,
+                        lambda: self._call(lib.krc_admin_list_transactions, options, found))
         return Transactions(found)
 
-    def abort_transaction(
-        self,
-        topic: str,
-        partition: int,
-        first_offset: int,
-        *,
-        dry_run: bool = False,
-        include_open: bool = False,
-    ) -> None:
+    def abort_transaction(self, topic: str, partition: int, first_offset: int, *,
+                          dry_run: bool = False, include_open: bool = False) -> None:
         """Aborts the hanging transaction that begins at this offset; `dry_run` only checks.
         BusyError: it may be alive.  `include_open` aborts it even then, and its producer loses
         records without notice."""
-        self._call(
-            lib.krc_admin_abort_transaction,
-            encoded(topic),
-            integer(partition, 32),
-            integer(first_offset),
-            Options(dry_run=dry_run, include_open=include_open),
-        )
+        self._call(lib.krc_admin_abort_transaction, encoded(topic), integer(partition, 32),
+                   integer(first_offset), Options(dry_run=dry_run, include_open=include_open))
 
 
 def check_target(target: object) -> None:
@@ -640,15 +479,13 @@ def topic_pairs(names: Mapping[str, str] | None) -> list[str]:
     if names is None:
         return []
     if not isinstance(names, Mapping) or not all(
-        isinstance(name, str) for name in (*names, *names.values())
-    ):
+            isinstance(name, str) for name in (*names, *names.values())):
         raise TypeError(f"map_topic must be {{source name: target name}}, not {names!r}")
     return [f"{old}={new}" for old, new in names.items()]
 
 
-def reset_target(
-    to: int | datetime.datetime | None, to_time_ms: int | None, shift_by: int | None
-) -> tuple[int, int]:
+def reset_target(to: int | datetime.datetime | None, to_time_ms: int | None,
+                 shift_by: int | None) -> tuple[int, int]:
     match to, to_time_ms, shift_by:
         case datetime.datetime() as time, None, None:
             return native.TO_TIME, (time.astimezone() - EPOCH) // datetime.timedelta(milliseconds=1)
@@ -657,22 +494,17 @@ def reset_target(
             return (TARGETS[offset], 0) if offset in TARGETS else (native.TO_OFFSET, offset)
         case None, int(time_ms), None:
             if whole(time_ms, "to_time_ms=") < 0:
-                raise errors.InvalidError(
-                    f"to_time_ms={time_ms}: must be 0 or greater; for the "
-                    "end or the start, use to=LATEST or to=EARLIEST"
-                )
+                raise errors.InvalidError(f"to_time_ms={time_ms}: must be 0 or greater; for the "
+                                          "end or the start, use to=LATEST or to=EARLIEST")
             return native.TO_TIME, time_ms
         case None, None, int(shift):
             return native.TO_SHIFTED, whole(shift, "shift_by=")
-    raise errors.InvalidError(
-        "a reset needs exactly one of to= (an int or a datetime), "
-        "to_time_ms= and shift_by= (an int)"
-    )
+    raise errors.InvalidError("a reset needs exactly one of to= (an int or a datetime), "
+                              "to_time_ms= and shift_by= (an int)")
 
 
 class Plan(Rows[Change]):
     """The changes of a reset, an import or a migration.  No offset changes before apply()."""
-
     is_complete: bool  # False: a migration leaves a partition unchanged, or a copy is incomplete
     groups: Mapping[str, Group]  # those that it changes, if they exist
     old_offsets: Offsets  # all their offsets before the change
@@ -699,19 +531,16 @@ class Plan(Rows[Change]):
         """Commits the planned changes.  The plan then has their new status, also after an error;
         another call tries the rest.  BusyError: a group has members.  MismatchError: since the plan
         was made, a topic was recreated, or somebody has committed a partition of a reset."""
-
         def work() -> None:
             try:
                 self._admin._long_call(lib.krc_admin_apply, self._plan, None)
             finally:
                 self._read()
-
         self._admin._holding(work)
 
 
 class Restore(Rows[Restored]):
     """The partitions of a restore.  Nothing is written before apply()."""
-
     findings: tuple[RestoreFinding, ...]
     changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
     point: int | None  # the id of the restore point that was chosen
@@ -747,5 +576,4 @@ class Restore(Rows[Restored]):
                 self._admin._long_call(lib.krc_admin_restore, self._plan, options)
             finally:
                 self._read()
-
         self._admin._reporting(options, on_progress, lambda: self._admin._holding(work))

@@ -3,20 +3,8 @@
 Rows belong to the library, and may be larger than declared here: they are only read through the
 pointers that it returns.
 """
-
-from ctypes import (
-    CFUNCTYPE,
-    POINTER,
-    Structure,
-    c_bool,
-    c_char_p,
-    c_int,
-    c_int16,
-    c_int32,
-    c_int64,
-    c_size_t,
-    c_uint8,
-)
+from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char_p, c_int, c_int16, c_int32,
+                    c_int64, c_size_t, c_uint8)
 from typing import Any
 
 from . import _native
@@ -36,54 +24,28 @@ class Owned(Structure):
 
 
 class Member(Structure):
-    _fields_ = [
-        *fields(c_char_p, "id client_id host instance_id"),
-        ("owned", POINTER(Owned)),
-        ("owned_count", c_size_t),
-    ]
+    _fields_ = [*fields(c_char_p, "id client_id host instance_id"), ("owned", POINTER(Owned)),
+                ("owned_count", c_size_t)]
 
 
 class Group(Structure):
-    _fields_ = [
-        *fields(c_char_p, "id type state assignor"),
-        ("coordinator", c_int32),
-        ("members", P),
-        ("member_count", c_size_t),
-        ("error", Error),
-    ]
+    _fields_ = [*fields(c_char_p, "id type state assignor"), ("coordinator", c_int32),
+                ("members", P), ("member_count", c_size_t), ("error", Error)]
 
 
 class Committed(Structure):
-    _fields_ = [
-        *fields(c_char_p, "group topic"),
-        *fields(c_int32, "partition leader_epoch"),
-        ("offset", c_int64),
-        ("metadata", c_char_p),
-        ("history", c_int32),
-        ("commit_time_ms", c_int64),
-        ("topic_id", Uuid),
-        ("is_pending", c_bool),
-        ("pending_offset", c_int64),
-        ("range", c_int),
-        ("nearest_offset", c_int64),
-        *fields(c_bool, "lacks_group is_fetched"),
-        ("member_count", c_size_t),
-    ]
+    _fields_ = [*fields(c_char_p, "group topic"), *fields(c_int32, "partition leader_epoch"),
+                ("offset", c_int64), ("metadata", c_char_p), ("history", c_int32),
+                ("commit_time_ms", c_int64), ("topic_id", Uuid), ("is_pending", c_bool),
+                ("pending_offset", c_int64), ("range", c_int), ("nearest_offset", c_int64),
+                *fields(c_bool, "lacks_group is_fetched"), ("member_count", c_size_t)]
 
 
 class Lag(Structure):
-    _fields_ = [
-        ("topic", c_char_p),
-        ("partition", c_int32),
-        ("group", c_char_p),
-        ("topic_id", Uuid),
-        ("committed", c_int64),
-        ("log", LogOffsets),
-        ("range", c_int),
-        *fields(c_int64, "offsets records undecided"),
-        *fields(c_bool, "is_upper_bound has_empty_tail is_recreated"),
-        ("error", Error),
-    ]
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), ("group", c_char_p),
+                ("topic_id", Uuid), ("committed", c_int64), ("log", LogOffsets), ("range", c_int),
+                *fields(c_int64, "offsets records undecided"),
+                *fields(c_bool, "is_upper_bound has_empty_tail is_recreated"), ("error", Error)]
 
 
 class Migration(Structure):
@@ -107,70 +69,44 @@ class Migration(Structure):
 
 
 class Change(Structure):
-    _fields_ = [
-        *fields(c_char_p, "group topic"),
-        ("partition", c_int32),
-        ("status", c_int),
-        *fields(c_int64, "old_offset new_offset wanted_offset"),
-        ("warning", c_char_p),
-        ("migration", POINTER(Migration)),
-    ]
+    _fields_ = [*fields(c_char_p, "group topic"), ("partition", c_int32), ("status", c_int),
+                *fields(c_int64, "old_offset new_offset wanted_offset"), ("warning", c_char_p),
+                ("migration", POINTER(Migration))]
 
 
 class Comparison(Structure):
-    _fields_ = [
-        *fields(c_char_p, "topic to_topic"),
-        ("partition", c_int32),
-        *fields(c_bool, "is_equal is_in_source is_in_target"),
-        *fields(c_int64, "equal changed missing before_start not_copied"),
-        *fields(c_int64, "changed_keys changed_values changed_headers changed_timestamps"),
-        *fields(c_int64, "extra duplicates aborted reordered earlier"),
-        *fields(c_int64, "first_difference first_missing first_extra first_changed"),
-        *fields(c_int64, "first_not_copied first_extra_in_target undecided"),
-        ("doubt", c_char_p),
-        ("error", Error),
-        *fields(c_bool, "is_sound is_behind"),
-        *fields(c_int64, "expired overdue compacted different_keys"),
-        ("not_excused", c_char_p),
-    ]
+    _fields_ = [*fields(c_char_p, "topic to_topic"), ("partition", c_int32),
+                *fields(c_bool, "is_equal is_in_source is_in_target"),
+                *fields(c_int64, "equal changed missing before_start not_copied"),
+                *fields(c_int64, "changed_keys changed_values changed_headers changed_timestamps"),
+                *fields(c_int64, "extra duplicates aborted reordered earlier"),
+                *fields(c_int64, "first_difference first_missing first_extra first_changed"),
+                *fields(c_int64, "first_not_copied first_extra_in_target undecided"),
+                ("doubt", c_char_p), ("error", Error), *fields(c_bool, "is_sound is_behind"),
+                *fields(c_int64, "expired overdue compacted different_keys"),
+                ("not_excused", c_char_p)]
 
 
 class TransactionalId(Structure):
-    _fields_ = [
-        ("name", c_char_p),
-        ("coordinator", c_int32),
-        ("state", c_char_p),
-        ("timeout_ms", c_int32),
-        ("start_time_ms", c_int64),
-    ]
+    _fields_ = [("name", c_char_p), ("coordinator", c_int32), ("state", c_char_p),
+                ("timeout_ms", c_int32), ("start_time_ms", c_int64)]
 
 
 class Transaction(Structure):
-    _fields_ = [
-        ("topic", c_char_p),
-        ("partition", c_int32),
-        ("state", c_int),
-        ("id", POINTER(TransactionalId)),
-        ("producer_id", c_int64),
-        ("producer_epoch", c_int16),
-        ("coordinator_epoch", c_int32),
-        *fields(c_int64, "first_offset last_offset marker_offset records"),
-        *fields(c_int64, "first_time_ms last_time_ms marker_time_ms"),
-        ("blocks_last_stable_offset", c_bool),
-    ]
+    _fields_ = [("topic", c_char_p), ("partition", c_int32), ("state", c_int),
+                ("id", POINTER(TransactionalId)), ("producer_id", c_int64),
+                ("producer_epoch", c_int16), ("coordinator_epoch", c_int32),
+                *fields(c_int64, "first_offset last_offset marker_offset records"),
+                *fields(c_int64, "first_time_ms last_time_ms marker_time_ms"),
+                ("blocks_last_stable_offset", c_bool)]
 
 
 class TransactionSummary(Structure):
-    _fields_ = [
-        ("topic", c_char_p),
-        ("partition", c_int32),
-        *fields(c_int64, "committed aborted open doubtful hanging"),
-        *fields(c_int64, "log_start_offset last_stable_offset"),
-        *fields(c_int64, "high_watermark log_end_offset"),
-        *fields(c_size_t, "first count"),
-        ("error", Error),
-        ("is_denied", c_bool),
-    ]
+    _fields_ = [("topic", c_char_p), ("partition", c_int32),
+                *fields(c_int64, "committed aborted open doubtful hanging"),
+                *fields(c_int64, "log_start_offset last_stable_offset"),
+                *fields(c_int64, "high_watermark log_end_offset"), *fields(c_size_t, "first count"),
+                ("error", Error), ("is_denied", c_bool)]
 
 
 class Translated(Structure):
@@ -178,13 +114,9 @@ class Translated(Structure):
 
 
 class Restored(Structure):
-    _fields_ = [
-        *fields(c_char_p, "topic to_topic"),
-        ("partition", c_int32),
-        *fields(c_int64, "records bytes found restored"),
-        ("transactional_id", c_char_p),
-        *fields(c_bool, "creates_topic changes_offsets"),
-    ]
+    _fields_ = [*fields(c_char_p, "topic to_topic"), ("partition", c_int32),
+                *fields(c_int64, "records bytes found restored"), ("transactional_id", c_char_p),
+                *fields(c_bool, "creates_topic changes_offsets")]
 
 
 class RestoreFinding(Structure):
@@ -192,66 +124,39 @@ class RestoreFinding(Structure):
 
 
 class ArchiveFile(Structure):
-    _fields_ = [
-        *fields(c_char_p, "path name topic"),
-        *fields(c_int32, "partition history"),
-        *fields(c_int64, "first_offset last_offset records bytes min_time_ms max_time_ms"),
-        ("checksum", c_char_p),
-        ("presence", c_int),
-        ("is_finished", c_bool),
-    ]
+    _fields_ = [*fields(c_char_p, "path name topic"), *fields(c_int32, "partition history"),
+                *fields(c_int64, "first_offset last_offset records bytes min_time_ms max_time_ms"),
+                ("checksum", c_char_p), ("presence", c_int), ("is_finished", c_bool)]
 
 
 class RestorePoint(Structure):
-    _fields_ = [
-        *fields(c_int64, "id time_ms"),
-        *fields(c_bool, "is_consistent is_damaged"),
-        *fields(c_char_p, "reason gone_topics"),
-    ]
+    _fields_ = [*fields(c_int64, "id time_ms"), *fields(c_bool, "is_consistent is_damaged"),
+                *fields(c_char_p, "reason gone_topics")]
 
 
 class BackupStatus(Structure):
-    _fields_ = [
-        ("is_ok", c_bool),
-        ("problem", c_char_p),
-        *fields(c_int64, "point point_ms"),
-        ("is_consistent", c_bool),
-        *fields(c_int64, "confirmed_ms oldest_point oldest_point_ms topics partitions"),
-        *fields(c_int64, "groups files bytes run_begun_ms run_ended_ms"),
-        ("is_running", c_bool),
-        ("failure", c_char_p),
-        ("loss", c_char_p),
-        ("loss_ms", c_int64),
-        ("checked_ms", c_int64),
-    ]
+    _fields_ = [("is_ok", c_bool), ("problem", c_char_p), *fields(c_int64, "point point_ms"),
+                ("is_consistent", c_bool),
+                *fields(c_int64, "confirmed_ms oldest_point oldest_point_ms topics partitions"),
+                *fields(c_int64, "groups files bytes run_begun_ms run_ended_ms"),
+                ("is_running", c_bool), ("failure", c_char_p), ("loss", c_char_p),
+                ("loss_ms", c_int64), ("checked_ms", c_int64)]
 
 
 class Pruned(Structure):
-    _fields_ = [
-        ("topic", c_char_p),
-        *fields(c_int32, "partition history"),
-        *fields(c_int64, "files records bytes missing last_offset"),
-    ]
+    _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"),
+                *fields(c_int64, "files records bytes missing last_offset")]
 
 
 class Verified(Structure):
-    _fields_ = [
-        ("topic", c_char_p),
-        *fields(c_int32, "partition history"),
-        *fields(c_int64, "files bytes unchecked records"),
-        ("account", _native.Account),
-    ]
+    _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"),
+                *fields(c_int64, "files bytes unchecked records"), ("account", _native.Account)]
 
 
 class Progress(Structure):
-    _fields_ = [
-        *fields(c_size_t, "done total"),
-        ("change", POINTER(Change)),
-        ("transaction", POINTER(Transaction)),
-        ("restored", POINTER(Restored)),
-        ("comparison", POINTER(Comparison)),
-        ("read", POINTER(_native.ReplayProgress)),
-    ]
+    _fields_ = [*fields(c_size_t, "done total"), ("change", POINTER(Change)),
+                ("transaction", POINTER(Transaction)), ("restored", POINTER(Restored)),
+                ("comparison", POINTER(Comparison)), ("read", POINTER(_native.ReplayProgress))]
 
 
 OnProgress = CFUNCTYPE(None, P, POINTER(Progress))
@@ -274,18 +179,8 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_committed_at": (POINTER(Committed), P, c_size_t),
     "krc_committed_list_free": (None, P),
     "krc_committed_left_out": (c_char_p, P),
-    "krc_committed_put_full": (
-        c_int,
-        P,
-        c_char_p,
-        c_char_p,
-        c_int32,
-        c_int64,
-        c_int32,
-        c_char_p,
-        POINTER(Uuid),
-        ERROR,
-    ),
+    "krc_committed_put_full": (c_int, P, c_char_p, c_char_p, c_int32, c_int64, c_int32, c_char_p,
+                               POINTER(Uuid), ERROR),
     "krc_committed_put_from": (c_int, P, P, c_size_t, ERROR),
     "krc_admin_fetch_offsets": (c_int, P, c_char_p, P, OUT, OUT, ERROR),
     "krc_admin_check_offsets": (c_int, P, P, P, ERROR),

@@ -2,7 +2,6 @@
 
 Later versions may add fields, and values of enums.  A topic id is written as Kafka's tools do.
 """
-
 import enum
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
@@ -14,7 +13,6 @@ from .errors import Error
 @dataclass(frozen=True, kw_only=True)
 class Member:
     """A member of a group."""
-
     id: str
     client_id: str
     host: str
@@ -25,7 +23,6 @@ class Member:
 @dataclass(frozen=True, kw_only=True)
 class Group:
     """A group that consumes topics.  An offset store knows only its id."""
-
     id: str
     type: str | None  # "classic", "consumer", "streams", or "share", which has no offsets
     state: str | None  # Kafka's name: "Stable", "Empty", ...
@@ -41,7 +38,6 @@ class Group:
 
 class OffsetRange(enum.Enum):
     """An offset, compared with its log."""
-
     IN_RANGE = 1
     BELOW_START = 2  # its record is gone
     BEYOND_END = 3
@@ -50,7 +46,6 @@ class OffsetRange(enum.Enum):
 @dataclass(frozen=True)
 class Committed:
     """A group's committed offset in a partition.  The fields after `topic_id` are only results."""
-
     group: str
     topic: str
     partition: int
@@ -77,7 +72,6 @@ class Committed:
 @dataclass(frozen=True, kw_only=True)
 class Lag:
     """A group's lag in a partition."""
-
     group: str
     topic: str
     partition: int
@@ -99,7 +93,6 @@ class Lag:
 
 class Verdict(enum.Enum):
     """How certain the offset in the target of a migration is."""
-
     NOT_FOUND = 0
     BY_TIMESTAMP = 1  # records may be read again; see also Migration.is_incomplete
     EXACT = 2  # the offset of the very record that the group would read next
@@ -109,7 +102,6 @@ class Verdict(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class Migration:
     """What the search has found in a partition; docs/migrate/verdicts.md explains it."""
-
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int
@@ -143,7 +135,6 @@ class Migration:
 @dataclass(frozen=True, kw_only=True)
 class Comparison:
     """A partition and its copy; docs/reference/migration.md has the counts."""
-
     topic: str  # in the source
     to_topic: str  # in the target
     partition: int
@@ -185,7 +176,6 @@ class Comparison:
 
 class ChangeStatus(enum.Enum):
     """The last four occur only in migrations and restores."""
-
     PLANNED = 0  # Plan.apply will commit it
     APPLIED = 1
     APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
@@ -197,7 +187,6 @@ class ChangeStatus(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class Change:
     """What a plan does to a group's offset in a partition; in a migration, to the target's."""
-
     group: str
     topic: str
     partition: int
@@ -212,7 +201,6 @@ class Change:
 @dataclass(frozen=True, kw_only=True)
 class Translated:
     """An offset in a file."""
-
     place: str  # "line 2, column 7"; in a checkpoint "offsets/4, line 3, column 11"
     migration: Migration
 
@@ -220,7 +208,6 @@ class Translated:
 @dataclass(frozen=True, kw_only=True)
 class Restored:
     """A partition of a restore."""
-
     topic: str  # in the backup
     to_topic: str  # in the target
     partition: int
@@ -235,7 +222,6 @@ class Restored:
 
 class Severity(enum.Enum):
     """How much a finding of a restore matters."""
-
     WARNING = 0
     INCOMPLETE = 1  # the target will differ from the original
     OBSTACLE = 2  # Restore.apply will not begin
@@ -244,7 +230,6 @@ class Severity(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class RestoreFinding:
     """What would go wrong in a restore, or has."""
-
     severity: Severity
     topic: str  # in the backup; "": none
     message: str
@@ -252,7 +237,6 @@ class RestoreFinding:
 
 class Presence(enum.Enum):
     """Whether a committed file is in its archive."""
-
     PRESENT = 0  # it may have more than its committed bytes
     STAGED = 1  # committed; this run or the next will give it its name
     MISSING = 2  # it was moved or deleted
@@ -262,7 +246,6 @@ class Presence(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class RestorePoint:
     """A state of the saved topics and their groups, as back_up() has recorded it."""
-
     id: int
     time_ms: int
     is_consistent: bool  # proven: each transaction is whole or absent, and the groups agree
@@ -274,7 +257,6 @@ class RestorePoint:
 @dataclass(frozen=True, kw_only=True)
 class BackupStatus:
     """The result of check_backup().  It is true if the backup is healthy.  None: unknown."""
-
     is_ok: bool
     problem: str | None  # the first reason why it is not
     point: int | None  # the id of the newest restore point
@@ -303,7 +285,6 @@ class BackupStatus:
 @dataclass(frozen=True, kw_only=True)
 class Pruned:
     """What prune() expires in one history of a partition."""
-
     topic: str
     partition: int
     history: int
@@ -317,7 +298,6 @@ class Pruned:
 @dataclass(frozen=True, kw_only=True)
 class ArchiveFile:
     """A file that a replay has committed."""
-
     path: str  # the archive, followed by the name
     name: str
     topic: str
@@ -337,7 +317,6 @@ class ArchiveFile:
 @dataclass(frozen=True, kw_only=True)
 class Verified:
     """One history of a partition that was verified."""
-
     topic: str
     partition: int
     history: int
@@ -361,7 +340,6 @@ class TransactionState(enum.Enum):
 @dataclass(frozen=True, kw_only=True)
 class TransactionalId:
     """What its coordinator knows of a transactional id."""
-
     name: str
     coordinator: int | None  # a broker's id
     state: str | None  # Kafka's name: "Ongoing", "CompleteCommit", ...
@@ -372,7 +350,6 @@ class TransactionalId:
 @dataclass(frozen=True, kw_only=True)
 class Transaction:
     """A transaction's part in one partition."""
-
     topic: str
     partition: int
     state: TransactionState
@@ -393,7 +370,6 @@ class Transaction:
 @dataclass(frozen=True, kw_only=True)
 class TransactionSummary:
     """The transactions of a partition."""
-
     topic: str
     partition: int
     committed: int | None  # this and the next: only in a log directory
@@ -413,7 +389,6 @@ class TransactionSummary:
 @dataclass(frozen=True, kw_only=True)
 class AdminProgress:
     """A result of a long call, as soon as it is known."""
-
     done: int  # partitions
     total: int
     comparison: Comparison | None  # of a comparison, when a partition is finished
