@@ -40,7 +40,7 @@ $(BUILD)/tests/unit/cmd/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/v
 SAVER_SRC := $(wildcard examples/saver_src/*.c)
 $(BUILD)/examples/saver_src/%.o: ALL_CFLAGS += -DSAVER_SQLITE
 $(BUILD)/tests/unit/saver/test_saver: $(SAVER_SRC:%.c=$(BUILD)/%.o)
--include $(SAVER_SRC:%.c=$(BUILD)/%.d)
+-include $(SAVER_SRC:%.c=$(BUILD)/%.d) $(wildcard $(BUILD)/examples/*.d)
 
 # Makes allocations fail.
 $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc \

@@ -1,5 +1,5 @@
 /*
- * Decides where a partition continues: docs/reference/continuing.md, without takeovers.
+ * Decides where a partition continues: docs/internals/services.md, without takeovers.
  */
 #include "private.h"
 
@@ -57,6 +57,46 @@ static bool is_of_original(const struct row *row, const struct topic *t, bool ha
                : has_prefix(t->name, row->topic) && !any_has_mark(t, "");
 }
 
+static bool has_other_clients_offset(const struct topic *t)
+{
+    for (const struct krc_committed_query *at = t->offsets; at < t->offsets + t->count; at++)
+        if (at->offset >= 0 && !has_mark(at, MARK) && !has_mark(at, "krc-reset"))
+            return true;
+    return false;
+}
+
+/* Looks at the group's offsets in all other topics.  That frees the metadata of this topic's
+ * offsets, so they are fetched again. */
+static bool has_marks_elsewhere(saver *s, const struct topic *t)
+{
+    if (!KAFKA(krc_load_topics, s->member, NULL, 0))
+        return false;
+    struct topic others = {.offsets = resized(NULL, 0, 0)};
+    struct krc_partition p;
+    for (size_t i = 0; krc_source_partition(s->member, i, &p); i++)
+        if (strcmp(p.topic, t->name) != 0) {
+            others.offsets = resized(others.offsets, others.count + 1, sizeof *others.offsets);
+            others.offsets[others.count++] =
+                (struct krc_committed_query){p.topic, p.partition, .offset = -1};
+        }
+    for (size_t i = 0; i < t->count; i++)
+        t->offsets[i].metadata = NULL;
+    bool has_marks = KAFKA(krc_list_committed, s->member, others.offsets, others.count) &&
+                     any_has_mark(&others, MARK);
+    free(others.offsets);
+    return KAFKA(krc_list_committed, s->member, t->offsets, t->count) && has_marks;
+}
+
+/* For a topic without rows: returns whether it may be a copy in which another client has committed. */
+static bool is_doubtful(const saver *s, const struct topic *t)
+{
+    for (size_t i = 0; i < s->row_count; i++)
+        if (differs(" cluster=", &s->rows[i], t) &&
+            (has_prefix(t->name, s->rows[i].topic) || has_prefix(s->rows[i].topic, t->name)))
+            return has_other_clients_offset(t);
+    return false;
+}
+
 static void check_topic(saver *s, const struct topic *t)
 {
     bool has_rows = find_row(s, t->name, -1) != NULL, needs_group = !has_rows;
@@ -67,6 +107,14 @@ static void check_topic(saver *s, const struct topic *t)
     }
     if (needs_group)
         check_kafka(s, t->group_result);
+    if (!has_rows && !is_copy && is_doubtful(s, t)) {
+        is_copy = has_marks_elsewhere(s, t);
+        write_log(s, KRC_LEVEL_WARNING,
+                  "\"%s\" has another client's offsets, and looks like a copy of another cluster's "
+                  "topic in krc_checkpoints; if it is, a start there repeats or skips records. If "
+                  "it is not, choose the start with krc offsets reset",
+                  t->name);
+    }
     if (is_copy)
         set_failure(s, FINAL,
                     "\"%s\" is a copy, and the rows in krc_checkpoints belong to its original: "

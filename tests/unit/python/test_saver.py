@@ -120,3 +120,24 @@ def test_it_refuses_without_its_rows(life):
     life.refuses_in_c("krc offsets reset -g 'g' -t sales --to-current --execute")
     life.offsets("reset", "-gg", "-tsales", "--to-current", "--execute")
     assert life.counts(6)
+
+
+def test_another_clients_offsets_in_a_copy_get_a_warning(life):
+    assert life.counts(6)
+    life.mirror("old.sales")
+    life.look()
+    life.produce()
+    with life.running() as process:
+        until(lambda: life.counted() == 12)
+    assert "has another client's offsets" in process.stderr.read()
+
+
+def test_they_are_refused_if_the_group_has_a_mark_in_another_topic(life):
+    assert life.counts(6)
+    life.mirror("old.sales")
+    life.cluster.tell("commit t 0 0 krc.sql")
+    life.look()
+    life.refuses_in_c("is a copy")
+    life.offsets("reset", "-gg", "-told.sales", "--to-current", "--execute")
+    life.produce()
+    assert life.counts(12)
