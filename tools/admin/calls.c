@@ -106,6 +106,11 @@ int krc_finish_calls(struct krc_client *client, struct krc_request *calls, size_
     return rc < 0 ? rc : result;
 }
 
+bool krc_call_has_lost_topic(struct krc_request *call)
+{
+    return call->error_code != 0 && krc_topic_is_gone(call->topic);
+}
+
 int krc_pause_calls(struct krc_client *client, int64_t until_ms, const char *why, krc_error *error)
 {
     while (krc_loop_now_ms() < until_ms) {

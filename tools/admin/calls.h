@@ -46,4 +46,8 @@ int krc_call_brokers(struct krc_client *client, const struct krc_request *call,
 int krc_list_all_offsets(krc *handle, struct krc_offset_query *queries, size_t count,
                          krc_error *error) KRC_MUST_USE;
 
+/* For `is_obsolete` of a request to a leader: the leader has refused it, and the metadata confirms that
+ * the topic is deleted.  Kafka calls that error retriable, but no retry would succeed. */
+bool krc_call_has_lost_topic(struct krc_request *call);
+
 #endif

@@ -41,6 +41,20 @@ START_TEST(the_broker_no_longer_has_the_partition)
 }
 END_TEST
 
+START_TEST(a_deleted_topic_is_not_waited_for)
+{
+    put_txn(p0, 7, 3);
+    open_consumer();
+    ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), KRC_OK);
+    serve_lock();
+    world.topics[0].error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    world_fail(KRC_API_WRITE_TXN_MARKERS, 0, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, INT32_MAX);
+    serve_unlock();
+    ck_assert_int_eq(krc_abort_transaction(handle, "t", 0, &hanging, &error), KRC_E_REFUSED);
+    check_says(error.message, "UNKNOWN_TOPIC_OR_PARTITION");
+}
+END_TEST
+
 /* The leader has written it, but its followers may not have: it is not sent again. */
 static void answer_after_writing(int16_t code)
 {
@@ -103,6 +117,7 @@ int main(void)
         a_hanging_transaction_is_aborted,
         the_leader_has_moved,
         the_broker_no_longer_has_the_partition,
+        a_deleted_topic_is_not_waited_for,
         no_permission_to_abort,
         no_answer_to_a_marker,
         a_broker_without_markers,

@@ -21,6 +21,7 @@ enum {
     SEVEN_WRITES,
     OTHER_PARTITION,
     NO_LEADER,
+    DELETED,
     NO_COORDINATOR
 };
 
@@ -35,6 +36,8 @@ static const struct row {
     {PRODUCERS, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED, 0, KRC_E_REFUSED, "t-0: "},
     {PRODUCERS, EMPTY, 0, KRC_E_CORRUPT, "t-0: "},
     {PRODUCERS, NO_LEADER, 0, KRC_E_IO, "no leader for t-0"},
+    {PRODUCERS, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 0, 0, USUAL},
+    {PRODUCERS, DELETED, 0, KRC_E_REFUSED, "t-0: DescribeProducers failed: UNKNOWN_TOPIC"},
     {PRODUCERS, TOO_OLD, KRC_E_UNSUPPORTED, 0, "it has no DescribeProducers"},
     {LIST, KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS, 0, 0, USUAL},
     {LIST, TOO_OLD, KRC_E_UNSUPPORTED, 0, "it has no ListTransactions"},
@@ -62,6 +65,10 @@ static void answer_producers(struct krc_describe_producers_response *r, int16_t 
         {.producer_id = 7}};
     producers[2].last_timestamp = p0->end;
     producers[2].current_txn_start_offset = world_stable(p0) == 2 ? 2 : -1;
+    if (fault == DELETED)
+        world.topics[0].error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
+    if (world.topics[0].error_code != 0)
+        fault = world.topics[0].error_code;
     r->topics[0].partitions[0] = (struct krc_describe_producers_partition){
         .error_code = code_of(fault), .producers = producers, .producer_count = 3};
     r->topic_count = fault != EMPTY;

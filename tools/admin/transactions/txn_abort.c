@@ -64,7 +64,8 @@ int krc_abort_transaction(krc *handle, const char *topic, int32_t partition,
                                .api = &krc_write_txn_markers_api,
                                .body = &request,
                                .resend = KRC_RESEND_IF_ANSWERED,
-                               .take = take_result};
+                               .take = take_result,
+                               .is_obsolete = krc_call_has_lost_topic};
     krc_error why;
     if (handle->client == NULL)
         return krc_fail(error, KRC_E_STATE,

@@ -153,6 +153,7 @@ static bool put(struct listing *a, struct krc_open_transactions *p, struct query
                                  .api = &krc_describe_producers_api,
                                  .body = &q->request,
                                  .take = take_producers,
+                                 .is_obsolete = krc_call_has_lost_topic,
                                  .arg = q};
     return true;
 }
