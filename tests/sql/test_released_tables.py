@@ -19,7 +19,7 @@ def places(batches):
 @pytest.mark.parametrize(("release", "dialect"),
                          [(it, dialect) for it in SAMPLES for dialect in SAMPLES[it]["schemas"]])
 def test_its_tables_go_on(empty, release, dialect):
-    sample, server, saved = SAMPLES[release], empty(dialect.replace("mysql", "mysql8")), []
+    sample, server, saved = SAMPLES[release], empty(dialect), []
     server.query(*filter(str.strip, sample["schemas"][dialect].split(";")), *sample["rows"])
     for _ in range(2):
         with krc.sql.Consumer(FIXTURES, server.connect) as consumer:

@@ -17,7 +17,7 @@ from brokers import Cluster
 import krc.sql
 
 RELEASES = Path("tests/data/releases")
-DIALECTS = "postgresql", "mariadb", "mysql", "sqlite"
+DIALECTS = "postgresql", "mariadb", "mysql8", "sqlite"
 FIXTURES = {"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}
 
 
