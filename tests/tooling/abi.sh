@@ -15,6 +15,8 @@ build() {
     awk 'BEGIN { print "#include <krc-admin.h>" } /^KRC_API/ { open = 1 }
         open { sub(/ KRC_MUST_USE/, ""); open = !sub(/;.*/, " {}"); print }' \
         "$dir/include/krc.h" "$dir/include/krc-admin.h" >"$dir/empty.c"
+    # The library also exports this function for the Python package, so the dumps have it.
+    echo 'const void *krc_private_decoder_binding(void) {}' >>"$dir/empty.c"
     (cd "$dir" && ${CC:-cc} -w -g -fPIC -shared -Wl,-soname,libkrc.so.0 -Iinclude empty.c -o empty.so)
 }
 
