@@ -15,6 +15,11 @@ HOME, INDEX = Path("README.md"), Path("docs/README.md")
 LINK = re.compile(r"(?ms)^```.*?^```|\]\((?!https?:)([^)# ]+)(#[^) ]*)?\)")
 # Mermaid would need a script from another host.  A table beside each diagram says the same.
 DIAGRAM = re.compile(r"(?ms)^#+ Diagram\n.*?^```\n")
+# Where the reference defines a flag, a property or a function of C.
+FLAG = re.compile(r"(?m)^- \*\*(?=`(-\w, )?--\w)")
+PROPERTY = re.compile(r"(?m)^\| (?=`[\w.]+` \|)")
+C_BLOCK = re.compile(r"(?ms)^```c\n.*?^```")
+FUNCTION = re.compile(r"(?m)^\w[\w *]*\b(krc_\w+)\(")
 LANGUAGES = {".c": "c", ".h": "c", ".cc": "cpp", ".py": "python", ".json": "json", ".yml": "yaml",
              ".toml": "toml", ".sh": "sh"}
 
@@ -40,6 +45,20 @@ def as_markdown(file: Path) -> str:
 
 def relink(link: re.Match[str]) -> str:
     return f"]({place_of(Path(link[1]))}{link[2] or ''})" if link[1] else link[0]
+
+
+def index_functions(block: re.Match[str]) -> str:
+    entries = (f"```{{index}} ! {name}\n```\n" for name in FUNCTION.findall(block[0]))
+    return "".join(entries) + block[0]
+
+
+def with_index(page: Path, text: str) -> str:
+    """A search for a name then lists its definition first, and not each page with its words."""
+    if page.match("docs/reference/commands/*"):
+        return FLAG.sub(r"\g<0>{defined}", text)
+    if page.match("docs/reference/properties.md"):
+        return PROPERTY.sub(r"\g<0>{defined}", text)
+    return C_BLOCK.sub(index_functions, text) if page.match("docs/reference/krc*") else text
 
 
 def menu(pages: list[Path], caption: str = "") -> str:
@@ -69,7 +88,7 @@ def main(site: Path) -> None:
             if not target.exists():
                 sys.exit(f"{file} has a link to {target}, which does not exist")
             files += [target] * (target not in files)
-        copy.write_text(LINK.sub(relink, text) + "".join(menus_of(file)))
+        copy.write_text(with_index(file, LINK.sub(relink, text)) + "".join(menus_of(file)))
 
 
 if __name__ == "__main__":
