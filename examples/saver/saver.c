@@ -927,7 +927,8 @@ struct prepared {
 struct database {
     char *settings; /* SQL that repeats the program's SET statements, or NULL */
     bool has_lost_settings;
-    bool is_direct; /* no pooler can change the server's session between transactions */
+    bool is_direct;     /* no pooler can change the server's session between transactions */
+    bool may_defer_all; /* no constraint is DEFERRABLE INITIALLY IMMEDIATE */
     struct prepared named[PREPARED_MAX], unnamed;
     int named_count;
     int64_t sent, received; /* the commands of all pipelines, and their results */
@@ -1189,9 +1190,18 @@ void db_expire_statements(saver *s)
     forget_named(s->database, 0);
 }
 
-/* The rollback makes the constraints deferred again.  The caller's RELEASE ends the savepoint. */
+/*
+ * Only a rollback gives each constraint its own mode back.  But PostgreSQL then checks the same rows
+ * again after each later attempt, which makes the search for bad records quadratic.  The caller's
+ * RELEASE ends the savepoint.
+ */
 void db_check_deferred_constraints(saver *s)
 {
+    if (s->database->may_defer_all) {
+        db_queue(s, &(struct query){.sql = "SET CONSTRAINTS ALL IMMEDIATE"});
+        db_queue(s, &(struct query){.sql = "SET CONSTRAINTS ALL DEFERRED"});
+        return;
+    }
     db_queue(s, &(struct query){.sql = "SAVEPOINT krc_check"});
     db_queue(s, &(struct query){.sql = "SET CONSTRAINTS ALL IMMEDIATE"});
     db_queue(s, &(struct query){.sql = "ROLLBACK TO krc_check"});
@@ -1238,6 +1248,15 @@ void db_open(saver *s)
         set_failure(s, FINAL, "cannot connect to PostgreSQL: %s", PQerrorMessage(s->options.db));
 }
 
+/* Returns -1 after a failure. */
+static long number_from(saver *s, const char *sql)
+{
+    PGresult *result = PQexec(s->options.db, sql);
+    long number = PQntuples(result) == 1 ? strtol(PQgetvalue(result, 0, 0), NULL, 10) : -1;
+    PQclear(result);
+    return number;
+}
+
 /* A pooler invents the process id that it tells its client. */
 void db_start_session(saver *s)
 {
@@ -1247,10 +1266,11 @@ void db_start_session(saver *s)
         s->database->has_lost_settings = !has_succeeded(result);
         PQclear(result);
     }
-    PGresult *pid = PQexec(s->options.db, "SELECT pg_backend_pid()");
-    s->database->is_direct = PQntuples(pid) == 1 &&
-                             strtol(PQgetvalue(pid, 0, 0), NULL, 10) == PQbackendPID(s->options.db);
-    PQclear(pid);
+    s->database->is_direct =
+        number_from(s, "SELECT pg_backend_pid()") == PQbackendPID(s->options.db);
+    s->database->may_defer_all =
+        number_from(
+            s, "SELECT count(*) FROM pg_constraint WHERE condeferrable AND NOT condeferred") == 0;
 }
 
 /* After a failover, a connection may lead to a standby, which only a new connection cures. */
@@ -1734,8 +1754,8 @@ enum { PREPARED_MAX = 64, BUSY_TIMEOUT_MS = 5000 };
 struct prepared {
     char *sql;
     sqlite3_stmt *statement;
-    int *
-        numbers; /* of each parameter's value: for SQLite, $2 is only a name, which may come first */
+    /* The number of each parameter's value: for SQLite, $2 is only a name, which may come first. */
+    int *numbers;
 };
 
 struct database {
@@ -1749,8 +1769,11 @@ static void fail_with_code(saver *s, int rc)
     int code = rc & 0xff;
     bool is_bad = code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH || code == SQLITE_TOOBIG ||
                   strcmp(message, "malformed JSON") == 0; /* it has no code of its own */
+    /* These may roll the transaction back, which is not the handler's fault. */
+    bool is_of_system = code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM;
     set_failure(s,
                 code == SQLITE_BUSY ? TEMPORARY
+                : is_of_system      ? FINAL
                 : is_bad            ? BAD_RECORD
                                     : BAD_STATEMENT,
                 "%s", message);

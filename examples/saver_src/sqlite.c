@@ -10,8 +10,8 @@ enum { PREPARED_MAX = 64, BUSY_TIMEOUT_MS = 5000 };
 struct prepared {
     char *sql;
     sqlite3_stmt *statement;
-    int *
-        numbers; /* of each parameter's value: for SQLite, $2 is only a name, which may come first */
+    /* The number of each parameter's value: for SQLite, $2 is only a name, which may come first. */
+    int *numbers;
 };
 
 struct database {
@@ -25,8 +25,11 @@ static void fail_with_code(saver *s, int rc)
     int code = rc & 0xff;
     bool is_bad = code == SQLITE_CONSTRAINT || code == SQLITE_MISMATCH || code == SQLITE_TOOBIG ||
                   strcmp(message, "malformed JSON") == 0; /* it has no code of its own */
+    /* These may roll the transaction back, which is not the handler's fault. */
+    bool is_of_system = code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_NOMEM;
     set_failure(s,
                 code == SQLITE_BUSY ? TEMPORARY
+                : is_of_system      ? FINAL
                 : is_bad            ? BAD_RECORD
                                     : BAD_STATEMENT,
                 "%s", message);

@@ -93,6 +93,35 @@ def test_each_record_is_either_saved_or_set_aside(saver, seed):
     assert ("the caf? is closed",) in saver.query("SELECT why FROM other") and "set aside" in said
 
 
+@on("postgresql", "pgbouncer")
+def test_bad_records_do_not_repeat_the_deferred_checks_of_others(saver):
+    saver.query(
+        "CREATE SEQUENCE checks OWNED BY saved.at",
+        "CREATE OR REPLACE FUNCTION count_check() RETURNS trigger LANGUAGE plpgsql AS "
+        "$$BEGIN PERFORM nextval('public.checks'); RETURN NULL; END$$",
+        "CREATE CONSTRAINT TRIGGER counted AFTER INSERT ON saved INITIALLY DEFERRED "
+        "FOR EACH ROW EXECUTE FUNCTION count_check()",
+    )
+    saver.run(([record()] * 9 + [record(value=b"refused")]) * 10)
+    assert saver.query("SELECT last_value FROM checks") == [(90,)]
+
+
+@on("postgresql")
+@pytest.mark.parametrize(("mode", "refused"), [("IMMEDIATE", [1, 3]), ("DEFERRED", [1])])
+def test_a_constraint_keeps_its_mode_after_a_bad_record(saver, mode, refused):
+    saver.query(f"CREATE TABLE children (at integer REFERENCES saved DEFERRABLE INITIALLY {mode})")
+    child_first = record("INSERT INTO children VALUES ($1)", INSERT)
+    saver.run([record(), record("bad"), record(), child_first])
+    assert saver.offsets("other") == refused
+
+
+@on("sqlite")
+def test_a_full_disk_is_not_blamed_on_the_handler(saver):
+    insert = record("INSERT INTO other VALUES ($1, $2)", value=b"x" * 900_000)
+    said = saver.run([insert] * 9, 1, per_batch=1, CONNECTED="PRAGMA max_page_count = 500").stderr
+    assert "disk is full" in said and "handler" not in said
+
+
 @everywhere
 @pytest.mark.parametrize("size", [3, 500])
 def test_restarts_do_not_drain_a_topic_whose_records_are_all_refused(saver, size):
