@@ -1,5 +1,6 @@
 """Decodes Protobuf and JSON in memory, with krc and the usual deserializers.  Prints Markdown."""
 
+import gc
 import json
 import random
 import resource
@@ -75,6 +76,7 @@ def cpu_seconds() -> float:
 
 def compare(count: int, *jobs: Callable[[], Any]) -> list[str]:
     def micros(job: Callable[[], Any]) -> float:
+        gc.collect()  # or else one job pays for a collection that the other has made due
         began = cpu_seconds()
         job()
         return (cpu_seconds() - began) / count * 1e6
