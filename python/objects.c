@@ -317,7 +317,7 @@ PyObject *decode_object(krc_decoder *decoder, const struct krc_encoded_field *fi
     struct object_builder b; /* `open` is too large to be zeroed for each record */
     b.visitor = (struct krc_visitor){visit, .dialect = KRC_DIALECT_PYTHON};
     b.root = b.key = NULL;
-    b.text_left = krc_decoded_max(krc_encoded_bytes(field).len);
+    b.text_left = binding->text_max(decoder, field);
     b.depth = 0;
     if (binding->visit(decoder, field, &b.visitor, error) < 0)
         Py_CLEAR(b.root);

@@ -124,3 +124,11 @@ def test_only_proto2_allows_any_bytes_in_a_string(topic):
     assert outcome(topic.batch([topic.protobuf(text)(data)])[0]) is None
     frame = topic.registry.register("t-value", text, schemaType="PROTOBUF") + b"\0"
     assert assert_like_libprotobuf(topic, [frame + data]) == [{"s": [{"valueBase64": "/w=="}, "ß"]}]
+
+
+def test_defaults_do_not_make_a_short_message_too_large(topic):
+    names = [f"measurement_number_{number}" for number in range(1, 201)]
+    fields = "".join(f"int32 {name} = {number};" for number, name in enumerate(names, 1))
+    framed = topic.protobuf(f"message M {{ repeated W w = 1; }} message W {{ {fields} }}")
+    (value,) = assert_like_libprotobuf(topic, [framed(field(1, b"") * 200)])
+    assert value == {"w": [dict.fromkeys(names, 0)] * 200}

@@ -172,6 +172,14 @@ def test_a_time_of_connect_beyond_pythons_range_is_its_number(topic, schema, fir
     assert least == least.min < most and rest == beyond
 
 
+def test_a_huge_decimal_of_debezium_stays_as_it_was_written(topic):
+    schema = record("io.debezium.data.VariableScaleDecimal", scale="int", value="bytes")
+    numbers = [{"scale": s, "value": v} for s, v in [(1, b"\1"), (1001, b"\1"), (0, bytes(417))]]
+    batch = topic.batch([*map(topic.avro(schema), numbers)], decode_connect_types=True)
+    assert batch.decoded_values() == [Decimal("0.1"), *numbers[1:]]
+    assert topic.in_c(decode_connect_types=True)[1][0] == '{"scale":1001,"value":"AQ=="}'
+
+
 @pytest.mark.parametrize(
     "type, good, bad",
     [

@@ -81,6 +81,18 @@ def test_a_file_with_another_fingerprint(topic):
         batch.decoded_values("avro:tests/data/decode/order.avsc")
 
 
+def test_a_serializer_that_counts_maps_differently(topic):
+    """Python's serializer gives N the indexes 0 and 1.  No serializer writes 0 and 2."""
+    framed = topic.protobuf("message M { map<int32, int32> m = 1; message N {} }")
+    sound, bad = topic.batch([framed(b"", b"\4\0\2"), framed(b"", b"\4\0\4")])
+    with pytest.raises(errors.SchemaError, match="protobuf:FILE"):
+        sound.decoded_value()
+    with pytest.raises(errors.DecodeError) as caught:
+        bad.decoded_value()
+    assert type(caught.value) is errors.DecodeError
+    assert topic.in_c(1) == [] and "counts maps differently" in topic.said
+
+
 def test_bad_records_do_not_blame_their_schema(topic, caplog):
     other = register(topic, **proto("?"), **rule("ENCRYPT_PAYLOAD", "encodingRules"))
     for one in topic.batch([other, other, b"{}", topic.avro("string")("tea")[:-1]]):

@@ -75,10 +75,15 @@ static void decode_duration(struct krc_decoding *d)
     KRC_VISIT(d, END_RECORD);
 }
 
+static bool is_too_long(struct krc_bytes unscaled, int64_t scale)
+{
+    return unscaled.len > KRC_DECIMAL_BYTES_MAX || scale > KRC_DECIMAL_SCALE_MAX ||
+           scale < -KRC_DECIMAL_SCALE_MAX;
+}
+
 static void visit_decimal(struct krc_decoding *d, struct krc_bytes unscaled, int64_t scale)
 {
-    if (unscaled.len == 0 || unscaled.len > KRC_DECIMAL_BYTES_MAX ||
-        scale > KRC_DECIMAL_SCALE_MAX || scale < -KRC_DECIMAL_SCALE_MAX)
+    if (unscaled.len == 0 || is_too_long(unscaled, scale))
         KRC_VISIT(d, INVALID,
                   .bytes = krc_bytes_of("a decimal is empty, or has more than 1000 digits"));
     else
@@ -95,10 +100,21 @@ static void decode_big_decimal(struct krc_decoding *d, int64_t len)
         krc_decoding_refuse(d, "a big-decimal has a wrong length");
 }
 
+/* PostgreSQL's numeric can have 147,455 digits.  A consumer gets such a number as Debezium wrote it. */
 static void decode_variable_decimal(struct krc_decoding *d)
 {
     int64_t scale = krc_decoding_take_varlong(d);
-    visit_decimal(d, take_bytes(d), scale);
+    struct krc_bytes unscaled = take_bytes(d);
+    if (!is_too_long(unscaled, scale) || d->visitor->dialect == KRC_DIALECT_COMMAND) {
+        visit_decimal(d, unscaled, scale);
+        return;
+    }
+    KRC_VISIT(d, RECORD);
+    KRC_VISIT(d, FIELD, .bytes = krc_bytes_of("scale"));
+    KRC_VISIT(d, INTEGER, .integer = scale);
+    KRC_VISIT(d, FIELD, .scale = 1, .bytes = krc_bytes_of("value"));
+    KRC_VISIT(d, BYTES, .bytes = unscaled);
+    KRC_VISIT(d, END_RECORD);
 }
 
 static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *type, int64_t len)

@@ -31,6 +31,8 @@ struct krc_decoder_binding {
                  struct krc_visitor *visitor, krc_error *error);
     /* Gets the field's schema from the registry.  Only one thread may call it at a time. */
     int (*fetch)(krc_decoder *decoder, const struct krc_encoded_field *field, krc_error *error);
+    /* How many bytes of text the field may yield. */
+    size_t (*text_max)(const krc_decoder *decoder, const struct krc_encoded_field *field);
 
     enum krc_kind (*error_kind)(const krc_error *error);
     krc_config *(*copy_config)(const krc_config *config);

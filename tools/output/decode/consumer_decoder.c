@@ -93,11 +93,15 @@ void krc_decoder_free(krc_decoder *d)
 
 /* ---- JSON ---------------------------------------------------------------------------------- */
 
+static size_t text_max_of(const krc_decoder *d, const struct krc_encoded_field *field)
+{
+    return krc_field_decoder_text_max(d->fields, field);
+}
+
 static int print_field(krc_decoder *d, const struct krc_encoded_field *field,
                        struct krc_buffer *out, krc_error *error)
 {
-    struct krc_json_printer printer =
-        krc_json_printer_to(out, krc_decoded_max(krc_encoded_bytes(field).len));
+    struct krc_json_printer printer = krc_json_printer_to(out, text_max_of(d, field));
     printer.visitor.dialect = KRC_DIALECT_CONSUMER;
     out->len = 0;
     return krc_field_decoder_visit(d->fields, field, &printer.visitor, error);
@@ -170,8 +174,8 @@ static int visit_for_binding(krc_decoder *d, const struct krc_encoded_field *fie
 
 const void *krc_private_decoder_binding(void)
 {
-    static const struct krc_decoder_binding binding = {visit_for_binding, fetch_schema,
-                                                       krc_error_kind,    krc_config_copy,
-                                                       krc_date_of,       krc_put_scaled_decimal};
+    static const struct krc_decoder_binding binding = {
+        visit_for_binding, fetch_schema, text_max_of,           krc_error_kind,
+        krc_config_copy,   krc_date_of,  krc_put_scaled_decimal};
     return &binding;
 }

@@ -408,6 +408,14 @@ bool krc_field_decoder_has_objects(const struct krc_field_decoder *d,
     return (field->is_key ? &d->key : &d->value)->has_objects;
 }
 
+size_t krc_field_decoder_text_max(const struct krc_field_decoder *d,
+                                  const struct krc_encoded_field *field)
+{
+    const struct krc_decode_type *row = (field->is_key ? &d->key : &d->value)->row;
+    return row->format == KRC_SCHEMA_PROTOBUF ? KRC_DECODED_MAX
+                                              : krc_decoded_max(krc_encoded_bytes(field).len);
+}
+
 static struct krc_decode_task task_for(struct krc_field_decoder *d,
                                        const struct krc_encoded_field *field,
                                        enum krc_schema_asking asking, krc_error *error)

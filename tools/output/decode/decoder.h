@@ -129,6 +129,9 @@ void krc_field_decoder_note_unschemed(struct krc_field_decoder *decoder,
 bool krc_field_decoder_has_objects(const struct krc_field_decoder *decoder,
                                    const struct krc_encoded_field *field);
 
+size_t krc_field_decoder_text_max(const struct krc_field_decoder *decoder,
+                                  const struct krc_encoded_field *field);
+
 /* Decodes without waiting.  KRC_E_BUSY: the schema must be fetched first. */
 int krc_field_decoder_visit(struct krc_field_decoder *decoder,
                             const struct krc_encoded_field *field, struct krc_visitor *visitor,

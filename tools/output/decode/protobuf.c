@@ -143,6 +143,15 @@ int64_t krc_take_message_index(struct krc_decoding *d)
     return number;
 }
 
+/* An index that leads to a map comes from a serializer that counts maps differently, so all records
+ * of that type fail, however sound they are. */
+static void refuse_index(struct krc_decoding *d, const struct krc_proto_message *outer, int index)
+{
+    krc_decoding_refuse(d, "the schema has no message at the record's message indexes");
+    if (module->is_map_entry(outer, index))
+        d->rc = krc_blame_schema(d->rc, d->error);
+}
+
 const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct krc_bytes header,
                                                  const struct krc_proto_pool *pool)
 {
@@ -153,8 +162,9 @@ const struct krc_proto_message *krc_take_message(struct krc_decoding *d, struct 
     int64_t count = krc_take_message_index(d);
     do {
         int index = count == 0 ? 0 : (int)krc_take_message_index(d);
-        if (krc_decoding_ok(d) && (message = module->nested(pool, message, index)) == NULL)
-            krc_decoding_refuse(d, "the schema has no message at the record's message indexes");
+        const struct krc_proto_message *outer = message;
+        if (krc_decoding_ok(d) && (message = module->nested(pool, outer, index)) == NULL)
+            refuse_index(d, outer, index);
     } while (krc_decoding_ok(d) && --count > 0);
     if (header.data != NULL && krc_decoding_ok(d))
         d->in = data;

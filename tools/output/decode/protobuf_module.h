@@ -58,6 +58,8 @@ struct krc_protobuf_ops {
                   struct krc_visitor *visitor, krc_error *error);
     void (*describe)(const struct krc_proto_message *message, krc_nest_fn *nest,
                      struct krc_types *types, struct krc_type *type);
+    /* Whether `nested` finds nothing because the index is that of a map's entries. */
+    bool (*is_map_entry)(const struct krc_proto_message *outer, int index);
 };
 
 #endif

@@ -216,7 +216,14 @@ static const void *find_message(struct krc_decode_task *t)
     const struct krc_proto_pool *pool = t->rule->pool;
     if (require_confluent_frame(t) && pool == NULL)
         pool = ask_catalog(t);
-    return krc_decoding_ok(&t->d) ? krc_take_message(&t->d, t->frame.header, pool) : NULL;
+    if (!krc_decoding_ok(&t->d))
+        return NULL;
+    const void *message = krc_take_message(&t->d, t->frame.header, pool);
+    bool is_for_consumer = t->asking == KRC_ASK_NOBODY || t->asking == KRC_ASK_AGAIN;
+    if (t->d.rc < 0 && is_for_consumer && krc_error_kind(t->d.error) == KRC_KIND_UNUSABLE_SCHEMA)
+        krc_error_in(t->d.error, "the serializer counts maps differently, so use protobuf:registry "
+                                 "if it is Confluent's for Java, and else protobuf:FILE");
+    return message;
 }
 
 static void decode_message(struct krc_decode_task *t)

@@ -100,11 +100,15 @@ struct krc_visitor {
     enum krc_value_dialect dialect;
 };
 
+/* The most for any record.  A consumer's Protobuf may always use all of it, because each absent field
+ * has its default, so a short message of a wide type is sound although it grows a thousandfold. */
+enum { KRC_DECODED_MAX = 64 << 20 };
+
 /* A few bytes can stand for endless values, such as an array of 2^60 nulls.  So `len` bytes yield
  * at most this many values, and this many bytes of JSON. */
 static inline size_t krc_decoded_max(size_t len)
 {
-    const size_t base = 64 << 10, per_byte = 256, max = 64 << 20;
+    const size_t base = 64 << 10, per_byte = 256, max = KRC_DECODED_MAX;
     return len < (max - base) / per_byte ? base + per_byte * len : max;
 }
 

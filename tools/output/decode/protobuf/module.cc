@@ -79,8 +79,14 @@ int decode(const krc_proto_message *message, krc_bytes data, krc_visitor *visito
     return guarded(error, [&] { return visit_data(*message, data, visitor); });
 }
 
+bool is_map_entry(const krc_proto_message *outer, int index)
+{
+    return outer != nullptr && index < outer->descriptor->nested_type_count() &&
+           outer->descriptor->nested_type(index)->options().map_entry();
+}
+
 } // namespace
 
 extern KRC_API const krc_protobuf_ops table __asm__(KRC_PROTOBUF_SYMBOL);
-const krc_protobuf_ops table = {add,   load, free_pool, definitions,     nested,
-                                named, like, decode,    describe_message};
+const krc_protobuf_ops table = {add,   load, free_pool, definitions,      nested,
+                                named, like, decode,    describe_message, is_map_entry};

@@ -391,7 +391,7 @@ bool visit_data(const krc_proto_message &message, krc_bytes data, krc_visitor *v
 {
     alignas(std::max_align_t) char first_block[8192];
     Walk walk{visitor, message.pool, first_block};
-    bytes_left = 2 * krc_decoded_max(data.len);
+    bytes_left = 2 * (walk.is_for_consumer() ? size_t{KRC_DECODED_MAX} : krc_decoded_max(data.len));
     try {
         walk.encoded(message, {reinterpret_cast<const char *>(data.data), data.len}, 0);
     } catch (const Invalid &invalid) {
