@@ -22,11 +22,6 @@ COLUMNS = ["database", "program", "records a second", "CPU µs a record"]
 COLUMNS += ["saver's speed ratio", "saver's CPU ratio"]
 SECONDS = 3
 SAVER = "the saver"
-ON_LIBRDKAFKA = {
-    "librdkafka": (5000, "json(?)"),
-    "librdkafka, JSON unchecked": (5000, "?"),
-    "librdkafka, JSON unchecked, 500 records": (500, "?"),
-}
 
 
 def fill(broker: Broker) -> None:
@@ -76,7 +71,7 @@ def compare(
     for name in [*programs] * RUNS:
         servers, group = broker.bootstrap, os.urandom(8).hex()
         file.write_text(f"bootstrap.servers={servers}\ngroup.id={group}\ndecode.value=json\n")
-        source = [str(file)] if name == SAVER else [servers, group]
+        source = [str(file)] if name.startswith(SAVER) else [servers, group]
         runs[name].append(measure(database, [*programs[name], address, *source, TOPIC], group))
     figures = [list(zip(*it, strict=True)) for it in runs.values()]
     title = "PostgreSQL, 1 ms away" if isinstance(database, Postgres) else "SQLite with WAL"
@@ -84,6 +79,11 @@ def compare(
         [title, name, f"{median(it[0]):,.0f}", f"{median(it[1]):.1f}", *map(ratio, figures[0], it)]
         for name, it in zip(runs, figures, strict=True)
     ]
+
+
+def on_librdkafka(records: int, value: str) -> list[str]:
+    insert = f"INSERT INTO events VALUES (?, {value})"
+    return [f"{BUILD}/peers/rdkafka-sqlite", str(records), insert]
 
 
 def part_in_c(broker: Broker, postgres: Postgres) -> str:
@@ -94,15 +94,19 @@ def part_in_c(broker: Broker, postgres: Postgres) -> str:
         programs["krc.sql, `executemany`"] = [sys.executable, "bench/peers/inserter.py"]
         lines = compare(broker, postgres, f"postgresql://krc@{proxy}/postgres", programs)
     with Sqlite() as sqlite:
-        programs = {SAVER: [f"{service}-SQLITE"]}
-        for name, (records, value) in ON_LIBRDKAFKA.items():
-            insert = f"INSERT INTO events VALUES (?, {value})"
-            programs[name] = [f"{BUILD}/peers/rdkafka-sqlite", str(records), insert]
+        programs = {SAVER: [f"{service}-SQLITE"], "librdkafka": on_librdkafka(5000, "json(?)")}
+        lines += compare(broker, sqlite, sqlite.data, programs)
+        programs = {
+            f"{SAVER}, JSON unchecked": [f"{service}-unchecked"],
+            "librdkafka, JSON unchecked": on_librdkafka(5000, "?"),
+            "librdkafka, JSON unchecked, 500 records": on_librdkafka(500, "?"),
+        }
         lines += compare(broker, sqlite, sqlite.data, programs)
     return f"""[The guide's program in C](../docs/consume/saver.md) inserts a backlog of {TOTAL:,}
 JSON records of about 100 bytes, each in a batch of its own, from {PARTITIONS} partitions. All
 programs use prepared statements. Unless a row says otherwise, a transaction has 5,000 records, and
-the program or its database checks the JSON.
+the program or its database checks the JSON. Each ratio compares the saver that does the same work.
 The figures are medians of {RUNS} runs, from the first commit to the last, or for {SECONDS} seconds.
+They leave out what librdkafka's own thread has fetched before the first commit.
 
 {table(COLUMNS, lines)}"""

@@ -29,6 +29,13 @@ $(GUIDES_SAVER)-%: docs/consume/saver.md $(wildcard examples/saver/*) $(BUILD)/$
 	@mkdir -p $(@D) && sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@.c
 	$(Q)$(CC) -O2 -Iinclude -Iexamples/saver $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) -DSAVER_$* $@.c examples/saver/saver.c -o $@ \
 	    -L$(BUILD) -lkrc $(if $(filter SQLITE,$*),-lsqlite3,-lpq) -Wl,-rpath,$(abspath $(BUILD))
+# For the benchmark: the same program saves each value as it is.
+$(GUIDES_SAVER)-unchecked: $(GUIDES_SAVER)-SQLITE
+	@sed '/saver_decode_value/d; s/saver_string(json)/saver_text(record->value)/' $<.c >$@.c
+	$(Q)$(CC) -O2 -Iinclude -Iexamples/saver $(ALL_LDFLAGS) -DSAVER_SQLITE $@.c examples/saver/saver.c -o $@ \
+	    -L$(BUILD) -lkrc -lsqlite3 -Wl,-rpath,$(abspath $(BUILD))
+bench-sql: $(GUIDES_SAVER)-unchecked
+
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(GUIDES_SAVER)-POSTGRES $(BROKERS)/mirror/libs)
 
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)
