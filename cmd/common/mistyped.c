@@ -19,7 +19,10 @@ static const struct {
 } foreign_words[] = {
     {"", "group|groups|consumer-groups|lag", "use krc offsets groups, or krc offsets lag -g GROUP"},
     {"", "get|list|describe|cluster|metadata", "use krc topics or krc offsets groups"},
-    {"", "reset|seek", "use krc offsets reset"},
+    {"", "reset|seek|rewind", "use krc offsets reset"},
+    {"", "export|import|migrate|translate", "it is an action of krc offsets"},
+    {"", "cat|tail|head|grep", "use krc read -t TOPIC"},
+    {"", "transactions", "use krc txns"},
     {"", "count|wc", "use krc read -t TOPIC --count"},
     {"", "produce", "krc only reads, except for krc restore"},
     {"offsets", "describe",
@@ -29,6 +32,8 @@ static const struct {
     {"topics", "list|ls", "krc topics alone lists all topics"},
     {"topics", "describe", "krc topics -t TOPIC shows its partitions, but not its settings"},
     {"topics", "consume", "use krc read -t TOPIC"},
+    {"topics", "create|delete|alter", "krc topics only shows topics"},
+    {"txns", "list|ls", "krc txns alone lists the open transactions"},
 };
 
 const char *cmd_instead_of_word(const struct cmd_command *command, const char *word)
@@ -38,6 +43,14 @@ const char *cmd_instead_of_word(const struct cmd_command *command, const char *w
             cmd_is_listed(foreign_words[i].words, word))
             return foreign_words[i].instead;
     return NULL;
+}
+
+/* Two wrong letters can make another word, even the opposite one, as in --encode and --decode.  So can
+ * one wrong letter in the "no" or "to" at the beginning. */
+static bool is_misspelling(const struct krc_nearest *nearest)
+{
+    return krc_nearest_is_near(nearest) && nearest->distance <= 1 &&
+           (strncmp(nearest->to, "no", 2) == 0) == (strncmp(nearest->name, "no", 2) == 0);
 }
 
 int cmd_refuse_word(const struct cmd_command *command, const char *word)
@@ -60,7 +73,7 @@ int cmd_refuse_word(const struct cmd_command *command, const char *word)
     const char *instead = cmd_instead_of_word(command, word);
     if (instead != NULL)
         return cmd_usage("%sunknown %s \"%s\": %s", before, what, word, instead);
-    if (krc_nearest_is_near(&nearest))
+    if (is_misspelling(&nearest))
         return cmd_usage("%sunknown %s \"%s\"; did you mean \"%s\"?", before, what, word,
                          nearest.name);
     return cmd_usage("%sunknown %s \"%s\": use one of %s", before, what, word, names);
@@ -118,6 +131,8 @@ static const struct {
     {"read|replay", "--since|--after|--start|--begin|--start-time|--from-time|--from-datetime",
      "use -o @TIME, such as -o @-2h"},
     {"read|replay", "--start-offset|--from-offset", "use -o N"},
+    {"read|replay", "--committed|--read-committed", "leave it out, because that is the default"},
+    {"read", "--uncommitted|--read-uncommitted", "use --isolation-level read_uncommitted"},
     {"read|replay", "--end|--stop|--end-time|--to-time|--end-offset",
      "use --until N or --until @TIME"},
     {"read|replay", "--last", "use --tail N for records, or -o @-2h for a time"},
@@ -142,10 +157,18 @@ static const struct {
      "use -J for JSON lines, or krc offsets export for the committed offsets as CSV"},
     {"offsets export", "--csv", "leave it out, because CSV is the default"},
     {"offsets reset", "-o|--offset", "use --to-offset N"},
-    {"offsets reset", "--newest|--latest|--end", "use --to-latest"},
-    {"offsets reset", "--oldest|--earliest|--from-beginning", "use --to-earliest"},
+    {"offsets reset", "--newest|--latest|--end|--to-newest|--to-last|--to-end", "use --to-latest"},
+    {"offsets reset",
+     "--oldest|--earliest|--from-beginning|--to-oldest|--to-first|--to-start|--to-beginning",
+     "use --to-earliest"},
+    {"offsets reset", "--to-time|--to-timestamp|--from-timestamp", "use --to-datetime TIME"},
     {"offsets reset", "--to-file", "use --from-file FILE"},
     {"offsets reset", "--to-group", copy_group},
+    {"offsets migrate|offsets translate|compare",
+     "--from-bootstrap-server|--source-bootstrap-server|--target-bootstrap-server",
+     "-b names the source, and --to-bootstrap-server names the copy"},
+    {"offsets migrate", "--save-offsets", "--report FILE saves the offsets, for --undo"},
+    {"backup|prune", "--delete", "--keep DURATION says what stays, and the rest is deleted"},
 };
 
 static const char *instead_of(const struct cmd_command *command, const char *typed)
@@ -199,16 +222,6 @@ static bool is_operand(const struct cmd_command *command, const char *typed)
            (strcmp(typed, "-d") == 0 || strcmp(typed, "--log-dir") == 0);
 }
 
-/* Names that differ in one of these beginnings look alike, but mean the opposite. */
-static bool is_opposite(const char *a, const char *b)
-{
-    static const char *const beginnings[] = {"no", "un", "dis", "dont", "skip", "excl", "min"};
-    for (size_t i = 0; i < sizeof beginnings / sizeof *beginnings; i++)
-        if ((strstr(a, beginnings[i]) == a) != (strstr(b, beginnings[i]) == b))
-            return true;
-    return false;
-}
-
 int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
 {
     const char *instead = instead_of(command, typed);
@@ -228,7 +241,7 @@ int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
     if (other != NULL)
         return cmd_usage("%s: does not use %s, which is a flag of krc %s", command->name, typed,
                          other->name);
-    if (krc_nearest_is_near(&nearest) && !is_opposite(nearest.to, nearest.name))
+    if (is_misspelling(&nearest))
         return cmd_usage("%s: unknown flag %s; did you mean --%s?", command->name, typed,
                          nearest.name);
     return cmd_usage("%s: unknown flag %s", command->name, typed);

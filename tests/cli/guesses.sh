@@ -116,6 +116,14 @@ read --from @-2h|use -o @-2h instead
 read --from 300|use -o 300 instead
 read --no-commit|moves no group
 count|use krc read -t TOPIC --count
+import|an action of krc offsets
+read --committed|that is the default
+offsets reset --to-oldest|use --to-earliest
+offsets reset --to-timestamp 5|use --to-datetime TIME
+offsets migrate --from-bootstrap-server x|-b names the source
+offsets migrate --save-offsets|--report FILE
+prune --delete|--keep DURATION
+txns list|krc txns alone
 read --from-timestamp 5|use -o @TIME
 offsets at -t t:0:1700000000000|use krc offsets at @MS
 offsets reset --to-datetime 1700000000|use 2023-11-14T22:13:20.000Z
@@ -179,7 +187,10 @@ run 2 offsets lag -b "$address" --csv
 said 'use -J for JSON lines'
 
 for typed in 'read --no-commit' 'read --uncommit' 'offsets reset --no-execute' 'restore --transactions' \
-    'txns abort --exclude-open' 'offsets import --no-dry-run' 'read --no-skip-corrupt'; do
+    'txns abort --exclude-open' 'offsets import --no-dry-run' 'read --no-skip-corrupt' \
+    'restore --keep-metadata' 'offsets translate --in-file' 'offsets migrate --from-command-config' \
+    'read --encode' 'backup --decompress' 'compare --compare-timestamps' 'read --commited' \
+    'offsets reset --no-latest' 'offsets undelete' restart; do
     run 2 $typed
     never_said 'did you mean'
 done
