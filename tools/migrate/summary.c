@@ -136,8 +136,11 @@ static void name_aborted(krc_findings *findings, const krc_plan *plan)
         if (records == 0 || (next != NULL && strcmp(next->group, c->group) == 0 &&
                              strcmp(next->topic, c->topic) == 0))
             continue;
-        SUM_UP(findings, "in topic %s, group %s " GETS_ABORTED ": " ABORTED_CURE, c->topic,
-               c->group, records, records == 1 ? "" : "s");
+        SUM_UP(findings,
+               "in topic %s, group %s " GETS_ABORTED ": " ABORTED_CURE
+               ". If it has already caught up, krc offsets translate names the offset that avoids "
+               "them",
+               c->topic, c->group, records, records == 1 ? "" : "s");
         records = 0;
     }
 }

@@ -280,6 +280,16 @@ def test_any_group_is_warned_of_aborted_records(life):
     assert "would get 6 records that the source has aborted" in life.migrate()
 
 
+def test_a_group_that_has_caught_up_learns_how_to_avoid_aborted_records(life):
+    life.produce(commits=False)
+    life.look()
+    life.mirror("sales", life.read("read_uncommitted"))
+    assert "caught up, krc offsets translate names the offset" in life.migrate()
+    exported = logs.krc("offsets", "export", "-gg", *life.origin).stdout
+    translate = "offsets", "translate", "--from-file", "-", *life.sides()
+    assert logs.krc(*translate, input=exported).stderr.count(b"use offset 9 instead") == 2
+
+
 def test_a_row_at_0_gets_no_aborted_records(tmp_path):
     with Life(tmp_path) as life:
         life.run()
