@@ -187,8 +187,8 @@ static int report_accounts(struct verifying *v, krc_error *error)
                 (struct cmd_account){part->topic, part->partition, p.read, p.undecided, 0};
     }
     cmd_wipe_progress();
-    cmd_set_summary("checked %" PRId64 " records in %" PRId64 " partition%s", v->records,
-                    v->checked, v->checked == 1 ? "" : "s");
+    cmd_set_summary("checked %" PRId64 " record%s in %" PRId64 " partition%s", v->records,
+                    v->records == 1 ? "" : "s", v->checked, v->checked == 1 ? "" : "s");
     struct cmd_messages messages = v->source.messages;
     messages.quiet |= are_too_many(v);
     for (const struct cmd_account *a = v->accounts + judged; a < v->accounts + v->account_count;

@@ -103,7 +103,8 @@ static void print_misjudged(void)
                 m->topic, m->partition, m->from, m->marker);
     }
     if (misjudged.left_out > 0)
-        cmd_say("misjudged: %zu more transactions", misjudged.left_out);
+        cmd_say("misjudged: %zu more transaction%s", misjudged.left_out,
+                misjudged.left_out == 1 ? "" : "s");
 }
 
 static void print_misjudged_json(struct krc_json_line *line)

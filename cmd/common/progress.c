@@ -60,10 +60,11 @@ static void draw(struct cmd_progress *progress)
     cmd_format_bytes((double)numbers->bytes, bytes);
     cmd_format_bytes((double)numbers->bytes * 1000 / (double)elapsed, rate);
     format_left(numbers, elapsed, left);
+    const char *noun = numbers->records == 1 ? "record" : "records";
     if (progress->is_caught_up)
-        snprintf(line, sizeof line, "%" PRId64 " records, %s, caught up", numbers->records, bytes);
+        snprintf(line, sizeof line, "%" PRId64 " %s, %s, caught up", numbers->records, noun, bytes);
     else
-        snprintf(line, sizeof line, "%" PRId64 " records, %s, %s/s, %s left", numbers->records,
+        snprintf(line, sizeof line, "%" PRId64 " %s, %s, %s/s, %s left", numbers->records, noun,
                  bytes, rate, left);
     put_line(progress, line, now);
 }

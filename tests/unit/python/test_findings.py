@@ -578,6 +578,11 @@ def on_terminal(*words):
     return [line.rpartition("\x1b[K")[2] for line in text.decode().split("\r\n")[:-1]]
 
 
+def test_a_summary_counts_one_record_in_the_singular(scene):
+    logs = write_logs(scene.folder / "logs", {"t": Log().add(RECORDS[0])})
+    assert "checked 1 record in 1 partition;" in on_terminal("verify", "-d", logs)[-1]
+
+
 def test_a_terminal_gets_a_summary_and_the_verdict(scene):
     logs = write_logs(scene.folder / "logs", {f"t{i}": Log().add(*RECORDS[:3]) for i in range(30)})
     run("replay", "-d", logs, "--to", scene.out, "--format", "segment", "--rotate", 1)

@@ -347,8 +347,8 @@ static int plan_sequel(krc_restore *r)
         records += r->partitions[i].row.restored - r->partitions[i].row.found;
     return KRC_REPORT(
         r, NOTE, KRC_NOWHERE,
-        "restored the last %lld records of point %lld; the standby goes on to point %lld", records,
-        (long long)r->backup.point.id, (long long)sequel->backup.point.id);
+        "restored the last %lld record%s of point %lld; the standby goes on to point %lld", records,
+        records == 1 ? "" : "s", (long long)r->backup.point.id, (long long)sequel->backup.point.id);
 }
 
 static int execute_stage(krc_restore *r, krc_admin *target, const krc_options *options,

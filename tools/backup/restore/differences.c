@@ -138,8 +138,8 @@ static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic
             t->to_name, had, label);
     if (asked > 0 && gets > 0 && gets != asked)
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                           "topic %s has %d replicas in the target, despite %s %d", t->to_name,
-                           gets, label, (int)asked));
+                           "topic %s has %d replica%s in the target, despite %s %d", t->to_name,
+                           gets, gets == 1 ? "" : "s", label, (int)asked));
     if (had < 1 || gets < 1 || gets == had)
         return KRC_OK;
     if (gets > had || (asked != 0 && gets >= asked))

@@ -208,9 +208,9 @@ static int check_existing(krc_restore *r, struct krc_restore_topic *t)
                            t->to_name, has, (int)t->partition_count));
     else if (t->saved.partitions > 0 && has != t->partition_count)
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
-                           "topic %s has %d partitions instead of %d, so producers will send keys "
+                           "topic %s has %d partition%s instead of %d, so producers will send keys "
                            "to other partitions than before",
-                           t->to_name, has, (int)t->partition_count));
+                           t->to_name, has, has == 1 ? "" : "s", (int)t->partition_count));
     else if (has > t->partition_count && krc_option_text(r->options, KRC_OPTION_JSONL) != NULL)
         KRC_TRY(KRC_REPORT(r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
                            "topic %s has %d partitions instead of %d, so producers will send keys "

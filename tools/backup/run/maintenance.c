@@ -155,8 +155,9 @@ static int prune_with(struct krc_maintenance *s, krc_config *config, krc_options
     }
     if (files > 0 || krc_pruning_points(pruning) > 0)
         krc_tell(s->outcome->findings, KRC_FOUND_NOTE, KRC_NOWHERE,
-                 "expired %zu restore points, and %lld files with %lld bytes",
-                 krc_pruning_points(pruning), files, bytes);
+                 "expired %zu restore point%s, and %lld file%s with %lld bytes",
+                 krc_pruning_points(pruning), krc_pruning_points(pruning) == 1 ? "" : "s", files,
+                 files == 1 ? "" : "s", bytes);
     s->record.growth.is_mature |= files > 0 || s->keep_ms <= DAY_IN_MS;
     krc_pruning_free(pruning);
     return KRC_OK;
