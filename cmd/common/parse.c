@@ -4,6 +4,7 @@
 #include "cmd/common/parse.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <getopt.h>
 #include <stdio.h>
 #include <string.h>
@@ -233,11 +234,33 @@ static int refuse_one_dash(const struct cmd_command *self, const char *word)
     return cmd_usage("%s: unknown flag %s; did you mean -%s?", self->name, word, word);
 }
 
-/* Whether a word looks like an offset or a time. */
-static bool is_start(const char *word)
+/* Returns the value that was meant for --from, which only abbreviates a flag without one; NULL: none.
+ * Call it before getopt reorders the words. */
+static const char *value_of_from(const struct parser *parser, const struct cmd_command *self,
+                                 int argc, char **argv)
 {
-    return *word == '@' || (*word != '\0' && word[strspn(word, "0123456789")] == '\0') ||
-           cmd_parse_moment(word, &(int64_t){0});
+    bool is_used = false;
+    for (int i = 0; i < parser->count; i++)
+        is_used |= cmd_flag_is(parser->flags[i], "--from-beginning") &&
+                   cmd_flag_is_used(parser->flags[i], self->name);
+    for (int i = 1; is_used && i < argc; i++) {
+        const char *next = i + 1 < argc ? argv[i + 1] : "-";
+        if (strncmp(argv[i], "--from=", 7) == 0)
+            return argv[i] + 7;
+        if (strcmp(argv[i], "--from") == 0 && (next[0] != '-' || isdigit((unsigned char)next[1])))
+            return next;
+    }
+    return NULL;
+}
+
+static int refuse_from(const struct cmd_command *self, const char *value)
+{
+    bool is_offset = *value != '\0' && value[strspn(value, "0123456789")] == '\0';
+    bool is_time = !is_offset && cmd_parse_moment(value, &(int64_t){0});
+    return cmd_usage(
+        "%s: --from is short for --from-beginning, which takes no value; use -o %s%s instead",
+        self->name, is_time ? "@" : "",
+        is_offset || is_time || *value == '@' ? value : "N or -o @TIME");
 }
 
 /* An operand too many: what may have been meant. */
@@ -247,10 +270,6 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
     if (strstr(word, u8"\u2013") == word || strstr(word, u8"\u2014") == word)
         return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
                          word);
-    if (is_given(parser, "--from-beginning") && is_start(word))
-        return cmd_usage("%s: unexpected argument \"%s\": --from is short for --from-beginning, "
-                         "which takes no value; use -o %s%s instead",
-                         self->name, word, cmd_parse_moment(word, &(int64_t){0}) ? "@" : "", word);
     if (is_flag(parser, "--count") && *word != '\0' && word[strspn(word, "0123456789")] == '\0')
         return cmd_usage(
             "%s: unexpected argument \"%s\"; to stop after that many records, use -c %s",
@@ -309,8 +328,11 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     int option, status = CMD_DONE;
     begin(&parser, self, arguments);
     cmd_set_json_log(wants_json_log(argc, argv));
+    const char *from = value_of_from(&parser, self, argc, argv);
     while (status == CMD_DONE &&
            (option = getopt_long(argc, argv, parser.letters, parser.options, NULL)) != -1) {
+        if (option == '?' && from != NULL)
+            return refuse_from(self, from);
         if (option == '?' && optind < argc && lacks_dash(&parser, argv[optind]))
             return refuse_one_dash(self, argv[optind]);
         if (option == '?' || option == ':')
@@ -333,7 +355,9 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     for (int i = 1; optind < argc && i < optind; i++)
         if (lacks_dash(&parser, argv[i])) /* "-to DIR" was read as "-t o DIR" */
             return refuse_one_dash(self, argv[i]);
-    return optind == argc ? CMD_DONE : refuse_operand(&parser, self, argv[optind]);
+    if (optind == argc)
+        return CMD_DONE;
+    return from != NULL ? refuse_from(self, from) : refuse_operand(&parser, self, argv[optind]);
 }
 
 /* ---- Actions --------------------------------------------------------------------------------- */

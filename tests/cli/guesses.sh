@@ -114,6 +114,10 @@ read -f %v|use %s for the value
 read --from 2026-01-01T10:00|use -o @2026-01-01T10:00 instead
 read --from @-2h|use -o @-2h instead
 read --from 300|use -o 300 instead
+read --from=300|use -o 300 instead
+read --from -2h -e|use -o @-2h instead
+replay --from yesterday|use -o N or -o @TIME instead
+verify --from /var/lib/kafka|did you mean -d /var/lib/kafka?
 read --no-commit|moves no group
 count|use krc read -t TOPIC --count
 import|an action of krc offsets
