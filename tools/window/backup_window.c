@@ -163,7 +163,7 @@ static bool only_repeats(const struct krc_backup_window *w, const struct krc_man
 static void check_later_histories(const struct krc_backup_window *w,
                                   const struct krc_manifest_history *h)
 {
-    char text[200];
+    char text[240];
     const struct krc_manifest_history *read = h;
     for (bool is_read = true; !h->is_newest;) {
         h++;
@@ -171,11 +171,16 @@ static void check_later_histories(const struct krc_backup_window *w,
         read = is_read ? h : read;
         if (is_read || !has_files_within(h, w->start_ms, window_end_ms(w)))
             continue;
+        bool repeats = only_repeats(w, read, h);
         snprintf(text, sizeof text,
-                 "the range of time reaches into history %d, which is not read; to get its "
-                 "records, read the range into a new output with -X archive.history=%d",
-                 (int)h->number, (int)h->number);
-        remark_on_window(w, only_repeats(w, read, h) ? KRC_KIND_OTHER : w->kind, h, text);
+                 "the range of time reaches into history %d, which is not read; %s -X "
+                 "archive.history=%d",
+                 (int)h->number,
+                 repeats ? "if the topic was restored, that history only repeats the range's "
+                           "records; otherwise, read it with"
+                         : "to get its records, read the range into a new output with",
+                 (int)h->number);
+        remark_on_window(w, repeats ? KRC_KIND_OTHER : w->kind, h, text);
     }
 }
 

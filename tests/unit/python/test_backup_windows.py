@@ -102,6 +102,8 @@ def test_a_restore_spoils_only_the_windows_that_have_later_records(t, way):
     end = tick()
     t.back_up()
     assert t.saved(way, start, inside) == ([0], False)
+    read = command("read", "-tt", "-d", t.backup, f"-o@{start}", f"--until=@{inside}", text=True)
+    assert "only repeats" in read.stderr and "to get its records" not in read.stderr
     assert t.saved(way, start, saved) == ([0, 1], False)
     assert t.saved(way, idle, saved) == ([], False)
     assert t.saved(way, start, end) == ([0, 1], True) and "archive.history=2" in t.said
