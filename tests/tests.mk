@@ -39,7 +39,7 @@ $(BUILD)/tests/unit/cmd/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/v
 # The saver's parts, compiled one by one for SQLite.
 SAVER_SRC := $(wildcard examples/saver_src/*.c)
 $(BUILD)/examples/saver_src/%.o: ALL_CFLAGS += -DSAVER_SQLITE
-$(BUILD)/tests/unit/saver/test_saver: $(SAVER_SRC:%.c=$(BUILD)/%.o)
+$(BUILD)/tests/unit/examples/saver_src/test_saver: $(SAVER_SRC:%.c=$(BUILD)/%.o)
 -include $(SAVER_SRC:%.c=$(BUILD)/%.d) $(wildcard $(BUILD)/examples/*.d)
 
 # Makes allocations fail.

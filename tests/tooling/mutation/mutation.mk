@@ -18,7 +18,6 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
-OWN_JUDGES_examples/saver_src := tests/unit/saver/test_saver.c
 OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.
@@ -72,7 +71,7 @@ $(BUILD)/tests/unit/backup/points/test_cut.o: ALL_CFLAGS += -DSEEDS=500
 
 # The saver is not in the library, so its judge also needs the files that are not mutated.
 $(MUTATED)/examples/%: ALL_CFLAGS += -DSAVER_SQLITE -Iexamples/saver_src
-$(MUTATED)/tests/unit/saver/test_saver: \
+$(MUTATED)/tests/unit/examples/saver_src/test_saver: \
     $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(MUTATED_FILES) $(FILE),$(wildcard examples/saver_src/*.c)))
 
 $(MUTATED)/lib.a: $(filter $(BUILD)/base/%,$(LIB_OBJ)) $(SUPPORT_OBJ)
