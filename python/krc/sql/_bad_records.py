@@ -1,7 +1,8 @@
 """Saves the good records of a transaction, and passes the bad ones to on_bad.  It knows no stack.
 
-The first call of the handler gets all records, so a transaction without a bad record runs no
-further statement.  Bad records are counted and logged only when their transaction has committed.
+The first call of the handler gets all records, unless the last transaction had bad ones.  So sound
+records cost no further statement.  Bad records are counted and logged only when their transaction
+has committed.
 """
 
 import functools
@@ -70,17 +71,19 @@ class BadRecords:
         self._is_bad = functools.partial(blames_record, ambient=sys.exc_info()[1])
         self._has_saved_good = False  # in this run
         self._in_a_row: list[Position] = []  # set aside since the last good record, and committed
+        self._distance: int | None = None  # between the bad records of the last transaction
         self._unsettled: Outcome | None = None  # its transaction may have committed
         self._postponed_until: dict[int, float] = {}  # by the number of records
         self._warnings, self._warnings_until = 0, 0.0
 
     def save(self, batches: list[Batch], transact: Transact) -> bool:
         """Returns False if the transaction is postponed."""
-        search, of_commit = Search(batches, self.part_max), None
+        search, of_commit = Search(batches, self.part_max, self._distance), None
         while True:
             outcome = Outcome((batches[0].topic, batches[0].partition))
             try:
                 transact(functools.partial(self._sort, search, outcome, of_commit), outcome.token)
+                self._distance = search.distance_before(search.count)
                 return True
             except BeginAgain:
                 continue

@@ -9,6 +9,7 @@ from .stacks.library import LIBRARIES
 from .stacks.library import Cause as Cause
 
 TEMPORARY = Cause.CONNECTION, Cause.CONFLICT
+OF_NO_DRIVER = ValueError, KeyError, TypeError
 
 
 class Doubt(Exception):
@@ -63,6 +64,8 @@ def walk(
 
 def cause_of(error: BaseException) -> Cause | None:
     """Returns None unless a driver has raised this exception."""
+    if type(error) in OF_NO_DRIVER:  # the search for bad records examines many of these
+        return None
     modules = {kind.__module__.partition(".")[0] for kind in type(error).__mro__}
     for library in LIBRARIES.values():
         if library.cause_of and (library.module in modules or library.has_raised(error)):

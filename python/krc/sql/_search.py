@@ -11,6 +11,8 @@ import traceback
 from .. import Batch, Record, errors
 from ._blame import decode_error_in
 
+NOWHERE = range(-1, -1)
+
 
 def record_in_hand(error: Exception) -> Record | None:
     """Returns a record that the handler had in a variable when it failed."""
@@ -20,10 +22,12 @@ def record_in_hand(error: Exception) -> Record | None:
 
 
 class Search:
-    def __init__(self, batches: list[Batch], part_max: int) -> None:
+    def __init__(self, batches: list[Batch], part_max: int, distance: int | None = None) -> None:
+        """`distance` is the average distance between the bad records of the last transaction."""
         self._batches, self._part_max = batches, part_max
         self._starts = [0, *itertools.accumulate(map(len, batches))]
         self.count = self._starts[-1]
+        self._earlier_distance = distance or self.count
         self.bad: dict[int, Exception] = {}  # these records have failed alone
         self._failed: dict[int, int] = {}  # the end of the shortest failed part at each start
         self._suspects = range(0)  # the latest failure comes from one of these
@@ -56,7 +60,11 @@ class Search:
         if start in suspects:
             return max(1, (suspects.stop - start) // 2)
         # A failed call wastes its work, so expect the next bad record at the average distance.
-        return max(start // len(self.bad), start - suspects.start) if self.bad else self.count
+        return max(self.distance_before(start) or self._earlier_distance, start - suspects.start)
+
+    def distance_before(self, index: int) -> int | None:
+        """Returns the average distance between bad records, if there are any."""
+        return index // len(self.bad) if self.bad else None
 
     def note_failure(self, part: range, error: Exception) -> None:
         self._failed[part.start] = part.stop
@@ -64,18 +72,17 @@ class Search:
         if len(part) == 1:
             self.bad[part.start] = error
 
-    def _named_by(self, error: Exception, part: range) -> range | None:
+    def _named_by(self, error: Exception, part: range) -> range:
         """A hint saves the halving, but its record must still fail alone.  A handler that writes
-        after its loop has the wrong record in hand, so one wrong guess ends the guessing."""
+        after its loop has the wrong record in hand, so one failed guess ends the guessing."""
         if named := decode_error_in(error):
             return self._find(named, part)
-        is_trusted = self._guess is None or self._guess.start in self.bad
-        if not is_trusted or not (record := record_in_hand(error)):
-            return None
-        self._guess = self._find(record, part)
+        if self._guess is not None and self._guess.start not in self.bad:
+            return NOWHERE
+        self._guess = self._find(record, part) if (record := record_in_hand(error)) else NOWHERE
         return self._guess
 
-    def _find(self, named: Record | errors.Error, part: range) -> range | None:
+    def _find(self, named: Record | errors.Error, part: range) -> range:
         start = part.start
         for batch in self.batches_of(part):
             is_there = (batch.topic, batch.partition) == (named.topic, named.partition)
@@ -83,4 +90,4 @@ class Search:
                 if offset == named.offset:
                     return range(index, index + 1)
             start += len(batch)
-        return None
+        return NOWHERE

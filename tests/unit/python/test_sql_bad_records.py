@@ -86,9 +86,9 @@ class Numbers(list):
         return [n % 100 for n in self]
 
 
-def search_through(batches, error_of, part_max=999, begins_again=False):
+def search_through(batches, error_of, part_max=999, begins_again=False, distance=None):
     """Returns the saved and the bad records, and the size of each call."""
-    search, index, saved, sizes = Search([*map(Numbers, batches)], part_max), 0, [], []
+    search, index, saved, sizes = Search([*map(Numbers, batches)], part_max, distance), 0, [], []
     while index < search.count:
         if index in search.bad:
             index += 1
@@ -122,6 +122,11 @@ def test_the_search_keeps_the_order_and_ends_even_if_only_pairs_fail(begins_agai
 def test_the_search_halves_and_then_expects_the_average_distance():
     *_, sizes = search_through([range(40)], lambda it: {7, 8} & {*it} and ValueError())
     assert sizes == [40, 20, 10, 5, 2, 1, 8, 4, 2, 1, 4, 6, 11, 10]
+
+
+def test_the_search_begins_with_the_distance_of_the_last_transaction():
+    *_, sizes = search_through([range(40)], lambda it: 13 in it and ValueError(), distance=4)
+    assert sizes == [4, 4, 8, 4, 2, 1, 1, 14, 12]
 
 
 def test_a_decode_error_leads_straight_to_its_record():
@@ -270,6 +275,11 @@ def test_good_records_and_tombstones_cost_no_further_statement(stage):
     stage.set_rows({A: 0})
     stage.offsets.clear()
     assert stage.sort(records=2).moments == plain
+
+
+def test_only_the_transaction_after_bad_records_begins_with_a_part(stage):
+    assert stage.add("bgggggbg" + "g" * 16).sort(records=8).is_complete()
+    assert stage.sizes[-3:] == [4, 4, 8]
 
 
 @pytest.mark.parametrize("moment", ["ROLLBACK", "on_bad", "UPDATE", "COMMIT", "response"])
