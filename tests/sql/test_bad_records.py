@@ -60,6 +60,29 @@ def test_values_of_json_that_a_driver_or_a_server_rejects(app):
     assert found == set(bad)
 
 
+@on("postgresql: psycopg", "postgresql: psycopg2 in Session", "mariadb: MySQLdb in Django")
+def test_the_handler_may_blame_a_record_that_a_trigger_rejects(app, caplog):
+    def blaming(db, batches):
+        try:
+            app.save(db, batches)
+        except Exception as error:
+            raise ValueError from error
+
+    if app.server.dialect == "postgresql":
+        app.query(
+            "CREATE OR REPLACE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql AS "
+            "$$ BEGIN RAISE 'no credit'; END $$"
+        )
+        action = "WHEN (NEW.n = 12) EXECUTE FUNCTION reject()"
+    else:
+        action = "IF NEW.n = 12 THEN SIGNAL SQLSTATE '45000'; END IF"
+    app.query(f"CREATE TRIGGER reject BEFORE INSERT ON saved FOR EACH ROW {action}")
+    with pytest.raises(Exception, match="no credit|1644"):
+        app.sets_aside([])
+    assert "and raise a ValueError" in caplog.text
+    app.sets_aside([12], blaming)
+
+
 @on(*ON_POSTGRES)
 @pytest.mark.parametrize("fault", ["40001", "lost"])
 def test_a_temporary_failure_during_the_search(app, fault):

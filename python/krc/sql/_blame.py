@@ -7,6 +7,10 @@ from .stacks.base import is_named
 
 OF_DATA = Cause.BAD_DATA, Cause.DUPLICATE
 UNUSABLE_SCHEMA = "the record is not set aside: it may be sound, but krc cannot use its schema"
+OTHER_KIND = (
+    "on_bad sets no record aside for {}: if a record is the cause, catch this exception in the "
+    "handler, and raise a ValueError"
+)
 
 
 def is_rejected_data(error: BaseException) -> bool:
@@ -51,7 +55,11 @@ def blames_record(error: Exception, ambient: BaseException | None = None) -> boo
         if isinstance(cause, errors.SchemaError):
             explain(error, UNUSABLE_SCHEMA if cause is error else f"{cause}; {UNUSABLE_SCHEMA}")
             return False
-    of_database = {*filter(None, map(cause_of, chain))}
+    of_database = {*map(cause_of, chain)} - {None, Cause.TRIGGER}
     if of_database and of_database.isdisjoint(OF_DATA):  # such as a missing table
         return False
-    return points_at_record(error) and not any(map(points_elsewhere, chain))
+    if any(map(points_elsewhere, chain)):
+        return False
+    if not (is_blamed := points_at_record(error)):
+        explain(error, OTHER_KIND.format(type(error).__name__))
+    return is_blamed

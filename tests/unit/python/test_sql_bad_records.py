@@ -37,6 +37,7 @@ def test_errors_that_blame_a_record():
         *(linked(Exception(), orig=kind()) for kind in (ValueError, LookupError, TypeError)),
         linked(RuntimeError(), cause=errors.DecodeError()),
         linked(RuntimeError(), cause=sqlite3.DataError()),
+        *(linked(ValueError(), cause=it) for it in (state("P0001"), of_driver("pymysql", 1644))),
         linked(
             of_driver("django", 4025, name="IntegrityError"), context=of_driver("MySQLdb", 4025)
         ),
@@ -60,6 +61,15 @@ def test_errors_that_blame_no_record():
         linked(of_driver("app", "other", name="IntegrityError"), context=sqlite3.DataError()),
     ):
         assert not blames_record(error), repr(error)
+
+
+def test_only_an_error_that_may_be_that_of_a_record_gets_advice(caplog):
+    for error in ValueError(), ConnectionError(), errors.InvalidError(), state("42P01"):
+        blames_record(error)
+    assert not caplog.text
+    for error in AttributeError(), state("P0001"):
+        assert not blames_record(error)
+        assert f"sets no record aside for {type(error).__name__}: " in caplog.messages[-1]
 
 
 def test_the_reason_of_a_schema_error_is_given_once(caplog):

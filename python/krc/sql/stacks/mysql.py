@@ -22,6 +22,7 @@ CAUSES: dict[object, Cause] = {
     1143: Cause.DENIED,  # ER_COLUMNACCESS_DENIED_ERROR
     1146: Cause.NO_TABLE,  # ER_NO_SUCH_TABLE
     1054: Cause.NO_COLUMN,  # ER_BAD_FIELD_ERROR
+    1644: Cause.TRIGGER,  # ER_SIGNAL_EXCEPTION
     # Not every driver raises DataError or IntegrityError for these.
     1048: Cause.BAD_DATA,  # ER_BAD_NULL_ERROR
     1241: Cause.BAD_DATA,  # ER_OPERAND_COLUMNS, for a list in place of a value

@@ -24,6 +24,7 @@ CAUSES = {
     "42P05": Cause.POOLER,  # duplicate_prepared_statement
     "26000": Cause.POOLER,  # invalid_sql_statement_name
     "42804": Cause.BAD_DATA,  # datatype_mismatch, such as a bool for an integer
+    "P0001": Cause.TRIGGER,  # raise_exception
     "54000": Cause.BAD_DATA,  # program_limit_exceeded, such as a value too long for an index
 }
 
