@@ -9,6 +9,8 @@ import psycopg_pool
 import pytest
 from sites import numbers, on
 
+from krc import errors
+
 ASYNCPG, PSYCOPG = "postgresql: asyncpg", "postgresql: async psycopg"
 SESSIONS = "postgresql: asyncpg in AsyncSession", "postgresql: psycopg in AsyncSession"
 
@@ -111,6 +113,19 @@ def test_a_pool_of_one_and_transactions_inside_the_handler(app):
     app.fail_inserts_once("lost")
     asyncio.run(main())
     assert app.saved() == [*range(30)]
+
+
+@on(ASYNCPG)
+def test_the_transaction_of_a_test_is_not_committed(app):
+    async def connect(plain=app.connect):
+        await (db := await plain()).transaction().start()
+        await db.execute("INSERT INTO saved VALUES (99)")
+        return db
+
+    app.connect = connect
+    with pytest.raises(errors.StoreError, match="a database of its own"):
+        app.run()
+    assert app.saved() == []
 
 
 @on(ASYNCPG)

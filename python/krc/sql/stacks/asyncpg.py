@@ -4,12 +4,17 @@ import sys
 import traceback
 from typing import Any
 
+from ... import errors
 from .base import Adapter, Result, Stack, Values, Wait, is_a, is_named
 from .library import Cause, Library
 from .postgresql import cause_of_state
 
 CLOSE_SECONDS = 5
 TRANSPORTS = "asyncio", "async_timeout", "ssl", "uvloop"
+OUTER_TRANSACTION = (
+    "connect() has returned it inside a transaction() of the program, in which krc cannot commit: "
+    "give a test a database of its own, or empty the tables afterwards, also krc_checkpoints"
+)
 
 
 class Asyncpg(Stack):
@@ -21,6 +26,8 @@ class Asyncpg(Stack):
         self._transaction: Any = None
 
     def prepare(self) -> None:
+        if self.db._top_xact is not None:  # asyncpg would turn begin() into a savepoint
+            raise errors.StateError(OUTER_TRANSACTION)
         if self.db.is_in_transaction():
             self.command("COMMIT")
 
