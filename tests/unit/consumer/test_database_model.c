@@ -307,6 +307,15 @@ static bool is_refused_reset(int rc)
            rc == KRC_E_TRUNCATED;
 }
 
+/* A merged batch may span markers, so its count of records does not tell. */
+static int64_t first_offset_of(const krc_batch *batch, int32_t records)
+{
+    struct krc_record_spans spans[OFFSETS_MAX];
+    ck_assert(records > 0 && records <= OFFSETS_MAX);
+    krc_batch_spans(batch, spans);
+    return spans[0].offset;
+}
+
 static void note_delivery(void)
 {
     struct krc_batch_info info;
@@ -314,7 +323,7 @@ static void note_delivery(void)
     struct reading *reading = &m.partitions[info.partition];
     say(" got(%d:%lld)", (int)info.partition, (long long)info.next_offset);
     if (m.was_recreated && reading->start < 0 && is_of_present_topic(m.held))
-        reading->start = info.next_offset - info.records;
+        reading->start = first_offset_of(m.held, info.records);
 }
 
 static void poll_once(void)
