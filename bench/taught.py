@@ -14,6 +14,9 @@ from measure import BUILD
 from processes import start
 
 SUM, ROWS = "SELECT sum(records) FROM totals", "SELECT max(rowid) FROM records"
+# Whatever the caller has set, Python buffers its output, and keeps bytecode as after pip install.
+ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}
+ENVIRONMENT["PYTHONPYCACHEPREFIX"] = os.path.abspath(f"{BUILD}/bench/pycache")
 AROUND_ASYNCIO = """import asyncio, sys, krc
 async def save(values):
     sys.stdout.buffer.write(b"\\n".join([*values, b""]))
@@ -126,7 +129,7 @@ class Running(contextlib.ExitStack):
         output, self.errors = Path(site.folder, "output"), Path(site.folder, "errors")
         paths = {"PYTHONPATH": f"{site.build}/python", "LD_LIBRARY_PATH": site.build}
         with output.open("w") as out, self.errors.open("w") as errors:
-            self.process = start(*command, stdout=out, stderr=errors, env=os.environ | paths)
+            self.process = start(*command, stdout=out, stderr=errors, env=ENVIRONMENT | paths)
         self.output = self.enter_context(output.open("rb"))
         self.callback(self.process.wait)
         self.callback(self.process.kill)

@@ -19,7 +19,7 @@ writing = threading.Lock()
 
 
 def process(record: krc.Record) -> str:
-    value = json.loads(bytes(record.value or b"null"))
+    value = record.decoded_value("json")
     return f"{record.partition} {record.offset} {json.dumps(value)}\n"
 
 
@@ -30,7 +30,7 @@ def process_or_bury(record: krc.Record, dead_letters: str) -> str:
         except ValueError as error:  # other errors are not the record's fault, and end the service
             reason = str(error)
     letter = {"topic": record.topic, "partition": record.partition, "offset": record.offset,
-              "value": bytes(record.value or b"").hex(), "error": reason}
+              "value": (record.value_bytes() or b"").hex(), "error": reason}
     with writing, open(dead_letters, "a") as file:
         print(json.dumps(letter), file=file, flush=True)
         os.fsync(file.fileno())
