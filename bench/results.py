@@ -2,9 +2,9 @@
 
     results.py FILE
 
-A section replaces the one of RESULTS.md that has its title, or else is added at the end.  Each table
-of the section "Speed" replaces the README's table that has the same first cell.  BENCH_PAGES names
-another checkout.
+A section replaces the one of RESULTS.md that has its title, or else is added at the end.  Each
+table of the section "Speed" replaces the README's table that has the same first cell.  BENCH_PAGES
+names another checkout.
 """
 import os
 import platform
