@@ -2,7 +2,7 @@
 
 import re
 
-from docutils import nodes
+from docutils import nodes  # type: ignore[import]  # it comes without types
 from sphinx import addnodes
 from sphinx.application import Sphinx
 from sphinx.util.docutils import SphinxRole
