@@ -323,7 +323,9 @@ START_TEST(csv_on_a_terminal)
     ck_assert_int_eq(krc_committed_add(list, &row, &error), 0);
     krc_committed_write_csv(list, true, isatty(fileno(out)), out);
     ck_assert_int_eq(fflush(out), 0);
-    ck_assert_int_gt(read(terminal, seen, sizeof seen - 1), 0);
+    /* The header may arrive before the row. */
+    for (size_t len = 0; strchr(seen, '\n') == strrchr(seen, '\n'); len = strlen(seen))
+        ck_assert_int_gt(read(terminal, seen + len, sizeof seen - 1 - len), 0);
     ck_assert_ptr_nonnull(strstr(seen, "g\\x1b[2J\\x0ax,t,0,1\r\n"));
     fclose(out);
     close(terminal);
