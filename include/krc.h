@@ -120,8 +120,8 @@ extern "C" {
 /* ---- Version ------------------------------------------------------------------------------- */
 
 /* KRC_VERSION is the version of this header.  krc_version returns that of the library, with the
- * optional parts that it was built with: "0.8.0 (ISA-L, no libcurl, Kerberos)". */
-#define KRC_VERSION "0.8.0"
+ * optional parts that it was built with: "0.9.0 (ISA-L, no libcurl, Kerberos)". */
+#define KRC_VERSION "0.9.0"
 KRC_API const char *krc_version(void);
 
 /* ---- Errors -------------------------------------------------------------------------------- */

@@ -152,3 +152,8 @@ RELEASED(KRC_KIND_WINDOW_UNPROVEN, 32);
 /* 5d67ca49 */
 _Static_assert(sizeof(int[]){KRC_KINDS(KIND_OF_RELEASE)} >= 34 * sizeof(int), "KRC_KINDS had 34");
 RELEASED(KRC_KIND_OPEN_TRANSACTION, 33);
+
+/* 0cad0dc9 */
+_Static_assert(sizeof(int[]){KRC_KINDS(KIND_OF_RELEASE)} >= 36 * sizeof(int), "KRC_KINDS had 36");
+RELEASED(KRC_KIND_UNUSABLE_SCHEMA, 34);
+RELEASED(KRC_KIND_SCHEMA_WARNING, 35);
