@@ -24,6 +24,7 @@
 #include "base/printable.h"
 #include "base/system.h"
 #include "base/uuid.h"
+#include "consumer/config/property_help.h"
 #include "consumer/scan.h"
 #include "output/decode/decoder.h"
 #include "output/formats.h"

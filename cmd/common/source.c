@@ -34,12 +34,20 @@ int cmd_configure(krc_config *config, const char *name, const char *value)
     return krc_config_set(config, name, value, &error) < 0 ? refuse(&error) : CMD_DONE;
 }
 
+static void print_group(const char *title)
+{
+    printf("# %s\n", title);
+}
+
+static void print_property(const struct krc_property *property)
+{
+    printf("%s = %s\n    %s\n    %s\n", property->name, property->default_value, property->type,
+           property->meaning);
+}
+
 static int list_properties(void)
 {
-    struct krc_property property;
-    for (size_t i = 0; krc_config_property(i, &property); i++)
-        printf("%s = %s\n    %s\n    %s\n", property.name, property.default_value, property.type,
-               property.meaning);
+    krc_list_properties(print_group, print_property);
     return cmd_flush_answer();
 }
 

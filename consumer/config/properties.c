@@ -8,7 +8,7 @@
 #include "consumer/config/aliases.h"
 #include "consumer/config/property_list.h"
 
-#define PROPERTY(meaning, ...) {__VA_ARGS__}
+#define PROPERTY(group, meaning, ...) {__VA_ARGS__}
 const struct krc_property_row krc_property_table[] = {KRC_PROPERTIES};
 #undef PROPERTY
 

@@ -1,44 +1,81 @@
 /*
  * Prints docs/reference/properties.md from the table of properties.
  */
-#include <krc.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "consumer/config/property_help.h"
+
+static const char introduction[] =
+    "# Properties\n\n"
+    "<!-- Generated from consumer/config/property_list.h by `make docs`; do not edit. -->\n\n"
+    "Properties configure krc, and most of them have Kafka's names. Set them with\n"
+    "`krc_config_set` in C, a dictionary in Python, `-X NAME=VALUE` in the command, or a\n"
+    "[properties file](#properties-files). Most programs need only the essentials.\n"
+    "`krc read -X list` prints the same list.";
+
+static const char appendix[] =
+    "\n## Properties files\n\n"
+    "`-F` and `krc_config_load` read the configuration files of Kafka's Java clients. krc reports\n"
+    "and ignores an unknown name, unless it looks like a misspelling of an important property.\n"
+    "Words such as `true` and `SASL_SSL` are not case-sensitive.\n\n"
+    "A value can refer to another source, as with Kafka's config providers, which you do not have\n"
+    "to configure:\n\n"
+    "| value | stands for |\n|---|---|\n"
+    "| `${env:NAME}` | an environment variable |\n"
+    "| `${file:PATH:NAME}` | a property in another file |\n"
+    "| `${directory:PATH:NAME}` | the contents of a file |\n\n"
+    "A file may be in UTF-8 or UTF-16. A line that is not valid UTF-8 is read as ISO-8859-1.\n\n"
+    "Backslashes are escapes, as in Java. However, krc assumes that a file was written for kcat\n"
+    "if it uses one of librdkafka's aliases, such as `sasl.mechanisms`. In such a file,\n"
+    "`sasl.password`, `sasl.username` and librdkafka's paths end at the end of their line, and a\n"
+    "backslash in them is dropped only before `:` or `=`. In PEM text, backslashes are always\n"
+    "escapes.\n\n"
+    "## librdkafka's names\n\n"
+    "krc also accepts librdkafka's names, such as `metadata.broker.list`, `sasl.mechanisms`,\n"
+    "`ssl.ca.location`, `ssl.certificate.location` and `ssl.key.location`. If you set a property\n"
+    "under two names, the values must be equal. There are two exceptions, as in librdkafka:\n"
+    "`socket.timeout.ms` overrides `request.timeout.ms`, and `topic.metadata.refresh.interval.ms`\n"
+    "overrides `metadata.max.age.ms`. The other properties of librdkafka's consumer are accepted\n"
+    "at their default values, except `enable.auto.offset.store=true`.";
+
+static void put_group(const char *title)
+{
+    printf("\n## %s\n", title);
+}
+
+/* Prints a word as code if it is a name or a flag.  Punctuation stays outside. */
+static void put_word(const char *word, int len)
+{
+    int from = word[0] == '(', to = len;
+    bool is_call = len > 3 && strncmp(word + len - 3, "().", 3) == 0;
+    while (to > from && strchr(is_call ? "." : ".,;:)", word[to - 1]) != NULL)
+        to--;
+    bool is_number = strspn(word + from, "-.0123456789") >= (size_t)(to - from);
+    bool is_code = !is_number && (word[from] == '-' || strcspn(word, "._*%=:") < (size_t)to);
+    const char *quote = is_code ? "`" : "";
+    printf("%.*s%s%.*s%s%.*s", from, word, quote, to - from, word + from, quote, len - to,
+           word + to);
+}
+
+static void put_property(const struct krc_property *property)
+{
+    printf("\n### %s\n\n", property->name);
+    if (property->default_value[0] != '\0')
+        printf("Default: `%s`. ", property->default_value);
+    printf("Values: %s.\n\n", property->type);
+    const char *text = property->meaning;
+    for (size_t len; *text != '\0'; text += len) {
+        len = text[0] == ' ' ? 1 : strcspn(text, " ");
+        put_word(text, (int)len);
+    }
+    putchar('\n');
+}
 
 int main(void)
 {
-    struct krc_property p;
-    puts("# Properties\n\n"
-         "<!-- Generated from consumer/config/property_list.h by `make docs`; do not edit. -->\n\n"
-         "These properties work in `krc_config_set`, in the command's `-X NAME=VALUE`, and in the "
-         "properties files\nof Kafka's Java clients, which `-F` and `krc_config_load` read. "
-         "`krc read -X list` prints them.\n\n"
-         "In a file, a value may be taken from elsewhere, as by Kafka's config providers (which "
-         "need "
-         "not be configured):\n`${env:NAME}` is an environment variable, `${file:PATH:NAME}` a "
-         "property "
-         "of another file, `${directory:PATH:NAME}`\na whole file.\n\n"
-         "Words such as `true` or `SASL_SSL` may be in any case. A file is UTF-8; a line that is "
-         "not is read as\n"
-         "ISO-8859-1. UTF-16 works, too. Backslashes are escapes, as in Java. But a file with "
-         "one of librdkafka's aliases, such as\n"
-         "`sasl.mechanisms`, is taken to be kcat's: `sasl.password`, `sasl.username` and "
-         "librdkafka's paths then end with their\n"
-         "line, and a backslash in them is dropped only before `:` or `=`. In PEM "
-         "text, backslashes are always escapes.\n"
-         "Names in a file that krc does not have are reported and ignored, unless they resemble "
-         "one that matters.\n\n"
-         "librdkafka's names work too, such as `metadata.broker.list`, `sasl.mechanisms`, "
-         "`ssl.ca.location`,\n"
-         "`ssl.certificate.location` and `ssl.key.location`. Two names of one property must have "
-         "the same value,\n"
-         "with two exceptions, as for librdkafka's consumer: `socket.timeout.ms` overrides "
-         "`request.timeout.ms`, and\n"
-         "`topic.metadata.refresh.interval.ms` overrides `metadata.max.age.ms`. Its consumer's "
-         "other properties are accepted\n"
-         "at their defaults, except `enable.auto.offset.store=true`.\n\n"
-         "| property | values | default | meaning |\n|---|---|---|---|");
-    for (size_t i = 0; krc_config_property(i, &p); i++)
-        printf("| `%s` | %s | %s | %s |\n", p.name, p.type,
-               p.default_value[0] ? p.default_value : "(none)", p.meaning);
+    puts(introduction);
+    krc_list_properties(put_group, put_property);
+    puts(appendix);
     return 0;
 }
