@@ -200,7 +200,8 @@ static const struct cmd_section backup_sections[] = {
 
 static const struct cmd_note backup_notes[] = {
     {"Exit status",
-     "0 all is saved and proven, 1 failed, 2 wrong usage, 3 the cluster has deleted records before "
+     "0 everything is saved and consistent, 1 failed, 2 wrong usage, 3 the cluster has deleted "
+     "records before "
      "they were saved, groups or settings may be missing, or there is no consistent restore point. "
      "After 1 or 3, the unaffected topics are still saved.\n"},
     {0},
@@ -216,6 +217,7 @@ const struct cmd_command cmd_backup = {
             "same command again.\n\n"
             "krc status says whether the backup is healthy, and krc restore writes it into a "
             "cluster.\n",
+    .common = "-b|--to|--keep|-t|--exclude|--follow|-r|-F",
     .examples = "  krc backup -b localhost:9092 --to s3://backups/kafka --keep 30d",
     .sections = backup_sections,
     .notes = backup_notes,

@@ -341,14 +341,14 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define AT(field) offsetof(struct comparing, field)
 
 static const struct cmd_flag flags[] = {
-    {'J', "json", NULL, "print one JSON object for each partition", .set = cmd_set_true,
+    {'J', "json", NULL, "print one JSON object per partition", .set = cmd_set_true,
      .at = AT(sides.json)},
     {'q', "quiet", NULL, "print no table, notes or progress", .set = cmd_set_true,
      .at = AT(sides.from.source.messages.quiet)},
     {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
      .at = AT(sides.from.source.timeout_ms), .most = INT32_MAX},
-    {0, "allow-cleanup", NULL, "excuse what retention or compaction explains", .set = cmd_set_true,
-     .at = AT(allows_cleanup), .yields_abbreviations = true},
+    {0, "allow-cleanup", NULL, "accept differences that retention or compaction explains",
+     .set = cmd_set_true, .at = AT(allows_cleanup), .yields_abbreviations = true},
     {0, "ignore-timestamps", NULL, "ignore timestamps when comparing records", .set = cmd_set_true,
      .at = AT(sides.ignores_timestamps)},
     {0},
@@ -367,11 +367,11 @@ static const struct cmd_section sections[] = {
 static const struct cmd_note notes[] = {
     {"Verdicts", "  equal           the same records, in the same order\n"
                  "  cleaned up      equal apart from retention and compaction (--allow-cleanup)\n"
-                 "  behind          the copy lacks only the last records\n"
-                 "  begins later    the copy lacks the first records, and none in between\n"
+                 "  behind          the copy is missing only the last records\n"
+                 "  begins later    the copy is missing only the first records\n"
                  "  begins earlier  the copy has records from before the source's start\n"
                  "  different       records are missing, extra or changed\n"
-                 "  uncertain       a side has lost offsets, or an archive lacks a file\n"
+                 "  uncertain       a side has lost offsets, or an archive is missing a file\n"
                  "  failed          a side cannot be read\n"},
     {"Exit status", "0 all are equal or cleaned up, 1 failed, 2 wrong usage, 3 some differ.\n"},
     {0},
@@ -381,10 +381,10 @@ const struct cmd_command cmd_compare = {
     .name = "compare",
     .summary = "compare topics with their copies, record by record",
     .usage = "SOURCE TARGET [-t TOPIC] [flags]",
-    .text =
-        "Compare the committed records of each partition with those of its copy: by order, key, "
-        "value, headers and timestamp, whatever their offsets, batches and codecs are. Each side "
-        "is a cluster or a log directory.\n",
+    .text = "Compare the committed records of each partition with its copy, by order, key, value, "
+            "headers and timestamp. Offsets, batching and compression may differ. Each side "
+            "is a cluster or a log directory.\n",
+    .common = "-b|-d|-t|--to-bootstrap-server|--to-log-dir|--topic-prefix|--allow-cleanup|-J",
     .examples = "  krc compare -b old:9092 --to-bootstrap-server new:9092 --topic-prefix old.\n"
                 "  krc compare -b localhost:9092 -t orders --to-log-dir archive",
     .sections = sections,

@@ -122,7 +122,7 @@ static int list(void *arg)
 #define AT(field) .at = offsetof(struct listing, field)
 
 static const struct cmd_flag flags[] = {
-    {0, "finished", NULL, "print only the paths of the finished files that are still there",
+    {0, "finished", NULL, "print only the paths of the finished files that still exist",
      .set = cmd_set_true, AT(only_finished)},
     {'J', "json", NULL, "print one JSON object per line", .set = cmd_set_true, AT(json)},
     {0},
@@ -157,14 +157,16 @@ static const struct cmd_section sections[] = {
 
 const struct cmd_command cmd_files = {
     .name = "files",
-    .summary = "list the files of a replay, and which are finished",
+    .summary = "list the files of a replay, and show which are finished",
     .usage = "DIR|s3://BUCKET/PREFIX [--finished] [flags]",
-    .text = "List every file that a replay has committed, also while it runs. A finished file is "
-            "never written again: you may move or delete it, and the replay goes on. It stays in "
+    .text = "List every file that a replay has committed. The replay may be running. A finished "
+            "file is "
+            "never written again: you may move or delete it, and the replay continues. It stays in "
             "the list as missing until krc prune expires it, and the exit status is then 3, except "
             "with --finished.\n"
             "Parquet files, files written with --partition-by, and files in a bucket are finished "
             "as soon as they appear. Other files are finished by --rotate.\n",
+    .common = "--finished|-t|-J",
     .examples = "  krc files archive\n"
                 "  krc files archive --finished | xargs -r mv -t /mnt/cold",
     .sections = sections,

@@ -170,10 +170,11 @@ const struct cmd_command cmd_report = {
              "--html FILE -d DIR [flags]\n"
              "--html FILE --store FILE [-b HOST:PORT | -d DIR] [flags]",
     .text =
-        "Write one HTML page that needs no network and no scripts. It has the bars of krc "
-        "watch, and transactions on a time line; a cluster reports open ones only. An offset "
-        "store adds accounts, resets and losses, and the throughput of its replay. The page has "
-        "names and offsets, but no keys or values.\n",
+        "Write one HTML page that needs no network and no scripts. It shows the bars of krc watch, "
+        "and a timeline of transactions; a cluster reports only open transactions. An offset "
+        "store adds accounts, resets and losses, and the throughput of its replay. The page "
+        "contains names and offsets, but no keys or values.\n",
+    .common = "--html|-b|-d|--store|-g|-t|-F",
     .examples = "  krc report -b localhost:9092 --html kafka.html\n"
                 "  krc report -d /var/lib/kafka --store archive/krc.db --html replay.html",
     .sections = sections,

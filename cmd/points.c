@@ -147,9 +147,11 @@ const struct cmd_command cmd_points = {
     .summary = "list the restore points of a backup",
     .usage = "DIR|s3://BUCKET/PREFIX [flags]",
     .text = "List the restore points that krc backup has saved, oldest first. A consistent point "
-            "has each transaction whole or not at all, and group offsets that match its records. "
+            "contains each transaction completely or not at all, and group offsets that match its "
+            "records. "
             "krc restore --point restores a point. GONE-TOPICS were deleted or recreated since the "
             "previous point. -t NAME lists only the points that cover this topic.\n",
+    .common = "-t|-J",
     .examples = "  krc points archive",
     .sections = sections,
     .notes = notes,

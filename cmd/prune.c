@@ -249,7 +249,9 @@ const struct cmd_command cmd_prune = {
     .text = "Mark old files as expired, and then delete them and the restore points of the same "
             "age. Readers start after the expired records, and do not count them as lost. The "
             "replay may be running. If a prune is interrupted, run it again.\n"
-            "With -b, the cluster says which topics are compacted, and where the groups are.\n",
+            "With -b, krc asks the cluster which topics are compacted, and how far the groups have "
+            "read.\n",
+    .common = "--keep|--before|--execute|-t|-b",
     .examples = "  krc prune backup --keep 30d\n"
                 "  krc prune archive --before @-90d --execute",
     .sections = sections,

@@ -59,10 +59,12 @@ static const struct cmd_flag flags[] = {
     {0, "count", NULL, "print only the number of records; exit as with -e, and commit nothing",
      .set = cmd_set_true, AT(counts)},
     {'f', "format", "FORMAT",
-     "print by a format: %t topic, %p partition, %o offset, %T timestamp, %I the same in ISO 8601, "
+     "print in this format: %t topic, %p partition, %o offset, %T timestamp, %I the same in ISO "
+     "8601, "
      "%k key, %s value, %K and %S their lengths (-1: null), %h headers, %R the value's length as a "
      "binary int32, %%; \\n \\t \\r \\xNN. '' reads and checks everything, and prints nothing",
-     .set = set_format, .least = READ_FORMAT},
+     .set = set_format, .least = READ_FORMAT,
+     .brief = "print in a format such as '%p %o %k %s\\n'"},
     {'D', NULL, "DELIMITER", "print this after each value instead of a newline",
      .set = cmd_set_text, AT(delimiter)},
     {'K', NULL, "DELIMITER", "print the key and this before each value", .set = cmd_set_text,
@@ -224,13 +226,14 @@ static const struct cmd_section sections[] = {
 
 const struct cmd_command cmd_read = {
     .name = "read",
-    .summary = "print records",
+    .summary = "print the records of topics",
     .usage = "-b HOST:PORT -t TOPIC [flags]\n"
              "-d DIR [-t TOPIC] [flags]",
     .text = "Print records: by default the value and a newline. krc waits for new records from a "
             "cluster until Ctrl-C, unless -e or --until sets an end. With --store or --commit, it "
             "commits offsets after it has printed the records, so each record is printed at least "
             "once.\n",
+    .common = "-b|-d|-t|-o|-e|-c|-g|-J|-f|-F|-X",
     .examples = "  krc read -b localhost:9092 -t orders -e\n"
                 "  krc read -b localhost:9092 -t orders -o @-10m -J | jq .value\n"
                 "  krc read -d /var/lib/kafka -t orders -f '%p %o %k %s\\n'",

@@ -133,6 +133,7 @@ const struct cmd_command cmd_repair = {
         "Check every file of a backup. Rebuild its metadata from what survives, read damaged or "
         "missing records from the cluster again, and record what is gone. A repair deletes "
         "nothing: it moves damaged files to _krc/damaged/. No backup may be running.\n",
+    .common = "-b|--execute|-t|-F",
     .examples = "  krc repair s3://backups/kafka -b localhost:9092 --execute",
     .sections = repair_sections,
     .notes = repair_notes,

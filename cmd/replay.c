@@ -309,14 +309,15 @@ static int set_format(void *target, const struct cmd_flag *flag, const char *typ
 
 static const struct cmd_flag flags[] = {
     {0, "to", "DIR|sqlite:FILE|s3://...",
-     "write into DIR/TOPIC-PARTITION.jsonl, one file per partition, or into the table `records` of "
-     "a SQLite file, or into s3://BUCKET/PREFIX, which then holds all state",
-     .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED},
+     "write to DIR/TOPIC-PARTITION.jsonl, to the table `records` of a SQLite file, or to "
+     "s3://BUCKET/PREFIX, which then also contains the replay's state",
+     .set = cmd_set_text, AT(options.to), .repeat = CMD_REPEAT_REFUSED,
+     .brief = "write to a directory, a SQLite file or a bucket"},
     {0, "format", &KRC_FORMATS(CHOICE)[1],
      "write JSON lines, raw values with the delimiter of -D, log segments, or Parquet files in "
      "DIR/TOPIC/. Segments hold whole committed batches, so they stop before a batch that crosses "
      "-c or --until",
-     .set = set_format, AT(options.format)},
+     .set = set_format, AT(options.format), .brief = "choose the file format (default jsonl)"},
     {0, "portable", NULL,
      "write only types and encodings that Spark, Iceberg, Delta and other engines all read, and "
      "give columns to JSON that has a schema (--format parquet)",
@@ -329,7 +330,7 @@ static const struct cmd_flag flags[] = {
     {0, "compress", "gzip|zstd|lz4|none",
      "compress the files at the fastest level, or at the level that you name: gzip:1 to gzip:9, "
      "zstd:1 to zstd:19. Parquet uses zstd by default. lz4 is only for Parquet",
-     .set = set_compression},
+     .set = set_compression, .brief = "compress the files"},
     {0, "partition-by", "day|hour",
      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
      .set = cmd_set_property, AT(source.config), .property = "partition.by",
@@ -346,7 +347,7 @@ static const struct cmd_flag flags[] = {
      "keep waiting for new records from a cluster, until Ctrl-C or --until @TIME; commit each "
      "record within 5 s, or within 10 minutes for Parquet, --partition-by and buckets "
      "(commit.max.delay.ms)",
-     .set = cmd_set_true, AT(options.follow)},
+     .set = cmd_set_true, AT(options.follow), .brief = "keep waiting for new records"},
     {0, "new-history", NULL,
      "continue in new files (TOPIC-PARTITION.h2...) if the topic was recreated, or the log was "
      "truncated below the offsets already written",
@@ -564,6 +565,7 @@ const struct cmd_command cmd_replay = {
             "differ. The offset store is DIR/krc.db, unless --store names another file. -o applies "
             "only to partitions that no earlier run has started. -c N ends the replay when its "
             "output has N records, over all partitions.\n",
+    .common = "-b|-d|-t|--to|--format|--compress|--follow|-o|--until|-F",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"
                 "  krc replay -b localhost:9092 -t orders --to lake --format parquet --portable\n"

@@ -298,8 +298,8 @@ static int set_point(void *target, const struct cmd_flag *flag, const char *type
 
 static const struct cmd_flag from_flags[] = {
     {'d', "log-dir", "DIR",
-     "read an archive, also s3://..., or a broker's log directory; repeatable", .set = add_backup,
-     AT(has_segments)},
+     "read an archive (a directory or s3://...), or a broker's log directory; repeatable",
+     .set = add_backup, AT(has_segments)},
     {0, "jsonl", "PATH",
      "read JSON lines, also compressed: a file, a replay's directory or s3://..., or - for "
      "standard input; "
@@ -351,8 +351,9 @@ static const struct cmd_flag to_flags[] = {
     {0, "no-transactions", NULL,
      "write without transactions, and stop at the first unexpected offset", .set = set_option,
      .abbreviation = "no-"},
-    {0, "no-groups", NULL, "restore no group's offsets, as in a drill", .set = set_option},
-    {0, "allow-members", NULL, "write a topic although a running service on krc.sql would read it",
+    {0, "no-groups", NULL, "do not restore group offsets, for example in a drill",
+     .set = set_option},
+    {0, "allow-members", NULL, "restore a topic even if a running krc.sql service would read it",
      .set = set_option, .yields_abbreviations = true},
     {0, "drop-metadata", NULL, "commit the groups' offsets without their metadata",
      .set = set_option, .yields_abbreviations = true},
@@ -378,8 +379,8 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_common, .property = "offset.store.file", .repeat = CMD_REPEAT_REFUSED,
      .abbreviation = "st"},
     {0, "standby", NULL,
-     "let what --store has restored follow added partitions, changed settings, new full copies and "
-     "rewound groups; name and skip a topic that cannot follow",
+     "keep a standby cluster up to date (needs --store): apply added partitions, changed settings, "
+     "new full copies and rewound groups; report and skip a topic that cannot be updated",
      .set = cmd_set_true, AT(is_standby)},
     {0, "strict", NULL, "exit with 3, not 0, if krc cannot prove that the result is complete",
      .set = cmd_set_common},
@@ -444,8 +445,9 @@ static const struct cmd_section sections[] = {
 static const struct cmd_note notes[] = {
     {"Exit status",
      "0 done, 1 failed, or the plan cannot be carried out, 2 wrong usage, 3 done, but the backup "
-     "lacks records, the target has different records, transactions and groups disagree with a "
-     "point, a group or a setting was not restored, or a standby's topic cannot follow.\n"},
+     "is missing records, the target has different records, transactions and groups disagree with "
+     "a "
+     "point, a group or a setting was not restored, or a standby's topic cannot be updated.\n"},
     {0},
 };
 
@@ -460,6 +462,7 @@ const struct cmd_command cmd_restore = {
             "Without --execute, krc only checks the backup and the target, and prints its plan. "
             "After any interruption, the same command continues: FOUND counts the records that the "
             "target has already.\n",
+    .common = "-d|-b|-t|--point|--map-topic|--no-groups|--execute|-F",
     .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
     .sections = sections,
     .notes = notes,

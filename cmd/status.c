@@ -200,7 +200,7 @@ static const struct cmd_flag status_flags[] = {
      .set = cmd_set_common},
     {'J', "json", NULL, "print a JSON line with the state, and then one for each finding",
      .set = cmd_set_true, .at = offsetof(struct status, json)},
-    {'q', "quiet", NULL, "print only what is wrong", .set = cmd_set_common},
+    {'q', "quiet", NULL, "print only problems", .set = cmd_set_common},
     {0},
 };
 
@@ -224,6 +224,7 @@ const struct cmd_command cmd_status = {
         "Show the newest and the oldest restore point of a backup, what it covers, its size, and "
         "how its last run has ended. This needs no cluster, and reads only a few small files. "
         "krc verify also checks the records.\n",
+    .common = "--max-age|-t|-J|-q",
     .examples = "  krc status s3://backups/kafka --max-age 26h",
     .sections = status_sections,
     .notes = status_notes,

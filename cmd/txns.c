@@ -158,14 +158,16 @@ const struct cmd_command cmd_txns = {
              "-b HOST:PORT [-t TOPIC] [flags]",
     .text =
         "List open transactions. The first one in a partition blocks its last stable offset: no "
-        "record from there on is delivered until it ends.\n\n"
-        "Log directories also have ended transactions, which are counted. If only a transaction's "
+        "later record is delivered until the transaction ends.\n\n"
+        "In a log directory, krc also counts the transactions that have ended. If only a "
+        "transaction's "
         "marker is left, its first and last offsets are not known. Times are the timestamps that "
         "producers gave their batches. Transactional ids come from the log directory's "
         "__transaction_state, or from the cluster that -b names, which adds the coordinator.\n\n"
         "A cluster reports open transactions only, without last offset and record count. A "
         "transaction is hanging if it is open in a partition, but no coordinator is going to end "
         "it. Use krc txns abort to end it.\n",
+    .common = "-b|-d|-t|--all|-J|-F",
     .examples = "  krc txns -b localhost:9092\n"
                 "  krc txns -d /var/lib/kafka --all -J",
     .sections = sections,

@@ -149,15 +149,18 @@ const struct cmd_command cmd_txns_abort = {
     .name = "txns abort",
     .summary = "end hanging transactions",
     .usage = "-b HOST:PORT -t TOPIC:PARTITION [flags]",
-    .text = "Show the hanging transactions of partitions; --execute writes an abort marker for "
-            "each, so that consumers go on. That needs the permission to ALTER the cluster.\n"
-            "\n"
-            "A transaction is hanging if it is open in a partition, but no coordinator is going to "
-            "end it. Others are left out: they end by themselves. A cluster does not list "
-            "transactional "
-            "ids that you may not DESCRIBE. So a transaction without a known id is left out, too, "
-            "unless "
-            "you may DESCRIBE all ids, and its records are older than 15 minutes.\n",
+    .text =
+        "Show the hanging transactions of partitions; --execute writes an abort marker for "
+        "each, so that consumers can continue. This requires the ALTER permission on the cluster.\n"
+        "\n"
+        "A transaction is hanging if it is open in a partition, but no coordinator is going to "
+        "end it. Other transactions are left alone, because they end by themselves. A cluster does "
+        "not list "
+        "transactional "
+        "ids that you may not DESCRIBE. So a transaction without a known id is also left alone, "
+        "unless "
+        "you may DESCRIBE all ids, and its records are older than 15 minutes.\n",
+    .common = "-b|-t|--start-offset|--execute|-F",
     .examples = "  krc txns abort -b localhost:9092 -t orders:3\n"
                 "  krc txns abort -b localhost:9092 -t orders:3 --execute",
     .sections = sections,

@@ -271,7 +271,7 @@ static int set_dump(void *target, const struct cmd_flag *flag, const char *typed
 }
 
 static const struct cmd_flag flags[] = {
-    {0, "batches", NULL, "print batches as Kafka's DumpLogSegments does; faults go to stderr",
+    {0, "batches", NULL, "print batches as Kafka's DumpLogSegments does; errors go to stderr",
      .set = set_dump, .least = KRC_DUMP_BATCHES},
     {0, "records", NULL, "also print the records, and decode those of internal topics",
      .set = set_dump, .least = KRC_DUMP_RECORDS},
@@ -319,10 +319,11 @@ const struct cmd_command cmd_verify = {
     .usage = "-d DIR [flags]\n-d s3://BUCKET/PREFIX [flags]",
     .text =
         "Read everything and check it: lengths, checksums, records and offsets; indexes, producer "
-        "snapshots, leader epochs and checkpoints against the log. Print a line for each fault, "
+        "snapshots, leader epochs and checkpoints against the log. Print a line for each error, "
         "note and partition, and the account.\n"
         "An archive of any format is checked against its manifest, with its checksums and saved "
         "groups. The exit status is 1 if a file is damaged, and 3 if something is missing.\n",
+    .common = "-d|-t|--batches|--records|-J",
     .examples = "  krc verify -d /var/lib/kafka\n"
                 "  krc verify -d s3://lake/backup\n"
                 "  krc verify -d /var/lib/kafka/orders-0 --batches\n"

@@ -229,6 +229,7 @@ const struct cmd_command cmd_watch = {
         "Keys: Tab changes the view, s the order, r reverses it. / filters, Esc clears the filter. "
         "Arrows, Page Up, Page Down, Home and End scroll, as do j, k, b, Space, g and G. q "
         "quits.\n",
+    .common = "-b|-d|--store|-g|-t|--view|--once|-F",
     .examples = "  krc watch -b localhost:9092 --sort lag\n"
                 "  krc watch -b localhost:9092 --store archive/krc.db\n"
                 "  krc watch -d /var/lib/kafka --view groups --once",

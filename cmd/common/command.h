@@ -22,7 +22,9 @@ struct cmd_command {
     const char *usage;
     /* The description of the command, which is word-wrapped like a cmd_note. */
     const char *text;
-    /* Example command lines, each after a "# ..." line that explains it. */
+    /* The flags that -h shows, in this order, as "-b|-t|--until". */
+    const char *common;
+    /* Example command lines, each indented by two spaces. */
     const char *examples;
     const struct cmd_section *sections; /* the list ends with an empty entry */
     const struct cmd_note *notes;       /* the list ends with an empty entry */

@@ -54,6 +54,8 @@ struct cmd_flag {
     /* An abbreviation that also matches another flag means the other flag.  Set this on a new flag
      * that many commands share, so that existing abbreviations keep working. */
     bool yields_abbreviations;
+    /* A shorter description for -h, if `help` is long.  May be NULL. */
+    const char *brief;
 
     /*
      * Which of the commands that include this table use the flag, as "read|txns abort": only the

@@ -1,8 +1,9 @@
 /*
- * Prints --help from the tables of a command.
+ * Prints -h and --help from the tables of a command.
  */
 #include "cmd/common/help.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -42,14 +43,14 @@ static void print_meaning(int len, const char *text)
     }
 }
 
-static void print_flag(const struct cmd_flag *flag)
+static void print_flag(const struct cmd_flag *flag, const char *help)
 {
     int len = flag->letter != 0 ? printf("  -%c", flag->letter) : printf("    ");
     if (flag->name != NULL)
         len += printf("%s--%s", flag->letter != 0 ? ", " : "  ", flag->name);
     if (flag->value != NULL)
         len += printf(" %s", flag->value);
-    print_meaning(len, flag->help);
+    print_meaning(len, help);
 }
 
 /* ---- A command ------------------------------------------------------------------------------- */
@@ -80,8 +81,34 @@ static void print_sections(const struct cmd_command *self)
             printf("\n%s:\n", section->title);
         for (const struct cmd_flag *flag = section->flags; flag->set != NULL; flag++)
             if (cmd_flag_is_used(flag, self->name))
-                print_flag(flag);
+                print_flag(flag, flag->help);
     }
+}
+
+static void print_brief_flag(const struct cmd_command *self, const char *typed)
+{
+    for (const struct cmd_section *section = self->sections; section->flags != NULL; section++)
+        for (const struct cmd_flag *flag = section->flags; flag->set != NULL; flag++)
+            if (cmd_flag_is(flag, typed) && cmd_flag_is_used(flag, self->name))
+                print_flag(flag, flag->brief != NULL ? flag->brief : flag->help);
+}
+
+static void print_common_flags(const struct cmd_command *self)
+{
+    char typed[40];
+    size_t len;
+    puts("\nCommon flags:");
+    for (const char *rest = self->common; *rest != '\0'; rest += len + (rest[len] == '|')) {
+        len = strcspn(rest, "|");
+        snprintf(typed, sizeof typed, "%.*s", (int)len, rest);
+        print_brief_flag(self, typed);
+    }
+}
+
+static void print_examples(const struct cmd_command *self)
+{
+    if (self->examples != NULL)
+        printf("\nExamples:\n%s\n", self->examples);
 }
 
 static void print_terms(void)
@@ -89,10 +116,11 @@ static void print_terms(void)
     static const struct {
         const char *term, *meaning;
     } terms[] = {
-        {"account", "what became of each offset: delivered, aborted, control (markers of "
-                    "transactions), compacted, lost or skipped"},
+        {"account", "what happened to each offset: delivered, aborted, control (transaction "
+                    "markers), compacted, lost or skipped"},
         {"IN-OPEN-TXN", "offsets after an open transaction, which are not delivered yet"},
-        {"history", "offsets that always mean the same records; a new history begins if the log "
+        {"history", "a span in which each offset always means the same record; a new history "
+                    "begins if the log "
                     "is truncated below what was read, or the topic is recreated"},
         {"pending", "written by a member of a group, and not yet confirmed by the group"},
     };
@@ -106,7 +134,7 @@ int cmd_help(const struct cmd_command *self)
     if (self == NULL) {
         puts("krc reads Apache Kafka topics exactly as committed.");
         print_actions(NULL);
-        puts("\nkrc COMMAND --help (or krc help COMMAND) lists the flags of each.\n"
+        puts("\nkrc COMMAND -h shows the common flags, and krc COMMAND --help shows all flags.\n"
              "krc help findings lists what krc can report, and krc help FINDING explains one.");
         print_terms();
         return cmd_flush_answer();
@@ -120,8 +148,19 @@ int cmd_help(const struct cmd_command *self)
         printf("\n%s:\n", note->title);
         print_wrapped(note->text);
     }
-    if (self->examples != NULL)
-        printf("\nExamples:\n%s\n", self->examples);
+    print_examples(self);
+    return cmd_flush_answer();
+}
+
+int cmd_short_help(const struct cmd_command *self)
+{
+    print_usage(self);
+    printf("\n%c%s.\n", toupper((unsigned char)self->summary[0]), self->summary + 1);
+    print_actions(self);
+    if (self->common != NULL)
+        print_common_flags(self);
+    print_examples(self);
+    printf("\nRun krc %s --help for the full help.\n", self->name);
     return cmd_flush_answer();
 }
 
@@ -149,7 +188,7 @@ int cmd_help_finding(const char *name)
     }
     if (strcmp(name, "findings") != 0)
         return cmd_usage("unknown finding \"%s\": krc help findings lists them", name);
-    puts("krc help FINDING gives the cause and the remedy. The worst finding decides the exit "
+    puts("krc help FINDING gives the cause and the fix. The worst finding decides the exit "
          "status.");
     for (size_t i = 0; (kind = krc_finding_kind_at(i)) != NULL; i++) {
         if (i == 0 || krc_finding_kind_at(i - 1)->severity != kind->severity)

@@ -1,5 +1,5 @@
 /*
- * Prints --help from the tables of a command.
+ * Prints -h and --help from the tables of a command.
  */
 #ifndef KRC_CMD_HELP_H
 #define KRC_CMD_HELP_H
@@ -8,6 +8,10 @@
 
 /* Prints the help of a command, or of krc for NULL.  Returns CMD_ANSWERED or CMD_FAILED. */
 int cmd_help(const struct cmd_command *self);
+
+/* Prints the short help of -h: the usage, the common flags and the examples.  Returns as
+ * cmd_help does. */
+int cmd_short_help(const struct cmd_command *self);
 
 /* cmd_help_finding explains the cause of a kind of finding and what to do about it, or lists all
  * kinds if `name` is "findings". cmd_means_finding returns whether `name` is meant as a finding.

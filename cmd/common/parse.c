@@ -31,7 +31,8 @@ struct parser {
     int count;
 };
 
-enum { LONG = 256 }; /* and on: the number of a flag */
+/* The codes that getopt_long returns for --help, and for the first flag that has a long name. */
+enum { LONG_HELP = 256, LONG };
 
 static void add_option(struct parser *parser, const char *name, const struct cmd_flag *flag)
 {
@@ -116,7 +117,7 @@ static void begin(struct parser *parser, const struct cmd_command *self, void *a
     static const char *const help[] = {"help", "he", "h"}; /* --header came in a later release */
     for (int i = 0; i < 3; i++)
         parser->options[parser->option_count + i] =
-            (struct option){help[i], no_argument, NULL, 'h'};
+            (struct option){help[i], no_argument, NULL, LONG_HELP};
 }
 
 /* The flag of getopt's number, and how the user may have typed it. */
@@ -144,7 +145,7 @@ static int refuse(const struct parser *parser, const struct cmd_command *self, i
         const struct cmd_flag *flag = parser->flags[flag_of(parser, optopt, typed)];
         return cmd_usage("%s: %s needs a value: %s", self->name, typed, flag->value);
     }
-    if (optopt == 'h')
+    if (optopt == LONG_HELP)
         return cmd_usage("%s: --help takes no value", self->name);
     if (optopt >= LONG) {
         flag_of(parser, optopt, typed);
@@ -337,8 +338,8 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
             return refuse_one_dash(self, argv[optind]);
         if (option == '?' || option == ':')
             return refuse(&parser, self, option, argv[optind - 1]);
-        if (option == 'h')
-            return cmd_help(self);
+        if (option == 'h' || option == LONG_HELP)
+            return option == 'h' ? cmd_short_help(self) : cmd_help(self);
         int i = flag_of(&parser, option, typed);
         if (optarg != NULL && optarg == argv[optind - 1] && is_flag(&parser, optarg))
             return cmd_usage("%s: %s needs a value, not the flag %s", self->name, typed, optarg);

@@ -354,8 +354,10 @@ const struct cmd_flag cmd_log_flags[] = {
      .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED,
      .not_in = "files|points|verify"},
     {'d', "log-dir", "DIR",
-     "read a broker's log directory, a part of it, or an archive, also s3://...; repeatable",
-     .set = cmd_add_log_dir, .not_in = ON_ARCHIVE "|txns abort"},
+     "read a broker's log directory, a part of it, or an archive (a directory or s3://...); "
+     "repeatable",
+     .set = cmd_add_log_dir, .not_in = ON_ARCHIVE "|txns abort",
+     .brief = "read a broker's log directory or an archive"},
     {'d', "log-dir", "DIR", "name the archive with a flag instead of an argument",
      .set = cmd_add_log_dir, .repeat = CMD_REPEAT_WARNS, .only_in = ON_ARCHIVE},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
@@ -363,15 +365,15 @@ const struct cmd_flag cmd_log_flags[] = {
     {'t', "topic", "TOPIC",
      "select a topic, some of its partitions (TOPIC:0,2-4), or all topics that match ^REGEX; "
      "repeatable",
-     .set = select_topic},
+     .set = select_topic, .brief = "select a topic, or all that match ^REGEX; repeatable"},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = select_partitions,
      .repeat = CMD_REPEAT_WARNS, .abbreviation = "partitio", .not_in = "points", .narrows = true},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = set_named_property, .repeat = CMD_REPEAT_BY_NAME},
     {'F', "command-config", "FILE",
-     "load a Java properties file; later files override it, and so do flags and -X wherever they "
-     "are; values may be ${env:NAME}, ${file:PATH:NAME} or ${directory:PATH:NAME}",
-     .set = cmd_load_properties},
+     "load a Java properties file; flags, -X and later files override it; values may be "
+     "${env:NAME}, ${file:PATH:NAME} or ${directory:PATH:NAME}",
+     .set = cmd_load_properties, .brief = "load a properties file, for example for TLS and SASL"},
     {0},
 };
 
@@ -381,7 +383,8 @@ const struct cmd_flag cmd_reading_flags[] = {
      "or a time: @MS, @now, @-10m (s, m, h, d) or @YYYY-MM-DD[Thh:mm:ss[+hh:mm]], by default in "
      "UTC (also s@...). A time after the last record means the end. The default is stored with "
      "--store, with -g and in a replay, and earliest otherwise",
-     .set = set_from, .only_in = READERS, .narrows = true, .widest = "earliest|beginning|0"},
+     .set = set_from, .only_in = READERS, .narrows = true, .widest = "earliest|beginning|0",
+     .brief = "start at earliest, latest, stored, N, -N or @TIME"},
     {0, "from-beginning", NULL, "start at the earliest offset, as -o earliest", .set = set_from,
      .only_in = READERS},
     {0, "tail", "N", "start at the last N records of each partition", .set = set_tail, .least = 1,
@@ -389,15 +392,17 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0, "until", "WHERE",
      "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; if the "
      "time is in the future, wait for new records until then",
-     .set = set_until, .only_in = READERS, .narrows = true, .widest = "end"},
+     .set = set_until, .only_in = READERS, .narrows = true, .widest = "end",
+     .brief = "stop before offset N or @TIME"},
     {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
      .set = set_until, .only_in = READERS},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),
      .least = 1, .only_in = READERS, .narrows = true},
     {'g', "group", "GROUP",
-     "use this group's offsets: those in the store if there is a store (default group: "
-     "\"default\"), otherwise those in the cluster",
-     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr", .only_in = READERS},
+     "use this consumer group's offsets, from the offset store if there is one (default group: "
+     "\"default\"), and otherwise from the cluster",
+     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr", .only_in = READERS,
+     .brief = "start at this consumer group's committed offsets"},
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
      .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st", .only_in = READERS "|files|prune"},
     {0, "moved-cluster", NULL,

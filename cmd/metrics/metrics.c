@@ -51,7 +51,7 @@ static int set_address(void *target, const struct cmd_flag *flag, const char *ty
 
 const struct cmd_flag metrics_flags[] = {
     {0, "metrics-listen", "HOST:PORT",
-     "serve /metrics for Prometheus, without TLS or a password; port 0 chooses a free one",
+     "serve /metrics for Prometheus, without TLS or a password; port 0 chooses a free port",
      .set = set_address, .repeat = CMD_REPEAT_WARNS},
     {0, "metrics-file", "FILE",
      "write metrics every 5 seconds and at the end; node_exporter reads files named *.prom",

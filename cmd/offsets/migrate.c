@@ -141,7 +141,7 @@ static const struct cmd_flag flags[] = {
      "append a JSON line for each partition as soon as it is found; if the file exists, skip the "
      "partitions that it lists as committed",
      .set = cmd_set_text, AT(report), .repeat = CMD_REPEAT_WARNS},
-    {0, "undo", "REPORT", "put back the offsets that the target had before the runs in this report",
+    {0, "undo", "REPORT", "restore the offsets that the target had before the runs in this report",
      .set = cmd_set_text, AT(undo), .repeat = CMD_REPEAT_REFUSED},
     {'J', "json", NULL, "print a JSON line for each partition instead of a table",
      .set = cmd_set_true, AT(json)},
@@ -156,7 +156,7 @@ const struct cmd_flag migrate_search_flags[] = {
     {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
      AT(from.source.timeout_ms), .most = INT32_MAX},
     {0, "ignore-timestamps", NULL,
-     "expect other timestamps in the copies (detected for LogAppendTime). This reads the whole "
+     "expect different timestamps in the copies (detected for LogAppendTime). This reads the whole "
      "logs of both source and target",
      .set = cmd_set_true, AT(ignores_timestamps), .abbreviation = "ignore-"},
     {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
@@ -319,9 +319,8 @@ static const struct cmd_note notes[] = {
                  "                the target sends the same keys to other partitions than\n"
                  "                the source does, or if a log cannot be read\n"
                  "  same          the target has the same offsets as the source\n"},
-    {"Reprocessed",
-     "An upper bound of the records that the group will read a second time, with either isolation "
-     "level; - if it is unknown.\n"},
+    {"Reprocessed", "The maximum number of records that the group will read a second time, with "
+                    "either isolation level. A dash means that it is unknown.\n"},
     {"Exit status", "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found or "
                     "not moved, unread records are or may be missing in the target, an offset "
                     "skips records that only the copy has, or a copy is behind the group.\n"},
@@ -330,15 +329,17 @@ static const struct cmd_note notes[] = {
 
 const struct cmd_command cmd_offsets_migrate = {
     .name = "offsets migrate",
-    .summary = "move groups to another cluster, whose topics are copies",
+    .summary = "move groups to a cluster that has copies of their topics",
     .usage = "-g GROUP|--all-groups FROM TO [flags]\n--undo REPORT TO [flags]",
     .text =
-        "Move a group's committed offsets to another cluster, whose topics are copies of the "
-        "source's (made by MirrorMaker, for example), so that the group continues at the same "
+        "Move a group's committed offsets to another cluster, to which its topics were copied (by "
+        "MirrorMaker, for example), so that the group continues at the same "
         "record.\n\n"
         "krc searches the target for the record at the committed offset, by key, value, headers "
         "and timestamp. It tells identical records apart by their neighbours. Then the unread "
         "records are compared with the copy, to count those that are missing or repeated.\n",
+    .common = "-b|-g|--all-groups|--to-bootstrap-server|--topic-prefix|--report|--execute|--undo|-"
+              "F|--to-command-config",
     .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092\n"
                 "  krc offsets migrate --undo moved.jsonl --to-bootstrap-server new:9092",
     .sections = sections,

@@ -219,7 +219,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source)}
 #define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0}
 #define PLACES                                                                                 \
-    "The offsets are in a SQLite store (--store; -b or -d then name the log), in a cluster's " \
+    "The offsets are in a SQLite store (--store, with -b or -d for the logs), in a cluster's " \
     "groups (-b), or in a log directory's __consumer_offsets (-d)."
 #define UNDECIDED                                                                                \
     "Lag ends at the last stable offset; offsets beyond it, in or after open transactions, are " \
@@ -244,11 +244,12 @@ static const struct cmd_section list_sections[] = {{"Flags", list_flags, 0}, LOG
 
 const struct offsets_action cmd_offsets_list = {
     .command = {.name = "offsets list",
-                .summary = "list committed offsets; with -b or -d, also log offsets and lag",
+                .summary = "list committed offsets, with log offsets and lag",
                 .usage = "--store FILE|-b HOST:PORT|-d DIR [flags]",
                 .text = "List each partition's committed offset. With -b or -d, also show the "
                         "start and end offsets of the log, and the lag.\n\n" PLACES "\n\n" UNDECIDED
                         " " MARKS "\n",
+                .common = "-b|-d|--store|-g|-t|-J|-F",
                 .examples = "  krc offsets list -b localhost:9092 -g billing\n"
                             "  krc offsets list --store krc.db -b localhost:9092",
                 .sections = list_sections,
@@ -274,10 +275,11 @@ static const struct cmd_section lag_sections[] = {{"Flags", lag_flags, 0}, LOGS,
 
 const struct offsets_action cmd_offsets_lag = {
     .command = {.name = "offsets lag",
-                .summary = "show how far groups are behind the log",
+                .summary = "show the lag of consumer groups",
                 .usage = "--store FILE|-b HOST:PORT|-d DIR [flags]",
                 .text = "Show each partition's lag. This needs -b or -d.\n\n" PLACES
                         "\n\n" UNDECIDED " " MARKS "\n",
+                .common = "-b|-d|--store|-g|-t|--exact|-J|-F",
                 .examples = "  krc offsets lag -b localhost:9092\n"
                             "  krc offsets lag -b localhost:9092 -g billing --exact",
                 .sections = lag_sections,
@@ -304,6 +306,7 @@ const struct offsets_action cmd_offsets_export = {
                 .usage = "--store FILE|-b HOST:PORT|-d DIR [flags]",
                 .text = "Print committed offsets as CSV, as kafka-consumer-groups.sh does, or as a "
                         "JSON array.\n\n" PLACES " " MARKS "\n",
+                .common = "-b|-d|--store|-g|-t|-J|-F",
                 .examples = "  krc offsets export -b localhost:9092 -g billing > billing.csv",
                 .sections = export_sections,
                 RUN},
@@ -334,6 +337,7 @@ const struct offsets_action cmd_offsets_import = {
          .text =
              "Commit the offsets in a CSV file, a JSON file (also from Spark or a Connect sink), "
              "or a Spark checkpoint. If FILE is missing or is -, read standard input. " INSIDE "\n",
+         .common = "-b|--store|-g|--dry-run|-F",
          .examples = "  krc offsets import -b localhost:9092 --dry-run billing.csv\n"
                      "  krc offsets import --store krc.db billing.csv",
          .sections = import_sections,
@@ -351,7 +355,7 @@ static const struct cmd_flag targets[] = {
     {0, "to-latest", NULL, "move to the end" LOG, .set = set_target, .least = TO_LATEST},
     {0, "to-offset", "N", "move to offset N", .set = set_target, .least = TO_OFFSET},
     {0, "shift-by", "N", "move by N offsets: 10 or -10", .set = set_target, .least = SHIFT_BY},
-    {0, "to-current", NULL, "commit the present offset again", .set = set_target,
+    {0, "to-current", NULL, "commit the current offset again", .set = set_target,
      .least = TO_CURRENT},
     {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm]" LOG,
      .set = set_target, .least = TO_DATETIME},
@@ -378,9 +382,11 @@ static const struct cmd_section reset_sections[] = {
 
 const struct offsets_action cmd_offsets_reset = {
     .command = {.name = "offsets reset",
-                .summary = "move a group to other offsets",
+                .summary = "reset a group's offsets, for example to a time",
                 .usage = "TARGET --store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
                 .text = "Show a plan of new offsets; --execute commits it. " INSIDE "\n",
+                .common = "-b|--store|-g|-t|--to-earliest|--to-latest|--to-offset|--to-datetime|--"
+                          "shift-by|--execute|-F",
                 .examples =
                     "  krc offsets reset -b localhost:9092 -g billing --to-datetime -2h\n"
                     "  krc offsets reset --store krc.db -t orders:0 --to-offset 42 --execute",
@@ -401,8 +407,8 @@ const struct offsets_action cmd_offsets_at = {
     .command = {.name = "offsets at",
                 .summary = "show where topics begin and end, or their offsets at a time",
                 .usage = "[WHERE] -b HOST:PORT|-d DIR [-t TOPIC] [flags]",
-                .text = "Show offsets of each partition, without a group, as kafka-get-offsets.sh "
-                        "does. Without WHERE, show the first five:\n\n"
+                .text = "Show the offsets of each partition's log, as kafka-get-offsets.sh does. "
+                        "WHERE is one of the following; by default, krc shows the first five:\n\n"
                         "  earliest        the log start offset\n"
                         "  latest          the high watermark; in a log directory the log end\n"
                         "  max-timestamp   the record with the largest timestamp\n"
@@ -410,6 +416,7 @@ const struct offsets_action cmd_offsets_at = {
                         "  latest-tiered   the last record in tiered storage\n"
                         "  @TIME           the first record at or after @MS, @now, @-10m or\n"
                         "                  @YYYY-MM-DD[Thh:mm:ss]; without one, the end\n",
+                .common = "-b|-d|-t|-J|-F",
                 .examples = "  krc offsets at -b localhost:9092 -t orders\n"
                             "  krc offsets at @-1h -b localhost:9092 -t orders -J",
                 .sections = at_sections,
@@ -433,11 +440,12 @@ static const struct cmd_section delete_sections[] = {
 const struct offsets_action cmd_offsets_delete = {
     .command =
         {.name = "offsets delete",
-         .summary = "delete a group, or its offsets of some topics",
+         .summary = "delete a group, or its offsets in some topics",
          .usage = "--store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
          .text = "Show which committed offsets a group would lose; --execute deletes them. Without "
                  "-t, the whole group is deleted. krc refuses to change a cluster's group while it "
                  "has members, and to delete the offsets that a replay needs to continue.\n",
+         .common = "-b|--store|-g|-t|--execute|-F",
          .examples = "  krc offsets delete -b localhost:9092 -g billing\n"
                      "  krc offsets delete -b localhost:9092 -g billing -t orders --execute",
          .sections = delete_sections,
@@ -459,10 +467,11 @@ const struct offsets_action cmd_offsets_groups = {
     .command = {.name = "offsets groups",
                 .summary = "list groups with state, members and total lag",
                 .usage = "-b HOST:PORT|-d DIR [-g GROUP] [-t TOPIC] [flags]",
-                .text = "List consumer groups: type, state, number of members, assignor, "
-                        "coordinator, and the lag in all partitions together; - if a value is not "
-                        "known. With -t, list those with committed offsets of the topic, and their "
-                        "lag there.\n",
+                .text =
+                    "List consumer groups: type, state, number of members, assignor, "
+                    "coordinator, and total lag. A dash marks an unknown value. With -t, list only "
+                    "the groups that have committed offsets in the topic, and their lag in it.\n",
+                .common = "-b|-d|-g|-t|-J|-F",
                 .examples = "  krc offsets groups -b localhost:9092\n"
                             "  krc offsets groups -b localhost:9092 -t orders -J",
                 .sections = groups_sections,
@@ -473,15 +482,18 @@ const struct offsets_action cmd_offsets_groups = {
 
 static int refuse(const struct cmd_command *self, int argc, char **argv)
 {
-    if (argc > 1 && strcmp(argv[1], "-h") != 0 && strcmp(argv[1], "--help") != 0)
+    if (argc > 1 && strcmp(argv[1], "-h") == 0)
+        return cmd_short_help(self);
+    if (argc > 1 && strcmp(argv[1], "--help") != 0)
         return cmd_refuse_word(self, argv[1][0] == '-' ? "" : argv[1]);
     return argc > 1 ? cmd_help(self) : cmd_refuse_word(self, "");
 }
 
 const struct cmd_command cmd_offsets = {
     .name = "offsets",
-    .summary = "list, measure, reset and move committed offsets",
+    .summary = "list, reset and migrate the offsets of consumer groups",
     .usage = "ACTION --store FILE|-b HOST:PORT|-d DIR [flags]",
     .text = PLACES "\n",
+    .examples = "  krc offsets lag -b localhost:9092 -g billing",
     .main = refuse,
 };

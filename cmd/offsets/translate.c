@@ -230,7 +230,7 @@ static const struct cmd_flag file_flags[] = {
 };
 
 static const struct cmd_flag flags[] = {
-    {0, "allow-beyond-end", NULL, "take an offset beyond the source's end for that end",
+    {0, "allow-beyond-end", NULL, "treat an offset beyond the source's end as the end offset",
      .set = cmd_set_true, .at = AT(allows_beyond_end), .yields_abbreviations = true},
     {'J', "json", NULL, "print the verdicts as JSON lines", .set = cmd_set_true,
      .at = AT(sides.json)},
@@ -257,8 +257,8 @@ static const struct cmd_note notes[] = {
               "  CSV and JSON   all that krc offsets import reads\n"},
     {"Exit status",
      "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found, and "
-     "nothing was written; or the output was written, but a copy is behind or may "
-     "lack unread records, or an offset skips records that only the copy has. With --strict, the "
+     "nothing was written; or the output was written, but a copy is behind or may be missing "
+     "unread records, or an offset skips records that only the copy has. With --strict, the "
      "status is also 3 if the consumer may reprocess records, or would get aborted ones.\n"},
     {0},
 };
@@ -270,6 +270,7 @@ const struct cmd_command cmd_offsets_translate = {
     .text = "Find the record of each offset in a copy of its topic, and write the input again with "
             "the copy's offsets and topic names. The input is never changed. The verdicts are "
             "those of krc offsets migrate, and go to standard error.\n",
+    .common = "--from-file|--to-file|-b|-d|--to-bootstrap-server|--to-log-dir|--topic-prefix",
     .examples = "  krc offsets translate --from-file a.json -b old:9092 --to-log-dir copy\n"
                 "  krc offsets translate --from-file checkpoint --to-file moved -d archive \\\n"
                 "      --to-bootstrap-server new:9092",

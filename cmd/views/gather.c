@@ -331,7 +331,7 @@ const struct cmd_flag gather_flags[] = {
 const struct cmd_note gather_notes[] = {
     {"Environment", "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source. "
                     "KRC_CONFIG names a properties file if -F is not given."},
-    {"Exit status", "0 done, whatever lag and losses it shows; 1 failed, or the output lacks "
+    {"Exit status", "0 done, whatever lag and losses it shows; 1 failed, or the output is missing "
                     "something that could not be read; 2 wrong usage."},
     {NULL, NULL},
 };

@@ -28,7 +28,14 @@ for command in $commands $actions; do
         "$(grep -o '^  \(-.,\|   \) --[a-z-]*' "$dir/out" | grep -o -e '--.*' | sort | uniq -d)"
     run 0 help $command
     same "help $command" '' "$(cmp "$dir/whole" "$dir/out")"
+    run 0 $command -h
+    same "$command -h is short" '' "$(awk 'length > 80 || NR > 35' "$dir/out")"
+    same "$command -h has an example" 1 "$(grep -A 1 '^Examples:' "$dir/out" | grep -c "^  krc $command ")"
     [ "$command" = offsets ] && continue
+    same "$command -h has the flags that its table names" \
+        "$(cat cmd/*.c cmd/offsets/*.c | tr -d '\n' | sed 's/" *"//g; s/\.name = /\n/g' |
+            sed -n "s/^\"$command\",.*\.common = *\"\([^\"]*\)\".*/\1/p")" \
+        "$(sed -n 's/^  \(-[a-zA-Z]\)[, ].*/\1/p; s/^      \(--[a-z-]*\).*/\1/p' "$dir/out" | paste -s -d '|')"
     same "examples of $command" 'krc' \
         "$(sed '1,/^Examples:/d; s/^  \(krc\) .*/\1/' "$dir/whole" | sort -u)"
 done
