@@ -110,6 +110,8 @@ class Kind(enum.Enum):
     OPEN_TRANSACTION = 33
     UNUSABLE_SCHEMA = 34
     SCHEMA_WARNING = 35
+    GAP_UNPROVEN = 36
+    DELIMITER_IN_VALUE = 37
 
 
 @dataclass(frozen=True)
