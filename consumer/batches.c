@@ -55,6 +55,7 @@ void krc_batch_hand_out(struct krc_batch *batch)
     handle->pace.handed = (struct krc_paced_batch){batch->place.topic, batch->place.partition,
                                                    batch->item.count, batch->item.from};
     batch->take_back = NULL;
+    batch->unwalked = batch->item.records.left;
     batch->retried_from = INT64_MAX;
     KRC_LIST_INSERT(&handle->out, batch, next, back);
     if (handle->client != NULL)
@@ -87,7 +88,7 @@ void krc_batch_drop_memory(struct krc_batch *batch)
     batch->counted = 0;
 }
 
-void krc_batch_release(struct krc_batch *batch)
+void krc_batch_detach(struct krc_batch *batch)
 {
     struct krc_assigned_partition *assigned = batch->assigned;
     /* Only an offset store needs the account of an offset inside a released batch. */
@@ -95,6 +96,12 @@ void krc_batch_release(struct krc_batch *batch)
         krc_work_join_parts(&assigned->work, batch->delivery);
     while (batch->delivery != NULL)
         krc_work_release(&assigned->work, batch->delivery, assigned->revocation != KRC_REVOKE_NONE);
+    batch->assigned = NULL;
+}
+
+void krc_batch_release(struct krc_batch *batch)
+{
+    krc_batch_detach(batch);
     batch->krc->has_released = true;
     krc_batch_drop_memory(batch);
     if (batch->dropped != NULL)
@@ -147,12 +154,26 @@ __attribute__((noinline)) static int next_without_view(struct krc_item *item,
 
 int krc_next(krc_batch *batch, struct krc_record *record)
 {
+    if (batch == NULL)
+        return 0;
     struct krc_item *item = &batch->item;
     const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
     if (view == NULL)
         return item->records.left == 0 ? 0 : next_without_view(item, record);
     *record = *view;
     return 1;
+}
+
+int64_t krc_batch_next_offset(const struct krc_batch *batch)
+{
+    const struct krc_item *item = &batch->item;
+    if (item->records.left == 0)
+        return item->to;
+    struct krc_records rest = item->records;
+    for (struct krc_record record; krc_records_next(&rest, &record);)
+        if (record.offset >= item->from)
+            return krc_least(record.offset, item->to);
+    return item->to;
 }
 
 /* Extends `all` to the end of `part`.  In every format, the parts of a batch are in one buffer, in
@@ -171,6 +192,8 @@ struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans
 {
     struct krc_item rest = batch->item;
     struct krc_bytes all = {0};
+    if (batch->unwalked != rest.records.left) /* the application gets all the other records here */
+        ((krc_batch *)(uintptr_t)batch)->unwalked = rest.records.left;
     for (struct krc_record record; krc_item_next_record(&rest, &record); spans++) {
         spans->offset = record.offset;
         spans->timestamp_ms = record.timestamp_ms;

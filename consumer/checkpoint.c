@@ -151,21 +151,21 @@ static bool has_seen_compaction(const struct krc_assigned_partition *assigned)
            (earlier->absent > 0 && krc_uuid_equal(&earlier->topic_id, &assigned->place.topic_id));
 }
 
-/* Describes the position, or the start of `unsaved` if the position has passed that batch. */
+/* Describes where the application continues, or the start of `unsaved` if that batch is earlier. */
 static struct krc_start describe_position(const struct krc_assigned_partition *assigned,
                                           const krc_batch *unsaved)
 {
     const struct krc_offsets *o = &assigned->tracker.offsets;
-    struct krc_start start = {.offset = o->position,
+    struct krc_start start = {.offset = krc_next_to_deliver(assigned),
                               .epoch = o->epoch,
                               .epochs = o->epochs,
                               .topic_id = assigned->place.topic_id,
                               .absent = has_seen_compaction(assigned)};
     if (unsaved != NULL && unsaved->assigned == assigned && unsaved->item.from < o->position &&
-        !krc_uuid_differs(&unsaved->place.topic_id, &start.topic_id)) {
+        !krc_uuid_differs(&unsaved->place.topic_id, &start.topic_id))
         start.offset = unsaved->item.from;
+    if (start.offset != o->position)
         start.epoch = start.offset == o->acknowledged ? o->acked_epoch : -1;
-    }
     krc_epochs_truncate(&start.epochs, start.offset);
     if (start.epochs.count > 0)
         return start;

@@ -69,7 +69,9 @@ static bool iterate(void *arg)
     bool more = false;
     if (!handle->close_asked) {
         handle->in_callback = true;
+        krc_tell_ignored(handle);
         more = deliver(handle);
+        krc_offer_urgent(handle);
         report_end(handle);
         handle->in_callback = false;
     }
@@ -88,6 +90,7 @@ static int open_embedded(krc **out, const krc_config *config, struct uv_loop_s *
     KRC_TRY(krc_open_handle(out, config, loop, iterate, error));
     (*out)->is_embedded = true;
     (*out)->callbacks = *callbacks;
+    krc_note_unused_interval(*out);
     return KRC_OK;
 }
 

@@ -1,20 +1,33 @@
 /*
- * Keeps events in a ring buffer until the application reads them.
+ * Keeps events in a ring buffer until the application reads them.  Losses and slips are urgent: if the
+ * application ignores them, they are printed.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "consumer/private.h"
 
+bool krc_is_loss(const struct krc_event *event)
+{
+    return event->type != KRC_EVENT_NOTE && krc_event_level(event) == KRC_LEVEL_ERROR;
+}
+
+static bool is_slip(const struct krc_event *event)
+{
+    return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_LIKELY_BUG;
+}
+
 static bool is_minor(const struct krc_event *event)
 {
-    return event->type == KRC_EVENT_NOTE || event->type == KRC_EVENT_CAUGHT_UP;
+    return event->type == KRC_EVENT_CAUGHT_UP || (event->type == KRC_EVENT_NOTE && !is_slip(event));
 }
 
 static void drop_oldest(krc *handle)
 {
     handle->minor_events -= is_minor(&handle->events[handle->event_first]);
+    handle->events_told -= handle->events_told > 0;
     /* An empty ring restarts at index 0, which is likely to be in the CPU cache. */
     bool is_last = --handle->event_count == 0;
     handle->event_first = is_last ? 0 : (handle->event_first + 1) % handle->event_capacity;
@@ -60,6 +73,34 @@ void krc_push_event(krc *handle, const struct krc_event *event)
     *last = *event;
     handle->minor_events += is_minor(event);
     krc_event_make_printable(last);
+    if (is_minor(event) || !(is_slip(event) || krc_is_loss(event)))
+        return;
+    if (handle->reader.hooks == NULL)
+        handle->urgency = KRC_URGENT_RAISED;
+    else if (krc_is_loss(event))
+        handle->reader.hooks->lost(handle, last);
+}
+
+KRC_COLD void krc_print_event(const struct krc_event *event)
+{
+    if (event->partition >= 0)
+        fprintf(stderr, "krc: %s-%d: %s\n", event->topic, (int)event->partition, event->message);
+    else
+        fprintf(stderr, "krc: %s%s%s\n", event->topic, *event->topic ? ": " : "", event->message);
+}
+
+void krc_tell_urgent(krc *handle)
+{
+    if (handle->urgency == KRC_NOTHING_URGENT)
+        return;
+    for (; handle->events_told < handle->event_count; handle->events_told++) {
+        const struct krc_event *event = krc_unread_event(handle, handle->events_told);
+        if (handle->config->logger.write == NULL && (is_slip(event) || krc_is_loss(event)))
+            krc_print_event(event);
+    }
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        a->untold_loss = -1;
+    handle->urgency = KRC_NOTHING_URGENT;
 }
 
 void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char *text)
@@ -82,6 +123,27 @@ void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char 
 void krc_note_topic(void *handle, const char *topic, const char *text)
 {
     krc_note_kind(handle, KRC_KIND_OTHER, topic, text);
+}
+
+KRC_COLD void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...)
+{
+    char text[sizeof handle->events->message - 2];
+    va_list args;
+    if (handle->noted_slips[slip] || handle->config->commits_manually)
+        return;
+    handle->noted_slips[slip] = true;
+    va_start(args, format);
+    vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "", text);
+}
+
+void krc_note_unused_interval(krc *handle)
+{
+    const krc_config *config = handle->config;
+    if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
+                      "auto.commit.interval.ms has no effect without enable.auto.commit");
 }
 
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place)

@@ -11,6 +11,7 @@
 #include "consumer/driver/client.h"
 #include "consumer/origin.h"
 #include "consumer/pace.h"
+#include "consumer/read/state.h"
 #include "consumer/source/folder_source.h"
 #include "consumer/source/history.h"
 #include "offsets/work.h"
@@ -28,6 +29,7 @@ struct krc_assigned_partition {
         KRC_ASSIGNED_DONE,
     } state;
     bool paused;
+    bool resumes;    /* the partition was assigned at KRC_STORED */
     bool is_new;     /* the partition appeared after the subscription's first metadata */
     bool is_deleted; /* the last commit to the group showed that its topic is deleted */
     enum { KRC_BEGINNING_UNKNOWN, KRC_BEGAN_AT_COMMIT, KRC_BEGAN_ELSEWHERE } beginning;
@@ -86,6 +88,10 @@ struct krc_assigned_partition {
         int64_t offset, since_ms;
         int64_t noted;
     } held;
+    /* While the application may not know of a loss, timed commits stop at this offset.  It is 0 if
+     * they must not commit at all, and -1 if there is no such loss. */
+    int64_t untold_loss;
+    struct krc_partition_reading reading;
 
     /* These fields keep the results for krc_position after the partition is DONE. */
     struct krc_log_offsets log_offsets;
@@ -106,6 +112,9 @@ struct krc_batch {
     struct krc_buffer copies; /* the records of a merged batch; otherwise empty */
     size_t counted;           /* bytes of both buffers that count for buffered.max.bytes */
     uint32_t seeks;           /* the partition's `seeks` when the batch was read */
+    /* As long as item.records.left has this value, the application is not walking through the
+     * records with krc_next. */
+    int32_t unwalked;
     /* The batch's entry among the unacknowledged batches in assigned->work, or NULL if the entry
      * was removed.  A merged batch has a list of entries. */
     struct krc_delivery *delivery;
@@ -145,9 +154,10 @@ struct krc_assigner {
     void (*close)(krc *handle);
     /* Returns whether the delivery of batches must pause.  It may be NULL. */
     bool (*withholds)(const krc *handle);
-    /* `set_topics` is set only for a group member.  The operations after it are set only if the
-     * group has a coordinator. */
+    /* `set_topics` and `leave` are set only for a group member.  The operations after them are set
+     * only if the group has a coordinator. */
     int (*set_topics)(krc *handle, const char *const *topics, size_t count, krc_error *error);
+    int (*leave)(krc *handle, krc_error *error);
     /* Called when the application has finished records. */
     void (*progressed)(krc *handle);
     void (*heartbeat)(krc *handle); /* sends a heartbeat if one is due */
@@ -174,6 +184,15 @@ struct krc_event_keeper {
     void *arg;
 };
 
+/* The likely bugs of an application that krc warns of, once each. */
+enum krc_slip {
+    KRC_SLIP_UNREAD_DONE,  /* krc_done finishes records that krc_next has not returned */
+    KRC_SLIP_NO_COMMIT,    /* a member never commits its finished work */
+    KRC_SLIP_LATE_START,   /* KRC_LATEST is looked up long after the assignment */
+    KRC_SLIP_RESUBSCRIBED, /* krc_subscribe names a topic that has ended */
+    KRC_SLIP_COUNT
+};
+
 struct krc {
     krc_config *config;
     struct krc_client *client;    /* NULL if the consumer reads log directories */
@@ -184,6 +203,8 @@ struct krc {
     atomic_bool is_stopped;              /* set by krc_stop, and by leaving the group */
     const struct krc_assigner *assigner; /* NULL without a subscription or a group */
     struct krc_commits commits;
+    struct krc_reader reader;
+    bool has_polled; /* krc_poll was called, so krc_read is refused */
     /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {
         int (*take)(void *scan, const struct krc_topic_partition *place,
@@ -232,8 +253,18 @@ struct krc {
     /* Queues events while the heartbeat thread holds the client, and is NULL at other times. */
     const struct krc_event_keeper *event_keeper;
     size_t minor_events; /* the number of queued NOTE and CAUGHT_UP events */
+    /* Whether the ring may contain an urgent event that nobody has been told of. */
+    enum {
+        KRC_NOTHING_URGENT,
+        KRC_URGENT_RAISED,  /* no poll has returned since the event */
+        KRC_URGENT_OFFERED, /* the application has had its chance to read the event */
+    } urgency;
+    size_t events_told; /* how many of the oldest events krc_tell_urgent has seen */
     /* Each flag records a warning that is given only once. */
     bool noted_unprotected, noted_lack_of_times;
+    bool noted_slips[KRC_SLIP_COUNT];
+    /* When a partition was first assigned at KRC_LATEST since the last poll, or 0. */
+    int64_t latest_since_ms;
 
     /* The state of a group member. */
     enum krc_joining joining;

@@ -36,9 +36,6 @@ static int check_properties(krc *handle, krc_error *error)
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "enable.auto.commit saves no offsets when reading log directories, unless "
                       "offset.store.file is set");
-    if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
-        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
-                      "auto.commit.interval.ms has no effect without enable.auto.commit");
     if (config->token != NULL && config->sasl_mechanism != KRC_SASL_OAUTHBEARER)
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "the token callback has no effect without sasl.mechanism OAUTHBEARER");
@@ -141,9 +138,12 @@ static void free_batches(krc *handle)
 static void close_reading(krc *handle)
 {
     krc_client_stop_keeper(handle->client);
+    if (handle->reader.hooks != NULL)
+        handle->reader.hooks->close(handle);
     krc_commits_close(handle);
     if (handle->assigner != NULL)
         handle->assigner->close(handle);
+    krc_tell_urgent(handle);
     free_batches(handle);
     krc_free_assigned(handle);
     krc_index_free(&handle->by_key);
@@ -156,7 +156,7 @@ static void close_reading(krc *handle)
 static void detach(krc *handle)
 {
     handle->config->note = NULL;
-    handle->config->logger.write = NULL;
+    handle->config->logger = (struct krc_logger){0};
     handle->config->tracer.write = handle->client->cluster.link.tracer.write = NULL;
     krc_swap_stats(handle, NULL);
     krc_wake_embedded(handle);
@@ -261,6 +261,7 @@ static int assign(krc *handle, const char *topic, int32_t partition, int64_t sta
     else if ((known = krc_topic_want(&handle->client->cluster.metadata, topic)) == NULL)
         return krc_fail_nomem(error, strlen(topic));
     KRC_TRY(krc_add_assigned(handle, known, log, partition, start, until, &assigned, error));
+    krc_time_assignment(handle, start);
     handle->seen_generation = 0; /* the current metadata may already have the partition */
     krc_wake_embedded(handle);
     if (known != NULL) {

@@ -1,6 +1,7 @@
 /*
- * Warns when auto.offset.reset=latest skips the first records of a partition that was added to a
- * topic which the application was already reading.  A first start is meant to skip records.
+ * Warns when a start at the end of the log skips records that the application expects.  That happens
+ * if auto.offset.reset=latest applies to a partition that was added to a topic which the application
+ * was already reading, and if KRC_LATEST is looked up long after the assignment.
  */
 #include <stdio.h>
 #include <string.h>
@@ -70,4 +71,32 @@ KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool 
     if (is_by_policy && !tracker->stored.found && from < tracker->offsets.start &&
         (was_added || follows_resumed(assigned)))
         note_skipped(assigned, from, tracker->offsets.start);
+}
+
+void krc_time_assignment(krc *handle, int64_t start)
+{
+    if (start == KRC_LATEST && handle->client != NULL && handle->latest_since_ms == 0)
+        handle->latest_since_ms = krc_loop_now_ms();
+}
+
+/* A subscription assigns its partitions only in polls. */
+static bool awaits_latest(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->start == KRC_LATEST && a->seeks == 0 && a->tracker.offsets.position < 0)
+            return true;
+    return handle->subscriptions != NULL && !handle->assigner->is_complete(handle);
+}
+
+KRC_COLD void krc_judge_first_poll(krc *handle)
+{
+    enum { PATIENCE_MS = 1000 };
+    int64_t late_ms = krc_loop_now_ms() - handle->latest_since_ms;
+    handle->latest_since_ms = 0;
+    if (late_ms > PATIENCE_MS && awaits_latest(handle))
+        krc_note_slip(handle, KRC_SLIP_LATE_START,
+                      "KRC_LATEST is looked up only now, %lld ms after it was assigned, so records "
+                      "that arrived in between are skipped: start reading at once, or call "
+                      "krc_locate right after krc_assign",
+                      (long long)late_ms);
 }

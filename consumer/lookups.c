@@ -206,7 +206,7 @@ static int locate_position(krc *handle, const char *topic, int32_t partition, in
     }
     if (assigned == NULL)
         return krc_fail(error, KRC_E_NOT_FOUND, "%s-%d is not assigned", topic, (int)partition);
-    *position = assigned->tracker.offsets.position;
+    *position = krc_next_to_deliver(assigned);
     return KRC_OK;
 }
 

@@ -43,6 +43,20 @@ static void record_reset(struct krc_assigned_partition *assigned, const struct k
     origin->reset.newest = reset->to;
 }
 
+/* Keeps timed commits from passing a loss, unless it is logged at once. */
+KRC_COLD static void hold_commits(struct krc_assigned_partition *assigned,
+                                  const struct krc_event *loss)
+{
+    const krc *handle = assigned->krc;
+    bool is_logged = handle->config->logger.write != NULL && handle->event_keeper == NULL;
+    if (is_logged || handle->reader.hooks != NULL)
+        return;
+    if (loss->type == KRC_EVENT_TRUNCATED || loss->type == KRC_EVENT_RECREATED)
+        assigned->untold_loss = 0;
+    else if (assigned->untold_loss < 0)
+        assigned->untold_loss = loss->from;
+}
+
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
 {
@@ -53,6 +67,8 @@ static void on_event(void *arg, const struct krc_event *event,
         record_reset(assigned, event, reset);
     else if (event->type == KRC_EVENT_RECREATED)
         begin_history(assigned, true);
+    if (event->type != KRC_EVENT_CAUGHT_UP && krc_is_loss(event))
+        hold_commits(assigned, event);
     if (krc_event_kind(event) == KRC_KIND_NO_TOPIC_ID)
         krc_note_unprotected(assigned->krc, &assigned->place);
     else

@@ -98,11 +98,6 @@ int krc_follow_metadata(krc *handle, krc_error *error)
 
 /* ---- Batches --------------------------------------------------------------------------------- */
 
-static bool is_stopped(const krc *handle)
-{
-    return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
-}
-
 /* Completes a batch for the application.  Returns the chunk of its last stored batch. */
 static const struct krc_chunk *merge_and_hand_out(krc *handle, struct krc_batch *batch)
 {
@@ -118,7 +113,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
 {
     struct krc_assigned_partition *assigned =
         handle->current != NULL ? handle->current : handle->assigned;
-    for (; assigned != NULL && !is_stopped(handle); assigned = assigned->next) {
+    for (; assigned != NULL && !krc_is_stopped(handle); assigned = assigned->next) {
         if (assigned->state == KRC_ASSIGNED_DONE || assigned->paused)
             continue;
         handle->current = assigned;
@@ -138,17 +133,17 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
-static bool may_deliver(const krc *handle)
+bool krc_may_deliver(const krc *handle)
 {
     const struct krc_assigner *assigner = handle->assigner;
-    return !is_stopped(handle) &&
+    return !krc_is_stopped(handle) &&
            (assigner == NULL || assigner->withholds == NULL || !assigner->withholds(handle));
 }
 
 static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
-    if (!may_deliver(handle))
+    if (!krc_may_deliver(handle))
         return 0;
     while ((fetch = krc_fetch_first_ready(&handle->client->cluster.fetching)) != NULL) {
         struct krc_assigned_partition *assigned = fetch->owner;
@@ -190,19 +185,26 @@ int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
 
 /* Reading has not ended while a subscription waits for metadata, or a group may assign more
  * partitions. */
-bool krc_ended(const krc *handle)
+bool krc_has_read_all(const krc *handle)
 {
-    KRC_HOLD(handle);
-    if (is_stopped(handle))
+    if (krc_is_stopped(handle))
         return true;
     return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
            (handle->client == NULL || handle->assigned_count > 0) &&
            (handle->assigner == NULL || handle->assigner->is_complete(handle));
 }
 
+bool krc_ended(const krc *handle)
+{
+    KRC_HOLD(handle);
+    const struct krc_reader *reader = &handle->reader;
+    return krc_has_read_all(handle) &&
+           (reader->hooks == NULL || reader->has_ended || handle->joining == KRC_LEFT);
+}
+
 static bool has_nothing_to_wait_for(const krc *handle)
 {
-    return krc_ended(handle) && !krc_is_committing(handle) && handle->leaving == NULL;
+    return krc_has_read_all(handle) && !krc_is_committing(handle) && handle->leaving == NULL;
 }
 
 /* Makes workers wake the loop when they return a batch.  Call it before any wait. */
@@ -221,6 +223,48 @@ static void wait_for_store(krc *handle, int timeout_ms)
     handle->store_backoff_ms = 0;
 }
 
+int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
+{
+    if (handle->is_embedded)
+        return krc_fail(
+            error, KRC_E_STATE,
+            "an embedded consumer cannot poll: it receives its records through callbacks");
+    handle->has_group_events = false;
+    krc_tell_ignored(handle);
+    /* Collect the workers' batches first, because they show that the member is alive. */
+    krc_batches_take_back(handle);
+    if (handle->client == NULL) {
+        if (handle->store_backoff_ms > 0)
+            wait_for_store(handle, timeout_ms);
+        return KRC_OK;
+    }
+    krc_arena_reset(&handle->client->copies);
+    krc_keeper_owner_polls(handle->client->keeper);
+    if (handle->latest_since_ms != 0)
+        krc_judge_first_poll(handle);
+    if (krc_loop_is_overdue(handle->client->loop))
+        /* The coordinator may have responded while the application processed the last batch. */
+        krc_loop_run(handle->client->loop, 0);
+    return KRC_OK;
+}
+
+int krc_poll_follow(krc *handle, krc_error *error)
+{
+    krc_advance_commits(handle);
+    if (handle->client != NULL)
+        return krc_follow_metadata(handle, error);
+    return handle->assigner != NULL ? handle->assigner->follow(handle, error) : KRC_OK;
+}
+
+int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *error)
+{
+    if (has_waited)
+        KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
+    until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);
+    krc_loop_iterate(handle->client->loop, until_ms, krc_may_deliver(handle));
+    return KRC_OK;
+}
+
 /*
  * Polls until there is a batch or the timeout expires.  Even with the shortest timeout, the event
  * loop runs once before it gives up.  If `out` is NULL, no batch is delivered.
@@ -229,22 +273,12 @@ static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *e
 {
     /* The clock is read only later, because a batch that is ready needs no deadline. */
     int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
-    /* Collect the workers' batches first, because they show that the member is alive. */
-    krc_batches_take_back(handle);
-    if (handle->client != NULL && krc_loop_is_overdue(handle->client->loop))
-        /* The coordinator may have responded while the application processed the last batch. */
-        krc_loop_run(handle->client->loop, 0);
-    else if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
+    KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
+    if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
         krc_loop_run(handle->client->loop, 0); /* otherwise the descriptor stays readable */
     handle->last_call = out != NULL ? KRC_POLLED_FOR_RECORDS : KRC_POLLED_FOR_EVENTS;
-    if (handle->client == NULL && handle->store_backoff_ms > 0)
-        wait_for_store(handle, timeout_ms);
     for (bool has_run = false;; has_run = true) {
-        krc_advance_commits(handle);
-        if (handle->client != NULL)
-            KRC_TRY(krc_follow_metadata(handle, error));
-        else if (handle->assigner != NULL)
-            KRC_TRY(handle->assigner->follow(handle, error));
+        KRC_TRY(krc_poll_follow(handle, error));
         if (handle->has_group_events || handle->close_asked || out == NULL)
             return 0;
         int rc = krc_next_batch(handle, out, error);
@@ -265,43 +299,49 @@ static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *e
         int64_t until_ms = has_nothing_to_wait_for(handle) ? 0 : deadline_ms;
         if (has_run && krc_loop_now_ms() >= until_ms)
             return 0;
-        if (has_run)
-            KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
-        until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);
-        krc_loop_iterate(handle->client->loop, until_ms, may_deliver(handle));
+        KRC_TRY(krc_poll_wait(handle, until_ms, has_run, error));
     }
+}
+
+KRC_COLD int krc_refuse_closed(krc_error *error)
+{
+    return krc_fail(error, KRC_E_STATE,
+                    "krc_close was called in a callback, so the consumer is not closed yet: call "
+                    "it again outside the callback");
+}
+
+/* Only now is it known that the application does not use krc_read, which commits by default. */
+KRC_COLD static void begin_polling(krc *handle)
+{
+    handle->has_polled = true;
+    krc_note_unused_interval(handle);
 }
 
 static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
 {
     KRC_HOLD(handle);
     krc_error error;
-    handle->has_group_events = false;
-    if (handle->client != NULL) {
-        krc_arena_reset(&handle->client->copies);
-        krc_keeper_owner_polls(handle->client->keeper);
-    }
     /* Clear the error only if it is set, because clearing the struct is slow. */
     if (handle->error.code != KRC_OK || handle->error.partition != -1)
         handle->error =
             (krc_error){.code = KRC_OK, .partition = -1, .offset = -1, .file_position = -1};
-    int rc =
-        handle->is_embedded
-            ? krc_fail(
-                  &error, KRC_E_STATE,
-                  "an embedded consumer cannot poll: it receives its records through callbacks")
-            : poll_until(handle, timeout_ms, out, &error);
+    if (!handle->has_polled && handle->reader.hooks != NULL)
+        return krc_fail(&handle->error, KRC_E_STATE,
+                        "cannot poll a consumer that has been used with krc_read: use only one of "
+                        "the two");
+    if (!handle->has_polled && out != NULL)
+        begin_polling(handle);
+    int rc = poll_until(handle, timeout_ms, out, &error);
     if (handle->close_asked) { /* a callback has called krc_close */
         if (out != NULL) {
             krc_release(*out);
             *out = NULL;
         }
-        rc = krc_fail(&error, KRC_E_STATE,
-                      "krc_close was called in a callback, so the consumer is not closed yet: call "
-                      "it again outside the callback");
+        rc = krc_refuse_closed(&error);
     }
     if (rc < 0 && rc != KRC_E_INTERRUPTED)
         krc_count_error(handle, &error);
+    krc_offer_urgent(handle);
     return krc_return(rc, &error, &handle->error);
 }
 
@@ -333,7 +373,7 @@ int krc_descriptor(krc *handle, int *timeout_ms)
     if (handle->has_group_events || atomic_load(&handle->returned) != NULL ||
         krc_commit_has_result(handle))
         *timeout_ms = 0;
-    else if (krc_fetch_first_ready(&handle->client->cluster.fetching) && may_deliver(handle) &&
+    else if (krc_fetch_first_ready(&handle->client->cluster.fetching) && krc_may_deliver(handle) &&
              (*timeout_ms < 0 || *timeout_ms > ready_ms))
         *timeout_ms = ready_ms;
     return fd;

@@ -44,14 +44,15 @@ int krc_position(const krc *handle, const char *topic, int32_t partition,
         source->ops->log_offsets(source, &log);
         undecided = source->ops->undecided(source);
     }
+    int64_t next_offset = krc_next_to_deliver(assigned);
     *position = (struct krc_position){
-        .position = o->position,
+        .position = next_offset,
         .acknowledged = o->acknowledged,
         .committed = committed_of(assigned),
         .last_stable_offset = log.last_stable_offset,
         .high_watermark = log.high_watermark,
         .log_end_offset = log.log_end_offset,
-        .lag = lag_of(handle->config, &log, o->position),
+        .lag = lag_of(handle->config, &log, next_offset),
         .leader_epoch = o->acked_epoch,
         .undecided = undecided,
         .read = o->account,

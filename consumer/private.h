@@ -16,6 +16,7 @@
  *     group/                         joining, rebalances and leaving
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
+ *     read/                          krc_read, on top of polls, acknowledgements and commits
  *     between_polls.c                what the heartbeat thread does between polls
  *
  * The rules about unfinished work are all in offsets/work.h, to which these files pass events.
@@ -31,7 +32,47 @@
 
 enum { KRC_EVENTS_KEPT = 1024, KRC_EVENTS_PER_PARTITION = 4 };
 
+/* Returns whether an event means that records are missing or wrong. */
+bool krc_is_loss(const struct krc_event *event);
+
 void krc_push_event(krc *handle, const struct krc_event *event);
+
+/* Returns the i-th of the events that the application has not read. */
+static inline const struct krc_event *krc_unread_event(const krc *handle, size_t i)
+{
+    return &handle->events[(handle->event_first + i) % handle->event_capacity];
+}
+
+static inline void krc_drop_events(krc *handle)
+{
+    handle->event_first = handle->event_count = handle->events_dropped = 0;
+    handle->minor_events = handle->events_told = 0;
+}
+
+/* Writes an event to standard error. */
+void krc_print_event(const struct krc_event *event);
+
+/*
+ * Makes sure that somebody knows of all losses and slips so far, and lets commits pass the losses.
+ * Without a log callback, it prints those that the application has not read.
+ */
+void krc_tell_urgent(krc *handle);
+
+/* A poll calls the first when it begins, and the second before it returns. */
+static inline void krc_tell_ignored(krc *handle)
+{
+    if (handle->urgency == KRC_URGENT_OFFERED)
+        krc_tell_urgent(handle);
+}
+
+static inline void krc_offer_urgent(krc *handle)
+{
+    if (handle->urgency == KRC_URGENT_RAISED)
+        handle->urgency = KRC_URGENT_OFFERED;
+}
+
+/* Warns of a slip, unless it was reported before, or the application commits manually. */
+void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...) KRC_PRINTF(3, 4);
 
 /* Reports a note about a topic ("": no topic), to the configured callback or else as an event. */
 krc_noted_fn krc_note_kind;
@@ -40,6 +81,9 @@ void krc_note_topic(void *handle, const char *topic, const char *text);
 
 /* Counts a poll's error in the metrics, and logs it. */
 void krc_count_error(krc *handle, const krc_error *error);
+
+/* Warns if auto.commit.interval.ms is set, although polls do not commit. */
+void krc_note_unused_interval(krc *handle);
 
 /* Warns, once, that a recreated topic cannot be detected because there are no topic ids. */
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place);
@@ -56,8 +100,22 @@ void krc_batch_hand_out(struct krc_batch *batch);
 /* Returns whether a callback has seeked or unassigned the partition since the batch was read. */
 bool krc_batch_is_stale(const struct krc_batch *batch);
 
+/* Returns the offset of the record that krc_next would return, or else the batch's end. */
+int64_t krc_batch_next_offset(const struct krc_batch *batch);
+
+/* Returns the offset at which the application continues.  The position is beyond it while krc_read
+ * holds records of the partition. */
+static inline int64_t krc_next_to_deliver(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_batch *batch = assigned->reading.batch;
+    return batch != NULL ? krc_batch_next_offset(batch) : assigned->tracker.offsets.position;
+}
+
 /* Drops the response that holds the batch's records, or their copies if it is merged. */
 void krc_batch_drop_memory(struct krc_batch *batch);
+
+/* Makes the partition forget a batch, as a release does, but keeps its records valid. */
+void krc_batch_detach(struct krc_batch *batch);
 
 /* Releases a batch.  Unlike krc_release, it also accepts a batch that a worker has returned. */
 void krc_batch_release(struct krc_batch *batch);
@@ -127,6 +185,12 @@ static inline struct krc_membership *krc_member_of(const krc *handle)
     return has_one ? handle->client->cluster.member : NULL;
 }
 
+/* Like krc_is_member, but it links no code of groups. */
+static inline bool krc_is_in_group(const krc *handle)
+{
+    return handle->joining != KRC_NOT_JOINED && handle->joining != KRC_LEFT;
+}
+
 static inline bool krc_is_giving_up(const krc *handle)
 {
     return handle->joining == KRC_UNSUBSCRIBING || handle->joining == KRC_REJOINING;
@@ -138,6 +202,13 @@ static inline bool krc_is_giving_up(const krc *handle)
 static inline bool krc_has_offsets(const krc *handle)
 {
     return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
+}
+
+/* Lets krc_read acknowledge its finished records before a commit. */
+static inline int krc_reader_acknowledge(krc *handle, enum krc_last_record last, krc_error *error)
+{
+    const struct krc_reader_hooks *hooks = handle->reader.hooks;
+    return hooks != NULL ? hooks->acknowledge(handle, last, error) : KRC_OK;
 }
 
 /* Whether there is metadata that a poll still has to compare with the assignments. */
@@ -157,6 +228,11 @@ void krc_assigned_changed(struct krc_assigned_partition *assigned);
 /* Sets `beginning` as soon as it is known, and warns if records of an added partition are skipped.
  * `has_read` says that the partition has delivered a batch, or has ended. */
 void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read);
+
+/* Call the first for each assignment, and the second in each poll.  They warn if KRC_LATEST is looked
+ * up so late that it may skip records that the application expects. */
+void krc_time_assignment(krc *handle, int64_t start);
+void krc_judge_first_poll(krc *handle);
 
 /* ---- partition.c ---------------------------------------------------------------------------- */
 
@@ -238,6 +314,25 @@ void krc_advance_commits(krc *handle);
 
 /* Advances the group and subscriptions, and opens the partitions that new metadata shows. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* The steps of a poll, which krc_read shares: begin once, and then follow, take a batch and wait. */
+int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error) KRC_MUST_USE;
+int krc_poll_follow(krc *handle, krc_error *error) KRC_MUST_USE;
+int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *error) KRC_MUST_USE;
+
+/* Returns KRC_E_STATE, because a callback has called krc_close. */
+int krc_refuse_closed(krc_error *error);
+
+static inline bool krc_is_stopped(const krc *handle)
+{
+    return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
+}
+
+/* Returns false after a stop, and while a member may have lost its partitions. */
+bool krc_may_deliver(const krc *handle);
+
+/* Returns whether polls have nothing more to deliver. */
+bool krc_has_read_all(const krc *handle);
 
 /* Gets the next batch.  Returns 1, 0 if no batch is ready, or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;

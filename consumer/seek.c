@@ -124,6 +124,8 @@ static int seek(krc *handle, const char *topic, int32_t partition, int64_t offse
     if (offset < (krc_has_offsets(handle) ? KRC_STORED : KRC_EARLIEST))
         return krc_fail(error, KRC_E_INVALID, "%s-%d: cannot seek to offset %lld", topic,
                         (int)partition, (long long)offset);
+    if (handle->reader.hooks != NULL)
+        handle->reader.hooks->before_seek(assigned);
     krc_batches_take_back(handle); /* an earlier krc_retry must not undo this seek */
     if (offset == KRC_STORED)
         krc_commits_flush_store(handle);

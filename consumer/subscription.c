@@ -1,6 +1,7 @@
-/* Implements krc_subscribe, which assigns partitions as the cluster's metadata shows them. */
+/* Implements krc_subscribe, which assigns a topic's partitions as the source shows them. */
 #include "base/names.h"
 #include "consumer/private.h"
+#include "consumer/source/matching.h"
 
 struct krc_topic_subscription {
     krc *handle;
@@ -9,13 +10,28 @@ struct krc_topic_subscription {
     struct krc_topic_subscription *next;
 };
 
+/* Returns whether a partition is assigned already.  If it has ended, the new subscription is in vain. */
+static bool is_assigned(krc *handle, const char *topic, int32_t partition, bool is_new)
+{
+    const struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
+    if (assigned != NULL && assigned->state == KRC_ASSIGNED_DONE && !is_new)
+        krc_note_slip(handle, KRC_SLIP_RESUBSCRIBED,
+                      "subscribing again has no effect on %.200s-%d, which has already been read "
+                      "to its end: unassign it first, or subscribe once with KRC_NO_END, and use "
+                      "krc_read with KRC_CATCH_UP to learn when it has caught up",
+                      topic, (int)partition);
+    return assigned != NULL;
+}
+
+/* ---- In a cluster --------------------------------------------------------------------------- */
+
 static int assign_found(void *arg, struct krc_topic *topic, int32_t partition, bool is_new,
                         krc_error *error)
 {
     const struct krc_topic_subscription *s = arg;
     struct krc_assigned_partition *assigned;
     int64_t start = is_new && s->start != KRC_STORED ? KRC_EARLIEST : s->start;
-    if (krc_find_assigned(s->handle, topic->name, partition) != NULL)
+    if (is_assigned(s->handle, topic->name, partition, is_new))
         return KRC_OK;
     KRC_TRY(krc_add_assigned(s->handle, topic, NULL, partition, start, s->until, &assigned, error));
     s->handle->last_found = assigned;
@@ -70,10 +86,32 @@ static void close_all(krc *handle)
 static const struct krc_assigner assigner = {
     .follow = follow, .ended = refresh, .is_complete = is_complete, .close = close_all};
 
+/* ---- In log directories --------------------------------------------------------------------- */
+
+/* The partitions of log directories never change, so they are assigned at once: all, or none. */
+static int assign_matching(krc *handle, const char *topic, int64_t start, int64_t until,
+                           krc_error *error)
+{
+    struct krc_assigned_partition *const *added = handle->last_assigned;
+    bool *matches = calloc(handle->places.count + 1, sizeof *matches);
+    if (matches == NULL)
+        return krc_fail_nomem(error, handle->places.count);
+    int rc = krc_places_match(&handle->places, handle->config, topic, matches, error);
+    for (size_t i = 0; rc >= 0 && i < handle->places.count; i++) {
+        const struct krc_log_place *log = &handle->places.list[i];
+        if (matches[i] && !is_assigned(handle, log->topic, log->partition, false))
+            rc = krc_assign(handle, log->topic, log->partition, start, until, error);
+    }
+    while (rc < 0 && *added != NULL)
+        krc_drop_assigned(*added);
+    free(matches);
+    return rc;
+}
+
+/* ---- Both ----------------------------------------------------------------------------------- */
+
 static int check_subscribe(const krc *handle, const char *topic, int64_t start, krc_error *error)
 {
-    if (handle->client == NULL)
-        return krc_fail(error, KRC_E_INVALID, "subscriptions need a cluster");
     if (topic[0] != '^')
         KRC_TRY(krc_check_topic_name(topic, error));
     KRC_TRY(krc_refuse_member(handle, topic, error));
@@ -84,14 +122,16 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
                         topic);
     if (start == KRC_STORED && !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
-                        "%s cannot start at the stored offset: set offset.store.file or group.id",
-                        topic);
+                        "%s cannot start at the stored offset: set offset.store.file%s", topic,
+                        handle->client != NULL ? " or group.id" : "");
     return KRC_OK;
 }
 
 static int subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)
 {
     KRC_TRY(check_subscribe(handle, topic, start, error));
+    if (handle->client == NULL)
+        return assign_matching(handle, topic, start, until, error);
     struct krc_topic_subscription *s = malloc(sizeof *s);
     if (s == NULL)
         return krc_fail_nomem(error, sizeof *s);
@@ -105,6 +145,7 @@ static int subscribe(krc *handle, const char *topic, int64_t start, int64_t unti
     }
     handle->subscriptions = s;
     handle->assigner = &assigner;
+    krc_time_assignment(handle, start);
     handle->seen_generation = 0;
     handle->reported_end = false;
     krc_wake_embedded(handle);

@@ -23,10 +23,28 @@ static void give_back(krc_batch *batch, void (*take_back)(krc_batch *batch), boo
         krc_loop_wake(handle->client->loop);
 }
 
+/* Warns if the application has stopped inside a batch, whose remaining records will be committed. */
+static void note_unread(const krc_batch *batch)
+{
+    int32_t left = batch->item.records.left;
+    if (left == 0 || left == batch->unwalked || batch->delivery == NULL ||
+        krc_batch_is_stale(batch) || !krc_has_offsets(batch->krc))
+        return;
+    int64_t next = krc_batch_next_offset(batch);
+    if (next < batch->item.to)
+        krc_note_slip(batch->krc, KRC_SLIP_UNREAD_DONE,
+                      "krc_done finishes offsets %lld to %lld of %.200s-%d, although krc_next has "
+                      "not returned them, so a commit skips these records: to stop inside a batch, "
+                      "call krc_ack_batch and krc_release instead, or use krc_read",
+                      (long long)next, (long long)batch->item.to - 1, batch->place.topic,
+                      (int)batch->place.partition);
+}
+
 static void take_done(krc_batch *batch)
 {
     struct krc_assigned_partition *assigned = batch->assigned;
     krc_error error;
+    note_unread(batch);
     if (krc_work_done(&assigned->work, batch->delivery, &error) < 0)
         krc_note_kind(batch->krc, KRC_KIND_COMMIT_FAILED, "", error.message);
     krc_assigned_progressed(assigned);

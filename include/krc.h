@@ -1,31 +1,40 @@
 /*
  * krc.h - read Apache Kafka topics exactly as committed.
  *
- * A consumer (`krc`) reads any number of partitions, and returns batches of records.  By default it
- * leaves out aborted transactions, and stops before open ones.  It never skips records silently: if
- * Kafka has deleted some before you read them, you get an event.
+ * A consumer (`krc`) reads any number of partitions.  By default it leaves out aborted transactions,
+ * and stops before open ones.  It never skips records silently: if Kafka has deleted some before you
+ * read them, krc tells you which.
  *
- * Most programs need only these calls, in about this order:
+ * This is a complete member of a consumer group, which processes each record at least once:
  *
- *     krc_config_new, krc_config_free  create and free a configuration
- *     krc_config_set                   set a property, such as "bootstrap.servers" or "group.id"
- *     krc_open                         create a consumer
- *     krc_join                         share topics with the other members of a group, or:
- *     krc_subscribe                    read all partitions of a topic without joining, or:
- *     krc_assign                       read one partition
- *     krc_poll, krc_last_error         wait for the next batch, and find out why that has failed
- *     krc_event_next                   after each poll, learn of lost records and of rebalances
- *     krc_next, krc_batch_info         get a batch's records, and its topic and partition
- *     krc_done                         mark a batch as finished, and free it, or:
- *     krc_retry                        free it, and have it delivered again, or:
- *     krc_release                      only free it
- *     krc_commit                       store the offsets of all finished work
- *     krc_stop, krc_ended              end the loop, for example from a signal handler
- *     krc_leave                        commit, and leave the group
- *     krc_close                        free the consumer; this commits nothing
+ *     const char *properties[] = {"bootstrap.servers", "kafka1:9092", "group.id", "billing", NULL};
+ *     const char *topic = "orders";
+ *     if (krc_open_with(&consumer, properties, &error) < 0 ||
+ *         krc_join(consumer, &topic, 1, &error) < 0)
+ *         fail(error.message);
+ *     while ((rc = krc_read(consumer, -1, &message, &error)) == 1)
+ *         process(message.record.key, message.record.value);
+ *     if (rc < 0)
+ *         fail(error.message);
+ *     krc_close(consumer);
  *
- * krc commits only records that you have marked as finished, which is also called acknowledging
- * them.  Choose the row that describes your program:
+ * Most programs need only these calls:
+ *
+ *     krc_open_with   create a consumer
+ *     krc_join        share topics with the other members of a group, or:
+ *     krc_subscribe   read all partitions of a topic without joining, or:
+ *     krc_assign      read one partition
+ *     krc_read        finish the previous record, and get the next one; it commits by itself
+ *     krc_set_flush   have your output flushed before each commit
+ *     krc_stop        make krc_read commit and return 0, for example from a signal handler
+ *     krc_close       free the consumer
+ *
+ * Offsets are committed to the group "group.id" in Kafka, or else to an offset store: the SQLite file
+ * "offset.store.file", or your own database (krc_store_sqlite_attach).
+ *
+ * Worker threads, event loops and bindings use krc_poll instead of krc_read.  It returns batches of
+ * records, and leaves three jobs to you: read the events after each poll (krc_event_next), mark
+ * your work as finished, and commit it.  Choose the row that describes your program:
  *
  *     your program                 finishes work with        and commits with
  *     ---------------------------  ------------------------  -------------------------------------
@@ -42,23 +51,6 @@
  *     does so in another database, krc_release               nothing: it stores krc_checkpoint's
  *     or in a group                                          value in its transaction
  *     tracks offsets itself        krc_release               krc_commit_exactly
- *
- * Offsets are committed to the group "group.id" in Kafka, or else to an offset store: the SQLite file
- * "offset.store.file", or your own database.  This is the loop of a member of a group:
- *
- *     while (!krc_ended(krc)) {
- *         if (krc_poll(krc, 1000, &batch) < 0)
- *             fail(krc_last_error(krc)->message);
- *         while (krc_event_next(krc, &event) == 1)
- *             report(krc_event_level(&event), event.topic, event.partition, event.message);
- *         while (batch != NULL && krc_next(batch, &record) == 1)
- *             use(record.offset, record.key, record.value);
- *         krc_done(batch);
- *         if (krc_commit(krc, &error) < 0) // the next commit, or the next owner, makes up for it
- *             report(krc_error_level(&error), error.topic, error.partition, error.message);
- *     }
- *     if (krc_leave(krc, &error) < 0)
- *         fail(error.message);
  *
  * Conventions
  *   - A function that can fail returns a negative code of enum krc_code, else 0 or what its comment
@@ -148,7 +140,8 @@ KRC_API const char *krc_version(void);
     X(KRC_E_TIMEOUT, -18, "timed out")                                              \
     X(KRC_E_FENCED, -19, "another member of the group owns the partition")          \
     X(KRC_E_INTERRUPTED, -20, "interrupted by the application")                     \
-    X(KRC_E_INCOMPLETE, -21, "the broker does not return the last offsets")
+    X(KRC_E_INCOMPLETE, -21, "the broker does not return the last offsets")         \
+    X(KRC_E_LOST, -22, "records are missing or wrong")
 
 enum krc_code {
     KRC_OK = 0,
@@ -222,8 +215,7 @@ enum krc_level {
     X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")   \
     X(KRC_KIND_UNUSABLE_SCHEMA, KRC_LEVEL_ERROR, "krc cannot use a record's schema")             \
     X(KRC_KIND_SCHEMA_WARNING, KRC_LEVEL_WARNING, "a schema is unusable, or encrypts fields")    \
-    X(KRC_KIND_GAP_UNPROVEN, KRC_LEVEL_WARNING, "a gap counts as compacted, without proof")      \
-    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")
+    X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -380,9 +372,10 @@ KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *ar
 
 /*
  * Sets a function that receives a line for each event of a consumer or a replay, and for each error
- * of krc_poll, when it occurs; they are also reported as usual.  `log` runs in the thread that uses
- * the handle, and must not call functions of it.  Applies to what is opened with this configuration
- * later; NULL: none.
+ * of krc_read or krc_poll, when it occurs; they are also reported as usual.  `log` runs in the thread
+ * that uses the handle, and must not call functions of it.  Applies to what is opened with this
+ * configuration later.  Without such a function, some lines go to standard error: see krc_read and
+ * krc_event_next.
  */
 typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
 KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);
@@ -518,18 +511,30 @@ typedef struct krc krc;
  */
 KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
+/*
+ * Opens a consumer with these properties, as krc_config_set and krc_open would.  `properties`
+ * contains a name, its value, the next name and so on, and ends with NULL.  After an error, `*krc` is
+ * NULL.  To load a properties file or to set a callback, use a krc_config and krc_open instead.
+ */
+KRC_API int krc_open_with(krc **krc, const char *const *properties, krc_error *error) KRC_MUST_USE;
+
 /* Closes the consumer and releases all batches.  It commits nothing new, but may wait some
  * seconds to copy an attached database's offsets to the group ("commit.to.group"); the callback
  * of a krc_commit_async in progress is not called.  With "enable.auto.commit", a note warns if
  * finished work is not committed. */
 KRC_API void krc_close(krc *krc);
 
-/* Makes a waiting krc_poll return 0.  May be called from any thread, and from a signal handler. */
+/* Makes a waiting krc_read or krc_poll return 0.  May be called from any thread, and from a signal
+ * handler. */
 KRC_API void krc_wakeup(krc *krc);
 
-/* Ends reading for good: no more batches are delivered, krc_poll returns 0, krc_ended is true, and an
- * embedded consumer calls `ended`.  Batches can still be finished and committed, and a member stays in
- * its group until krc_leave.  May be called from any thread, and from a signal handler. */
+/*
+ * Ends reading permanently.  May be called from any thread, and from a signal handler.
+ *
+ * krc_read then commits, leaves the group, and returns 0.  krc_poll only returns 0, and an embedded
+ * consumer calls `ended`: batches can still be finished and committed, and a member stays in its group
+ * until krc_leave.
+ */
 KRC_API void krc_stop(krc *krc);
 
 /* ---- Topics, brokers and offsets ----------------------------------------------------------- */
@@ -640,7 +645,8 @@ KRC_API int krc_offset_for_time(krc *krc, const char *topic, int32_t partition,
 
 /* ---- Choosing what to read ----------------------------------------------------------------- */
 
-/* For `start`, instead of an offset. */
+/* For `start`, instead of an offset.  krc looks the offset up in the next krc_read or krc_poll, so
+ * KRC_LATEST skips the records that arrive until then.  To look it up at once, call krc_locate. */
 enum {
     KRC_LATEST = -1,   /* the end that is visible at the isolation level */
     KRC_EARLIEST = -2, /* the log start offset */
@@ -676,7 +682,7 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
                        krc_error *error) KRC_MUST_USE;
 
 /*
- * Assigns all partitions of a topic in a cluster.  A leading ^ makes `topic` a regular expression
+ * Assigns all partitions of a topic, as krc_assign does.  A leading ^ makes `topic` a regular expression
  * that may match several topics (internal ones only if "exclude.internal.topics" is false): POSIX
  * extended syntax, also with \d and (?i); it need not match the end of the name.  Back references
  * (\1) and repetitions of more than 50,000 steps are not supported.
@@ -684,8 +690,11 @@ KRC_API int krc_assign(krc *krc, const char *topic, int32_t partition, int64_t s
  * Partitions and topics that are created later are assigned too, from their beginning (KRC_STORED:
  * from a committed offset if any), each with a KRC_EVENT_ASSIGNED.  A topic that does not exist is
  * read once it does; a KRC_EVENT_NOTE reports that it is missing.
- * KRC_E_INVALID: not a valid topic name or regular expression, or log directories.  KRC_E_STATE:
- * KRC_STORED without an offset store and without "group.id".
+ * Partitions that are assigned already stay as they are, even if they have ended: to read them again,
+ * call krc_seek.
+ *
+ * KRC_E_INVALID: not a valid topic name or regular expression.  KRC_E_NOT_FOUND: the log directories
+ * contain no such topic.  KRC_E_STATE: KRC_STORED without an offset store and without "group.id".
  */
 KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t until,
                           krc_error *error) KRC_MUST_USE;
@@ -810,6 +819,67 @@ KRC_API int krc_group_metadata(krc *krc, struct krc_group_metadata *metadata,
  * KRC_E_STATE: no group was joined, or the consumer is embedded.  Other errors as krc_commit. */
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 
+/* ---- Reading record by record -------------------------------------------------------------- */
+
+/* A record, and the partition that it is from. */
+struct krc_batch_info;
+struct krc_message {
+    const char *topic; /* valid until krc_close */
+    int32_t partition;
+    struct krc_record record;
+    const struct krc_batch_info *info; /* for krc_decode_value */
+};
+
+/* For the `timeout_ms` of krc_read. */
+enum { KRC_CATCH_UP = -2 };
+
+/*
+ * Finishes the previous record, and gets the next one, which is valid until the next krc_read or
+ * krc_close.  Call it after krc_join, krc_subscribe or krc_assign.
+ *   1           a record
+ *   0           no record within `timeout_ms` (-1: no limit), or krc_wakeup was called, or reading
+ *               has ended (krc_ended)
+ *   KRC_E_LOST  records are missing or wrong, for example because retention has deleted them.  The
+ *               error names the partition and the offsets, and the next call continues after them
+ *   other       an error of krc_poll, or of the last commit
+ *
+ * Only finished records are committed.  So if you cannot process a record, do not call krc_read
+ * again, not even after krc_stop: the next run then gets that record again, as it does after a crash.
+ * krc_commit also finishes the record that you hold, but krc_leave does not.
+ *
+ * krc_read commits every "auto.commit.interval.ms", at a revocation, before it returns KRC_E_LOST,
+ * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After
+ * krc_stop, or at the end of all partitions, it commits, leaves the group, and returns 0.  It neither
+ * commits nor leaves if you have set "enable.auto.commit" to false or "commit.manual" to true, or
+ * have attached a database.
+ *
+ * Between records, it sends heartbeats and follows the group.  You need "heartbeat.thread" only if
+ * a single record may take longer than "session.timeout.ms".  A revocation, krc_seek and krc_rollback
+ * drop the records that krc holds for a partition; after the last two, nothing finishes the record
+ * that you hold of it.  krc_pause keeps them for krc_resume.
+ *
+ * With KRC_CATCH_UP as the timeout, it returns 0 once each partition has reached the end that krc
+ * first saw.  Paused, revoked and failed partitions do not count, and a member first waits for its
+ * assignment, which may be empty.  Later calls follow the topic.  An earlier krc_stop or krc_wakeup
+ * gives KRC_E_INTERRUPTED.
+ *
+ * Warnings and losses go to the function of krc_config_set_log, or else to standard error.
+ * krc_event_next returns the events of the last call, but you need not read them.
+ * KRC_E_STATE: the handle has been used with krc_poll, or is embedded.
+ */
+KRC_API int krc_read(krc *krc, int timeout_ms, struct krc_message *message,
+                     krc_error *error) KRC_MUST_USE;
+
+/*
+ * Sets a function that makes your finished work durable, for a program that uses krc_read and buffers
+ * its output.  No record is committed until `flush` has returned true after it was finished.
+ *
+ * If there are such records, `flush` runs when a commit is due, and in krc_commit, krc_leave and
+ * krc_seek.  It runs in the calling thread, and must not call functions of the handle.  Once it has
+ * returned false, krc_read and all commits fail with KRC_E_IO.
+ */
+KRC_API void krc_set_flush(krc *krc, bool (*flush)(void *arg), void *arg);
+
 /* ---- Polls and batches --------------------------------------------------------------------- */
 
 /* Records of one partition, valid until released. */
@@ -831,7 +901,7 @@ typedef struct krc_batch krc_batch;
  * An unreachable cluster is not an error: krc keeps trying.  Partitions of a cluster are read in
  * rotation, those of log directories one after the other.
  * KRC_E_MISMATCH: the offset store has offsets of another cluster (for log directories, krc_assign
- * returns this).  KRC_E_STATE: an embedded consumer has callbacks instead.
+ * returns this).  KRC_E_STATE: the handle has been used with krc_read, or is embedded.
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
 
@@ -842,14 +912,15 @@ KRC_API int krc_poll_events(krc *krc) KRC_MUST_USE;
 
 /* Returns whether there is nothing more to read.  That is so if all assigned partitions have
  * reached their ends or failed, and no krc_retry is pending; and also after krc_stop or
- * krc_leave. */
+ * krc_leave.  With krc_read, reading has not ended until that function has seen the end, and has
+ * made its last commit. */
 KRC_API bool krc_ended(const krc *krc);
 
 /* Returns the error of the last krc_poll, which is valid until the next call with this handle. */
 KRC_API const krc_error *krc_last_error(const krc *krc);
 
-/* Gets the next record of a batch.  Returns 1, or 0 if there are no more.  It cannot fail,
- * because krc_poll has checked the whole batch. */
+/* Gets the next record of a batch.  Returns 1, or 0 if there are no more or `batch` is NULL.  It cannot
+ * fail, because krc_poll has checked the whole batch. */
 KRC_API int krc_next(krc_batch *batch, struct krc_record *record) KRC_MUST_USE;
 
 /* krc_batch_info says which partition and which offsets a batch is from. */
@@ -881,6 +952,9 @@ KRC_API void krc_release(krc_batch *batch);
  * They take effect in the handle's next poll, commit, seek or krc_keep_alive, and a retry also
  * before any later krc_ack.  They have no effect if the partition is gone, or if the batch is
  * delivered again anyway.
+ *
+ * krc_done finishes all records of the batch, including those that krc_next has not returned.  To stop
+ * inside a batch, call krc_ack_batch and krc_release instead.
  *
  * krc_done acknowledges the batch as soon as all earlier batches of its partition are done.  So after
  * a batch that was only released, nothing more is committed until a seek or a rebalance.
@@ -1011,8 +1085,7 @@ struct sqlite3;
  * that results and offsets are committed together:
  *
  *     sqlite3_exec(db, "BEGIN IMMEDIATE", ...);
- *     ... insert the results ...
- *     krc_ack(krc, "orders", 0, info.next_offset, &error);
+ *     ... insert the records from krc_read, or from krc_poll and then call krc_done ...
  *     krc_commit(krc, &error);
  *     sqlite3_exec(db, "COMMIT", ...);
  *
@@ -1114,7 +1187,7 @@ struct krc_checkpoint {
 };
 
 /*
- * Gets the checkpoint after all batches of a partition that you have received, finished or not.  It
+ * Gets the checkpoint after all records of a partition that you have received, finished or not.  It
  * also passes the markers and aborted records that krc has fetched after them, and offsets that an
  * event reports as lost.  If the position is not known yet, this looks it up, with the errors of
  * krc_locate.  It commits and acknowledges nothing.
@@ -1187,9 +1260,15 @@ KRC_API const char *krc_event_name(enum krc_event_type type);
 KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
 KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
-/* Gets the next event.  Returns 1, or 0 if there are no more.  krc_poll raises events, so read
+/*
+ * Gets the next event.  Returns 1, or 0 if there are no more.  krc_poll raises events, so read
  * them after each poll.  Of unread events, krc keeps for each partition two of NOTE and CAUGHT_UP
- * (at least 1,024 in all), and four or more others; a NOTE says how many it has dropped. */
+ * (at least 1,024 in all), and four or more others; a NOTE says how many it has dropped.
+ *
+ * No commit passes a loss that nobody was told of.  If there is no function of krc_config_set_log,
+ * and a loss or a note of KRC_KIND_LIKELY_BUG is still unread at the next poll, commit or krc_close,
+ * krc prints it to standard error.
+ */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
 /* Writes the last error of each broker to `text`, to explain why no records arrive.  Without

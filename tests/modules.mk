@@ -24,6 +24,7 @@ TESTS_cmd/offsets              := cli/offsets cli/groups
 TESTS_cmd/views                := unit/cmd/test_views cli/views
 TESTS_consumer/commit          := $(addprefix unit/consumer/test_,commit_% online_commits store_commits)
 TESTS_consumer/group           := $(addprefix unit/consumer/test_,group rebalance)
+TESTS_consumer/read            := unit/consumer/test_read_model
 TESTS_consumer/driver          := $(addprefix unit/consumer/test_,addresses embedded socket)
 TESTS_consumer/source          := $(addprefix unit/consumer/test_,corrupt fixtures online resets) unit/consumer/commit/test_writer
 TESTS_kafka/cluster/broker     := $(addprefix unit/kafka/cluster/test_,authentication connections frames)

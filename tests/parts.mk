@@ -11,7 +11,7 @@ LONG := $(BUILD)/tests/fault/test_alloc \
         $(addprefix $(BUILD)/tests/unit/,admin/migrate/test_copies admin/migrate/test_random \
             backup/points/test_cut backup/restore/test_late_settings backup/restore/test_slow_links \
             backup/test_points consumer/test_closing consumer/test_commit_model consumer/test_database_model \
-            consumer/test_fixtures consumer/test_notes consumer/test_slow consumer/test_teardown \
+            consumer/test_fixtures consumer/test_notes consumer/test_read_model consumer/test_slow consumer/test_teardown \
             consumer/test_work_model kafka/cluster/test_backoff kafka/cluster/test_scale \
             kafka/cluster/test_remote kafka/cluster/test_spread kafka/logdir/test_seek \
             migrate/compare/test_cleanup migrate/compare/test_cleanup_model \

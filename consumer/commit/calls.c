@@ -34,6 +34,7 @@ static int commit_all(krc *handle, krc_error *error)
 int krc_commit(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
+    KRC_TRY(krc_reader_acknowledge(handle, KRC_WITH_LAST_RECORD, error));
     KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     krc_batches_take_back(handle);
@@ -91,6 +92,7 @@ int krc_commit_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *
 {
     KRC_HOLD(handle);
     krc_error why = {0};
+    KRC_TRY(krc_reader_acknowledge(handle, KRC_WITH_LAST_RECORD, error));
     krc_batches_take_back(handle);
     krc_wake_embedded(handle);
     return krc_return(request_commit(handle, done, arg, &why), &why, error);

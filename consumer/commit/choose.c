@@ -6,6 +6,23 @@
 #include "base/vec.h"
 #include "consumer/commit/private.h"
 
+static const struct krc_choice nothing = {.mark.offset = -1};
+
+/* Keeps a commit from passing a loss that the application may not know of. */
+static struct krc_choice stop_before_loss(const struct krc_assigned_partition *assigned,
+                                          struct krc_choice choice)
+{
+    int64_t loss = assigned->untold_loss;
+    if (loss > 0 && choice.mark.offset <= loss)
+        return choice;
+    /* An offset store would need the account up to the loss. */
+    if (loss == 0 || assigned->krc->store != NULL ||
+        loss <= krc_work_committed_offset(&assigned->work))
+        return nothing;
+    choice.mark = krc_work_mark_at(&assigned->work, loss, NULL);
+    return choice;
+}
+
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope)
@@ -19,8 +36,12 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                      .keeps_start = resumes && has_moving_start,
                                      .keeps_passed = resumes && config->auto_commit};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
-        return (struct krc_choice){.mark.offset = -1};
-    return krc_work_choose(&assigned->work, rules);
+        return nothing;
+    if (!rules.is_asked && assigned->krc->reader.hooks != NULL && !assigned->resumes)
+        return nothing; /* krc_read does not let a look at a topic move the group */
+    struct krc_choice choice = krc_work_choose(&assigned->work, rules);
+    return rules.is_asked || assigned->untold_loss < 0 ? choice
+                                                       : stop_before_loss(assigned, choice);
 }
 
 /*
@@ -77,6 +98,8 @@ int krc_choose_offsets(krc *handle, struct krc_commit_job *job, krc_error *error
         else if (krc_work_is_fully_committed(&a->work))
             KRC_LIST_REMOVE(a, next_changed, back_changed);
     }
+    if (job->scope == KRC_COMMIT_ALL)
+        krc_tell_urgent(handle);
     return KRC_OK;
 }
 

@@ -137,6 +137,9 @@ void krc_commit_timer_start(krc *handle);
 /* Records that the application finishes records, and starts the timer. */
 void krc_commits_expect_work(krc *handle);
 
+/* Like krc_commits_expect_work, but it first overrides enable.auto.commit, for krc_read. */
+void krc_commits_set_automatic(krc *handle, bool is_automatic);
+
 /* These begin a timed commit that is due, in krc_ack and in the heartbeat thread.  They call no
  * callback of the application. */
 void krc_commit_timer_catch_up(krc *handle);

@@ -44,7 +44,9 @@ static int open_named(krc *handle, const struct krc_exact_offset *named, krc_err
 static int name_all(krc *handle, struct krc_commit_job *job, const struct krc_exact_offset *offsets,
                     size_t count, krc_error *error)
 {
+    KRC_TRY(krc_reader_acknowledge(handle, KRC_WITH_LAST_RECORD, error));
     krc_batches_take_back(handle);
+    krc_tell_urgent(handle);
     handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
     for (size_t i = 0; i < count; i++)
         KRC_TRY(open_named(handle, &offsets[i], error));

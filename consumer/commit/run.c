@@ -32,8 +32,14 @@ static void explain_fence(const krc *handle, int rc, krc_error *error)
         return;
     int64_t took_ms = krc_loop_now_ms() - pace->polled_ms;
     bool is_late = took_ms >= handle->config->max_poll_interval_ms;
-    if (is_late ||
-        (handle->client->keeper == NULL && took_ms >= handle->config->session_timeout_ms))
+    if (!is_late &&
+        (handle->client->keeper != NULL || took_ms < handle->config->session_timeout_ms))
+        return;
+    if (handle->reader.hooks != NULL)
+        (void)krc_fail(error, rc, KRC_REVOKED_FIRST ", because a record took %lld ms: %s",
+                       (long long)took_ms,
+                       is_late ? "raise max.poll.interval.ms" : "set heartbeat.thread=true");
+    else
         (void)krc_fail(error, rc,
                        KRC_REVOKED_FIRST ", because a batch of %lld records took %lld ms, which is "
                                          "longer than %s: set max.poll.records to get smaller "
@@ -150,6 +156,7 @@ static void poll_sender(krc *handle, struct krc_commit_job *job)
 static int start_job(krc *handle, struct krc_commit_job *job, enum krc_commit_manner manner)
 {
     KRC_ASSERT(krc_running_job(krc_machine_of(handle)) == NULL);
+    KRC_TRY(krc_check_flushed(&handle->reader, &job->result));
     if (handle->store != NULL && krc_commits_to_group(handle))
         KRC_TRY(krc_mirror_prepare(handle, &job->result));
     if (!krc_is_named(job->scope))

@@ -31,6 +31,7 @@ struct krc_commit_timer {
         /* The application has finished records, or krc has warned that it finishes no records. */
         KRC_FINISHING_KNOWN,
     } finishing;
+    int64_t finishing_since_ms; /* when the timer first saw KRC_FINISHING_KNOWN, or 0 */
 };
 
 struct krc_commits {

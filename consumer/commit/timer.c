@@ -43,6 +43,7 @@ static int commit_finished(krc *handle, krc_error *error)
 {
     const enum krc_commit_scope scope = KRC_COMMIT_ACKNOWLEDGED;
     watch_finishing(handle);
+    KRC_TRY(krc_reader_acknowledge(handle, KRC_WITHOUT_LAST_RECORD, error));
     if (handle->changed == NULL)
         return KRC_OK;
     return handle->client == NULL ? krc_commit_now(handle, scope, error)
@@ -57,8 +58,45 @@ static void commit_if_due(krc *handle, int64_t now_ms)
         m->queued != NULL || m->reporting != NULL)
         return;
     handle->commits.timer.commit_ms = now_ms + handle->config->commit_interval_ms;
-    if (handle->commits.timer.commit(handle, &error) < 0)
+    if (handle->commits.timer.commit(handle, &error) < 0 && !handle->reader.has_flush_failed)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
+}
+
+/* Counts the partitions with finished work that is not committed. */
+static size_t count_uncommitted(const krc *handle)
+{
+    size_t count = 0;
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
+        struct krc_choice choice = krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
+        count += !choice.is_tentative && choice.mark.offset > krc_work_committed_offset(&a->work);
+    }
+    return count;
+}
+
+/* A member that has asked for its group metadata commits through a transactional producer. */
+static void note_no_commit(krc *handle)
+{
+    if (!handle->config->auto_commit && handle->commits.ops == NULL && krc_is_in_group(handle) &&
+        handle->member_id == NULL && !krc_is_staging(handle) && handle->reader.hooks == NULL &&
+        count_uncommitted(handle) > 0)
+        krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
+                      "this member has finished records, but has never committed, so its group "
+                      "will get them again: set enable.auto.commit=true and leave the group at the "
+                      "end, or commit regularly (in C, krc_leave and krc_commit)");
+}
+
+/* krc_read holds batches only as it should, so it needs no warnings. */
+static void watch(krc *handle, int64_t now_ms)
+{
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    timer->watch_ms = now_ms + WATCH_MS;
+    timer->is_watching = handle->reader.hooks == NULL && krc_watch_holds(handle, now_ms);
+    if (timer->finishing != KRC_FINISHING_KNOWN)
+        return;
+    if (timer->finishing_since_ms == 0)
+        timer->finishing_since_ms = now_ms;
+    if (now_ms - timer->finishing_since_ms >= handle->config->max_poll_interval_ms)
+        note_no_commit(handle);
 }
 
 /*
@@ -69,10 +107,8 @@ static void tick(krc *handle)
     struct krc_commit_timer *timer = &handle->commits.timer;
     int64_t now_ms = krc_loop_now_ms();
     commit_if_due(handle, now_ms);
-    if (now_ms >= timer->watch_ms) {
-        timer->watch_ms = now_ms + WATCH_MS;
-        timer->is_watching = krc_watch_holds(handle, now_ms);
-    }
+    if (now_ms >= timer->watch_ms)
+        watch(handle, now_ms);
     bool watches = timer->is_watching || handle->out != NULL;
     if (handle->client != NULL)
         handle->client->cluster.alarm_ms =
@@ -83,7 +119,7 @@ static void tick(krc *handle)
 static bool may_advance_quietly(krc *handle)
 {
     return handle->commits.timer.tick != NULL && !handle->is_attached && handle->leaving == NULL &&
-           !krc_has_asked_job(krc_machine_of(handle));
+           handle->reader.hooks == NULL && !krc_has_asked_job(krc_machine_of(handle));
 }
 
 /* The previous timed commit may need another iteration of the loop before it can end. */
@@ -122,15 +158,12 @@ void krc_commit_between_polls(krc *handle)
 static void warn_of_dropped(krc *handle)
 {
     char text[200];
-    size_t count = 0;
-    if (!handle->config->auto_commit)
+    if (!handle->config->auto_commit && !krc_is_in_group(handle))
         return;
     krc_batches_take_back(handle);
+    note_no_commit(handle);
     krc_note_unfinished(handle);
-    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
-        struct krc_choice choice = krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
-        count += !choice.is_tentative && choice.mark.offset > krc_work_committed_offset(&a->work);
-    }
+    size_t count = handle->config->auto_commit ? count_uncommitted(handle) : 0;
     snprintf(text, sizeof text,
              "closing commits nothing, so finished work of %zu partition%s will be delivered "
              "again: commit or leave the group first",
@@ -151,6 +184,16 @@ void krc_commit_timer_start(krc *handle)
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};
     krc_wake_embedded(handle);
+}
+
+void krc_commits_set_automatic(krc *handle, bool is_automatic)
+{
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    handle->config->auto_commit = is_automatic;
+    krc_commits_expect_work(handle);
+    if (!krc_is_staging(handle))
+        timer->commit_ms =
+            is_automatic ? krc_loop_now_ms() + handle->config->commit_interval_ms : INT64_MAX;
 }
 
 void krc_commits_expect_work(krc *handle)

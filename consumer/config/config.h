@@ -40,7 +40,8 @@ struct krc_setting {
     const char *alias; /* the alias by which the property was set, or NULL */
 };
 
-/* The application's log.  krc_config_set_log sets the functions, so other programs do not link them. */
+/* The application's log.  krc_config_set_log sets the functions, so other programs do not link them.
+ * Without `write`, krc_read sets only `event`. */
 struct krc_logger {
     void (*event)(const struct krc_logger *logger, const struct krc_event *event);
     void (*error)(const struct krc_logger *logger, const krc_error *error);
@@ -71,7 +72,6 @@ struct krc_config {
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
     int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
-    int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
     int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
     int64_t reset_policy;         /* auto.offset.reset: enum krc_reset_policy */
     int64_t truncates_to_nearest; /* truncation.reset */
@@ -161,7 +161,7 @@ struct krc_config {
     void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up); /* may be NULL */
     struct krc_confinement confinement;
-    /* The tools define and use these two pointers.  Only a backup sets `policy`. */
+    /* A consumer only copies these two pointers.  The tools define and use them. */
     const struct krc_replay_policy *policy;
     const struct krc_supervisor *supervisor;
     /* Selects the partitions that krc_open loads from an archive. */
@@ -183,7 +183,7 @@ struct krc_config {
 
 static inline void krc_log_event(const krc_config *config, const struct krc_event *event)
 {
-    if (config->logger.write != NULL)
+    if (config->logger.event != NULL)
         config->logger.event(&config->logger, event);
 }
 

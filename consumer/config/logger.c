@@ -24,7 +24,7 @@ static void log_error(const struct krc_logger *logger, const krc_error *error)
 
 void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg)
 {
-    config->logger = (struct krc_logger){log_event, log_error, log, arg};
+    config->logger = (struct krc_logger){log != NULL ? log_event : NULL, log_error, log, arg};
 }
 
 krc_log_fn *krc_config_get_log(const krc_config *config, void **arg)

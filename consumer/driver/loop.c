@@ -18,18 +18,22 @@ int64_t krc_loop_now_ms(void)
     return krc_uv_now_ms();
 }
 
+int64_t krc_loop_coarse_ms(void)
+{
+#ifdef __linux__
+    struct timespec coarse;
+    if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0)
+        return (int64_t)coarse.tv_sec * 1000 + coarse.tv_nsec / 1000000;
+#endif
+    return krc_loop_now_ms();
+}
+
+/* This function runs in each poll, so it first asks the faster clock. */
 bool krc_loop_is_overdue(const struct krc_loop *loop)
 {
     enum { LONGEST_PAUSE_MS = 100 };
-/* This function runs in each poll.  The coarse clock is several times faster, but lags by a few
- * milliseconds. */
-#ifdef __linux__
-    struct timespec coarse;
-    if (clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse) == 0 &&
-        (int64_t)coarse.tv_sec * 1000 + coarse.tv_nsec / 1000000 <
-            loop->cluster->link.now_ms + LONGEST_PAUSE_MS / 2)
+    if (krc_loop_coarse_ms() < loop->cluster->link.now_ms + LONGEST_PAUSE_MS / 2)
         return false;
-#endif
     return krc_loop_now_ms() - loop->cluster->link.now_ms >= LONGEST_PAUSE_MS;
 }
 

@@ -49,6 +49,9 @@ bool krc_loop_is_overdue(const struct krc_loop *loop);
 /* A monotonic clock. */
 int64_t krc_loop_now_ms(void);
 
+/* Reads the same clock several times faster, but may lag by a few milliseconds. */
+int64_t krc_loop_coarse_ms(void);
+
 /* Ends a wait.  May be called from any thread, and from a signal handler. */
 void krc_loop_wake(struct krc_loop *loop);
 

@@ -5,6 +5,7 @@
  */
 #include "base/names.h"
 #include "consumer/group/private.h"
+#include "consumer/source/matching.h"
 #include "consumer/source/places.h"
 #include "store/snapshot.h"
 
@@ -29,30 +30,6 @@ static void free_sole_member(struct krc_sole_member *alone)
 
 /* ---- Topics --------------------------------------------------------------------------------- */
 
-static bool is_kafkas_own(const char *topic)
-{
-    return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0 ||
-           strcmp(topic, "__share_group_state") == 0 || strcmp(topic, "__cluster_metadata") == 0;
-}
-
-/* Marks the partitions that match a topic name or pattern.  Returns 1 if any match, otherwise 0. */
-static int want_folders(krc *handle, bool *is_wanted, const char *topic, krc_error *error)
-{
-    krc_pattern *pattern = NULL;
-    bool any = false;
-    if (topic[0] == '^')
-        KRC_TRY(krc_pattern_new(&pattern, topic, error));
-    for (size_t i = 0; i < handle->places.count; i++) {
-        const char *name = handle->places.list[i].topic;
-        bool is_excluded = handle->config->exclude_internal_topics && is_kafkas_own(name);
-        if (pattern != NULL ? !is_excluded && krc_pattern_matches(pattern, name)
-                            : strcmp(name, topic) == 0)
-            is_wanted[i] = any = true;
-    }
-    krc_pattern_free(pattern);
-    return any;
-}
-
 /*
  * Marks the partitions of all topics.  A missing topic is only a note, unless all are missing,
  * because a test need not write every topic that a service reads.
@@ -64,14 +41,12 @@ static int want_all_folders(krc *handle, struct krc_sole_member *alone, const ch
     if ((alone->is_wanted = calloc(handle->places.count + 1, sizeof(bool))) == NULL)
         return krc_fail_nomem(error, handle->places.count);
     for (size_t i = 0; i < count; i++) {
-        int is_found = want_folders(handle, alone->is_wanted, topics[i], error);
-        KRC_TRY(is_found);
-        any |= is_found;
-        if (is_found)
-            continue;
         int rc =
-            krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no topic \"%s\"", topics[i]);
-        if (!any && i + 1 == count)
+            krc_places_match(&handle->places, handle->config, topics[i], alone->is_wanted, error);
+        any |= rc >= 0;
+        if (rc >= 0)
+            continue;
+        if (rc != KRC_E_NOT_FOUND || (!any && i + 1 == count))
             return rc;
         krc_note_topic(handle, "", error->message);
     }
@@ -192,7 +167,8 @@ int krc_begin_alone(krc *handle, const char *const *topics, size_t count, krc_er
     static const struct krc_assigner sole = {.follow = follow_alone,
                                              .is_complete = has_all,
                                              .close = close_alone,
-                                             .set_topics = replace_topics};
+                                             .set_topics = replace_topics,
+                                             .leave = krc_leave};
     if (handle->store == NULL && krc_store_open_in_memory(&handle->store, "in memory", error) < 0) {
         krc_store_close(handle->store);
         handle->store = NULL;

@@ -74,7 +74,7 @@ int krc_join_alone(krc *handle, const char *const *topics, size_t count, krc_err
 
 bool krc_is_member(const krc *handle)
 {
-    return handle->joining != KRC_NOT_JOINED && handle->joining != KRC_LEFT;
+    return krc_is_in_group(handle);
 }
 
 int krc_set_topics(krc *handle, const char *const *topics, size_t count, krc_error *error)

@@ -52,6 +52,7 @@ static bool has_left(const krc *handle)
 static int commit_last(krc *handle, krc_error *error)
 {
     KRC_TRY(krc_await_commits(handle, error));
+    krc_tell_urgent(handle);
     if (!handle->config->commits_manually)
         return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
     krc_copy_to_group(handle);
@@ -88,6 +89,8 @@ static int commit_and_leave(krc *handle, krc_error *error)
 int krc_leave(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
+    /* If the flush fails, so does the commit, but the member still leaves. */
+    (void)krc_reader_acknowledge(handle, KRC_WITHOUT_LAST_RECORD, NULL);
     KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     return krc_return(commit_and_leave(handle, &why), &why, error);
@@ -142,6 +145,7 @@ void krc_advance_leaving(krc *handle)
 static int leave_later(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)
 {
     KRC_TRY(check_leave(handle, error));
+    KRC_TRY(krc_reader_acknowledge(handle, KRC_WITHOUT_LAST_RECORD, error));
     if (handle->leaving != NULL)
         return krc_fail(error, KRC_E_BUSY, "the consumer is leaving its group already");
     if ((handle->leaving = malloc(sizeof *handle->leaving)) == NULL)

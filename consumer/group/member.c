@@ -244,6 +244,7 @@ static const struct krc_assigner assigner = {.follow = follow_group,
                                              .close = krc_leave_on_close,
                                              .withholds = withholds,
                                              .set_topics = set_topics,
+                                             .leave = krc_leave,
                                              .progressed = progressed,
                                              .heartbeat = heartbeat,
                                              .lingers = krc_is_still_leaving};

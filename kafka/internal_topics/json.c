@@ -164,7 +164,7 @@ static bool print_consumer_message(FILE *out, const struct krc_field *field, str
 {
     enum { NEWEST = 3 };
     struct krc_cursor in = krc_cursor(bytes.data, bytes.len);
-    struct krc_message message = {.fields = field->fields, .version = krc_get_i16(&in)};
+    struct krc_internal_message message = {.fields = field->fields, .version = krc_get_i16(&in)};
     message.bytes = (struct krc_bytes){in.p, krc_left(&in)};
     if (in.failed || message.version < 0 || message.version > NEWEST ||
         !krc_message_is_valid(&message))
@@ -366,7 +366,7 @@ static void read_struct(struct reader *r, const struct krc_field *fields)
 
 /* ---- Messages ------------------------------------------------------------------------------ */
 
-static struct reader reader_of(const struct krc_message *message, FILE *out)
+static struct reader reader_of(const struct krc_internal_message *message, FILE *out)
 {
     return (struct reader){.wire = {.flexible = message->flexible,
                                     .version = message->version,
@@ -374,14 +374,14 @@ static struct reader reader_of(const struct krc_message *message, FILE *out)
                            .out = out};
 }
 
-bool krc_message_is_valid(const struct krc_message *message)
+bool krc_message_is_valid(const struct krc_internal_message *message)
 {
     struct reader r = reader_of(message, NULL);
     read_struct(&r, message->fields);
     return r.wire.rc == KRC_OK && krc_left(&r.wire.in) == 0;
 }
 
-void krc_message_print(FILE *out, const struct krc_message *message)
+void krc_message_print(FILE *out, const struct krc_internal_message *message)
 {
     struct reader r = reader_of(message, out);
     read_struct(&r, message->fields);

@@ -24,16 +24,16 @@ static const struct krc_schema *find_type(const struct krc_schemas *schemas, int
 }
 
 /* Returns the message for a record's value.  `bytes` starts after the version. */
-static struct krc_message value_of(const struct krc_schema *schema, int16_t version,
-                                   struct krc_cursor bytes)
+static struct krc_internal_message value_of(const struct krc_schema *schema, int16_t version,
+                                            struct krc_cursor bytes)
 {
-    return (struct krc_message){.fields = schema->value,
-                                .bytes = {bytes.p, krc_left(&bytes)},
-                                .version = version,
-                                .flexible = version >= schema->flexible_since};
+    return (struct krc_internal_message){.fields = schema->value,
+                                         .bytes = {bytes.p, krc_left(&bytes)},
+                                         .version = version,
+                                         .flexible = version >= schema->flexible_since};
 }
 
-static bool is_readable(const struct krc_schema *schema, const struct krc_message *message)
+static bool is_readable(const struct krc_schema *schema, const struct krc_internal_message *message)
 {
     return message->version >= 0 && message->version <= schema->newest &&
            krc_message_is_valid(message);
@@ -80,7 +80,7 @@ static void print_value(FILE *out, const struct krc_schema *schema, struct krc_b
 {
     struct krc_cursor in = krc_cursor(value.data, value.len);
     int16_t version = krc_get_i16(&in);
-    struct krc_message message = value_of(schema, version, in);
+    struct krc_internal_message message = value_of(schema, version, in);
     if (value.data == NULL) {
         fputs(" payload: <DELETE>", out);
     } else if (in.failed || !is_readable(schema, &message)) {
@@ -107,7 +107,7 @@ static void print_keyed(FILE *out, const struct krc_schemas *schemas,
         print_undecoded_record(out, record, "unknown record type");
         return;
     }
-    struct krc_message key = {.fields = schema->key, .bytes = {in.p, krc_left(&in)}};
+    struct krc_internal_message key = {.fields = schema->key, .bytes = {in.p, krc_left(&in)}};
     if (!krc_message_is_valid(&key)) {
         print_undecoded_record(out, record, "the key is not valid for its type");
         return;
@@ -139,7 +139,7 @@ static void print_unkeyed(FILE *out, const struct krc_schemas *schemas,
         print_undecoded_record(out, record, "unknown record type");
         return;
     }
-    struct krc_message message =
+    struct krc_internal_message message =
         value_of(schema, version < INT16_MAX ? (int16_t)version : INT16_MAX, in);
     print_undecoded(out, "key:", record->key, "records of this topic have no key");
     if (!is_readable(schema, &message)) {
@@ -167,7 +167,7 @@ bool krc_control_print(FILE *out, int16_t type, struct krc_bytes value)
     int16_t version = krc_get_i16(&in);
     if (schema == NULL)
         return false;
-    struct krc_message message = value_of(schema, version, start);
+    struct krc_internal_message message = value_of(schema, version, start);
     if (!is_readable(schema, &message)) {
         print_undecoded_value(out, schema->name, value, schema, version);
     } else {

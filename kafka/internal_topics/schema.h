@@ -57,7 +57,7 @@ extern const struct krc_schemas krc_control_schemas;
 
 /* ---- JSON ---------------------------------------------------------------------------------- */
 
-struct krc_message {
+struct krc_internal_message {
     const struct krc_field *fields;
     struct krc_bytes bytes;
     int16_t version;
@@ -65,9 +65,9 @@ struct krc_message {
 };
 
 /* Returns whether the bytes are exactly one such message. */
-bool krc_message_is_valid(const struct krc_message *message);
+bool krc_message_is_valid(const struct krc_internal_message *message);
 
 /* Prints a valid message as Kafka's JSON converters do: tagged fields only if they are there. */
-void krc_message_print(FILE *out, const struct krc_message *message);
+void krc_message_print(FILE *out, const struct krc_internal_message *message);
 
 #endif

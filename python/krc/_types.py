@@ -110,8 +110,7 @@ class Kind(enum.Enum):
     OPEN_TRANSACTION = 33
     UNUSABLE_SCHEMA = 34
     SCHEMA_WARNING = 35
-    GAP_UNPROVEN = 36
-    DELIMITER_IN_VALUE = 37
+    LIKELY_BUG = 36
 
 
 @dataclass(frozen=True)

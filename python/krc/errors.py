@@ -121,6 +121,11 @@ class IncompleteError(Error):
     code = -21
 
 
+class LostError(Error):
+    """Records are missing or wrong."""
+    code = -22
+
+
 class DecodeError(CorruptError, ValueError):
     """This key or value cannot be decoded.  Trying again would not help."""
 

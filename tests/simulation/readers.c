@@ -34,19 +34,18 @@ static bool is_ambiguous(const krc_error *error)
            (late_explains_fencing() && strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
 }
 
-/* An end that is compacted away, hidden or lost looks like a loss if nothing else tells. */
+/* An end that is compacted away, or hidden, looks like a loss if nothing else tells. */
 static bool is_unexplained_tail(const krc_error *error)
 {
     const struct plan *plan = run.plan;
     bool lacks_policy = plan->hides_policy && !plan->states_gaps && plan->is_compacted;
     return error->code == KRC_E_INCOMPLETE &&
-           (plan->is_redpanda || lacks_policy || plan->loses_segments ||
-            strstr(error->message, "remote storage") != NULL);
+           (plan->is_redpanda || lacks_policy || strstr(error->message, "remote storage") != NULL);
 }
 
 /* Faults may end a reader, but only with an error that a restart cures, and only in a call that
  * began before they were over. */
-static void check_error(const krc_error *error)
+void check_error(const krc_error *error)
 {
     int code = error->code;
     bool is_of_disk = code == KRC_E_NO_SPACE || code == KRC_E_STORE;
@@ -91,6 +90,8 @@ static int configure(krc_config *config, krc_error *error)
         KRC_TRY(krc_config_set(config, "s3.missing.files", "reread", error));
     KRC_TRY(krc_config_set(config, "heartbeat.thread", "false", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
+    if (run.plan->uses_read)
+        KRC_TRY(configure_reading(config, error));
     if (!run.plan->commits)
         return KRC_OK;
     KRC_TRY(krc_config_set(config, "group.id", "g", error));
@@ -203,7 +204,7 @@ static int seek(krc *consumer, int p, krc_error *error)
     return krc_seek(consumer, "t", p, offset, error);
 }
 
-static void take_event(const struct krc_event *e)
+void take_event(const struct krc_event *e)
 {
     judge_event(NULL, e);
     if (e->type == KRC_EVENT_FENCED || e->type == KRC_EVENT_TRUNCATED)
@@ -216,23 +217,33 @@ static void take_event(const struct krc_event *e)
         pool_drop_some(e->partition);
 }
 
+void check_readable(int partition)
+{
+    const struct partition *p = &known[self][partition];
+    if (p->is_paused || p->is_revoked)
+        violated("records of a %s partition: t-%d", p->is_paused ? "paused" : "revoked", partition);
+}
+
 static void check_batch(const krc_batch *batch)
 {
     struct krc_batch_info info;
     krc_batch_info(batch, &info);
-    const struct partition *p = &known[self][info.partition];
-    if (p->is_paused || p->is_revoked)
-        violated("records of a %s partition: t-%d", p->is_paused ? "paused" : "revoked",
-                 (int)info.partition);
+    check_readable(info.partition);
 }
 
-static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
+int pause_and_seek(krc *consumer, krc_error *error)
 {
     for (int p = 0; p < PARTITIONS; p++) {
         pause_or_resume(consumer, p);
         KRC_TRY(seek(consumer, p, error));
         known[self][p].is_retried = false;
     }
+    return KRC_OK;
+}
+
+static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
+{
+    KRC_TRY(pause_and_seek(consumer, error));
     int rc = krc_poll(consumer, 500, batch);
     if (rc < 0)
         *error = *krc_last_error(consumer);
@@ -245,29 +256,35 @@ static int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
 
 /* ---- A consumer that commits records and offsets to its own database ---- */
 
-static int execute(sqlite3 *db, const char *sql, krc_error *error)
+int execute(sqlite3 *db, const char *sql, krc_error *error)
 {
     if (sqlite3_exec(db, sql, NULL, NULL, NULL) != SQLITE_OK)
         return krc_fail(error, KRC_E_STORE, "%s: %s", sql, sqlite3_errmsg(db));
     return KRC_OK;
 }
 
-/* Acknowledges and commits record by record, so that positions are also inside batches. */
+/* Commits record by record, so that positions are also inside batches. */
+int insert_record(krc *consumer, int partition, const struct krc_record *record, sqlite3 *db,
+                  krc_error *error)
+{
+    char sql[200];
+    KRC_TRY(krc_commit(consumer, error));
+    snprintf(sql, sizeof sql,
+             "INSERT INTO records SELECT partition, history, %d, %.*s FROM krc_offsets WHERE "
+             "partition = %d; %s",
+             (int)record->offset, (int)record->value.len, (const char *)record->value.data,
+             partition, any(8) == 0 ? "COMMIT; BEGIN" : "");
+    return execute(db, sql, error);
+}
+
 static int insert_batch(krc *consumer, krc_batch *batch, sqlite3 *db, krc_error *error)
 {
     struct krc_batch_info info;
     struct krc_record record;
-    char sql[200];
     krc_batch_info(batch, &info);
     while (krc_next(batch, &record) == 1) {
         KRC_TRY(krc_ack(consumer, "t", info.partition, record.offset + 1, error));
-        KRC_TRY(krc_commit(consumer, error));
-        snprintf(sql, sizeof sql,
-                 "INSERT INTO records SELECT partition, history, %d, %.*s FROM krc_offsets WHERE "
-                 "partition = %d; %s",
-                 (int)record.offset, (int)record.value.len, (const char *)record.value.data,
-                 (int)info.partition, any(8) == 0 ? "COMMIT; BEGIN" : "");
-        KRC_TRY(execute(db, sql, error));
+        KRC_TRY(insert_record(consumer, info.partition, &record, db, error));
     }
     krc_release(batch);
     return KRC_OK;
@@ -282,6 +299,8 @@ static int insert_all(krc *consumer, sqlite3 *db, krc_error *error)
     KRC_TRY(krc_store_sqlite_attach(consumer, db, error));
     KRC_TRY(krc_subscribe(consumer, "t", KRC_STORED, KRC_NO_END, error));
     KRC_TRY(execute(db, "BEGIN", error));
+    if (run.plan->uses_read)
+        return insert_records(consumer, db, error);
     for (;;) {
         krc_batch *batch;
         int rc = poll_batch(consumer, &batch, error);
@@ -346,6 +365,8 @@ static int process_batch(krc *consumer, krc_batch *batch, krc_error *error)
 static int process_all(krc *consumer, krc_error *error)
 {
     KRC_TRY(krc_join(consumer, topics, 1, error));
+    if (run.plan->uses_read)
+        return process_records(consumer, error);
     for (;;) {
         krc_batch *batch;
         int rc = poll_batch(consumer, &batch, error);

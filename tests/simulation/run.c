@@ -64,6 +64,11 @@ void violated(const char *format, ...)
 
 /* ---- Instead of the system's clocks and random numbers ---- */
 
+int64_t krc_loop_coarse_ms(void)
+{
+    return run.now_ms;
+}
+
 int64_t krc_loop_now_ms(void)
 {
     return run.now_ms;

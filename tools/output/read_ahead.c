@@ -97,7 +97,7 @@ static int open_own_consumer(krc **consumer, const krc_config *replays, krc_erro
     config->group_commit = config->auto_commit = false;
     config->stats = NULL;
     config->note = NULL;
-    config->logger.write = NULL;
+    config->logger = (struct krc_logger){0};
     int rc = krc_open(consumer, config, error);
     krc_config_free(config);
     return rc;

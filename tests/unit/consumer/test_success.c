@@ -151,6 +151,11 @@ static void call_with_log_directory(void)
     SUCCEEDS(krc_join_alone, handle, (const char *[]){"missing", "t"}, 2);
     SUCCEEDS(krc_unsubscribe, handle);
     close_consumer();
+    const char *const properties[] = {"log.dirs", tempdir_path("data"), NULL};
+    SUCCEEDS(krc_open_with, &handle, properties);
+    SUCCEEDS(krc_subscribe, handle, "t", 5, KRC_NO_END);
+    SUCCEEDS(krc_read, handle, -1, &(struct krc_message){0});
+    close_consumer();
     call_arrow();
     call_decoder();
     SUCCEEDS(krc_check_archives, config, NULL, 0);

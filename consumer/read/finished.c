@@ -1,0 +1,156 @@
+/* Tracks which records krc_read has finished, and acknowledges them after the application's flush. */
+#include "consumer/read/private.h"
+
+/* ---- Acknowledging -------------------------------------------------------------------------- */
+
+/* Returns the offset below which the partition's records are finished, or -1 if that is no news. */
+static int64_t finished_to(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_reader *reader = &assigned->krc->reader;
+    const krc_batch *batch = assigned->reading.batch;
+    if (batch == NULL) /* a truncation may have moved the position back */
+        return krc_least(assigned->reading.finished_to, assigned->tracker.offsets.position);
+    if (batch == reader->batch && reader->is_unfinished)
+        return reader->offset;
+    return krc_batch_next_offset(batch);
+}
+
+/* The only possible error is that the application has acknowledged further by itself. */
+static void acknowledge(struct krc_assigned_partition *assigned, int64_t offset)
+{
+    krc_error ignored;
+    assigned->reading.finished_to = -1;
+    if (offset >= 0 && krc_work_ack(&assigned->work, offset, krc_count_records, &ignored) >= 0)
+        krc_assigned_changed(assigned);
+}
+
+static void acknowledge_all(krc *handle)
+{
+    for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        acknowledge(a, finished_to(a));
+}
+
+/* The heartbeat thread may use the client meanwhile, because a flush can take long. */
+static void flush(krc *handle)
+{
+    struct krc_reader *reader = &handle->reader;
+    krc_client_let_go(handle->client);
+    reader->has_flush_failed = !reader->flush(reader->flush_arg);
+    krc_client_hold(handle->client);
+    reader->needs_flush = reader->is_unfinished;
+    if (!reader->has_flush_failed)
+        return;
+    atomic_store(&handle->is_stopped, true);
+    reader->has_ended = true;
+}
+
+int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
+{
+    struct krc_reader *reader = &handle->reader;
+    if (last == KRC_WITH_LAST_RECORD)
+        reader->is_unfinished = false;
+    if (reader->flush != NULL && reader->needs_flush && !reader->has_flush_failed)
+        flush(handle);
+    KRC_TRY(krc_check_flushed(reader, error));
+    acknowledge_all(handle);
+    return KRC_OK;
+}
+
+void krc_acknowledge_at_close(krc *handle)
+{
+    if (handle->reader.flush == NULL)
+        acknowledge_all(handle);
+}
+
+int krc_commit_finished(krc *handle, krc_error *error)
+{
+    KRC_TRY(krc_acknowledge_finished(handle, KRC_WITHOUT_LAST_RECORD, error));
+    if (!krc_has_offsets(handle))
+        return KRC_OK;
+    KRC_TIME_CALL(handle->client);
+    KRC_TRY(krc_await_commits(handle, error));
+    return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
+}
+
+void krc_set_flush(krc *handle, bool (*flush_output)(void *arg), void *arg)
+{
+    KRC_HOLD(handle);
+    handle->reader.flush = flush_output;
+    handle->reader.flush_arg = arg;
+}
+
+/* ---- Giving batches up ---------------------------------------------------------------------- */
+
+void krc_drop_open_batch(struct krc_assigned_partition *assigned)
+{
+    if (assigned->reading.batch != NULL)
+        krc_batch_detach(assigned->reading.batch);
+    assigned->reading.batch = NULL;
+    assigned->reading.finished_to = -1;
+}
+
+/* A seek forgets the batches before it, so their finished records must be acknowledged now.  If the
+ * flush fails, the next call reports that. */
+void krc_give_up_before_seek(struct krc_assigned_partition *assigned)
+{
+    if (finished_to(assigned) >= 0)
+        (void)!krc_acknowledge_finished(assigned->krc, KRC_WITHOUT_LAST_RECORD, NULL);
+    krc_drop_open_batch(assigned);
+}
+
+int krc_give_up_revoked(krc *handle, krc_error *error)
+{
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        if (a->revocation == KRC_REVOKE_NONE || finished_to(a) < 0)
+            continue;
+        if (krc_commits_by_itself(handle))
+            KRC_TRY(krc_acknowledge_finished(handle, KRC_WITHOUT_LAST_RECORD, error));
+        krc_drop_open_batch(a);
+    }
+    return KRC_OK;
+}
+
+static void release_finished(krc_batch *batch)
+{
+    struct krc_assigned_partition *assigned = batch->assigned;
+    assigned->reading.batch = NULL;
+    if (batch->krc->reader.flush == NULL)
+        acknowledge(assigned, batch->item.to);
+    else
+        assigned->reading.finished_to = batch->item.to;
+    krc_batch_release(batch);
+}
+
+static bool is_memory_short(const krc *handle)
+{
+    const struct krc_link *link = handle->client != NULL ? &handle->client->cluster.link : NULL;
+    return link != NULL && (int64_t)link->frames->held > link->settings.buffered_max_bytes / 2;
+}
+
+/* A batch keeps its whole response in memory, so paused batches could stop the other partitions. */
+static int fetch_again_later(krc_batch *batch, krc_error *error)
+{
+    krc *handle = batch->krc;
+    KRC_TRY(krc_acknowledge_finished(handle, KRC_WITHOUT_LAST_RECORD, error));
+    batch->assigned->reading.batch = NULL;
+    krc_retry(batch);
+    krc_batches_take_back(handle);
+    return KRC_OK;
+}
+
+int krc_sort_out_batches(krc *handle, krc_batch **open, krc_error *error)
+{
+    *open = NULL;
+    for (krc_batch *batch = handle->out, *next; batch != NULL; batch = next) {
+        next = batch->next;
+        if (batch->assigned == NULL)
+            krc_batch_release(batch);
+        else if (krc_batch_next_offset(batch) == batch->item.to)
+            release_finished(batch);
+        else if (!batch->assigned->paused)
+            *open = batch;
+        else if (is_memory_short(handle))
+            KRC_TRY(fetch_again_later(batch, error));
+    }
+    return KRC_OK;
+}

@@ -1,0 +1,71 @@
+/*
+ * krc_read is a layer over polls, acknowledgements and commits.  It adds no state to their machines.
+ *
+ * It takes a batch as a poll does, and releases it when all its records are finished.  So each
+ * partition has at most one open batch, and everything before that batch is finished.  Finished records
+ * are acknowledged only after the application's flush, and commits store only what is acknowledged.
+ *
+ *     finished.c   which records are finished, and when they are acknowledged and committed
+ *     losses.c     turns the events about losses into errors
+ *     catch_up.c   whether all partitions have caught up
+ *     read.c       the loop
+ */
+#ifndef KRC_CONSUMER_READ_PRIVATE_H
+#define KRC_CONSUMER_READ_PRIVATE_H
+
+#include "consumer/private.h"
+
+/* ---- finished.c ----------------------------------------------------------------------------- */
+
+/* Returns whether krc_read commits by itself.  Its first call decides that. */
+static inline bool krc_commits_by_itself(const krc *handle)
+{
+    return handle->config->auto_commit;
+}
+
+/* These implement struct krc_reader_hooks. */
+int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error) KRC_MUST_USE;
+void krc_give_up_before_seek(struct krc_assigned_partition *assigned);
+
+/* Drops the partition's open batch, without finishing any more of it.  Its records stay valid. */
+void krc_drop_open_batch(struct krc_assigned_partition *assigned);
+
+/* Acknowledges what is finished of the revoked partitions, and drops their batches. */
+int krc_give_up_revoked(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Releases the batches that are finished or dropped.  Sets `*open` to a batch that has more records
+ * and is not paused, or to NULL.  The application must not hold a record.
+ */
+int krc_sort_out_batches(krc *handle, krc_batch **open, krc_error *error) KRC_MUST_USE;
+
+/* Commits the finished records, and waits for the result. */
+int krc_commit_finished(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Acknowledges the finished records unless they need a flush, so that krc_close can warn of them. */
+void krc_acknowledge_at_close(krc *handle);
+
+/* ---- losses.c ------------------------------------------------------------------------------- */
+
+void krc_queue_loss(krc *handle, const struct krc_event *loss);
+
+/* Queues an error behind the pending losses. */
+void krc_queue_failure(krc *handle, const krc_error *failure);
+
+/* Returns whether krc_take_loss has something to return. */
+bool krc_has_loss(krc *handle);
+
+/* Returns the oldest pending loss or error.  If commits are automatic, it commits past a loss. */
+int krc_take_loss(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Marks the pending losses, because most of them will recur after the rollback. */
+void krc_doubt_losses(krc *handle);
+void krc_free_losses(krc *handle);
+
+/* ---- catch_up.c ----------------------------------------------------------------------------- */
+
+/* Returns true once all partitions have caught up; the next call then looks for newer ends.  `next` is
+ * the batch with the next record, or NULL if no record is ready. */
+bool krc_has_caught_up(krc *handle, const krc_batch *next);
+
+#endif

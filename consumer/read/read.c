@@ -1,0 +1,252 @@
+/* Implements krc_read, which returns one record per call, and polls and commits in between. */
+#include <poll.h>
+
+#include "consumer/read/private.h"
+
+/* ---- The first call ------------------------------------------------------------------------- */
+
+static void print_warning(const struct krc_logger *logger, const struct krc_event *event)
+{
+    struct krc_event printable = *event;
+    (void)logger;
+    if (krc_event_level(event) > KRC_LEVEL_WARNING)
+        return;
+    krc_event_make_printable(&printable);
+    krc_print_event(&printable);
+}
+
+static void before_rollback(krc *handle)
+{
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        krc_drop_open_batch(a);
+    krc_doubt_losses(handle);
+}
+
+static void close_reader(krc *handle)
+{
+    krc_acknowledge_at_close(handle);
+    krc_free_losses(handle);
+}
+
+static bool commits_manually(const krc *handle)
+{
+    const krc_config *config = handle->config;
+    return handle->is_attached || config->commits_manually || krc_is_staging(handle) ||
+           (!config->auto_commit && krc_config_given(config, "enable.auto.commit") != NULL);
+}
+
+KRC_COLD static int begin_reading(krc *handle, krc_error *error)
+{
+    static const struct krc_reader_hooks hooks = {.acknowledge = krc_acknowledge_finished,
+                                                  .before_seek = krc_give_up_before_seek,
+                                                  .before_rollback = before_rollback,
+                                                  .lost = krc_queue_loss,
+                                                  .close = close_reader};
+    struct krc_logger *logger = &handle->config->logger;
+    if (handle->has_polled || handle->is_embedded)
+        return krc_fail(error, KRC_E_STATE, "cannot use krc_read on a consumer that %s",
+                        handle->has_polled ? "has been used with krc_poll: use only one of the two"
+                                           : "is embedded: it gets its records through callbacks");
+    handle->reader.hooks = &hooks;
+    krc_commits_set_automatic(handle, !commits_manually(handle));
+    if (logger->write == NULL)
+        *logger = (struct krc_logger){.event = print_warning};
+    for (size_t i = 0; i < handle->event_count; i++) { /* the events of earlier calls */
+        const struct krc_event *event = krc_unread_event(handle, i);
+        if (logger->write == NULL && i >= handle->events_told)
+            print_warning(logger, event);
+        if (krc_is_loss(event))
+            krc_queue_loss(handle, event);
+    }
+    handle->events_told = handle->event_count;
+    krc_tell_urgent(handle);
+    return KRC_OK;
+}
+
+/* ---- Finding the next record ---------------------------------------------------------------- */
+
+/* Commits if that is due, and follows the group until it needs nothing more from the reader. */
+static int follow(krc *handle, krc_error *error)
+{
+    for (;;) {
+        int rc = krc_poll_follow(handle, error);
+        if (!handle->has_group_events)
+            return rc;
+        handle->has_group_events = false;
+        KRC_TRY(krc_give_up_revoked(handle, error));
+        KRC_TRY(rc);
+    }
+}
+
+/* Sets `*next` to the batch with the next record, or to NULL if no record is ready. */
+static int find_batch(krc *handle, krc_batch **next, krc_error *error)
+{
+    krc_batch *open;
+    *next = NULL;
+    KRC_TRY(follow(handle, error));
+    KRC_TRY(krc_check_flushed(&handle->reader, error));
+    KRC_TRY(krc_sort_out_batches(handle, &open, error));
+    if (open != NULL || handle->close_asked || krc_has_loss(handle)) {
+        *next = krc_may_deliver(handle) ? open : NULL;
+        return KRC_OK;
+    }
+    KRC_TRY(krc_next_batch(handle, next, error));
+    if (*next != NULL)
+        (*next)->assigned->reading.batch = *next;
+    handle->pace.handed.records = 0; /* only single records are handed to the application */
+    return KRC_OK;
+}
+
+/* Log directories have no event loop to wait in.  They wait only while partitions are paused. */
+static int wait_for_records(krc *handle, int64_t deadline_ms, bool has_waited, krc_error *error)
+{
+    enum { PAUSE_MS = 20 };
+    if (handle->client != NULL)
+        return krc_poll_wait(handle, deadline_ms, has_waited, error);
+    poll(NULL, 0, (int)krc_greatest(0, krc_least(deadline_ms - krc_loop_now_ms(), PAUSE_MS)));
+    return KRC_OK;
+}
+
+KRC_COLD static int interrupt_catching_up(krc_error *error)
+{
+    return krc_fail(error, KRC_E_INTERRUPTED, "interrupted before all partitions had caught up");
+}
+
+/* Makes the last commit, and leaves the group.  That commit may find another loss. */
+KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
+{
+    bool is_early =
+        timeout_ms == KRC_CATCH_UP && krc_is_stopped(handle) && !handle->reader.has_ended;
+    handle->reader.has_ended = true;
+    if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
+        KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
+                                        : krc_commit_finished(handle, error));
+    if (krc_has_loss(handle))
+        return krc_take_loss(handle, error);
+    return is_early ? interrupt_catching_up(error) : 0;
+}
+
+/* Returns 1 with the batch that contains the next record, or else the result of krc_read. */
+static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error *error)
+{
+    /* The clock is read only later, because a record that is ready needs no deadline. */
+    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
+    bool catches_up = timeout_ms == KRC_CATCH_UP;
+    KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
+    for (bool has_waited = false;; has_waited = true) {
+        int rc = krc_is_stopped(handle) ? krc_check_flushed(&handle->reader, error)
+                                        : find_batch(handle, next, error);
+        if (handle->close_asked)
+            return krc_refuse_closed(error);
+        if (rc < 0 && krc_has_loss(handle))
+            krc_queue_failure(handle, error);
+        if (krc_has_loss(handle))
+            return krc_take_loss(handle, error);
+        KRC_TRY(rc);
+        /* Look at `woken` first: krc_stop sets both flags, and must not pass for a wakeup. */
+        bool is_woken = (*next == NULL || catches_up) && atomic_exchange(&handle->woken, false);
+        if (atomic_load(&handle->is_stopped) || (*next == NULL && krc_has_read_all(handle)))
+            return end_reading(handle, timeout_ms, error);
+        handle->reader.has_ended = false;
+        if (is_woken)
+            return catches_up ? interrupt_catching_up(error) : 0;
+        if (catches_up && krc_has_caught_up(handle, *next))
+            return 0;
+        if (*next != NULL)
+            return 1;
+        if (deadline_ms == 0 && timeout_ms > 0)
+            deadline_ms = krc_loop_now_ms() + timeout_ms;
+        if (has_waited && krc_loop_now_ms() >= deadline_ms)
+            return 0;
+        KRC_TRY(wait_for_records(handle, deadline_ms, has_waited, error));
+    }
+}
+
+/* ---- Returning records ---------------------------------------------------------------------- */
+
+static inline bool deliver(struct krc_reader *reader, struct krc_message *message)
+{
+    struct krc_item *item = &reader->batch->item;
+    const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
+    if (view != NULL)
+        message->record = *view;
+    else if (item->records.left == 0 || krc_next(reader->batch, &message->record) == 0)
+        return false;
+    message->topic = reader->info.topic;
+    message->partition = reader->info.partition;
+    message->info = &reader->info;
+    reader->offset = message->record.offset;
+    reader->is_unfinished = reader->needs_flush = true;
+    return true;
+}
+
+/* Returns until when the rest of a batch may be delivered without heartbeats and commits. */
+static int64_t next_poll_ms(const krc *handle)
+{
+    enum { POLL_INTERVAL_MS = 20 };
+    if (krc_is_in_group(handle) || (krc_commits_by_itself(handle) && krc_has_offsets(handle)))
+        return krc_loop_coarse_ms() +
+               krc_least(POLL_INTERVAL_MS, handle->config->commit_interval_ms);
+    return INT64_MAX;
+}
+
+static void begin_batch(krc *handle, krc_batch *batch, struct krc_message *message)
+{
+    struct krc_reader *reader = &handle->reader;
+    reader->batch = batch;
+    krc_batch_info(batch, &reader->info);
+    deliver(reader, message);
+    reader->poll_ms = batch->item.records.left > 0 ? next_poll_ms(handle) : 0;
+    handle->pace.handed =
+        (struct krc_paced_batch){message->topic, message->partition, 1, reader->offset};
+}
+
+/* Unread events about a loss stay until its error has been returned. */
+static void finish_last_call(krc *handle)
+{
+    struct krc_reader *reader = &handle->reader;
+    handle->pace.handed.offset = reader->offset;
+    reader->batch = NULL;
+    reader->is_unfinished = false;
+    reader->poll_ms = 0;
+    if (reader->hooks != NULL && reader->losses == NULL)
+        krc_drop_events(handle);
+}
+
+/* Not inline, so that krc_read saves few registers when it only takes a batch's next record. */
+__attribute__((noinline)) static int poll_and_deliver(krc *handle, int timeout_ms,
+                                                      struct krc_message *message, krc_error *error)
+{
+    krc_error why;
+    krc_batch *next = NULL;
+    KRC_HOLD(handle);
+    finish_last_call(handle);
+    if (handle->reader.hooks == NULL)
+        KRC_TRY(begin_reading(handle, error));
+    int rc = await_record(handle, timeout_ms, &next, &why);
+    if (rc == 1)
+        begin_batch(handle, next, message);
+    if (rc >= 0)
+        return rc;
+    if (rc != KRC_E_INTERRUPTED && rc != KRC_E_LOST)
+        krc_count_error(handle, &why);
+    return krc_return(rc, &why, error);
+}
+
+/* Returns whether the last record's batch may continue without a poll. */
+static inline bool is_undisturbed(const krc *handle)
+{
+    const struct krc_reader *reader = &handle->reader;
+    if (reader->poll_ms == 0 || handle->event_count > 0 || krc_is_stopped(handle))
+        return false;
+    const struct krc_assigned_partition *assigned = reader->batch->assigned;
+    return assigned != NULL && !assigned->paused &&
+           (reader->poll_ms == INT64_MAX || krc_loop_coarse_ms() < reader->poll_ms);
+}
+
+int krc_read(krc *handle, int timeout_ms, struct krc_message *message, krc_error *error)
+{
+    if (is_undisturbed(handle) && deliver(&handle->reader, message))
+        return 1;
+    return poll_and_deliver(handle, timeout_ms, message, error);
+}

@@ -1,0 +1,66 @@
+/* The state of krc_read, and what the rest of the consumer knows of it. */
+#ifndef KRC_CONSUMER_READ_STATE_H
+#define KRC_CONSUMER_READ_STATE_H
+
+#include "base/error.h"
+
+struct krc_assigned_partition;
+
+/* Whether a commit includes the record that the application holds. */
+enum krc_last_record { KRC_WITHOUT_LAST_RECORD, KRC_WITH_LAST_RECORD };
+
+/* The first krc_read sets this table, so a program that polls links none of these functions. */
+struct krc_reader_hooks {
+    /* Flushes the application's output, and then acknowledges all finished records. */
+    int (*acknowledge)(krc *handle, enum krc_last_record last, krc_error *error);
+    void (*before_seek)(struct krc_assigned_partition *assigned);
+    void (*before_rollback)(krc *handle);
+    void (*lost)(krc *handle, const struct krc_event *loss);
+    void (*close)(krc *handle);
+};
+
+struct krc_partition_reading {
+    krc_batch *batch; /* the batch whose records krc_read is returning, or NULL */
+    /* The end of the last finished batch, until that is acknowledged; otherwise -1. */
+    int64_t finished_to;
+    int64_t first_end; /* the offset at which the partition has caught up; -1: not known yet */
+};
+
+struct krc_reader {
+    const struct krc_reader_hooks *hooks; /* NULL until the first krc_read */
+
+    /* The last record. */
+    krc_batch *batch; /* NULL if the last call has returned no record */
+    struct krc_batch_info info;
+    int64_t offset;
+    bool is_unfinished;
+    /* Until this time, the next record of `batch` may be returned without a poll.  It is INT64_MAX
+     * if nothing ever becomes due, and 0 if the next call must poll. */
+    int64_t poll_ms;
+
+    bool (*flush)(void *arg);
+    void *flush_arg;
+    bool needs_flush; /* a record has been finished since the last flush, or will be */
+    bool has_flush_failed;
+
+    /* The losses that krc_read has not returned yet, and the errors that follow them. */
+    struct krc_pending_loss *losses, **last_loss;
+    bool has_unlisted_loss; /* there was no memory for an entry */
+
+    /* For KRC_CATCH_UP: the event loop's time when all partitions were last examined, and the time
+     * of the heartbeat that has brought an empty assignment, or 0. */
+    int64_t examined_ms, empty_since_ms;
+
+    bool has_ended; /* the last call has seen the end of reading */
+};
+
+static inline int krc_check_flushed(const struct krc_reader *reader, krc_error *error)
+{
+    if (!reader->has_flush_failed)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_IO,
+                    "the program's output could not be flushed, so nothing more is read or "
+                    "committed; the next run gets the uncommitted records again");
+}
+
+#endif

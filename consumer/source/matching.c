@@ -1,0 +1,32 @@
+/* Matches the topics in log directories against a name or a pattern. */
+#include "consumer/source/matching.h"
+
+#include <string.h>
+
+#include "base/pattern.h"
+
+static bool is_kafkas_own(const char *topic)
+{
+    return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0 ||
+           strcmp(topic, "__share_group_state") == 0 || strcmp(topic, "__cluster_metadata") == 0;
+}
+
+int krc_places_match(const struct krc_log_places *places, const krc_config *config,
+                     const char *topic, bool *matches, krc_error *error)
+{
+    krc_pattern *pattern = NULL;
+    bool any = false;
+    if (topic[0] == '^')
+        KRC_TRY(krc_pattern_new(&pattern, topic, error));
+    for (size_t i = 0; i < places->count; i++) {
+        const char *name = places->list[i].topic;
+        bool is_excluded = config->exclude_internal_topics && is_kafkas_own(name);
+        if (pattern != NULL ? !is_excluded && krc_pattern_matches(pattern, name)
+                            : strcmp(name, topic) == 0)
+            matches[i] = any = true;
+    }
+    krc_pattern_free(pattern);
+    if (any)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no topic \"%s\"", topic);
+}

@@ -1,0 +1,297 @@
+/*
+ * When krc_read returns 0: timeouts, wakeups, KRC_CATCH_UP, and the end of log directories.
+ */
+#include <pthread.h>
+
+#include "tests/support/makelog.h"
+#include "tests/unit/consumer/read/reading.h"
+
+/* Returns the number of records before KRC_CATCH_UP has returned 0. */
+static int catch_up(void)
+{
+    int rc, count = 0;
+    while ((rc = read_within(KRC_CATCH_UP)) == 1)
+        count++;
+    OK(rc);
+    return count;
+}
+
+static void put_into_both(int count)
+{
+    LOCKED((put_plain(&p[0], count), put_plain(&p[1], count)));
+}
+
+START_TEST(catching_up_ends_and_later_calls_follow)
+{
+    put_into_both(5);
+    LOCKED((put_txn(&p[1], 7, 2), put_commit(&p[1], 7), put_txn(&p[1], 8, 3)));
+    use_classic_protocol(_i == 2);
+    if (_i == 0)
+        subscribe(KRC_EARLIEST, KRC_NO_END);
+    else
+        become_member();
+    ck_assert(catch_up() == 12 && !krc_ended(handle));
+    ck_assert_int_eq(catch_up(), 0);
+    LOCKED(put_commit(&p[1], 8));
+    expect(1, 8);
+    ck_assert_int_eq(catch_up(), 2);
+}
+END_TEST
+
+START_TEST(a_busy_topic_is_caught_up_with_at_the_ends_first_seen)
+{
+    int seen[2] = {0};
+    put_into_both(5);
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    while (read_within(KRC_CATCH_UP) == 1) {
+        seen[m.partition]++;
+        put_into_both(2);
+        usleep(seen[0] + seen[1] == 1 ? 120000 : 0);
+        ck_assert_int_lt(seen[0] + seen[1], 1000);
+    }
+    ck_assert(seen[0] >= 5 && seen[1] >= 5 && (seen[0] == 5 || seen[1] == 5));
+    ck_assert_int_eq(read_within(SOON_MS), 1);
+    ck_assert_int_eq(m.record.offset, seen[m.partition]);
+}
+END_TEST
+
+START_TEST(paused_and_failed_partitions_do_not_count)
+{
+    put_into_both(5);
+    set("auto.offset.reset", "none");
+    assign(0, _i ? 0 : 99);
+    consume_assign(handle, "t", 1, 0, KRC_NO_END);
+    if (_i == 2)
+        expect(0, 0);
+    if (_i)
+        OK(krc_pause(handle, "t", 0));
+    int rc, records = 0, errors = 0;
+    while ((rc = read_within(KRC_CATCH_UP)) != 0) {
+        records += rc == 1;
+        errors += rc == KRC_E_OUT_OF_RANGE;
+    }
+    ck_assert(records == 5 && errors == !_i);
+}
+END_TEST
+
+START_TEST(a_position_beyond_the_end_has_not_caught_up)
+{
+    set("auto.offset.reset", "earliest");
+    put_into_both(5);
+    assign(1, 99);
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_LOST);
+    ck_assert_int_eq(catch_up(), 5);
+}
+END_TEST
+
+START_TEST(a_truncation_lowers_the_end)
+{
+    set("max.partition.fetch.bytes", "1");
+    for (int i = 0; i < 30; i++)
+        LOCKED(put_plain(&p[1], 1));
+    assign(1, 0);
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
+    LOCKED((world_truncate(&p[1], 20), world_lead(&p[1], 2)));
+    ck_assert_int_eq(catch_up(), 19);
+}
+END_TEST
+
+static void *act_later(void *action)
+{
+    usleep(30000);
+    if (action == NULL) {
+        LOCKED(put_plain(&world_topic("late", 1)->partitions[0], 3));
+        return NULL;
+    }
+    (strcmp(action, "stop") == 0 ? krc_stop : krc_wakeup)(handle);
+    return NULL;
+}
+
+static int read_during(const char *action, int timeout_ms)
+{
+    pthread_t thread;
+    ck_assert_int_eq(pthread_create(&thread, NULL, act_later, (void *)(uintptr_t)action), 0);
+    int rc = read_within(timeout_ms);
+    pthread_join(thread, NULL);
+    return rc;
+}
+
+START_TEST(a_missing_topic_has_not_caught_up)
+{
+    set("metadata.max.age.ms", "20");
+    open_consumer();
+    OK(krc_subscribe(handle, "late", KRC_EARLIEST, KRC_NO_END, &error));
+    ck_assert_int_eq(read_during(NULL, KRC_CATCH_UP), 1);
+    ck_assert_int_eq(catch_up(), 2);
+}
+END_TEST
+
+START_TEST(each_subscription_must_know_its_partitions)
+{
+    LOCKED(put_plain(&world.topics[1].partitions[1], 3));
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 0);
+    OK(krc_subscribe(handle, "u", KRC_EARLIEST, KRC_NO_END, &error));
+    ck_assert_int_eq(catch_up(), 3);
+}
+END_TEST
+
+START_TEST(an_empty_assignment_counts_after_another_heartbeat)
+{
+    put_into_both(5);
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    ck_assert_int_eq(catch_up(), 0);
+    ck_assert_int_ge(serve_requests(KRC_API_CONSUMER_GROUP_HEARTBEAT), 2);
+    give(1, "t-1");
+    expect(1, 0);
+    ck_assert_int_eq(catch_up(), 4);
+}
+END_TEST
+
+START_TEST(a_rebalance_is_not_an_empty_assignment)
+{
+    put_into_both(5);
+    use_classic_protocol(true);
+    become_member();
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
+    if (_i)
+        OK(krc_unsubscribe(handle, &error));
+    OK(_i ? krc_join(handle, &t, 1, &error)
+          : krc_set_topics(handle, (const char *[]){"t", "u"}, 2, &error));
+    ck_assert_int_eq(catch_up(), 9);
+}
+END_TEST
+
+START_TEST(a_wakeup_or_a_stop_ends_a_wait)
+{
+    assign(1, KRC_STORED);
+    OK(read_during("wakeup", -1));
+    ck_assert(!krc_ended(handle));
+    OK(read_during("stop", -1));
+    ck_assert(krc_ended(handle));
+}
+END_TEST
+
+START_TEST(a_wakeup_or_a_stop_interrupts_catching_up)
+{
+    LOCKED((put_plain(&p[1], 1), put_plain(&p[1], 1), put_plain(&p[1], 1)));
+    become_member();
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
+    krc_wakeup(handle);
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_INTERRUPTED);
+    krc_wakeup(handle);
+    expect(1, 1); /* otherwise it ends only a wait */
+    krc_stop(handle);
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_INTERRUPTED);
+    ck_assert(committed(1) == 2 && !is_there(1));
+    OK(read_within(KRC_CATCH_UP));
+    ck_assert_str_eq(stderr_text(), "");
+}
+END_TEST
+
+static bool is_interrupted(void *arg)
+{
+    return arg == NULL;
+}
+
+START_TEST(the_interrupt_callback_ends_a_wait)
+{
+    krc_config_set_interrupt(config, is_interrupted, NULL);
+    assign(1, KRC_STORED);
+    ck_assert_int_eq(read_within(-1), KRC_E_INTERRUPTED);
+}
+END_TEST
+
+START_TEST(a_timeout_of_0_makes_progress)
+{
+    put_into_both(1);
+    assign(1, KRC_STORED);
+    UNTIL(read_within(0) == 1, usleep(1000));
+}
+END_TEST
+
+/* ---- Log directories ---- */
+
+static void open_directory(const char *name, const char *value)
+{
+    char path[512];
+    tempdir_mkdir("data");
+    tempdir_mkdir("data/t-0");
+    make_plain(0, 3);
+    make_plain(3, 3);
+    make_segment(0);
+    krc_buffer_free(&make_bytes);
+    snprintf(path, sizeof path, "%s", tempdir_path("data"));
+    OK(krc_open_with(&handle, (const char *[]){"log.dirs", path, name, value, NULL}, &error));
+}
+
+START_TEST(a_subscription_reads_log_directories)
+{
+    open_directory(NULL, NULL);
+    ck_assert_int_eq(krc_subscribe(handle, "u", 0, KRC_NO_END, &error), KRC_E_NOT_FOUND);
+    ck_assert_int_eq(krc_subscribe(handle, "^(", 0, KRC_NO_END, &error), KRC_E_INVALID);
+    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_STORED, KRC_NO_END, &error), KRC_E_STATE);
+    OK(krc_subscribe(handle, _i ? "^t" : "t", KRC_EARLIEST, KRC_NO_END, &error));
+    expect(0, 0);
+    OK(krc_pause(handle, "t", 0));
+    OK(read_within(30));
+    ck_assert_int_eq(catch_up(), 0);
+    OK(read_during("wakeup", -1));
+    ck_assert(!krc_ended(handle));
+    OK(krc_resume(handle, "t", 0));
+    ck_assert(catch_up() == 5 && krc_ended(handle));
+}
+END_TEST
+
+START_TEST(a_store_continues_inside_a_batch)
+{
+    char store[512];
+    snprintf(store, sizeof store, "%s", tempdir_path("offsets.db"));
+    open_directory("offset.store.file", store);
+    OK(_i ? krc_join_alone(handle, &t, 1, &error)
+          : krc_subscribe(handle, "t", KRC_STORED, KRC_NO_END, &error));
+    expect_all(0, 0, 4);
+    stop_cleanly();
+    ck_assert(!krc_is_member(handle));
+    close_consumer();
+    handle = consume_open(tempdir_path("data"), "offset.store.file", store, NULL);
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    expect_all(0, 4, 6);
+    OK(read_within(-1));
+    ck_assert_int_eq(consume_position(handle, "t", 0).committed, 6);
+}
+END_TEST
+
+START_TEST(a_list_of_properties_is_checked)
+{
+    const char *const lists[][3] = {{"bootstrap.servers", NULL}, {"bootstrap.server", "a:1"}, {0}};
+    const char *const reasons[] = {"has no value", "bootstrap.servers", "log.dirs"};
+    handle = (krc *)&error;
+    ck_assert_int_eq(krc_open_with(&handle, lists[_i], &error), KRC_E_INVALID);
+    check_says(error.message, reasons[_i]);
+    ck_assert_ptr_null(handle);
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tc = begin_tests("consumer/read/waiting", set_up, tear_down);
+    tcase_add_loop_test(tc, catching_up_ends_and_later_calls_follow, 0, 3);
+    tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
+    tcase_add_loop_test(tc, paused_and_failed_partitions_do_not_count, 0, 3);
+    tcase_add_test(tc, a_position_beyond_the_end_has_not_caught_up);
+    tcase_add_test(tc, a_truncation_lowers_the_end);
+    tcase_add_test(tc, a_missing_topic_has_not_caught_up);
+    tcase_add_test(tc, each_subscription_must_know_its_partitions);
+    tcase_add_test(tc, an_empty_assignment_counts_after_another_heartbeat);
+    tcase_add_loop_test(tc, a_rebalance_is_not_an_empty_assignment, 0, 2);
+    tcase_add_test(tc, a_wakeup_or_a_stop_ends_a_wait);
+    tcase_add_test(tc, a_wakeup_or_a_stop_interrupts_catching_up);
+    tcase_add_test(tc, the_interrupt_callback_ends_a_wait);
+    tcase_add_test(tc, a_timeout_of_0_makes_progress);
+    tcase_add_loop_test(tc, a_subscription_reads_log_directories, 0, 2);
+    tcase_add_loop_test(tc, a_store_continues_inside_a_batch, 0, 2);
+    tcase_add_loop_test(tc, a_list_of_properties_is_checked, 0, 3);
+    return end_tests("consumer/read/waiting", tc);
+}
