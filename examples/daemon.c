@@ -1,6 +1,6 @@
 /*
  * A daemon with its own epoll loop.  It saves each record of a topic exactly once in its SQLite
- * database, and goes on after locks, a full disk and other errors.  A record that the table
+ * database, and continues after locks, a full disk and other errors.  A record that the table
  * "records" refuses is set aside in the table "bad_records".
  *
  *     daemon DATABASE PROPERTIES-FILE TOPIC
@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 enum {
+    RECORDS_MAX = 500,    /* a transaction takes batches until it has this many records */
     LOCK_WAIT_MS = 50,    /* the whole loop stands still while SQLite waits for a lock */
     RETRY_MS = 500,       /* the pause after the database has failed */
     PAUSE_MAX_MS = 30000, /* after failures that cost traffic, the pause doubles up to this */
@@ -32,7 +33,8 @@ struct daemon {
     sqlite3 *db;
     sqlite3_stmt *insert, *set_aside;
     krc *consumer;
-    krc_batch *batch; /* it is not saved yet; or NULL */
+    krc_batch *queue[RECORDS_MAX]; /* the batches that are not saved yet */
+    int queued;
     bool must_save, must_reload, must_stop;
     int64_t retry_at, restart_at; /* 0: not planned */
     int pause_ms;
@@ -160,8 +162,8 @@ static bool insert_batch(struct daemon *d, krc_batch *batch)
 static bool commit_offsets(struct daemon *d)
 {
     krc_error error;
-    krc_done(d->batch);
-    d->batch = NULL;
+    while (d->queued > 0)
+        krc_done(d->queue[--d->queued]);
     if (krc_commit(d->consumer, &error) >= 0)
         return true;
     warnx("%s", error.message);
@@ -174,8 +176,8 @@ static bool commit_offsets(struct daemon *d)
 static void roll_back(struct daemon *d)
 {
     krc_error error;
-    krc_release(d->batch);
-    d->batch = NULL;
+    while (d->queued > 0)
+        krc_release(d->queue[--d->queued]);
     if (!sqlite3_get_autocommit(d->db)) /* after some errors, SQLite has rolled back already */
         run(d, "ROLLBACK");
     if (krc_rollback(d->consumer, &error) < 0) {
@@ -213,13 +215,15 @@ static bool has_room(struct daemon *d)
     return true;
 }
 
-/* Writes the batch and all offsets in one transaction. */
+/* Writes the queued records and their offsets in one transaction. */
 static bool save(struct daemon *d)
 {
     if (!prepare(d) || !has_room(d) || !run(d, "BEGIN IMMEDIATE"))
-        return false; /* the batch waits for the next attempt */
-    bool is_saved =
-        (d->batch == NULL || insert_batch(d, d->batch)) && commit_offsets(d) && run(d, "COMMIT");
+        return false; /* the batches stay in the queue */
+    bool is_saved = true;
+    for (int i = 0; is_saved && i < d->queued; i++)
+        is_saved = insert_batch(d, d->queue[i]);
+    is_saved = is_saved && commit_offsets(d) && run(d, "COMMIT");
     if (is_saved) {
         d->written_bytes = 0;
         d->pause_ms = RETRY_MS;
@@ -248,7 +252,7 @@ static void wait_for_clock(struct daemon *d)
 {
     krc_close(d->consumer);
     d->consumer = NULL;
-    d->batch = NULL;
+    d->queued = 0;
     d->must_save = false;
     d->must_reload = true;
     d->restart_at = 0;
@@ -269,11 +273,24 @@ static void handle_poll_error(struct daemon *d)
         d->restart_at = now_ms() + RESTART_MS;
 }
 
-/* While a batch is unsaved, krc_poll_events serves the connections and delivers nothing. */
-static void poll_consumer(struct daemon *d)
+static int count_records(const krc_batch *batch)
 {
-    int rc = d->batch == NULL ? krc_poll(d->consumer, 0, &d->batch) : krc_poll_events(d->consumer);
-    d->must_save |= d->batch != NULL;
+    struct krc_batch_info info;
+    krc_batch_info(batch, &info);
+    return info.records;
+}
+
+/* With a full queue, krc_poll_events serves the connections and delivers nothing. */
+static void fill_queue(struct daemon *d)
+{
+    int records = 0;
+    for (int i = 0; i < d->queued; i++)
+        records += count_records(d->queue[i]);
+    int rc = records < RECORDS_MAX ? 1 : krc_poll_events(d->consumer);
+    while (rc == 1 && records < RECORDS_MAX)
+        if ((rc = krc_poll(d->consumer, 0, &d->queue[d->queued])) == 1)
+            records += count_records(d->queue[d->queued++]);
+    d->must_save |= d->queued > 0;
     read_events(d);
     if (rc < 0)
         handle_poll_error(d);
@@ -299,8 +316,6 @@ static int open_consumer(const struct daemon *d, krc **consumer, krc_error *erro
     krc_config_set_trace(config, trace_line, NULL);
     int rc = krc_config_set(config, "truncation.reset", "nearest", error);
     if (rc >= 0)
-        rc = krc_config_set(config, "batch.merge.records", "500", error);
-    if (rc >= 0)
         rc = krc_config_load(config, d->properties, NULL, NULL, error);
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
@@ -314,7 +329,7 @@ static int open_consumer(const struct daemon *d, krc **consumer, krc_error *erro
     return rc;
 }
 
-/* The old consumer goes on if the new properties do not work.  Returns false to be called again. */
+/* The old consumer continues if the new properties do not work.  Returns false to be called again. */
 static bool reload(struct daemon *d)
 {
     krc *consumer = NULL;
@@ -403,7 +418,7 @@ int main(int argc, char **argv)
     while (!d.must_stop) {
         use_database(&d);
         if (d.consumer != NULL)
-            poll_consumer(&d);
+            fill_queue(&d);
         wait_for_work(&d);
     }
     sqlite3_busy_timeout(d.db, RETRY_MS);

@@ -103,7 +103,9 @@ static int open_database(const char *path, krc_error *error)
 
 int main(int argc, char **argv)
 {
-    const char *const own[] = {"enable.auto.commit=true", "heartbeat.thread=true", NULL};
+    /* Each batch is one transaction, so small batches are merged. */
+    const char *const own[] = {"enable.auto.commit=true", "heartbeat.thread=true",
+                               "batch.merge.records=500", NULL};
     krc *consumer = NULL;
     krc_error error;
     if (argc < 3) {

@@ -1,5 +1,5 @@
 /*
- * What the members among the examples share: arguments, a log, and signals.
+ * What the examples that poll for batches in a group share: arguments, a log, and signals.
  */
 #ifndef EXAMPLES_SERVICE_H
 #define EXAMPLES_SERVICE_H
@@ -48,8 +48,7 @@ static inline int set_all(krc_config *config, const char *const *settings, krc_e
     return rc;
 }
 
-/* Joins with the program's own properties, and then the user's.  All of these programs flush or
- * commit for each batch, so they have small batches merged. */
+/* Joins with the program's own properties, and then the user's. */
 static inline int join(krc **consumer, const char *topic, const char *const *own, char **users,
                        krc_error *error)
 {
@@ -59,9 +58,7 @@ static inline int join(krc **consumer, const char *topic, const char *const *own
     signal(SIGINT, on_signal);
     signal(SIGTERM, on_signal);
     krc_config_set_log(config, log_line, NULL);
-    int rc = krc_config_set(config, "batch.merge.records", "500", error);
-    if (rc >= 0)
-        rc = set_all(config, own, error);
+    int rc = set_all(config, own, error);
     if (rc >= 0)
         rc = set_all(config, (const char *const *)users, error);
     if (rc >= 0)

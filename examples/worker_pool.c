@@ -3,8 +3,8 @@
  * partition and offset of each record; the value "sleep N" stands for N seconds of work.  The group's
  * offset never passes a record that is not printed or set aside.  SIGTERM ends it cleanly.
  *
- * With DEAD_LETTERS, the value "fail N" stands for a record that fails N times.  Its batch is retried,
- * and after three failures the record goes to that file.
+ * With DEAD_LETTERS, the value "fail N" stands for a record that fails N times.  Its worker tries it
+ * again at once, and after three failures appends it to that file.
  *
  *     [DEAD_LETTERS=FILE] worker_pool TOPIC bootstrap.servers=HOST:PORT group.id=GROUP [NAME=VALUE]...
  */
@@ -14,26 +14,36 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
-#include "dead_letters.h"
 #include "service.h"
 
-enum { WORKERS = 4, QUEUE_MAX = 16 };
+enum { WORKERS = 4, QUEUED_RECORDS_MAX = 200, ATTEMPTS_MAX = 3 };
 
 static struct {
     pthread_mutex_t mutex;
     pthread_cond_t has_work, has_room;
-    krc_batch *queue[QUEUE_MAX];
-    int queued, running;
+    krc_batch *queue[QUEUED_RECORDS_MAX];
+    int queued, queued_records, running;
     bool is_closed, has_failed;
 } pool = {.mutex = PTHREAD_MUTEX_INITIALIZER,
           .has_work = PTHREAD_COND_INITIALIZER,
           .has_room = PTHREAD_COND_INITIALIZER};
 
+static FILE *dead_letters;
+
+static int count_records(const krc_batch *batch)
+{
+    struct krc_batch_info info;
+    krc_batch_info(batch, &info);
+    return info.records;
+}
+
 /* The caller holds the mutex. */
 static krc_batch *dequeue(int i)
 {
     krc_batch *batch = pool.queue[i];
+    pool.queued_records -= count_records(batch);
     for (pool.queued--; i < pool.queued; i++)
         pool.queue[i] = pool.queue[i + 1];
     return batch;
@@ -41,43 +51,60 @@ static krc_batch *dequeue(int i)
 
 /* ---- The workers: they never use the consumer's handle ---- */
 
-/* Stands for the application's work.  False: it has failed. */
-static bool process_record(const struct krc_batch_info *info, const struct krc_record *record)
+/* Stands for the application's work.  Returns false if it has failed. */
+static bool process_record(const struct krc_batch_info *info, const struct krc_record *record,
+                           int failures)
 {
     char text[16] = "";
     if (record->value.data != NULL && record->value.len < sizeof text)
         memcpy(text, record->value.data, record->value.len);
-    if (strncmp(text, "sleep ", 6) == 0)
-        nanosleep(&(struct timespec){.tv_sec = strtol(text + 6, NULL, 10)}, NULL);
-    if (dead_letters.file != NULL && strncmp(text, "fail ", 5) == 0 &&
-        count_failures(info, record->offset, 0) < strtol(text + 5, NULL, 10))
+    if (strncmp(text, "sleep ", 6) == 0) {
+        long ms = (long)(1000 * strtod(text + 6, NULL));
+        nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000}, NULL);
+    }
+    if (dead_letters != NULL && strncmp(text, "fail ", 5) == 0 &&
+        failures < strtol(text + 5, NULL, 10))
         return false;
     printf("%d %lld\n", (int)info->partition, (long long)record->offset);
     return true;
 }
 
-enum outcome { FINISHED, TRY_AGAIN, CANNOT_WRITE };
+/* Appends "TOPIC PARTITION OFFSET HEX".  The line must be on disk before its batch is done.  As with
+ * all other work, a crash may repeat it. */
+static bool write_dead_letter(const struct krc_batch_info *info, const struct krc_record *record)
+{
+    FILE *file = dead_letters;
+    flockfile(file);
+    fprintf(file, "%s %d %lld ", info->topic, (int)info->partition, (long long)record->offset);
+    for (size_t i = 0; i < record->value.len; i++)
+        fprintf(file, "%02x", record->value.data[i]);
+    fputc('\n', file);
+    bool is_written = fflush(file) == 0 && !ferror(file) && fsync(fileno(file)) == 0;
+    funlockfile(file);
+    return is_written;
+}
 
-static enum outcome process(krc_batch *batch)
+/* Retries a record in place, because krc_retry would repeat its whole batch, and all later ones.
+ * Returns false if the output cannot be written. */
+static bool process(krc_batch *batch)
 {
     struct krc_batch_info info;
     krc_batch_info(batch, &info);
     for (struct krc_record record; krc_next(batch, &record) == 1;) {
-        if (process_record(&info, &record))
-            continue;
-        if (count_failures(&info, record.offset, 1) < ATTEMPTS_MAX)
-            return TRY_AGAIN;
-        if (!write_dead_letter(&info, &record))
-            return CANNOT_WRITE;
+        int failures = 0;
+        while (failures < ATTEMPTS_MAX && !process_record(&info, &record, failures))
+            failures++;
+        if (failures == ATTEMPTS_MAX && !write_dead_letter(&info, &record))
+            return false;
     }
-    return fflush(stdout) == 0 && !ferror(stdout) ? FINISHED : CANNOT_WRITE;
+    return fflush(stdout) == 0 && !ferror(stdout);
 }
 
 static void *work(void *arg)
 {
     pthread_mutex_lock(&pool.mutex);
     while (!pool.is_closed) {
-        if (pool.queued == 0) {
+        if (pool.queued == 0 || stopped) {
             pthread_cond_wait(&pool.has_work, &pool.mutex);
             continue;
         }
@@ -85,13 +112,13 @@ static void *work(void *arg)
         pool.running++;
         pthread_cond_signal(&pool.has_room);
         pthread_mutex_unlock(&pool.mutex);
-        enum outcome outcome = process(batch);
-        if (outcome == FINISHED)
+        bool is_finished = process(batch);
+        if (is_finished)
             krc_done(batch);
         else
-            krc_retry(batch);
+            krc_retry(batch); /* it stays unfinished, and the program ends */
         pthread_mutex_lock(&pool.mutex);
-        pool.has_failed |= outcome == CANNOT_WRITE;
+        pool.has_failed |= !is_finished;
         pool.running--;
         pthread_cond_signal(&pool.has_room);
     }
@@ -101,7 +128,7 @@ static void *work(void *arg)
 
 /* ---- The main thread ---- */
 
-/* Heartbeats and commits go on meanwhile.  False: the partitions are lost. */
+/* Heartbeats and commits continue meanwhile.  Returns false if the partitions are lost. */
 static bool wait_a_second(krc *consumer)
 {
     struct timespec until;
@@ -113,12 +140,13 @@ static bool wait_a_second(krc *consumer)
 
 static void enqueue(krc *consumer, krc_batch *batch)
 {
-    while (pool.queued == QUEUE_MAX)
+    while (pool.queued_records >= QUEUED_RECORDS_MAX)
         if (!wait_a_second(consumer) || stopped) {
             krc_release(batch);
             return;
         }
     pool.queue[pool.queued++] = batch;
+    pool.queued_records += count_records(batch);
     pthread_cond_signal(&pool.has_work);
 }
 
@@ -149,17 +177,16 @@ static int dispatch(krc *consumer, krc_error *error)
     return rc;
 }
 
-/* Only log directories end.  A worker may still ask for a retry. */
-static bool is_finished(krc *consumer)
+/* Only log directories end.  Their queued batches are still processed. */
+static bool is_drained(krc *consumer)
 {
     if (!krc_ended(consumer))
         return false;
     pthread_mutex_lock(&pool.mutex);
-    bool is_idle = pool.queued == 0 && pool.running == 0;
-    if (!is_idle)
+    while (pool.queued > 0 && !stopped)
         wait_a_second(consumer);
     pthread_mutex_unlock(&pool.mutex);
-    return is_idle && krc_ended(consumer);
+    return true;
 }
 
 /* Queued batches stay unfinished; krc_close releases them. */
@@ -177,7 +204,10 @@ static void close_pool(krc *consumer, const pthread_t *workers, int count)
 
 int main(int argc, char **argv)
 {
-    const char *const own[] = {"enable.auto.commit=true", NULL};
+    /* Handing a batch to a thread costs more than a quick record, so small batches are merged.  But a
+     * stop or a rebalance waits for the batches that have begun, so no batch may be large. */
+    const char *const own[] = {"enable.auto.commit=true", "batch.merge.records=25",
+                               "max.poll.records=25", NULL};
     pthread_t workers[WORKERS];
     int count = 0;
     krc *consumer = NULL;
@@ -187,7 +217,7 @@ int main(int argc, char **argv)
         return 2;
     }
     const char *path = getenv("DEAD_LETTERS");
-    if (path != NULL && (dead_letters.file = fopen(path, "a")) == NULL) {
+    if (path != NULL && (dead_letters = fopen(path, "a")) == NULL) {
         perror(path);
         return 1;
     }
@@ -197,7 +227,7 @@ int main(int argc, char **argv)
             count++;
         else
             rc = fail(&error, KRC_E_NOMEM, "cannot start a worker");
-    while (rc >= 0 && !stopped && !is_finished(consumer))
+    while (rc >= 0 && !stopped && !is_drained(consumer))
         rc = dispatch(consumer, &error);
     close_pool(consumer, workers, count);
     if (rc >= 0 && pool.has_failed)

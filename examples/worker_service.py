@@ -14,8 +14,13 @@ from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 
 import krc
 
-WORKERS, QUEUE_MAX, ATTEMPTS_MAX = 4, 16, 3
-writing = threading.Lock()
+WORKERS, QUEUED_RECORDS_MAX, ATTEMPTS_MAX = 4, 300, 3
+# Handing a batch to a thread costs more than a quick record, so small batches are merged.  But a
+# stop or a rebalance waits for the batches that have begun, so no batch may be large.
+BATCH_RECORDS = "25"
+
+writing, stopped = threading.Lock(), threading.Event()
+jobs: dict[Future[None], krc.Batch] = {}  # in the order of their batches
 
 
 def process(record: krc.Record) -> str:
@@ -37,6 +42,25 @@ def process_or_bury(record: krc.Record, dead_letters: str) -> str:
     return ""
 
 
+def give_up(queued: list[Future[None]]) -> None:
+    """Cancels the jobs that have not begun, the newest first, and waits for the others."""
+    wait([job for job in reversed(queued) if not job.cancel()])
+
+
+def on_event(event: krc.Event) -> None:
+    if event.type in (krc.EventType.REVOKED, krc.EventType.FENCED):
+        place = event.topic, event.partition
+        give_up([job for job, batch in jobs.items() if (batch.topic, batch.partition) == place])
+
+
+def collect(timeout: float) -> None:
+    """Forgets the jobs that have ended.  A worker's exception ends the service."""
+    for job in wait(jobs, timeout, FIRST_COMPLETED).done:
+        del jobs[job]
+        if not job.cancelled():
+            job.result()
+
+
 def serve(consumer: krc.Consumer, dead_letters: str) -> None:
     def work(batch: krc.Batch) -> None:
         lines = [process_or_bury(record, dead_letters) for record in batch]
@@ -44,26 +68,32 @@ def serve(consumer: krc.Consumer, dead_letters: str) -> None:
             print("".join(lines), end="", flush=True)
         consumer.done(batch)
 
-    jobs: set[Future[None]] = set()
     with ThreadPoolExecutor(WORKERS) as pool:
-        while jobs or not consumer.ended:  # after a stop, polls still commit and serve rebalances
-            if len(jobs) < QUEUE_MAX and (batch := consumer.poll(1)) is not None:
-                jobs.add(pool.submit(work, batch))
-            must_wait = len(jobs) >= QUEUE_MAX or consumer.ended
-            finished, jobs = wait(jobs, 1 if must_wait else 0, FIRST_COMPLETED)
-            for job in finished:
-                job.result()
+        try:
+            # A log directory ends by itself, and its queued batches are still processed.
+            while not stopped.is_set() and (jobs or not consumer.ended):
+                has_room = sum(map(len, jobs.values())) < QUEUED_RECORDS_MAX and not consumer.ended
+                if has_room and (batch := consumer.poll(1)) is not None:
+                    jobs[pool.submit(work, batch)] = batch
+                collect(0 if has_room else 1)
+        finally:
+            give_up([*jobs])
+    collect(0)
 
 
 def main(topic: str, dead_letters: str, *settings: str) -> None:
-    properties = {"enable.auto.commit": "true", "batch.merge.records": "500",
-                  "max.poll.records": "500"}
+    def stop(*_: object) -> None:
+        stopped.set()
+        consumer.stop()
+
+    properties = {"enable.auto.commit": "true", "batch.merge.records": BATCH_RECORDS,
+                  "max.poll.records": BATCH_RECORDS}
     properties |= dict(one.split("=", 1) for one in settings)
     if "log.dirs" in properties:
         properties.setdefault("group.id", "default")
-    with krc.Consumer(properties) as consumer:
+    with krc.Consumer(properties, on_event=on_event, caught_up_events=False) as consumer:
         for number in (signal.SIGINT, signal.SIGTERM):
-            signal.signal(number, lambda *_: consumer.stop())
+            signal.signal(number, stop)
         consumer.join(topic)
         try:
             serve(consumer, dead_letters)
