@@ -147,7 +147,7 @@ bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from
 	@BUILD=$(BUILD) python3 -B bench/growth.py $(BENCH_OUT)
 
 .PHONY: bench-size
-bench-size: $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of the README's program; fails above 640 KB
+bench-size: $(BUILD)/readme/plain $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of a plain consumer; fails above 640 KB
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py $(BENCH_OUT)
 
 .PHONY: bench-compacted

@@ -1,4 +1,4 @@
-"""Measures the code and the memory of README.md's program, which reads from a real broker.  Prints
+"""Measures the code and the memory of a plain consumer, which reads from a real broker.  Prints
 Markdown, and fails if the code is larger than CODE_MAX_KB.
 
     make bench-size
@@ -16,15 +16,15 @@ from kafka import Broker, Helper  # noqa: E402
 from measure import BUILD, table  # noqa: E402
 from processes import NEWEST, end_all, start  # noqa: E402
 
-READER = f"{BUILD}/readme/reader"
+READER, OF_README = f"{BUILD}/readme/plain", f"{BUILD}/readme/reader"
 CODE_MAX_KB = 640
 RECORDS, RECORD_BYTES, RUNS = 200_000, 200, 9
 BUFFERED = 1000  # at most so many of the last lines wait in the program's stdout
 
 
-def code_kb() -> float:
+def code_kb(program: str = READER) -> float:
     """What `size` calls text: code, constants, and the tables for unwinding and relocation."""
-    lines = subprocess.check_output(["size", READER], text=True).splitlines()
+    lines = subprocess.check_output(["size", program], text=True).splitlines()
     return int(lines[1].split()[0]) / 1000
 
 
@@ -50,10 +50,12 @@ def main() -> None:
     print(f"""
 ## A plain consumer
 
-The README's C program, linked with `libkrc.a` and no special flags (`make bench-size`).
-Code is the text that `size` reports; other libraries are shared.
+A C program that assigns a partition and polls, linked with `libkrc.a` and no special flags
+(`make bench-size`). Code is the text that `size` reports; other libraries are shared.
 It reads {RECORDS:,} records of {RECORD_BYTES} bytes from Apache Kafka {NEWEST}, {RUNS} times.
 A broker that is slow to answer can seem far away; krc then fetches a few MB more at once.
+The README's program has {code_kb(OF_README):.0f} KB of code, because `krc_read` and
+`krc_subscribe` bring commits and the discovery of partitions along.
 """)
     print(table(["code KB", "peak MB, median", "highest"],
                 [[f"{code_kb():.0f}", f"{median(peaks):.1f}", f"{max(peaks):.1f}"]]), end="")

@@ -5,124 +5,67 @@
  *
  *     follow HOST:PORT TOPIC offsets.db
  */
+#ifndef _POSIX_C_SOURCE
+#define _POSIX_C_SOURCE 200809L
+#endif
+#include <err.h>
 #include <krc.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
-#include <time.h>
 
-static krc *volatile running;
-static volatile sig_atomic_t stopped;
+static krc *consumer;
 
-static void on_signal(int number)
+static void stop(int number)
 {
     (void)number;
-    stopped = 1;
-    if (running != NULL)
-        krc_wakeup(running);
+    krc_stop(consumer);
 }
 
-static int fail(krc_error *error, int code, const char *message)
+static void on_signals(void (*handler)(int))
 {
-    snprintf(error->message, sizeof error->message, "%s", message);
-    return error->code = code;
+    struct sigaction action = {.sa_handler = handler, .sa_flags = SA_RESTART};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
 }
 
-/* Prints events.  Returns whether one of them means that records are missing, or may be. */
-static bool print_events(krc *consumer)
+static bool flush(void *file)
 {
-    struct krc_event event;
-    bool incomplete = false;
-    while (krc_event_next(consumer, &event) == 1) {
-        if (event.type == KRC_EVENT_CAUGHT_UP)
-            continue;
-        fprintf(stderr, "%s-%d: %s\n", event.topic, (int)event.partition, event.message);
-        incomplete |= event.type != KRC_EVENT_NOTE && event.type != KRC_EVENT_ASSIGNED;
-    }
-    return incomplete;
-}
-
-/* Prints a batch, and acknowledges it. */
-static int take(krc *consumer, krc_batch *batch, krc_error *error)
-{
-    struct krc_batch_info info;
-    struct krc_record record;
-    krc_batch_info(batch, &info);
-    while (krc_next(batch, &record) == 1) {
-        if (record.value.data != NULL)
-            fwrite(record.value.data, 1, record.value.len, stdout);
-        putchar('\n');
-    }
-    krc_release(batch);
-    if (ferror(stdout))
-        return fail(error, KRC_E_IO, "cannot write");
-    return krc_ack(consumer, info.topic, info.partition, info.next_offset, error);
-}
-
-/* Commits only what has really been written. */
-static int commit(krc *consumer, krc_error *error)
-{
-    return fflush(stdout) == 0 ? krc_commit(consumer, error)
-                               : fail(error, KRC_E_IO, "cannot write");
-}
-
-/* Commits once a second, however busy the topic is, and at the end. */
-static int follow(krc *consumer, bool *incomplete, krc_error *error)
-{
-    time_t committed = time(NULL);
-    while (!stopped) {
-        krc_batch *batch;
-        int rc = krc_poll(consumer, 1000, &batch);
-        *incomplete |= print_events(consumer);
-        if (rc < 0) {
-            *error = *krc_last_error(consumer);
-            return rc;
-        }
-        if (rc == 1)
-            rc = take(consumer, batch, error);
-        if (rc >= 0 && time(NULL) != committed) {
-            rc = commit(consumer, error);
-            committed = time(NULL);
-        }
-        if (rc < 0)
-            return rc;
-    }
-    return commit(consumer, error);
-}
-
-static int configure(krc_config *config, char **argv, krc_error *error)
-{
-    int rc = krc_config_set(config, "bootstrap.servers", argv[1], error);
-    return rc < 0 ? rc : krc_config_set(config, "offset.store.file", argv[3], error);
+    return fflush(file) == 0 && !ferror(file);
 }
 
 int main(int argc, char **argv)
 {
+    struct krc_message m;
     krc_error error;
-    krc *consumer = NULL;
-    bool incomplete = false;
-    if (argc != 4) {
-        fprintf(stderr, "usage: %s HOST:PORT TOPIC STORE\n", argv[0]);
-        return 2;
+    int rc, status = 0;
+    if (argc != 4)
+        errx(2, "usage: follow HOST:PORT TOPIC STORE");
+    const char *properties[] = {"bootstrap.servers",
+                                argv[1],
+                                "offset.store.file",
+                                argv[3],
+                                "auto.commit.interval.ms",
+                                "1000",
+                                NULL};
+    if (krc_open_with(&consumer, properties, &error) < 0 ||
+        krc_load_topics(consumer, (const char *[]){argv[2]}, 1, &error) < 0 || /* it must exist */
+        krc_subscribe(consumer, argv[2], KRC_STORED, KRC_NO_END, &error) < 0)
+        errx(1, "%s", error.message);
+    krc_set_flush(consumer, flush, stdout);
+
+    on_signals(stop);
+    while ((rc = krc_read(consumer, -1, &m, &error)) == 1 || rc == KRC_E_LOST) {
+        if (rc == KRC_E_LOST) {
+            status = 3; /* krc has printed which records are missing */
+            continue;
+        }
+        if (m.record.value.data != NULL)
+            fwrite(m.record.value.data, 1, m.record.value.len, stdout);
+        putchar('\n');
     }
-    krc_config *config = krc_config_new();
-    int rc = config == NULL ? fail(&error, KRC_E_NOMEM, "out of memory")
-                            : configure(config, argv, &error);
-    if (rc >= 0)
-        rc = krc_open(&consumer, config, &error);
-    if (rc >= 0)
-        rc = krc_load_topics(consumer, (const char *[]){argv[2]}, 1, &error);
-    if (rc >= 0)
-        rc = krc_subscribe(consumer, argv[2], KRC_STORED, KRC_NO_END, &error);
-    running = consumer;
-    signal(SIGINT, on_signal);
-    signal(SIGTERM, on_signal);
-    if (rc >= 0)
-        rc = follow(consumer, &incomplete, &error);
-    running = NULL;
-    if (rc < 0)
-        fprintf(stderr, "%s: %s\n", krc_code_name(rc), error.message);
+    on_signals(SIG_IGN);
     krc_close(consumer);
-    krc_config_free(config);
-    return rc < 0 ? 1 : incomplete ? 3 : 0;
+    if (rc < 0)
+        errx(1, "%s", error.message);
+    return status;
 }

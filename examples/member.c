@@ -4,38 +4,67 @@
  *
  *     member TOPIC bootstrap.servers=HOST:PORT group.id=GROUP [NAME=VALUE]...
  */
-#include "service.h"
+#ifndef _POSIX_C_SOURCE
+#define _POSIX_C_SOURCE 200809L
+#endif
+#include <err.h>
+#include <krc.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
 
-static int print(krc_batch *batch, krc_error *error)
+static krc *consumer;
+
+static void stop(int number)
 {
-    for (struct krc_record record; krc_next(batch, &record) == 1; putchar('\n'))
-        if (record.value.data != NULL)
-            fwrite(record.value.data, 1, record.value.len, stdout);
-    if (fflush(stdout) != 0 || ferror(stdout)) {
-        krc_release(batch); /* unfinished: the next member gets it again */
-        return fail(error, KRC_E_IO, "cannot write");
-    }
-    krc_done(batch);
-    return KRC_OK;
+    (void)number;
+    krc_stop(consumer);
+}
+
+static void on_signals(void (*handler)(int))
+{
+    struct sigaction action = {.sa_handler = handler, .sa_flags = SA_RESTART};
+    sigaction(SIGINT, &action, NULL);
+    sigaction(SIGTERM, &action, NULL);
+}
+
+static bool flush(void *file)
+{
+    return fflush(file) == 0 && !ferror(file);
 }
 
 int main(int argc, char **argv)
 {
-    const char *const own[] = {"enable.auto.commit=true", "heartbeat.thread=true", NULL};
-    krc *consumer = NULL;
+    enum { ARGUMENTS_MAX = 50 };
+    const char *properties[2 * ARGUMENTS_MAX + 1] = {"heartbeat.thread", "true",
+                                                     "auto.commit.interval.ms", "1000"};
+    struct krc_message m;
     krc_error error;
-    if (argc < 2) {
-        fprintf(stderr, "usage: %s TOPIC NAME=VALUE...\n", argv[0]);
-        return 2;
+    int rc, status = 0;
+    if (argc < 2 || argc > ARGUMENTS_MAX)
+        errx(2, "usage: member TOPIC NAME=VALUE...");
+    for (size_t i = 2; argv[i] != NULL; i++) {
+        properties[2 * i] = strtok(argv[i], "=");
+        properties[2 * i + 1] = strtok(NULL, "");
     }
-    int rc = join(&consumer, argv[1], own, argv + 2, &error);
-    while (rc >= 0 && !stopped && !krc_ended(consumer)) {
-        krc_batch *batch;
-        rc = poll_batch(consumer, &batch, &error);
-        for (struct krc_event event; next_event(consumer, &event);)
-            continue; /* no batch is out, so a rebalance needs nothing from this program */
-        if (rc == 1)
-            rc = print(batch, &error);
+    if (krc_open_with(&consumer, properties, &error) < 0 ||
+        krc_join(consumer, (const char *[]){argv[1]}, 1, &error) < 0)
+        errx(1, "%s", error.message);
+    krc_set_flush(consumer, flush, stdout);
+
+    on_signals(stop);
+    while ((rc = krc_read(consumer, -1, &m, &error)) == 1 || rc == KRC_E_LOST) {
+        if (rc == KRC_E_LOST) {
+            status = 3; /* krc has printed which records are missing */
+            continue;
+        }
+        if (m.record.value.data != NULL)
+            fwrite(m.record.value.data, 1, m.record.value.len, stdout);
+        putchar('\n');
     }
-    return finish(consumer, rc, &error);
+    on_signals(SIG_IGN);
+    krc_close(consumer);
+    if (rc < 0)
+        errx(1, "%s", error.message);
+    return status;
 }

@@ -235,14 +235,18 @@ header: ## compile each public header as C11 and C++17
 hardening: all ## check the protections of a release build
 	@scripts/tally hardening $(foreach file,krc libkrc.so libkrc.a,"scripts/hardening $(BUILD)/$(file)")
 
-# README.md's program, linked statically; its brokers are in $BROKERS.
-$(BUILD)/readme/reader: README.md $(BUILD)/libkrc.a
+# A consumer that only polls, and README.md's program, linked statically.  Their brokers are in $BROKERS.
+$(BUILD)/readme/reader.c: README.md
 	@mkdir -p $(@D)
-	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d; s/"kafka1:9092"/getenv("BROKERS")/' >$@.c
-	$(Q)$(CC) -O2 $(LDFLAGS) -DKRC_WITHOUT_ARCHIVES -include stdlib.h -Iinclude $@.c $(BUILD)/libkrc.a -o $@ $(LIBS) $(WITH_ARCHIVES)
+	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d; s/"kafka1:9092"/getenv("BROKERS")/' >$@
+$(BUILD)/readme/plain: tests/tooling/plain_consumer.c $(BUILD)/libkrc.a
+$(BUILD)/readme/reader: $(BUILD)/readme/reader.c $(BUILD)/libkrc.a
+$(BUILD)/readme/plain $(BUILD)/readme/reader:
+	@mkdir -p $(@D)
+	$(Q)$(CC) -O2 $(LDFLAGS) -DKRC_WITHOUT_ARCHIVES -include stdlib.h -Iinclude $^ -o $@ $(LIBS) $(WITH_ARCHIVES)
 
 .PHONY: footprint
-footprint: $(BUILD)/readme/reader ## check that a plain consumer links no code of tools
+footprint: $(BUILD)/readme/plain ## check that a plain consumer links no code of tools
 	@tests/tooling/footprint $(BUILD) $(LIB_OBJ)
 
 $(BUILD)/examples/raii.o: examples/raii.cc

@@ -24,7 +24,7 @@ done
 
 # readme LOGS STATUS: the README's program, reading a log directory instead of a cluster
 readme() {
-    sed -n '/^```c$/,/^```$/p' README.md | sed '/^```/d; s/"orders"/"txns"/' |
+    sed -n '/^```c$/,/^```$/p' README.md | sed '/^```/d' |
         sed "s#\"bootstrap.servers\", \"[^\"]*\"#\"log.dirs\", \"$1\"#" >"$dir/reader.c"
     grep -q "$1" "$dir/reader.c" || exit 1
     # shellcheck disable=SC2046
