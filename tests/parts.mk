@@ -6,7 +6,7 @@ PART :=
 $(if $(filter-out quick long,$(PART)),$(error PART is quick or long: not "$(PART)"))
 
 # A test is quick unless it is listed here.  Those of backups mostly wait, so all but a few are long.
-QUICK_BACKUPS := $(patsubst %,tests/backup/test_%.py,foreign_files mistakes page redpanda)
+QUICK_BACKUPS := $(patsubst %,tests/backup/test_%.py,foreign_files mistakes page redpanda services)
 LONG := $(BUILD)/tests/fault/test_alloc \
         $(addprefix $(BUILD)/tests/unit/,admin/migrate/test_copies admin/migrate/test_random \
             backup/points/test_cut backup/restore/test_late_settings backup/restore/test_slow_links \

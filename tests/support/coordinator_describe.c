@@ -104,6 +104,7 @@ void group_tell_classic(struct broker_request *r, struct krc_describe_groups_res
                 .member_id = build_text(from->id),
                 .client_id = build_text(group_name(from)),
                 .client_host = build_text("/127.0.0.1"),
+                .metadata = {from->protocols[0].metadata.data, from->protocols[0].metadata.len},
                 .assignment = {from->assignment.data, from->assignment.len}};
     }
     to->state = build_text(to->member_count == 0 ? "Empty" : "Stable");

@@ -87,15 +87,13 @@ static int list_services(const krc_restore *r, krc_committed_list *services)
     return KRC_OK;
 }
 
-/* Under its old name, a topic may match a pattern that the coordinator does not know. */
+/* A member's pattern does not show a topic that is missing, so it only gets the plan's warning. */
 static int refuse_if_read(krc_restore *r, const struct krc_group *group,
                           const struct krc_restore_topic *t)
 {
-    if (group == NULL || group->member_count == 0)
+    if (group == NULL)
         return KRC_OK;
-    int would_read = strcmp(t->name, t->to_name) == 0
-                         ? 1
-                         : krc_group_may_subscribe(r->client, group, t->to_name, r->error);
+    int would_read = krc_group_may_subscribe(r->client, group, t->to_name, r->error);
     if (would_read <= 0)
         return would_read;
     return krc_fail(r->error, KRC_E_BUSY,
