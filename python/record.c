@@ -176,11 +176,19 @@ static PyObject *show_record(struct record *r)
     return text;
 }
 
-/* For copy.copy. */
+static PyObject *copy_record(PyObject *self, PyObject *Py_UNUSED(none))
+{
+    const struct record *r = (struct record *)self;
+    return PyObject_CallFunction((PyObject *)Py_TYPE(self), "On", r->batch, row_of(r));
+}
+
+/* A pickle contains only this record of its batch. */
 static PyObject *reduce_record(PyObject *self, PyObject *Py_UNUSED(none))
 {
     const struct record *r = (struct record *)self;
-    return Py_BuildValue("O(On)", Py_TYPE(self), r->batch, row_of(r));
+    Py_ssize_t index = r->spans - r->batch->first;
+    return Py_BuildValue("O(Ni)", Py_TYPE(self),
+                         PySequence_GetSlice(&r->batch->head, index, index + 1), 0);
 }
 
 #define FIELD_ROW(name, doc, result) {#name, get_##name, NULL, doc, NULL},
@@ -194,6 +202,7 @@ int add_record_types(PyObject *module)
                         "memory; bytes(view) is a copy that does not.";
     static PyGetSetDef fields[] = {RECORD_FIELDS(FIELD_ROW){0}};
     static PyMethodDef methods[] = {{"__reduce__", reduce_record, METH_NOARGS, NULL},
+                                    {"__copy__", copy_record, METH_NOARGS, NULL},
                                     BYTES_METHOD(key),
                                     BYTES_METHOD(value),
                                     DECODING_METHOD(decoded_key, "decode.key"),

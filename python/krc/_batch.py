@@ -38,6 +38,20 @@ def decoders_of(config: Config | None) -> tuple[Decoders, Decoders]:
 DECODERS_OF_PICKLES = decoders_of(None)
 
 
+def trim(data: bytes, rows: "array[int]") -> bytes:
+    """Returns only the bytes that these rows refer to, and moves their spans accordingly."""
+    spans = [i for row in range(0, len(rows), ROW) for i in (row + 2, row + 4, row + 6)
+             if rows[i] >= 0]
+    filled = [i for i in spans if rows[i] < rows[i + 1]]  # an empty span may point anywhere
+    start = min((rows[i] for i in filled), default=0)
+    end = max((rows[i + 1] for i in filled), default=0)
+    for i in spans:
+        shift = start if rows[i] < rows[i + 1] else rows[i]
+        rows[i] -= shift
+        rows[i + 1] -= shift
+    return data[start:end]
+
+
 class Batch(BatchBase):
     """Records of one partition.  Iterate over them, or, faster, take a list of each field.
 
@@ -56,8 +70,11 @@ class Batch(BatchBase):
         return None if raw == NO_TOPIC_ID else urlsafe_b64encode(raw).decode().rstrip("=")
 
     def __getstate__(self) -> dict[str, object]:
-        state = {name: getattr(self, name) for name in (*ATTRIBUTES, "_topic_id", "_bytes")}
-        return state | {"_rows": array("q", self._rows)}
+        state = {name: getattr(self, name) for name in (*ATTRIBUTES, "_topic_id")}
+        data, rows = self._bytes, array("q", self._rows)
+        if hasattr(self, "_whole"):
+            data = trim(data, rows)
+        return state | {"_bytes": data, "_rows": rows}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         for name in ATTRIBUTES:

@@ -493,7 +493,7 @@ class Consumer(Handle):
 
     def _ack(self, done: Batch | Record) -> None:
         batch = getattr(done, "batch", done)
-        if pointer := self.__reader._pointer_of(batch):
+        if pointer := self.__reader._pointer_of(getattr(batch, "_whole", batch)):
             return call(lib.krc_ack_batch, pointer, done.next_offset)
         epoch = getattr(batch, "leader_epoch", None)
         call(lib.krc_ack_checked, self._handle, text(done.topic), done.partition, done.next_offset,

@@ -1,9 +1,11 @@
 """Workers, pickle and asyncio, with log directories."""
 import asyncio
+import copy
 import logging
 import pickle
 from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 
+import logs
 import pytest
 
 import krc
@@ -110,3 +112,40 @@ def test_no_property_is_ignored_silently(source, tmp_path, caplog):
     (tmp_path / "file").write_text("enable.auto.commit=true\n")
     krc.Consumer(source | {"queued.min.messages": 5}, config_file=tmp_path / "file").close()
     assert "enable.auto.commit, queued.min.messages" in caplog.text
+
+
+def test_a_slice_of_an_old_batch_acknowledges_nothing_past_a_retry(consumer):
+    first, second = consumer.poll(), next(it for it in consumer if len(it) > 1)
+    consumer.retry(first)
+    again = [next(it for it in consumer if it.next_offset >= second.next_offset)]
+    for done in second[:1], second[:2][:1], second[:2][0]:
+        consumer.ack(done)
+        assert commit(consumer) <= first[0].offset
+    consumer.ack(again[0][:1])
+    assert commit(consumer) == second[0].offset + 1
+
+
+def test_a_pickled_record_or_slice_contains_only_its_own_bytes(tmp_path):
+    records = [logs.Record(b"%04d" % n * 250 if n % 3 else None, b"k%d" % n) for n in range(99)]
+    logs.write_log(tmp_path, records, per_batch=99)
+    with krc.Consumer({"log.dirs": tmp_path}) as opened:
+        opened.assign("t", 0)
+        batch = opened.poll()
+    for record in batch:
+        same = pickle.loads(pickled := pickle.dumps(record))
+        assert len(pickled) < 1600 and copy.copy(record).batch is batch
+        for name in "offset", "next_offset", "timestamp_ms", "key", "value", "headers":
+            assert getattr(same, name) == getattr(record, name)
+    for part in batch[40:43], batch[40:][:3], batch[:0]:
+        same = pickle.loads(pickled := pickle.dumps(part))
+        assert len(pickled) < 3000 and same.next_offset == part.next_offset
+        assert (same.keys(), same.values()) == (part.keys(), part.values())
+
+
+def test_pickled_records_keep_their_headers(source):
+    with krc.Consumer(source) as opened:
+        opened.subscribe(*{topic for topic, _ in opened.partitions() if topic[0] != "_"})
+        records = [record for batch in opened for record in batch if record.headers][:50]
+    assert records and [pickle.loads(pickle.dumps(r)).headers for r in records] == [
+        record.headers for record in records
+    ]
