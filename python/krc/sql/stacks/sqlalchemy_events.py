@@ -20,10 +20,6 @@ WRITE = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
-UNDONE_COMMIT = (
-    "a Session's rollback() has also undone what a helper had committed in a scope of its own, "
-    "because both share krc's transaction: commit or roll back before you call that helper"
-)
 PROBABLY_ON_PURPOSE = (
     "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
     "saved: if that is intended, call its expunge_all() first"
@@ -121,7 +117,6 @@ class Savepoint:
     writes: int
     sessions: int
     complaint: str
-    holds_commit: bool = False  # of another scope
 
 
 class Observer:
@@ -187,22 +182,9 @@ class Observer:
     def _return_to(self, savepoint: Savepoint) -> None:
         self.writes, self._complaint = savepoint.writes, savepoint.complaint
         self._discard_changes(lambda watch: watch.number > savepoint.sessions)
-        if savepoint.holds_commit:
-            self.warnings.give(UNDONE_COMMIT)
 
-    def forget_savepoints(self) -> None:
-        """krc's own rollback deserves no warning."""
-        self._savepoints = []
-
-    def keep_writes(self, since: int) -> None:
-        """Moves the open savepoints past the writes of a helper that has committed.  One that
-        protects earlier writes must stay.  `since` is the value of `writes` before the helper."""
-        for savepoint in self._savepoints:
-            savepoint.holds_commit = True
-        if names := [it.name for it in self._savepoints if it.writes == since]:
-            self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {names[0]}")
-        for name in names:
-            self._connection.exec_driver_sql(f"SAVEPOINT {name}")
+    def has_writes_in_savepoints(self) -> bool:
+        return any(it.writes < self.writes for it in self._savepoints)
 
     # ---- Sessions
 

@@ -1,116 +1,82 @@
-"""Gives each scope of a scoped_session, such as a context of Flask, a Session on krc's connection.
+"""Gives krc's Session to each scope of a scoped_session, such as a context of Flask.
 
-Outside krc, these Sessions have a connection each.  Here their transactions are savepoints, which
-must be nested as the scopes are.
+One Session has one copy of each row, so a caller and its helpers see each other's changes.
 """
 
-import contextlib
-import functools
+import sys
 import threading
-import weakref
 from collections.abc import Callable
-from typing import Any
+from typing import Any, NamedTuple
 
-from .sqlalchemy_events import Observer, listen, unflushed_objects
+from .sqlalchemy_events import Observer, expunge, unflushed_objects
 
 
-class Factory(threading.local):
-    """Replaces the factory of a scoped_session.  Only in krc's thread does it act differently."""
+class Hooks(threading.local):
+    """Replaces the factory and remove() of a scoped_session.  They differ only in krc's thread."""
 
     scopes: "Scopes | None" = None
     installing = threading.Lock()
 
-    def __init__(self, create: Callable[[], object]) -> None:
-        self._create = create
+    def __init__(self, create: Callable[[], object], remove: Callable[[], None]) -> None:
+        self._create, self._remove = create, remove
 
     def __call__(self) -> object:
-        return self._create() if self.scopes is None else self.scopes.open(self._create)
+        return self._create() if self.scopes is None else self.scopes.enter()
+
+    def remove(self) -> None:
+        if self.scopes is None or not self.scopes.leave():
+            self._remove()
 
 
-def factory_of(scope: Any) -> Any:
-    with Factory.installing:
-        if not isinstance(scope.registry.createfunc, Factory):
-            scope.registry.createfunc = Factory(scope.registry.createfunc)
+def hooks_of(scope: Any) -> Any:
+    with Hooks.installing:
+        if not isinstance(scope.registry.createfunc, Hooks):
+            hooks = scope.registry.createfunc = Hooks(scope.registry.createfunc, scope.remove)
+            scope.remove = hooks.remove
         return scope.registry.createfunc
 
 
+class Entry(NamedTuple):
+    """The state of the caller when an inner scope first used the Session."""
+
+    ambient: BaseException | None  # the exception that was being handled
+    unflushed: dict[int, object]
+    has_flushed: bool  # since its last commit()
+
+
 class Scopes:
-    def __init__(self, scope: Any, bind: Callable[[Any], object], observer: Observer) -> None:
-        self._registry, self._bind, self._observer = scope.registry, bind, observer
-        self._present_key = getattr(scope.registry, "scopefunc", threading.get_ident)
-        self._key, self._session = self._present_key(), scope()  # of the scope of run()
-        self._inner: dict[object, weakref.ref[Any]] = {}  # by key, the outermost first
-        self._endings: dict[object, contextlib.ExitStack] = {}  # for each open transaction
+    def __init__(self, scope: Any, observer: Observer) -> None:
+        self._registry, self._observer = scope.registry, observer
+        self._current_key = getattr(scope.registry, "scopefunc", threading.get_ident)
+        self._key, self._session = self._current_key(), scope()  # of the scope of run()
+        self._inner: dict[object, Entry] = {}
 
-    def open(self, create: Callable[[], Any]) -> object:
-        """After remove(), the scope of run() gets its old Session, which the handler still has."""
-        if (key := self._present_key()) == self._key:
-            return self._session
-        self._bind(session := create())
-        self._inner = {it: weakref.ref(one) for it, one in self._inner_sessions().items()}
-        self._inner[key] = weakref.ref(session)
-        listen(session, "after_transaction_create", self._on_begin)
-        listen(session, "after_transaction_end", self._on_end)
-        return session
+    def enter(self) -> object:
+        if (key := self._current_key()) != self._key:
+            has_flushed = self._observer.has_writes_in_savepoints()
+            ambient = sys.exc_info()[1]
+            self._inner[key] = Entry(ambient, unflushed_objects(self._session), has_flushed)
+        return self._session
 
-    def _inner_sessions(self) -> dict[object, Any]:
-        alive = {key: session for key, ref in self._inner.items() if (session := ref())}
-        return {key: it for key, it in alive.items() if self._registry.registry.get(key) is it}
+    def leave(self) -> bool:
+        """Returns False unless this is an inner scope.  The Session stays open, because close()
+        would detach the caller's objects."""
+        if (entry := self._inner.pop(self._current_key(), None)) is None:
+            return False
+        self._registry.clear()
+        if sys.exc_info()[1] not in (None, entry.ambient):
+            self._discard_since(entry)
+        return True
 
-    def innermost_first(self) -> list[Any]:
-        return [*reversed(self._inner_sessions().values())]
-
-    def end_inner(self, method: str) -> None:
-        """Commits or rolls back the inner scopes, whose savepoints must end first."""
-        for session in self.innermost_first():
-            if session.in_transaction():
-                getattr(session, method)()
-
-    def after_inner(self, method: str) -> Callable[[], None]:
-        """Returns a commit() or rollback() for `db`, which a handler may call in an inner scope."""
-        end = getattr(self._session, method)
-
-        @functools.wraps(end)
-        def end_all() -> None:
-            self.end_inner(method)
-            end()
-
-        return end_all
+    def _discard_since(self, entry: Entry) -> None:
+        """Drops what a failed helper has not committed, as far as that spares the caller's work."""
+        session = self._session
+        if session.is_active and (entry.unflushed or entry.has_flushed):
+            expunge(session, (it for it in session.new if id(it) not in entry.unflushed))
+        else:
+            session.rollback()
 
     def close(self) -> None:
         """A scope that outlasts the connection gets a new Session."""
-        for key in self._inner_sessions():
-            del self._registry.registry[key]
-
-    def _on_begin(self, session: Any, transaction: Any) -> None:
-        if transaction.parent is not None:
-            return
-        ending = self._endings[transaction] = contextlib.ExitStack()
-        for outer in self._session, *self._inner_sessions().values():
-            if outer is session:
-                break
-            if outer.is_active and (outer.in_transaction() or outer.identity_map):
-                hold(outer, ending)
-        ending.callback(self._keep_writes, self._observer.writes)
-
-    def _keep_writes(self, since: int) -> None:
-        if self._observer.writes > since:
-            self._observer.keep_writes(since)
-
-    def _on_end(self, _session: Any, transaction: Any) -> None:
-        if ending := self._endings.pop(transaction, None):
-            ending.close()
-
-
-def hold(outer: Any, ending: contextlib.ExitStack) -> None:
-    """A helper may load attributes of its caller's objects.  The caller's Session must then neither
-    set its savepoint nor flush inside the helper's savepoint."""
-    if not outer.in_transaction():
-        ending.callback(close_if_unused, outer)  # or its begin() would fail later
-    outer.connection()
-    ending.enter_context(outer.no_autoflush)
-
-
-def close_if_unused(session: Any) -> None:
-    if session.in_transaction() and not unflushed_objects(session):
-        session.get_transaction().close()
+        for key in self._inner:
+            self._registry.registry.pop(key, None)

@@ -8,7 +8,7 @@ from typing import Any
 from .base import Stack, is_a
 from .sqlalchemy_connection import Connection
 from .sqlalchemy_events import binds_of, expunge
-from .sqlalchemy_scopes import Scopes, factory_of
+from .sqlalchemy_scopes import Scopes, hooks_of
 
 SECOND_ENGINE = (
     "the Session also uses %r, outside krc's transaction, so what it writes there may be saved "
@@ -27,25 +27,16 @@ class Session(Connection):
         super().__init__(self._bind if is_connected else self._bind.connect(), driver_of)
         self.db, self._changes = db, contextlib.ExitStack()
         self._asks_for_savepoints = session.join_transaction_mode == "create_savepoint"
-        self._bind_session(session, self._change)
-        self._scopes = None if scope is None else self._open_scopes(scope)
+        self._change(session, "bind", self._connection)
+        # Flask-SQLAlchemy ignores `bind`.
+        self._change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
+        self._change(session, "join_transaction_mode", "create_savepoint")
+        if scope is not None:
+            self._change(hooks_of(scope), "scopes", scopes := Scopes(scope, self._observer))
+            self._changes.callback(scopes.close)
         # The keys of the objects that the Session had at these moments.
         self._at_begin: set[object] = set()
         self._before_handler: set[object] = set()
-
-    def _bind_session(self, session: Any, change: Callable[..., None] = setattr) -> None:
-        """Flask-SQLAlchemy ignores `bind`, so get_bind() is replaced, too."""
-        change(session, "bind", self._connection)
-        change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
-        change(session, "join_transaction_mode", "create_savepoint")
-
-    def _open_scopes(self, scope: Any) -> Scopes:
-        scopes = Scopes(scope, self._bind_session, self._observer)
-        self._changes.callback(scopes.close)
-        self._change(factory_of(scope), "scopes", scopes)
-        for method in "commit", "rollback":
-            self._change(self._session, method, scopes.after_inner(method))
-        return scopes
 
     def _change(self, owner: object, name: str, value: object) -> None:
         self._changes.callback(setattr, owner, name, getattr(owner, name))
@@ -72,8 +63,6 @@ class Session(Connection):
         super().before_handler()
 
     def after_handler(self) -> None:
-        if self._scopes:
-            self._scopes.end_inner("commit")
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
@@ -88,10 +77,8 @@ class Session(Connection):
 
     def _return_to(self, keys: set[object]) -> None:
         session = self._session
-        self._observer.forget_savepoints()
-        for one in *(self._scopes.innermost_first() if self._scopes else ()), session:
-            with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
-                one.rollback()
+        with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
+            session.rollback()
         if self._observer.has_written:  # newer objects that look committed may have no rows
             session.expire_all()
             expunge(session, (it for key, it in session.identity_map.items() if key not in keys))
