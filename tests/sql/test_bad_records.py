@@ -3,11 +3,13 @@
 import json
 
 import pytest
+import sqlalchemy
 from krc.testing import write_log
 from sites import inserts, numbers, on
 from test_stacks import ALL, ON_POSTGRES, ON_SQLITE
 
 from krc import errors
+from krc.sql import TryLater
 
 PLAIN = "postgresql: psycopg", "postgresql: psycopg2", "sqlite: sqlite3"
 PLAIN += "mariadb: pymysql", "mariadb: MySQLdb", "mysql8: pymysql", "mysql8: MySQLdb"
@@ -132,3 +134,85 @@ def test_an_on_bad_that_would_not_run_is_refused(app):
     with pytest.raises(TypeError, match="yield"):
         app.run(app.stack.handler(one_by_one), on_bad=on_bad)
     assert 0 not in app.saved() and app.position() == len(app.saved())
+
+
+@on("postgresql: asyncpg", "postgresql: asyncpg in AsyncSession", "postgresql: psycopg")
+def test_a_widened_column_takes_larger_values(app):
+    def insert(db, n):
+        value = n << 32 if n >= 20 else n
+        if app.name == "asyncpg":
+            return db.execute("INSERT INTO saved VALUES ($1)", value)
+        if app.name == "psycopg":  # the server infers the type of a string
+            return db.execute("INSERT INTO saved VALUES (%s)", [str(value)])
+        return db.execute(sqlalchemy.text("INSERT INTO saved VALUES (:n)"), {"n": value})
+
+    def steps(db, batches):
+        if numbers(batches)[0] == 20 and not altered:
+            altered.append(app.query("ALTER TABLE saved ALTER n TYPE bigint"))
+        return (insert(db, n) for n in numbers(batches))
+
+    async def awaiting(*given):
+        for step in steps(*given):
+            await step
+
+    altered, handler = [], awaiting if app.stack.is_async else lambda *given: [*steps(*given)]
+    app.run(handler, records=10, on_bad=app.stack.handler(lambda *given: pytest.fail(f"{given}")))
+    assert app.saved() == [*range(20), *(n << 32 for n in range(20, 30))]
+
+
+@on(*PLAIN, "postgresql: asyncpg", "postgresql: psycopg in Django", "mysql8: pymysql in Session")
+def test_an_exhausted_sequence_ends_the_run(app):
+    table = {
+        "postgresql": "id smallint GENERATED ALWAYS AS IDENTITY (START 32765))",
+        "sqlite": "id INTEGER PRIMARY KEY AUTOINCREMENT)",
+    }.get(app.server.dialect, "id tinyint AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT = 125")
+    app.query("DROP TABLE saved", f"CREATE TABLE saved (n INTEGER, {table}")
+    if app.server.dialect == "sqlite":
+        app.query(f"INSERT INTO sqlite_sequence VALUES ('saved', {2**63 - 4})")
+    handler = app.stack.handler(
+        lambda batches: (f"INSERT INTO saved (n) VALUES ({n})" for n in numbers(batches))
+    )
+    with pytest.raises(Exception, match="sequence|full|Out of range|Duplicate entry '127'"):
+        app.sets_aside([], handler, records=1, max_bad_in_a_row=None)
+    assert app.saved() in ([0, 1], [0, 1, 2])  # MySQL skips the id before the largest one
+    assert not app.query("SELECT * FROM other")
+
+
+@on("mysql8: pymysql")
+def test_a_duplicate_that_looks_like_the_largest_id_is_a_bad_record(app):
+    def statements(batches):
+        return [f"INSERT INTO saved VALUES ({n}, {n + 120})" for n in numbers(batches)] + [
+            "INSERT INTO saved VALUES (0, 127)" for n in numbers(batches) if n == 12
+        ]
+
+    app.redefine(", id INTEGER AUTO_INCREMENT PRIMARY KEY")
+    app.sets_aside([12], app.stack.handler(statements))
+
+
+@on("postgresql: psycopg", "postgresql: asyncpg", "mariadb: pymysql", "mysql8: MySQLdb")
+def test_a_missing_table_partition_makes_records_bad_up_to_their_share(app):
+    if app.server.dialect == "postgresql":
+        app.query("DROP TABLE saved", "CREATE TABLE saved (n INTEGER) PARTITION BY RANGE (n)")
+        app.query("CREATE TABLE early PARTITION OF saved FOR VALUES FROM (0) TO (28)")
+    else:
+        app.query("ALTER TABLE saved PARTITION BY RANGE (n) (PARTITION p VALUES LESS THAN (28))")
+    app.sets_aside([28, 29], max_bad_share=0.2)
+    write_log(app.folder, "t", ["1", "99", "99"] * 40, 3)
+    with pytest.raises(Exception, match="partition"):
+        app.run(records=500, on_bad=app.stack.handler(lambda *_: ()), max_bad_share=0.2)
+    assert app.position() == 30
+
+
+@on(*ALL, "sqlite: sqlite3")
+def test_a_record_waits_for_its_parent_in_another_partition(app):
+    def statements(batches):
+        for n in numbers(batches):
+            yield f"INSERT INTO saved VALUES ({n}, {25 if n == 3 else 'NULL'})"
+
+    def wait(record, _error):
+        raise TryLater(record)
+
+    app.redefine("PRIMARY KEY, parent INTEGER, FOREIGN KEY (parent) REFERENCES saved (n)")
+    if app.server.dialect == "sqlite":
+        app.stack.enforce_foreign_keys()
+    app.saves_each_once(app.stack.handler(statements), on_bad=app.stack.handler(wait))

@@ -420,26 +420,85 @@ def test_the_context_of_a_helper_keeps_the_objects_of_its_caller(app, caplog, he
 
 
 @on(*SESSIONS)
-@pytest.mark.parametrize("end", ["rollback", "close", "commit inside", "flush and rollback"])
-def test_the_commit_of_a_helper_outlasts_a_caller_that_has_not_written(app, caplog, end):
+def test_a_caller_and_its_helper_change_the_same_row(app):
+    def increment():
+        (row := session.get(Total, 1)).m += 1
+        return row
+
+    def handler(_, batches):
+        for _ in numbers(batches):
+            row = session.get(Total, 1)
+            row.m += 0
+            with site.app_context():
+                increment()
+                session.commit()
+            row.m += 1
+            with site.app_context():
+                increment()
+
+    app.query("ALTER TABLE other ADD m INTEGER", "INSERT INTO other VALUES (1, 0)")
+    site, extension = flask_site(app)
+    app.connect = session = extension.session
+    with site.app_context():
+        app.run(handler)
+    assert app.query("SELECT m FROM other") == [(90,)]
+
+
+@on(*SESSIONS)
+def test_a_helper_sees_what_the_handler_has_added(app):
     def handler(db, batches):
-        db.query(Saved).count()
-        if "rollback" in end:
-            db.add(Saved(n=99))
-        if "flush" in end:
-            db.flush()
-        with site.app_context():
-            add(extension.session, batches)
-            extension.session.flush()
-            (db if end == "commit inside" else extension.session).commit()
-        db.close() if end == "close" else db.rollback()
+        for n in numbers(batches):
+            with site.app_context():
+                if not extension.session.query(Saved).filter_by(n=n % 3).count():
+                    db.add(Saved(n=n % 3))
+
+    site, extension = flask_site(app)
+    with site.app_context():
+        app.connect = extension.session
+        app.run(handler, records=30)
+        with site.app_context():  # outside a run, each scope has its own Session again
+            inner = extension.session()
+        assert inner is not extension.session()
+    assert app.saved() == [0, 1, 2]
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("caller", ["has committed", "has flushed", "has added"])
+def test_a_helper_that_fails_saves_nothing_and_spares_its_caller(app, caller):
+    def handler(db, batches):
+        add(db, batches)
+        {"has committed": db.commit, "has flushed": db.flush, "has added": list}[caller]()
+        with contextlib.suppress(ValueError), site.app_context():
+            extension.session.add(Saved(n=98))
+            if caller == "has committed":
+                extension.session.flush()
+            raise ValueError
 
     site, extension = flask_site(app)
     app.connect = extension.session
     with site.app_context():
-        app.run(handler)
-    assert app.saved() == ([] if "flush" in end else [*range(30)])
-    assert caplog.text.count("what a helper had committed") == ("flush" in end)
+        app.saves_each_once(handler)
+
+
+@on(SESSION, "mysql8: MySQLdb in Session", "mariadb: pymysql in Session")
+def test_a_record_that_loses_the_race_for_a_new_row_is_saved(app):
+    def handler(db, batches):
+        for n in numbers(batches):
+            db.merge(Total(n=n))
+            if n % 4 == 0 and n not in rivals:
+                rivals.add(n)
+                app.query(f"INSERT INTO other (n) VALUES ({n})")
+            db.add(Saved(n=n))
+            db.flush()
+
+    rivals, bad = set(), []
+    app.query("ALTER TABLE other ADD m INTEGER")
+    for records in 1, 30:
+        app.query("DELETE FROM saved", "DELETE FROM other")
+        app.saves_each_once(handler, records=records, on_bad=lambda *given: bad.append(given))
+        app.query("UPDATE krc_checkpoints SET next_offset = 0")
+        rivals.clear()
+    assert not bad
 
 
 # ---- Writes outside krc's transaction

@@ -207,10 +207,14 @@ def test_the_program_may_return_its_connection_too(app, way):
                 ending.callback(pool.putconn, db)
             app.connect = lambda: db
             app.saves_each_once()
+            assert db.execute("SELECT 1").fetchone() == (1,)
             if way == "putconn":
                 pool.putconn(db)
-        with pool.connection(), pytest.raises(psycopg_pool.PoolTimeout):
+        assert db.closed == (way != "never")
+        with pool.connection() as other, pytest.raises(psycopg_pool.PoolTimeout):
+            assert other is not db
             pool.getconn(0.1)
+        db.close()
 
 
 @on("postgresql: psycopg")

@@ -13,5 +13,6 @@ docs/consume/database.md is the guide, and docs/reference/checkpoints.md describ
 
 from ._consumer import Consumer
 from ._dialects import schema
+from ._failures import TryLater
 
-__all__ = ["Consumer", "schema"]
+__all__ = ["Consumer", "TryLater", "schema"]

@@ -17,6 +17,15 @@ def is_rejected_data(error: BaseException) -> bool:
     return any(cause_of(it) in OF_DATA for it in walk(wrapped_by, error))
 
 
+def links_of(error: BaseException) -> list[object]:
+    return [*wrapped_by(error), error.__context__, *members_of(error)]  # also after `from None`
+
+
+def is_refusal(error: BaseException) -> bool:
+    """Whether the database or its driver has a part in this error."""
+    return any(map(cause_of, walk(links_of, error)))
+
+
 def decode_error_in(error: BaseException) -> errors.DecodeError | None:
     return next((it for it in walk(wrapped_by, error) if isinstance(it, errors.DecodeError)), None)
 
@@ -45,12 +54,7 @@ def points_elsewhere(error: BaseException) -> bool:
 
 def blames_record(error: Exception, ambient: BaseException | None = None) -> bool:
     """`ambient` is the exception that the caller of run() is handling, which proves nothing."""
-
-    def links(one: BaseException) -> list[object]:
-        found = *wrapped_by(one), one.__context__, *members_of(one)  # also after `from None`
-        return [it for it in found if it is not ambient]
-
-    chain = [*walk(links, error)]
+    chain = [*walk(lambda one: [it for it in links_of(one) if it is not ambient], error)]
     for cause in chain:
         if isinstance(cause, errors.SchemaError):
             explain(error, UNUSABLE_SCHEMA if cause is error else f"{cause}; {UNUSABLE_SCHEMA}")

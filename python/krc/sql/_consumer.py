@@ -23,11 +23,12 @@ from .. import (
 from .. import Consumer as KafkaConsumer
 from ._bad_records import Handler, OnBad
 from ._failures import WrongFunction
+from ._fetching import Fetching
 from ._log import explain
 from ._placing import GroupOffsets
 from ._progress import Progress
 from ._registry import RegistryGuard
-from ._run import Run, Settings
+from ._run import Run, Settings, now
 from ._source import Path, Source
 from ._start import Starts
 from .stacks import open_async_stack, open_stack
@@ -43,15 +44,16 @@ Connection = TypeVar("Connection")
 class Consumer(Generic[Connection]):
     """A consumer whose offsets are in the database that it writes to.
 
-    `connect` returns what the handler writes through.  For run(), that is a new connection of
-    sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, SQLAlchemy's Session or Connection, or
-    Django's connection.  For run_async(), it is a connection of asyncpg or psycopg, or an
-    AsyncSession.  A run calls `connect`, again after a failure, and closes the connection at its
-    end.
+    `connect` returns the object through which the handler writes.  For run(), it returns a new
+    connection of sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, SQLAlchemy's Session or
+    Connection, or Django's connection.  For run_async(), it returns a connection of asyncpg or
+    psycopg, or an AsyncSession.  A run calls `connect` at its start and after a lost connection,
+    and closes the connection at its end.
 
-    If another client has moved the group beyond the database's rows, a member refuses to go on.
+    If another client has moved the group beyond the database's rows, a member refuses to continue.
     With group_offsets="follow" it continues at the group's offsets, which a rolling deploy needs,
-    and with "ignore" at the rows.  The other arguments are those of krc.Consumer.
+    and with "ignore" it continues at the rows.  The other arguments are the same as for
+    krc.Consumer, except that "batch.merge.records" is 500 by default.
     """
 
     @overload
@@ -112,11 +114,12 @@ class Consumer(Generic[Connection]):
         self.__is_stopped = self.__is_closed = False
         self.__running = threading.Lock()
         self.__registry_guard = RegistryGuard()
+        self.__consumer_stats = stats or Stats()  # it knows the age of each fetch
         self.__consumer = KafkaConsumer(
             self.__source.properties_for_reading(),
             config_file=config_file,
             on_event=self.__take_event,
-            stats=stats,
+            stats=self.__consumer_stats,
             token=token,
             findings=findings,
             on_registry_failure=self.__registry_guard.take_failure,
@@ -165,24 +168,33 @@ class Consumer(Generic[Connection]):
         interval_seconds: float = 0.1,
         on_bad: Callable[[Connection, Record, Exception], object] | None = None,
         max_bad_in_a_row: int | None = 20,
+        max_bad_share: float | None = None,
     ) -> None:
         """Calls handler(db, batches) until stop() or the end, each time in a transaction that also
-        moves the checkpoints.  The batches have about that many records, and never twice as many.
-        A transaction with fewer begins no sooner than `interval_seconds` after the last one, except
-        in a backlog and at the end.  Only what the handler writes through `db` counts once.
+        moves the checkpoints.  Together, the batches contain up to about `records` records, and
+        never twice as many.  A smaller transaction begins no sooner than `interval_seconds` after
+        the previous one, except in a backlog and at the end.  Only what the handler writes through
+        `db` is saved exactly once.
 
         If the handler raises an exception, run() rolls back and raises it; the next run delivers
-        the records again.  After a lost connection, a deadlock or a timeout, it
-        tries again for `retry_seconds`, and then raises StoreError.  So the handler may see a
-        record several times, but only one of its transactions commits.
+        the records again.  After a lost connection, a deadlock or a timeout, run() retries for
+        `retry_seconds`, and then raises StoreError.  So the handler may see a record several times,
+        but only one of its transactions commits.  To delay only one partition, raise TryLater.
 
         With `on_bad`, a ValueError, KeyError or TypeError, or the database's error for bad data,
         does not end the run.  krc undoes the handler's writes, and calls it with fewer records
-        until one fails alone.  It then calls on_bad(db, record, error), in the transaction that
-        passes this record.  After `max_bad_in_a_row` bad records without a good one, run() rolls
-        back, and raises the last error; None lifts that limit.
+        until one record fails alone.  If the database has refused that record, it must fail again
+        in a new transaction.  krc then calls on_bad(db, record, error), in the transaction that
+        passes the record.
+
+        Two limits stop a program that rejects sound records.  run() rolls back and raises the last
+        error after `max_bad_in_a_row` bad records without a good one, or when more than
+        `max_bad_share` of the last 500 records were bad, once it has seen 100.  None turns a limit
+        off.
         """
-        settings = Settings(records, retry_seconds, interval_seconds, max_bad_in_a_row)
+        settings = Settings(
+            records, retry_seconds, interval_seconds, max_bad_in_a_row, max_bad_share
+        )
         self.__run(handler, on_bad, settings, None)
 
     async def run_async(
@@ -194,12 +206,15 @@ class Consumer(Generic[Connection]):
         interval_seconds: float = 0.1,
         on_bad: Callable[[Connection, Record, Exception], Awaitable[object]] | None = None,
         max_bad_in_a_row: int | None = 20,
+        max_bad_share: float | None = None,
     ) -> None:
         """run() for coroutine functions.  The handler, `on_bad`, `connect` and `on_event` run in
-        the caller's event loop.  If this is cancelled, it ends the present transaction first."""
+        the caller's event loop.  If this is cancelled, it ends the current transaction first."""
         from ._bridge import Bridge  # here, because asyncio is slow to import
 
-        settings = Settings(records, retry_seconds, interval_seconds, max_bad_in_a_row)
+        settings = Settings(
+            records, retry_seconds, interval_seconds, max_bad_in_a_row, max_bad_share
+        )
         await Bridge(lambda bridge: self.__run(handler, on_bad, settings, bridge)).result()
 
     def __run(
@@ -220,8 +235,9 @@ class Consumer(Generic[Connection]):
             consumer, source, connect = self.__consumer, self.__source, self.__connect
             starts = Starts(source, self.__is_member)
             choice: GroupOffsets = self.__group_offsets or (None if self.__is_member else "ignore")
+            fetching = Fetching(self.__consumer_stats, source.fetch_wait_seconds, now)
             self.__progress = Progress(
-                consumer, source, starts, self.__stats, choice, self.__is_member
+                consumer, source, starts, self.__stats, choice, self.__is_member, fetching
             )
             Run(
                 consumer,
@@ -248,12 +264,12 @@ class Consumer(Generic[Connection]):
                 self.close()
 
     def stop(self) -> None:
-        """Makes run() return after the present transaction, and later calls at once.  The handler,
-        another thread or a signal handler may call it."""
+        """Makes run() return after the current transaction, and later calls of run() return
+        immediately.  The handler, another thread or a signal handler may call it."""
         self.__is_stopped = True
 
     def close(self) -> None:
-        """Stops, and leaves the group.  During run(), the member leaves when that returns."""
+        """Stops, and leaves the group.  During run(), the member leaves when run() returns."""
         self.__is_stopped = self.__is_closed = True
         if not self.__running.locked():
             self.__consumer.close()

@@ -216,7 +216,7 @@ def mariadb_or_mysql(version: str) -> Dialect:
 
 
 def schema(dialect: str) -> str:
-    """The statements that create krc's tables, for "sqlite", "postgresql", "mariadb" or "mysql8".
+    """Returns the SQL that creates krc's tables, for "sqlite", "postgresql", "mariadb" or "mysql8".
 
     "mysql8" is for MySQL 8.0.17 and later.  "mysql" is SQLAlchemy's other name for MariaDB.
     """

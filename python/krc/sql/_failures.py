@@ -2,10 +2,11 @@
 
 from collections.abc import Callable, Iterable, Iterator
 
+from .. import Record
 from ._log import SAFE as SAFE
 from ._log import log as log
 from .stacks.base import is_named
-from .stacks.library import LIBRARIES
+from .stacks.library import LIBRARIES, Library
 from .stacks.library import Cause as Cause
 
 TEMPORARY = Cause.CONNECTION, Cause.CONFLICT
@@ -18,10 +19,27 @@ class Doubt(Exception):
     def __init__(self, why: object, cause: Cause = Cause.OTHER) -> None:
         super().__init__(first_line(why))
         self.cause = cause
+        # Only these failures become rarer in smaller transactions.
+        self.is_collision = isinstance(why, BaseException) and is_collision(why)
 
 
 class Overtaken(Doubt):
     """Another member or an operator has changed the rows, which is no failure."""
+
+
+class TryLater(Exception):
+    """A handler or `on_bad` raises this if `record` cannot be saved yet, for example because its
+    parent row comes from another topic.
+
+    krc undoes the transaction, and saves the other partitions and the records before this one.
+    The record's partition waits, and is tried again.  If the same record still cannot be saved
+    after `retry_seconds`, run() raises StoreError.
+    """
+
+    # A TypeError for a missing argument would make the record a bad one, so run() checks it.
+    def __init__(self, record: Record | None = None) -> None:
+        super().__init__(record)
+        self.record = record
 
 
 class WrongFunction(TypeError):
@@ -62,17 +80,33 @@ def walk(
             left += links(error)
 
 
-def cause_of(error: BaseException) -> Cause | None:
-    """Returns None unless a driver has raised this exception."""
+def try_later_in(error: BaseException) -> TryLater | None:
+    return next((it for it in walk(members_of, error) if isinstance(it, TryLater)), None)
+
+
+def driver_of(error: BaseException) -> Library | None:
     if type(error) in OF_NO_DRIVER:  # the search for bad records examines many of these
         return None
     modules = {kind.__module__.partition(".")[0] for kind in type(error).__mro__}
     for library in LIBRARIES.values():
         if library.cause_of and (library.module in modules or library.has_raised(error)):
-            if is_named(error, "IntegrityError"):
-                return Cause.DUPLICATE
-            return Cause.BAD_DATA if is_named(error, "DataError") else library.cause_of(error)
+            return library
     return None
+
+
+def cause_of(error: BaseException) -> Cause | None:
+    """Returns None unless a driver has raised this exception."""
+    if not (driver := driver_of(error)) or not driver.cause_of:
+        return None
+    if (cause := driver.cause_of(error)) is Cause.EXHAUSTED:
+        return cause
+    if is_named(error, "IntegrityError"):
+        return Cause.DUPLICATE
+    return Cause.BAD_DATA if is_named(error, "DataError") else cause
+
+
+def is_collision(error: BaseException) -> bool:
+    return bool((driver := driver_of(error)) and driver.is_collision(error))
 
 
 def driver_errors(*errors: BaseException) -> Iterator[BaseException]:

@@ -13,7 +13,16 @@ from typing import Any
 from .. import errors
 from ._database import BEGIN, CURES, Action, Database
 from ._dialects import POSTGRESQL, SET_LABEL, SQLITE
-from ._failures import SAFE, Cause, Doubt, WrongFunction, driver_errors, has_cause, log
+from ._failures import (
+    SAFE,
+    Cause,
+    Doubt,
+    WrongFunction,
+    driver_errors,
+    has_cause,
+    log,
+    try_later_in,
+)
 
 Work = Callable[[Any], object]
 
@@ -40,7 +49,7 @@ class Calls:
     """The calls of the program's functions in one transaction.  `check` follows each of them."""
 
     def __init__(self, database: Database, check: Callable[[], None] | None = None) -> None:
-        self._database, self._stack, self._check = database, database.stack, check
+        self.database, self._stack, self._check = database, database.stack, check
         self.savepoint = Savepoint.ABSENT
 
     def call(
@@ -59,14 +68,14 @@ class Calls:
     def _set_savepoint(self) -> None:
         statement = f"{SAVEPOINT}; {SET_LABEL}" if self._stack.takes_label else SAVEPOINT
         if self.savepoint is Savepoint.ABSENT:
-            self._database.command(BEGIN, statement)
+            self.database.command(BEGIN, statement)
         elif self.savepoint is Savepoint.USED:  # the label of the first call may be rolled back
-            release_savepoint(self._database, f"; {statement}")
+            release_savepoint(self.database, f"; {statement}")
 
     def _run(self, work: Work) -> None:
         self._stack.before_handler()
         complaint = "a transaction is open: the handler has not returned"
-        with self._database.watchdog.watching(None, complaint):
+        with self.database.watchdog.watching(None, complaint):
             if (result := work(self._stack.db)) is not None:
                 refuse_unfinished(result)
             self._stack.after_handler()
@@ -74,7 +83,7 @@ class Calls:
             self._check()
 
     def _verify(self) -> None:
-        database, stack = self._database, self._stack
+        database, stack = self.database, self._stack
         if stack.has_committed():
             raise errors.StateError(ENDED)
         if (swallowed := stack.seen_errors()) and (doubt := database.doubt_about(*swallowed)):
@@ -85,9 +94,13 @@ class Calls:
             release_savepoint(database)
 
     def _recover(self, error: Exception, is_bad: Callable[[Exception], bool] | None) -> None:
-        database, raised = self._database, [error, *self._stack.seen_errors()]
+        database, raised = self.database, [error, *self._stack.seen_errors()]
         doubt = database.doubt_about(*raised)
         database.end_tasks()
+        if not doubt and (request := try_later_in(error)):
+            if has_committed(database, doubt, *raised):
+                raise errors.StateError(ENDED) from error
+            raise request
         if is_bad and not doubt and is_bad(error):
             self.savepoint = Savepoint.LOST if database.is_closed else self._undo(error)
             return
@@ -106,7 +119,7 @@ class Calls:
         except errors.Error:
             raise
         except Exception as failure:
-            self._database.raise_if_temporary(failure)
+            self.database.raise_if_temporary(failure)
             if not self._has_rolled_back(error):
                 raise errors.StateError(ENDED) from error
             return Savepoint.LOST
@@ -116,9 +129,9 @@ class Calls:
         """The savepoint is gone.  After a commit, another call would save records twice."""
         if (is_committed := self._stack.has_committed()) is not None:
             return not is_committed
-        if self._database.dialect is not SQLITE or not has_cause(error, Cause.DUPLICATE):
+        if self.database.dialect is not SQLITE or not has_cause(error, Cause.DUPLICATE):
             return False
-        return bool(self._database.execute(CHECK, SCHEMA_ROLLS_BACK).rows)
+        return bool(self.database.execute(CHECK, SCHEMA_ROLLS_BACK).rows)
 
 
 def call_handler(database: Database, work: Work) -> None:

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Literal, TypeVar
 
 from .. import STORED, CommittedOffset, Consumer, errors
+from ._deletions import is_subscribed
 from ._failures import Doubt, log
 from ._group import Group, Offsets
 from ._losses import UNREAD
-from ._marks import Identity, identity_of, is_marked, move_of
-from ._refusals import REASONS, doubtful_start, other_cluster, refusal
+from ._marks import Identity, identity_of, is_marked, is_of_other_client, move_of
+from ._refusals import REASONS, doubtful_start, other_cluster, refusal, renamed_start
 from ._retries import names_of
 from ._rules import Facts, Verdict, decide
 from ._source import TEMPORARY_ERRORS, Source, checkpoints_at, identify, partitions_of
@@ -77,8 +78,21 @@ class Placing:
         for topic in sorted({p[0] for p in places if p not in rows and p in offsets}):
             if topics[topic].is_doubtful:
                 log.warning("%s", doubtful_start(topics[topic], self._source.group))
+            elif former := self._former_topics(topics[topic], scout):
+                log.warning("%s", renamed_start(topics[topic], former, self._source.group))
             rows |= self._starts.insert(topic, offsets, rows, tables, scout())
         return rows
+
+    def _former_topics(self, facts: Facts, scout: Scout) -> list[str]:
+        """Returns the topics of which this one may be a restored copy.  Another client's commit
+        erases the mark that names the original."""
+        if facts.rows or not any(map(is_of_other_client, facts.offsets.values())):
+            return []
+        return [
+            name
+            for name in sorted(facts.all_rows)
+            if not is_subscribed(name, self._source.names) or not partitions_of(scout(), name)
+        ]
 
     def _check_cluster(self, facts: Facts, number: int, scout: Scout) -> None:
         """libkrc decides whether another cluster's row counts, but cannot name a service's cure."""

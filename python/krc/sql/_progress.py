@@ -5,12 +5,24 @@ is in `batches` and `losses`.  Any doubt ends that, and whatever a partition del
 placed again is dropped.
 """
 
+import bisect
 import contextlib
 from collections.abc import Callable, Iterable
 
-from .. import Batch, Consumer, Event, EventType, Position, Rebalance, Stats, errors
+from .. import (
+    Batch,
+    Consumer,
+    Event,
+    EventType,
+    Position,
+    Rebalance,
+    Record,
+    Stats,
+    errors,
+)
 from ._database import Database
 from ._deletions import Deletions
+from ._fetching import Fetching
 from ._group import Group
 from ._losses import UNREAD, losses_of, vanished_rows
 from ._placing import GroupOffsets, Placing
@@ -23,6 +35,14 @@ Call = Callable[[Database, list[Batch]], None]
 OF_GROUP = EventType.ASSIGNED, EventType.REVOKED, EventType.FENCED
 
 
+def part_before(record: Record, batch: Batch) -> Batch | None:
+    """Returns the batch without this record and the later ones of its partition."""
+    if (batch.topic, batch.partition) != (record.topic, record.partition):
+        return batch
+    count = bisect.bisect_left(batch.offsets(), record.offset)
+    return batch if count == len(batch) else batch[:count] if count else None
+
+
 class Progress:
     def __init__(
         self,
@@ -32,6 +52,7 @@ class Progress:
         stats: Stats | None,
         group_offsets: GroupOffsets,
         is_member: bool,
+        fetching: Fetching,
     ) -> None:
         self._consumer, self._source, self.starts, self._stats = consumer, source, starts, stats
         self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
@@ -39,6 +60,7 @@ class Progress:
         self.losses: list[Loss] = []
         self.moving: dict[Place, Row] = {}  # the rows of a transaction that has not committed
         self.must_place = True
+        self.fetching = fetching
         self._has_saved = False  # since the last copy to the group
         self._group = Group(consumer)
         self._placing = Placing(source, self._group, starts, group_offsets)
@@ -86,6 +108,34 @@ class Progress:
         self.must_place = True
         return failed
 
+    def hold_back(self, record: Record) -> None:
+        """Pauses the record's partition, and drops this record and the later ones.  If offsets may
+        have recurred, the earlier records go too, and the partition continues at its row."""
+        place = record.topic, record.partition
+        at = self._consumer.checkpoint(*place)._replace(next_offset=record.offset)
+        if any(loss[:2] == place for loss in self.losses):
+            at, self.losses = (
+                self.rows[place].checkpoint,
+                [x for x in self.losses if x[:2] != place],
+            )
+            self.batches = [b for b in self.batches if (b.topic, b.partition) != place]
+        self.batches = [part for batch in self.batches if (part := part_before(record, batch))]
+        self.moving = {}
+        self._consumer.pause(*place)
+        self._consumer.seek_checkpoint(*place, at)
+
+    def resume(self, place: Place) -> None:
+        """A partition that is not placed will be resumed when it is."""
+        if place in self.rows and self._position(place):
+            self._consumer.resume(*place)
+
+    def has_record(self, record: object) -> bool:
+        return isinstance(record, Record) and any(
+            (batch.topic, batch.partition) == (record.topic, record.partition)
+            and record.offset in batch.offsets()
+            for batch in self.batches
+        )
+
     def count_records(self) -> int:
         return sum(map(len, self.batches))
 
@@ -99,8 +149,9 @@ class Progress:
     def lag_of(self, place: Place) -> int | None:
         return now.lag if (now := self._position(place)) else 0
 
-    def may_have_backlog(self) -> bool:
-        return not self._consumer.ended and any(self.lag_of(place) != 0 for place in self.rows)
+    def may_have_backlog(self, is_paused: Callable[[Place], bool]) -> bool:
+        places = (place for place in self.rows if not is_paused(place))
+        return not self._consumer.ended and any(self.lag_of(place) != 0 for place in places)
 
     def is_stuck(self, place: Place, row: Row) -> bool:
         """Whether this member still has to move that row."""
@@ -109,14 +160,14 @@ class Progress:
         return now.lag != 0 or now.position != row.checkpoint.next_offset
 
     def _complete_row(self, place: Place) -> Row | None:
-        """Returns the partition's row if its last fetch has shown that everything is saved."""
+        """Returns the partition's row if a recent fetch has shown that everything is saved."""
         if place not in self.rows or place in self._unsaved():
             return None
         if not (now := self._position(place)) or now.position != now.high_watermark:
             return None
         # The position may include a batch that no poll has returned yet.
         is_at_end = self._consumer.checkpoint(*place).next_offset == now.high_watermark
-        return self.rows[place] if is_at_end else None
+        return self.rows[place] if is_at_end and self.fetching.is_recent(place) else None
 
     # ---- The database
 
@@ -172,6 +223,7 @@ class Progress:
         for place, row in rows.items():
             self._consumer.seek_checkpoint(*place, row.checkpoint)
             self._consumer.resume(*place)
+            self.fetching.note_seek(place)
             self._set_row(place, row)
 
     # ---- The group

@@ -5,6 +5,7 @@ from collections.abc import Callable
 
 from .. import errors
 from ._marks import identity_of
+from ._retries import NAMES_MAX
 from ._rules import Facts, Verdict
 
 ADDRESSES = "Add the brokers' addresses to each command"
@@ -149,4 +150,16 @@ def doubtful_start(facts: Facts, group: str) -> str:
         "may be saved again or skipped. To start over, "
         f"{migration(facts, str(facts.original), shlex.quote(group))}, and delete the rows of "
         f'"{facts.topic}" and the results that were saved from it. {ADDRESSES}'
+    )
+
+
+def renamed_start(facts: Facts, former: list[str], group: str) -> str:
+    names = ", ".join(f'"{name}"' for name in former[-NAMES_MAX:])
+    return (
+        f'group "{group}" starts "{facts.topic}" at another client\'s offsets, and krc_checkpoints '
+        f"has rows of topics that this member no longer reads, such as {names}; if "
+        f'"{facts.topic}" is a restored copy of such a topic, the records that the other client '
+        "has only read are skipped. In that case, stop all members, delete the rows of "
+        f'"{facts.topic}" and the results that were saved from it, and restore the group again '
+        "with --force"
     )

@@ -9,9 +9,10 @@ from dataclasses import dataclass
 from .. import Batch, Consumer, Stats, errors
 from ._bad_records import BadRecords, Handler, OnBad
 from ._database import Database
-from ._failures import Cause, Doubt, Overtaken
+from ._failures import Cause, Doubt, Overtaken, TryLater
 from ._handler import Probation
-from ._log import Warnings
+from ._later import Waits
+from ._log import SAFE, Warnings
 from ._progress import Progress
 from ._registry import RegistryGuard
 from ._retries import Retries
@@ -29,12 +30,17 @@ def is_integer(value: object) -> bool:
     return hasattr(value, "__index__") and not isinstance(value, bool)
 
 
+def now() -> float:
+    return time.monotonic()
+
+
 @dataclass
 class Settings:
     records: int
     retry_seconds: float
     interval_seconds: float
     max_bad_in_a_row: int | None
+    max_bad_share: float | None
 
     def __post_init__(self) -> None:
         if not is_integer(self.records):
@@ -53,6 +59,11 @@ class Settings:
                 raise TypeError(f"max_bad_in_a_row must be an int or None, not {limit!r}")
             if limit < 1:
                 raise errors.InvalidError("max_bad_in_a_row must be 1 or greater, or None")
+        if (share := self.max_bad_share) is not None:
+            if not hasattr(share, "__float__"):
+                raise TypeError(f"max_bad_share must be a number or None, not {share!r}")
+            if not 0 <= share <= 1:
+                raise errors.InvalidError("max_bad_share must be between 0 and 1, or None")
 
 
 @dataclass
@@ -72,6 +83,7 @@ class Run:
 
     def __post_init__(self) -> None:
         self._retries = Retries(self.settings.retry_seconds)
+        self._waits = Waits(self.settings.retry_seconds)
         self._watchdog = Watchdog(self.is_stopped)
         self._tables: Tables | None = None
         self._probation: Probation | None = None
@@ -89,7 +101,8 @@ class Run:
             self.settings.max_bad_in_a_row,
             part_max=2 * self.settings.records - 1,
             stats=self.stats,
-            has_backlog=self.progress.may_have_backlog,
+            has_backlog=lambda: self.progress.may_have_backlog(self._waits.is_paused),
+            share_max=self.settings.max_bad_share,
         )
 
     def until_the_end(self) -> None:
@@ -123,12 +136,16 @@ class Run:
     def _round(self) -> bool:
         progress = self.progress
         self._connected()
-        failure = self._gather()
+        for place in self._waits.take_due(time.monotonic(), progress.rows):
+            progress.resume(place)
+        with progress.fetching:
+            failure = self._gather()
         is_stopped = self.is_stopped()
-        has_ended = not progress.batches and self.consumer.ended
+        has_ended = not progress.batches and self.consumer.ended and not self._waits.has_paused()
         is_due = is_stopped or has_ended or time.monotonic() >= self._review_at
         self._save(is_due, failure)
         if is_due or progress.must_place:
+            progress.fetching.note_absence()
             has_sought = progress.place(self._connected())
             self._settle()
             if has_ended and progress.starts.is_waiting:
@@ -142,7 +159,7 @@ class Run:
     def _save(self, with_markers: bool, failure: errors.Error | None) -> None:
         """Raises a poll's `failure` afterwards.  Polls report it once, so no retry may drop it."""
         try:
-            if self._commit(with_markers):
+            if self._commit_what_is_ready(with_markers):
                 self._count_commit(succeeded=True)
                 self._sizes.note_commit()
                 self._settle()
@@ -155,6 +172,19 @@ class Run:
                 raise
         if failure is not None:
             raise failure
+
+    def _commit_what_is_ready(self, with_markers: bool) -> bool:
+        while True:
+            try:
+                return self._commit(with_markers)
+            except TryLater as request:
+                if (record := request.record) is None or not self.progress.has_record(record):
+                    raise TypeError(
+                        f"TryLater needs one of the handler's records, not {record!r}; {SAFE}"
+                    ) from request
+                row = self.progress.rows[record.topic, record.partition]
+                self._waits.begin(record, row, request, time.monotonic())
+                self.progress.hold_back(record)
 
     def _commit(self, with_markers: bool) -> bool:
         """Returns whether it has committed a transaction."""
@@ -276,7 +306,7 @@ class Run:
         if doubt.cause is Cause.CONNECTION:
             self._disconnect(is_reusable=False)
         self._save_at = 0
-        if shrinks := doubt.cause is Cause.CONFLICT and self.progress.count_records() > 1:
+        if shrinks := doubt.is_collision and self.progress.count_records() > 1:
             self._sizes.note_conflict()
         pause = self._retries.fail(doubt, self.progress.drop_unsaved(), time.monotonic(), shrinks)
         self._sleep(pause)
@@ -284,8 +314,8 @@ class Run:
             self._follow_the_ends()
 
     def _follow_the_ends(self) -> None:
-        """Only polls update the lag, so they go on without a database.  Their records are dropped,
-        and read again when the partitions are placed."""
+        """Only polls update the lag, so they continue without a database.  Their records are
+        dropped, and read again when the partitions are placed."""
         self.progress.drop_all()
         deadline = time.monotonic() + WAIT_SECONDS
         try:

@@ -28,7 +28,9 @@ class Search:
         self._starts = [0, *itertools.accumulate(map(len, batches))]
         self.count = self._starts[-1]
         self._earlier_distance = distance or self.count
-        self.bad: dict[int, Exception] = {}  # these records have failed alone
+        self.bad: set[int] = set()  # these records have failed alone
+        # These are bad, but their failure ends the transaction, so they get no further attempt.
+        self.proven: dict[int, Exception] = {}
         self._failed: dict[int, int] = {}  # the end of the shortest failed part at each start
         self._suspects = range(0)  # the latest failure comes from one of these
         self._guess: range | None = None  # the latest record that the handler had in hand
@@ -48,10 +50,12 @@ class Search:
         return self._batches[number][index - self._starts[number]]
 
     def part_at(self, start: int) -> range:
-        """Returns the part to try next.  It includes no part that has failed, so a search ends."""
+        """Returns the part to try next.  It includes no part that has failed, so a search ends,
+        unless it is a single record that gets another attempt."""
         stop = min(start + min(self._length_at(start), self._part_max), self.count)
         failed = self._failed.keys() & range(start, stop) if self._failed else ()
-        return range(start, min([stop, *(self._failed[index] - 1 for index in failed)]))
+        stop = min([stop, *(self._failed[index] - 1 for index in failed)])
+        return range(start, max(stop, start + 1))
 
     def _length_at(self, start: int) -> int:
         suspects = self._suspects
@@ -67,10 +71,12 @@ class Search:
         return index // len(self.bad) if self.bad else None
 
     def note_failure(self, part: range, error: Exception) -> None:
+        if part.start in self.bad:  # another attempt says nothing new about the other records
+            return
         self._failed[part.start] = part.stop
         self._suspects = self._named_by(error, part) or part
         if len(part) == 1:
-            self.bad[part.start] = error
+            self.bad.add(part.start)
 
     def _named_by(self, error: Exception, part: range) -> range:
         """A hint saves the halving, but its record must still fail alone.  A handler that writes

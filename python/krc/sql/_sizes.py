@@ -1,7 +1,7 @@
 """Chooses how many records a transaction gets.
 
 Members that change the same rows deadlock less often in small transactions.  A deadlock can cost a
-second, so each further conflict makes the size grow back more slowly.
+second, so each further one makes the size grow back more slowly.
 """
 
 SHRINK = 8

@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import threading
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor, wait
@@ -25,12 +26,15 @@ Result = TypeVar("Result")
 
 TEMPORARY_ERRORS = errors.TimedOutError, errors.InputOutputError
 GROUP_LENGTH_MAX = 255
+MERGED_RECORDS = 500
 GROUP_TIMEOUT_MS = 5000  # saving pauses while a copy to the group waits
 SETTINGS = (
     "auto.offset.reset",
+    "batch.merge.records",
     "bootstrap.servers",
     "default.api.timeout.ms",
     "enable.auto.commit",
+    "fetch.max.wait.ms",
     "group.id",
     "max.poll.records",
     "offset.store.file",
@@ -48,6 +52,7 @@ class Source:
         self.names: list[str] = []  # the subscribed topics and patterns
         self.cluster_id: str | None = None  # as a checkpoint has shown it
         self.max_poll_records = int(settings["max.poll.records"])
+        self.fetch_wait_seconds = int(settings["fetch.max.wait.ms"]) / 1000
         self._properties = dict(properties)
         self._properties["group.id"] = self.group
         if not 0 < len(self.group) <= GROUP_LENGTH_MAX:
@@ -67,11 +72,19 @@ class Source:
         stops = self._settings.get("auto.offset.reset", "").lower() in ("none", "error")
         timeout_ms = self._settings["default.api.timeout.ms"]
         return {
+            **({} if self._has_chosen_merging() else {"batch.merge.records": MERGED_RECORDS}),
             **self._properties,
             "auto.offset.reset": "none" if stops else "nearest",
             "commit.manual": True,
             "default.api.timeout.ms": GROUP_TIMEOUT_MS if timeout_ms == "60000" else timeout_ms,
         }
+
+    def _has_chosen_merging(self) -> bool:
+        """A file's 0 looks like the default."""
+        if self._file is None or self._settings["batch.merge.records"] != "0":
+            return self._settings["batch.merge.records"] != "0"
+        with open(self._file, "rb") as lines:
+            return any(re.match(rb"\s*batch\.merge\.records\b", line) for line in lines)
 
     @contextlib.contextmanager
     def scout(self, more: Properties | None = None) -> Iterator[Consumer]:

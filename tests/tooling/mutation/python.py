@@ -22,7 +22,7 @@ from python_mutants import definitions_in
 from run import read_explained
 
 # These need no other process and no real clock, so each test takes milliseconds.
-JUDGES = "rules", "fence", "transaction", "steps", "placing", "bad_records"
+JUDGES = "rules", "fence", "transaction", "steps", "placing", "bad_records", "proof"
 # The files, each with the definitions that are not mutated because they only wait for threads.
 FILES = {
     "_bad_records.py": (),
@@ -32,8 +32,10 @@ FILES = {
     "_deferred.py": (),
     "_deletions.py": (),
     "_failures.py": (),
+    "_fetching.py": (),
     "_group.py": (),
     "_handler.py": (),
+    "_later.py": (),
     "_losses.py": (),
     "_marks.py": (),
     "_placing.py": (),
@@ -43,6 +45,8 @@ FILES = {
     "_rules.py": (),
     "_run.py": (),
     "_search.py": (),
+    "_sequences.py": (),
+    "_share.py": (),
     "_sizes.py": (),
     "_source.py": {"in_one_thread"},
     "_start.py": (),

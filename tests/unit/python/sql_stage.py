@@ -26,6 +26,11 @@ def deadlock():
     raise sqlite3.OperationalError("database is locked")
 
 
+def collision():
+    """SQLite's only lock is a timeout, so this is PostgreSQL's deadlock."""
+    raise type("Error", (Exception,), {"__module__": "psycopg", "sqlstate": "40P01"})
+
+
 def error_in(place, kind=errors.CorruptError, offset=None):
     error = kind("it has failed")
     (error.topic, error.partition), error.offset = place, offset
@@ -155,7 +160,8 @@ class Reader(Client):
     def commit_exactly(self, offsets):
         self.stage.moment("copy")
         for place, offset in offsets.items():
-            self.stage.commit(place, *offset)
+            if place in self.stage.ends:
+                self.stage.commit(place, *offset)
 
     def unread(self):
         places = sorted((self.at.keys() & self.stage.ends) - self.failed - self.stage.leaderless)

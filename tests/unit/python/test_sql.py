@@ -318,3 +318,19 @@ def test_the_module_uses_only_the_public_interface():
     names = re.findall(r"\w+", re.sub(r" as \w+", "", " ".join(map(" ".join, imports))))
     assert "Consumer" in names and set(names) <= set(krc.__all__)
     assert not re.findall(r"(?:consumer|scout|batch|event)\._\w+", source)
+
+
+def test_a_partition_waits_inside_a_batch_for_another_topic(site, tmp_path):
+    def handler(db, batches):
+        for record in (record for batch in batches for record in batch):
+            value = int(record.value_bytes())
+            if value > 10 and (value - 10,) not in db.execute("SELECT * FROM saved").fetchall():
+                raise krc.sql.TryLater(record)
+            db.execute("INSERT INTO saved VALUES (?)", [value])
+
+    write_log(tmp_path / "logs", "a", ["1", "12", "3", "14"])
+    write_log(tmp_path / "logs", "b", ["11", "2", "13", "4"])
+    with krc.sql.Consumer({"log.dirs": tmp_path / "logs"}, site.connect) as consumer:
+        consumer.join("a", "b")
+        consumer.run(handler)
+    assert sorted(site.saved()) == [1, 2, 3, 4, 11, 12, 13, 14]

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import random
 import sqlite3
+import ssl
 from types import SimpleNamespace
 
 import pytest
@@ -34,6 +35,7 @@ def test_errors_that_blame_a_record():
     for error in (
         *(ValueError(), KeyError(), TypeError(), errors.DecodeError()),
         *(sqlite3.DataError(), sqlite3.IntegrityError(), of_driver("pymysql", 3819)),
+        *(state("44000"), state("54001"), of_driver("pymysql", 1369), of_driver("pymysql", 1526)),
         *(linked(Exception(), orig=kind()) for kind in (ValueError, LookupError, TypeError)),
         linked(RuntimeError(), cause=errors.DecodeError()),
         linked(RuntimeError(), cause=sqlite3.DataError()),
@@ -49,6 +51,8 @@ def test_errors_that_blame_a_record():
 def test_errors_that_blame_no_record():
     others = errors.InvalidError(), errors.UnknownSchemaError(), errors.SchemaError()
     others += ConnectionError(), WrongFunction(), state(DEADLOCK), state("42P01")
+    others += TimeoutError(), ssl.SSLError(), ssl.SSLCertVerificationError()  # it is a ValueError
+    others += of_driver("psycopg", name="DataError", sqlstate="2200H"), of_driver("pymysql", 167)
     for error in (
         *others,
         *(linked(ValueError(), context=it, suppress_context=True) for it in others),

@@ -2,6 +2,7 @@
 
 import contextlib
 import logging
+import time
 
 import logs
 import pytest
@@ -501,6 +502,25 @@ def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_run
     lost = () if is_running else (0, 1)  # a running service knows that it has saved everything
     assert sorted(life.query(query)) == [("sales", p, 4, None, "deleted") for p in lost]
     assert "do not follow" not in "".join(warnings(caplog))
+
+
+@pytest.mark.parametrize("how", ["join", "subscribe"])
+def test_records_that_come_and_go_while_the_handler_is_busy(life, monkeypatch, how):
+    def busy(db, batches):
+        save(db, batches)
+        if len(db.execute("SELECT * FROM saved").fetchall()) == 12:
+            time.sleep(0.6)
+            life.produce()
+            life.cluster.tell("delete sales")
+
+    monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0.05)
+    monkeypatch.setattr("sql_life.save", busy)
+    with life.serving(how, "sales", "t"):
+        marked = "SELECT * FROM krc_checkpoints WHERE token LIKE 'deleted-%'"
+        until(lambda: len(life.query(marked)) == 2)
+    assert sorted(life.query("SELECT partition_id, reason FROM krc_losses")) == [
+        (partition, "deleted") for partition in (0, 1)
+    ]
 
 
 def test_latest_reads_a_topic_that_appears_later(life):

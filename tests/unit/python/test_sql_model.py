@@ -2,6 +2,7 @@
 
 An episode may begin with a truncation or a recreation.  Consumers that outlive the episodes then
 run into faults, and at last one catches up.  Each record must be saved, set aside or lost once.
+Only the records with a trap may be set aside, although the database refuses others for a while.
 """
 
 import contextlib
@@ -15,6 +16,7 @@ import pytest
 from brokers import Cluster, committed
 
 import krc.sql
+from krc.sql.stacks.sqlite import Sqlite
 
 # By a value's remainder: the ways in which the handler fails for a bad record.
 TRAPS = {
@@ -23,6 +25,9 @@ TRAPS = {
     11: lambda db: db.execute("INSERT INTO traps VALUES (0, NULL, NULL)"),
     17: lambda db: db.execute("INSERT INTO traps VALUES (random(), 0, 'nobody')"),
 }
+
+# By a value's remainder: why the database refuses a sound record at first.
+RACE, CHANGED_COLUMN, LATE_PARENT = 7, 13, 20
 
 
 class Killed(BaseException):
@@ -51,7 +56,8 @@ class World:
         self.properties = cluster.properties | {"auto.offset.reset": policy}
         self.properties["batch.merge.records"] = 500 * (seed % 2)
         self.has_bad_records = seed % 4 < 2
-        self.idle = []
+        self.idle, self.transactions, self.statements = [], 0, 0
+        self.first_tries, self.waits = {}, Counter()
         self.run()
 
     # ---- The cluster
@@ -120,7 +126,12 @@ class World:
         world = self
 
         class Faulty(sqlite3.Connection):
+            def rollback(self):
+                world.transactions += 1
+                super().rollback()
+
             def commit(self):
+                world.transactions += 1
                 has_work = self.in_transaction
                 if has_work and world.strikes("crash"):
                     raise sqlite3.OperationalError("disk I/O error")
@@ -137,6 +148,31 @@ class World:
     def trap_of(self, value):
         return TRAPS.get(value % 23) if self.has_bad_records else None
 
+    def refuse_sound_record(self, db, record):
+        """A race lasts for one transaction, an outdated statement until krc drops it, and a parent
+        is late for two requests to wait."""
+        value = int(record.value_bytes())
+        if self.is_early(value):
+            if not self.has_bad_records:
+                self.wait(record)
+        elif (kind := value % 23) in (RACE, CHANGED_COLUMN) and self.has_bad_records:
+            now = self.transactions if kind == RACE else self.statements
+            if self.first_tries.setdefault(value, now) != now:
+                return
+        else:
+            return
+        db.execute("INSERT INTO traps VALUES (NULL, 0, NULL)")
+
+    def is_early(self, value):
+        return value % 23 == LATE_PARENT and self.waits[value] < 2
+
+    def wait(self, record):
+        self.waits[int(record.value_bytes())] += 1
+        raise krc.sql.TryLater(record)
+
+    def forget_statements(self):
+        self.statements += 1
+
     def is_locked(self):
         """A member that froze with SQLite's only write lock would have no successor."""
         with contextlib.closing(sqlite3.connect(self.path, timeout=0)) as db:
@@ -152,11 +188,15 @@ class World:
                     step()
             rows = [(int(value),) for batch in batches for value in batch.value_bytes()]
             db.executemany("INSERT INTO saved VALUES (?)", rows)
+            for record in itertools.chain(*batches):
+                self.refuse_sound_record(db, record)
             for trap in filter(None, (self.trap_of(value) for (value,) in rows)):
                 trap(db)
             suffer()
 
         def set_aside(db, record, _error):
+            if self.is_early(int(record.value_bytes())):
+                self.wait(record)
             db.execute("INSERT INTO aside VALUES (?)", [int(record.value_bytes())])
             suffer()
 
@@ -210,8 +250,10 @@ class World:
 
 
 @pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", 4))))
-def test_each_record_is_saved_once_or_lost_once(tmp_path, seed):
+def test_each_record_is_saved_once_or_lost_once(tmp_path, monkeypatch, seed):
     with Cluster() as cluster, contextlib.ExitStack() as stack:
         world = World(cluster, tmp_path / "db", seed, stack)
+        monkeypatch.setattr("krc.sql._later.PAUSE_SECONDS_MAX", 0)
+        monkeypatch.setattr(Sqlite, "forget_statements", lambda _: world.forget_statements())
         for _ in range(5):
             world.episode()

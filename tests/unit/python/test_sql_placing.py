@@ -2,10 +2,12 @@
 
 import contextlib
 import logging
+from types import SimpleNamespace
 
 import pytest
 from sql_stage import A, B, Stage, U, error_in
 
+import krc
 from krc import errors
 from krc.sql._deletions import is_subscribed
 from krc.sql._marks import Identity
@@ -299,6 +301,20 @@ def test_another_clients_offsets_in_a_copy_are_never_taken_silently(stage, caplo
     assert ("at another client's offsets" in caplog.text) == (not metadata)
 
 
+@pytest.mark.parametrize(
+    ("story", "warns"),
+    [("deleted", True), ("unsubscribed", True), ("still read", False), ("reset", False)],
+)
+def test_a_look_at_a_topic_that_was_restored_under_a_new_name(stage, caplog, story, warns):
+    stage.set_rows({A: 2, B: 2})
+    stage.create("u", 2)
+    stage.commit(U, 1, "krc-reset" if story == "reset" else "")
+    if story in ("deleted", "reset"):
+        stage.delete("t")
+    stage.open(topics="u" if story == "unsubscribed" else ("t", "u")).run()
+    assert stage.saved() == {U: [1]} and ('no longer reads, such as "t"' in caplog.text) == warns
+
+
 def test_a_faster_members_mark_does_not_turn_the_warning_into_a_refusal(stage):
     cut_over(stage, "old.t")
     stage.commit(("old.t", 0), 1)
@@ -485,6 +501,54 @@ def test_a_deleted_topic_is_no_loss_if_its_owner_has_saved_everything(stage, sto
     stage.set_rows({A: 0, B: 0})
     assert [loss[:2] for loss in stage.run(stage.later, *steps).losses()] == lost
     assert not stage.query("SELECT * FROM krc_checkpoints WHERE token NOT LIKE 'deleted-%'")
+
+
+def with_fetch_ages(stage, age_of):
+    def samples():
+        stage.moment("samples")
+        name = "krc_partition_fetch_age_seconds"
+        return [krc.Sample(name, *it, age_of(it)) for it in (A, B)] + [krc.Sample("x", *A, 0)]
+
+    counters = dict.fromkeys(("count_commit", "set_saved"), lambda *_: None)
+    stage.set_rows({A: 0, B: 0})
+    return stage.open(stats=SimpleNamespace(samples=samples, **counters))
+
+
+@pytest.mark.parametrize(("age", "lost"), [(6.5, []), (6.6, [A])])
+def test_an_old_high_watermark_proves_nothing(stage, age, lost):
+    with_fetch_ages(stage, lambda place: age if place == A else 0)
+    stage.run(lambda: stage.delete("t"), *[stage.later] * 4)
+    assert [loss[:2] for loss in stage.losses()] == lost
+
+
+@pytest.mark.parametrize(
+    ("busy", "last_fetch", "is_lost"),
+    [(0.4, 0, False), (0.6, -0.6, True), (0.6, 0.2, True), (0.6, 0.3, False), (3, -3, True)],
+)
+@pytest.mark.parametrize("is_revoked", [False, True])
+def test_a_fetch_must_have_followed_a_slow_handler(stage, busy, last_fetch, is_lost, is_revoked):
+    """`last_fetch` counts from the end of the handler."""
+
+    def work():
+        stage.later(busy)
+        stage.delete("t")
+        fetched_at.append(stage.now + last_fetch)
+
+    def revoke():
+        for place in (A, B) if is_revoked else ():
+            stage.announce("REVOKED", place)
+
+    fetched_at = []
+    with_fetch_ages(stage, lambda _: stage.now - fetched_at[0]).at("handler", None, work)
+    review = lambda: (stage.produce(), stage.later(busy // 3 * 3))  # noqa: E731
+    stage.run(None, review, revoke, lambda: stage.later(2.5), *[stage.later] * 3)
+    assert len(stage.losses()) == 2 * is_lost
+
+
+def test_a_slow_start_does_not_outdate_the_fetches_after_it(stage):
+    with_fetch_ages(stage, lambda _: stage.now - 1).at("seek", lambda: stage.later(1))
+    assert not stage.run(lambda: stage.delete("t"), *[stage.later] * 4).losses()
+    assert stage.count("samples") == 1
 
 
 def test_a_member_leaves_the_owner_two_reviews_to_declare_a_partition_complete(stage):

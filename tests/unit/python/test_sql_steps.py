@@ -9,7 +9,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from sql_stage import A, B, Stage, U, deadlock, error_in
+from sql_stage import A, B, Stage, U, collision, deadlock, error_in
 
 import krc.sql
 from krc import EventType, errors
@@ -259,12 +259,13 @@ def test_all_connections_of_a_run_share_its_warnings(stage, monkeypatch, caplog)
 def test_transactions_shrink_after_a_conflict_and_grow_back(stage):
     limits = []
     stage.ends = {A: 56, B: 0}
-    stage.at("handler", deadlock, lambda: limits.append(stage.reader.max_poll_records))
+    stage.at("handler", collision, lambda: limits.append(stage.reader.max_poll_records))
     assert stage.run(records=16).sizes == [16, 2, 2, 2, 2, 4, 4, 8, 16, 16] and limits == [2]
 
 
-def test_a_lost_connection_shrinks_nothing(stage):
-    stage.at("handler", stage.cut)
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_a_lost_connection_or_a_timeout_shrinks_nothing(stage, is_lost):
+    stage.at("handler", stage.cut if is_lost else deadlock)
     assert stage.run(records=4).sizes == [4, 4]
 
 
@@ -282,7 +283,7 @@ def test_each_conflict_slows_the_growth():
 
 def test_a_row_gets_three_chances_in_smaller_transactions(stage):
     stage.ends = {A: 2, B: 0}
-    stage.at("handler", *[lambda: (stage.later(), deadlock())] * 4)
+    stage.at("handler", *[lambda: (stage.later(), collision())] * 4)
     with pytest.raises(errors.StoreError, match="retry_seconds"):
         stage.run(records=9999, retry_seconds=1)
     assert stage.sizes == [2] * 4
@@ -550,6 +551,23 @@ def test_wrong_settings(stage, name):
             stage.run(**{name: value})
     with pytest.raises(errors.InvalidError, match=name):
         stage.run(**{name: 0 if name == "records" else -1})
+
+
+@pytest.mark.parametrize(
+    ("given", "line", "merged"),
+    [
+        (None, None, 500),
+        (0, None, 0),
+        (None, "# batch.merge.records=0", 500),
+        (None, " batch.merge.records = 0", None),
+        (None, "batch.merge.records=7", None),
+    ],
+)
+def test_batches_are_merged_unless_the_program_has_chosen(stage, tmp_path, given, line, merged):
+    stage.properties |= {} if given is None else {"batch.merge.records": given}
+    (tmp_path / "file").write_text(f"client.id=a\n{line}\n")
+    stage.open(config_file=line and tmp_path / "file")
+    assert stage.reader.properties.get("batch.merge.records") == merged
 
 
 def test_wrong_calls(stage):

@@ -318,6 +318,14 @@ def test_the_causes_of_errors():
     assert [str(Doubt(it)) for it in (OSError(), "one\ntwo")] == ["OSError", "one"]
 
 
+def test_only_deadlocks_and_serialization_failures_are_collisions():
+    collisions = state(DEADLOCK), state("40001"), of_driver("psycopg2", pgcode="40001")
+    collisions += of_driver("asyncpg", sqlstate=DEADLOCK), of_driver("MySQLdb", 1213)
+    others = state("55P03"), state("57014"), of_driver("pymysql", 1205), ValueError(1213), "text"
+    assert all(Doubt(it).is_collision for it in (*collisions, of_driver("pymysql", 1020)))
+    assert not any(Doubt(it).is_collision for it in others)
+
+
 @pytest.mark.parametrize(("module", "causes"), [("asyncpg.pool", [Cause.CONNECTION]), ("app", [])])
 def test_only_a_timeout_inside_the_driver_is_one_of_the_database(module, causes):
     with contextlib.suppress(TimeoutError):

@@ -7,7 +7,7 @@ from typing import Any
 from ... import errors
 from .base import Adapter, Result, Stack, Values, Wait, is_a, is_named
 from .library import Cause, Library
-from .postgresql import cause_of_state
+from .postgresql import cause_of_state, is_collision
 
 CLOSE_SECONDS = 5
 TRANSPORTS = "asyncio", "async_timeout", "ssl", "uvloop"
@@ -48,6 +48,9 @@ class Asyncpg(Stack):
         self._transaction = self.db.transaction()
         self._wait(self._transaction.start)
 
+    def forget_statements(self) -> None:
+        self._wait(self.db.reload_schema_state)
+
     def commit(self) -> None:
         transaction, self._transaction = self._transaction, None
         self._wait(transaction.commit)
@@ -80,6 +83,11 @@ class AsyncpgAdapter(Adapter):
     def prepare(self) -> None:
         if self.db.autocommit:
             self.db.set_isolation_level(None)  # the server's default
+
+    def forget_statements(self) -> None:
+        self.db.run_async(lambda driver: driver.reload_schema_state())
+        if cache := self.db._prepared_statement_cache:
+            cache.clear()
 
     def is_lost(self) -> bool:
         return bool(self.db.driver_connection.is_closed())
@@ -114,6 +122,7 @@ Library(
     oldest="0.28",
     cause_of=cause_of,
     has_raised=has_raised,
+    is_collision=is_collision,
     open_async=lambda db, wait: Asyncpg(db, wait) if is_a(db, "asyncpg") else None,
     open_adapted=lambda db, adapter: AsyncpgAdapter(adapter) if is_a(db, "asyncpg") else None,
 ).register()

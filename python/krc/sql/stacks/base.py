@@ -48,6 +48,11 @@ class Stack(abc.ABC):
     def begin(self) -> None:
         return  # in the DB-API, the first statement begins a transaction
 
+    def forget_statements(self) -> None:
+        """A prepared statement keeps the types of its values after ALTER TABLE.  Most drivers
+        prepare none, or drop them at a rollback."""
+        return
+
     def commit(self) -> None:
         self.db.commit()
 

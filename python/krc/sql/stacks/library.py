@@ -15,6 +15,7 @@ class Cause(enum.Enum):
     CONNECTION = enum.auto()  # it is lost, or leads to a server that is now a standby
     DUPLICATE = enum.auto()  # a violated constraint, or a table that was created meanwhile
     BAD_DATA = enum.auto()  # the database or its driver rejects a value
+    EXHAUSTED = enum.auto()  # a sequence has no further value, which no record is to blame for
     TRIGGER = enum.auto()  # the application's own SQL has raised it, so only that knows why
     DENIED = enum.auto()
     NO_TABLE = enum.auto()
@@ -35,6 +36,8 @@ class Library(NamedTuple):
     version: str = "__version__"  # the module's attribute
     cause_of: Callable[[BaseException], Cause] | None = None  # only drivers have one
     has_raised: Callable[[BaseException], bool | None] = decline  # this built-in exception
+    # Whether one of its errors is a deadlock or a serialization failure.
+    is_collision: Callable[[BaseException], bool | None] = decline
     # These get the result of connect().  `open` also gets that function.
     open: Callable[[Any, object], Stack | None] = decline
     open_async: Callable[[Any, Wait], Stack | None] = decline

@@ -23,6 +23,9 @@ CAUSES: dict[object, Cause] = {
     1146: Cause.NO_TABLE,  # ER_NO_SUCH_TABLE
     1054: Cause.NO_COLUMN,  # ER_BAD_FIELD_ERROR
     1644: Cause.TRIGGER,  # ER_SIGNAL_EXCEPTION
+    167: Cause.EXHAUSTED,  # MariaDB's HA_ERR_AUTOINC_ERANGE
+    1467: Cause.EXHAUSTED,  # ER_AUTOINC_READ_FAILED
+    4084: Cause.EXHAUSTED,  # MariaDB's ER_SEQUENCE_RUN_OUT
     # Not every driver raises DataError or IntegrityError for these.
     1048: Cause.BAD_DATA,  # ER_BAD_NULL_ERROR
     1241: Cause.BAD_DATA,  # ER_OPERAND_COLUMNS, for a list in place of a value
@@ -32,8 +35,10 @@ CAUSES: dict[object, Cause] = {
     1365: Cause.BAD_DATA,  # ER_DIVISION_BY_ZERO
     1366: Cause.BAD_DATA,  # ER_TRUNCATED_WRONG_VALUE_FOR_FIELD
     1367: Cause.BAD_DATA,  # ER_ILLEGAL_VALUE_FOR_TYPE
+    1369: Cause.BAD_DATA,  # ER_VIEW_CHECK_FAILED
     1411: Cause.BAD_DATA,  # ER_WRONG_VALUE_FOR_TYPE
     1525: Cause.BAD_DATA,  # ER_WRONG_VALUE
+    1526: Cause.BAD_DATA,  # ER_NO_PARTITION_FOR_GIVEN_VALUE
     1690: Cause.BAD_DATA,  # ER_DATA_OUT_OF_RANGE
     3140: Cause.BAD_DATA,  # MySQL's ER_INVALID_JSON_TEXT
     3141: Cause.BAD_DATA,  # MySQL's ER_INVALID_JSON_TEXT_IN_PARAM
@@ -94,12 +99,17 @@ def cause_of(error: BaseException) -> Cause:
     return CAUSES.get(code, Cause.OTHER)
 
 
+def is_collision(error: BaseException) -> bool:
+    return error.args[:1] in ((1020,), (1213,))
+
+
 Library(
     "pymysql",
     "PyMySQL",
     oldest="1.0",
     version="VERSION",
     cause_of=cause_of,
+    is_collision=is_collision,
     open=lambda db, _: PyMySQL(db) if is_a(db, "pymysql.connections") else None,
 ).register()
 Library(
@@ -108,6 +118,7 @@ Library(
     oldest="2.1",
     version="version_info",
     cause_of=cause_of,
+    is_collision=is_collision,
     open=lambda db, _: Mysqlclient(db) if is_a(db, "MySQLdb.connections") else None,
 ).register()
 Library(

@@ -24,8 +24,11 @@ CAUSES = {
     "42P05": Cause.POOLER,  # duplicate_prepared_statement
     "26000": Cause.POOLER,  # invalid_sql_statement_name
     "42804": Cause.BAD_DATA,  # datatype_mismatch, such as a bool for an integer
+    "44000": Cause.BAD_DATA,  # with_check_option_violation, of a view
+    "2200H": Cause.EXHAUSTED,  # sequence_generator_limit_exceeded
     "P0001": Cause.TRIGGER,  # raise_exception
     "54000": Cause.BAD_DATA,  # program_limit_exceeded, such as a value too long for an index
+    "54001": Cause.BAD_DATA,  # statement_too_complex, such as JSON that is nested too deeply
 }
 
 
@@ -36,9 +39,17 @@ def cause_of_state(sqlstate: str | None, server_function: str | None) -> Cause:
     return CAUSES.get(sqlstate or "", Cause.OTHER)
 
 
+def sqlstate_of(error: BaseException) -> str | None:
+    return getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
+
+
+def is_collision(error: BaseException) -> bool:
+    return sqlstate_of(error) in ("40001", "40P01")
+
+
 def cause_in_psycopg(error: BaseException) -> Cause:
     """For psycopg 3 and 2."""
-    sqlstate = getattr(error, "sqlstate", None) or getattr(error, "pgcode", None)
+    sqlstate = sqlstate_of(error)
     if not sqlstate and is_named(error, "ProgrammingError") and " adapt type " in str(error):
         return Cause.BAD_DATA
     return cause_of_state(sqlstate, getattr(getattr(error, "diag", None), "source_function", None))
@@ -50,19 +61,19 @@ class ReturnFilter:
 
     installing = threading.Lock()
 
-    def __init__(self, take_back: Callable[..., object], do_nothing: Callable[[], object]) -> None:
-        self._take_back, self._do_nothing = take_back, do_nothing
+    def __init__(self, take_back: Callable[..., object], instead: Callable[[Any], object]) -> None:
+        self._take_back, self._instead = take_back, instead
         self.returned: weakref.WeakSet[Any] = weakref.WeakSet()
 
     def __call__(self, conn: object, *arguments: object, **named: object) -> object:
         if conn in self.returned:
-            return self._do_nothing()
+            return self._instead(conn)
         return self._take_back(conn, *arguments, **named)
 
 
-def ignore_return(db: object, pool: object, method: str, do_nothing: Callable[[], object]) -> None:
-    """`db` must be closed, so that the pool never lends it again."""
+def divert_return(db: object, pool: object, method: str, instead: Callable[[Any], object]) -> None:
+    """The pool must never lend `db` again."""
     with ReturnFilter.installing:
         if not isinstance(found := getattr(pool, method), ReturnFilter):
-            setattr(pool, method, found := ReturnFilter(found, do_nothing))
+            setattr(pool, method, found := ReturnFilter(found, instead))
         found.returned.add(db)

@@ -6,7 +6,7 @@ from typing import Any
 
 from .base import Result, Stack, Values, Wait, is_a, is_kept_elsewhere
 from .library import Library
-from .postgresql import IDLE, IN_TRANSACTION, cause_in_psycopg, ignore_return
+from .postgresql import IDLE, IN_TRANSACTION, cause_in_psycopg, divert_return, is_collision
 
 
 class Psycopg(Stack):
@@ -35,8 +35,8 @@ class Psycopg(Stack):
         method(*arguments)
 
     @staticmethod
-    def _do_nothing() -> object:
-        return None
+    def _finish(db: Any) -> object:
+        return db.pgconn.finish()  # with `close_returns`, close() would leave it open
 
     def prepare(self) -> None:
         # A pooler announces a process id of its own.  Without one, the server may keep its plans.
@@ -78,19 +78,24 @@ class Psycopg(Stack):
         if pool is None:
             return self._call(self.db.close)
         self._cursor = None
-        if not is_reusable or is_kept_elsewhere(self, "db"):
-            return self._discard(pool)
+        is_kept = is_kept_elsewhere(self, "db")
         try:
-            self._set_autocommit(self._had_autocommit)
+            if is_reusable:
+                self._set_autocommit(self._had_autocommit)
+            else:
+                self.db.pgconn.finish()
         finally:
-            self._call(pool.putconn, self.db)
+            self._call(pool.putconn, self._stand_in(pool) if is_kept else self.db)
 
-    def _discard(self, pool: Any) -> None:
-        """The program may still use or return its object, so the pool gets a closed copy."""
-        self.db.pgconn.finish()  # with `close_returns`, close() would leave it open
+    def _stand_in(self, pool: Any) -> object:
+        """The program may still use or return its connection, so that leaves the pool.  The pool
+        gets a closed copy, which it replaces."""
         method = "_putconn" if hasattr(pool, "_putconn") else "putconn"  # before version 3.2
-        ignore_return(self.db, pool, method, self._do_nothing)
-        self._call(pool.putconn, copy.copy(self.db))
+        divert_return(self.db, pool, method, self._finish)
+        closed = copy.copy(self.db)
+        closed.pgconn = type(self.db.pgconn).connect_start(b"=")  # a syntax error opens no socket
+        closed.pgconn.finish()
+        return closed
 
     def is_lost(self) -> bool:
         return bool(self.db.broken)
@@ -110,8 +115,8 @@ class AsyncPsycopg(Psycopg):
         self._wait(lambda: method(*arguments))
 
     @staticmethod
-    async def _do_nothing() -> None:
-        return None
+    async def _finish(db: Any) -> None:
+        db.pgconn.finish()
 
     def execute(self, statement: str, values: Values = ()) -> Result:
         async def run() -> Result:
@@ -138,6 +143,7 @@ Library(
     "psycopg",
     oldest="3.1",
     cause_of=cause_in_psycopg,
+    is_collision=is_collision,
     open=lambda db, _: Psycopg(db) if is_a(db, "psycopg") else None,
     open_async=open_async,
     open_adapted=open_adapted,

@@ -5,7 +5,7 @@ from typing import Any
 
 from .base import Result, Stack, Values, is_a, result_of
 from .library import Library
-from .postgresql import IN_TRANSACTION, cause_in_psycopg, ignore_return
+from .postgresql import IN_TRANSACTION, cause_in_psycopg, divert_return, is_collision
 
 
 class Psycopg2(Stack):
@@ -28,7 +28,7 @@ class Psycopg2(Stack):
         self.db.close()
         if self._pool is not None:
             self._pool.putconn(self.db)  # the pool opens another connection when it needs one
-            ignore_return(self.db, self._pool, "putconn", lambda: None)
+            divert_return(self.db, self._pool, "putconn", lambda _: None)
 
     def can_check_label(self) -> bool:
         return bool(self.db.info.transaction_status == IN_TRANSACTION)
@@ -44,4 +44,11 @@ def open_stack(db: Any, connect: object) -> Stack | None:
     return Psycopg2(db, lender if is_a(lender, "psycopg2.pool", "AbstractConnectionPool") else None)
 
 
-Library("psycopg2", "psycopg2", oldest="2.9", cause_of=cause_in_psycopg, open=open_stack).register()
+Library(
+    "psycopg2",
+    "psycopg2",
+    oldest="2.9",
+    cause_of=cause_in_psycopg,
+    is_collision=is_collision,
+    open=open_stack,
+).register()

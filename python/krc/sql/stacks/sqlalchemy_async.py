@@ -31,6 +31,9 @@ class InGreenlet(Stack):
     def begin(self) -> None:
         self._run(self._plain.begin)
 
+    def forget_statements(self) -> None:
+        self._run(self._plain.forget_statements)
+
     def use_warnings(self, warnings: Warnings) -> None:
         self._plain.use_warnings(warnings)
 

@@ -53,6 +53,9 @@ class Connection(Stack):
         self._driver.begin()
         self._strays.start()
 
+    def forget_statements(self) -> None:
+        self._driver.forget_statements()
+
     def before_handler(self) -> None:
         self._observer.before_handler()
 
