@@ -43,6 +43,7 @@
 #define FIND_TABLE "SELECT 1 FROM sqlite_master WHERE name = $1"
 #define BEFORE_UPDATE ""
 #define BEFORE_CREATE ""
+#define FIND_PRIVILEGE "SELECT 1"
 #else
 #define BEGIN "BEGIN"
 #define SERIAL "BIGINT GENERATED ALWAYS AS IDENTITY"
@@ -52,6 +53,7 @@
 #define BEFORE_UPDATE "SET LOCAL idle_in_transaction_session_timeout = '10s'"
 /* Two members must not create a table at once.  The number is "krc". */
 #define BEFORE_CREATE "SELECT pg_advisory_xact_lock(7041635)"
+#define FIND_PRIVILEGE "SELECT 1 WHERE has_any_column_privilege('krc_losses', 'INSERT')"
 #endif
 
 struct row {
@@ -69,14 +71,25 @@ struct share {
     int64_t stuck_since_ms; /* since when its transactions have failed; 0: they have not */
 };
 
-/* The last three end the run, except that a bad record in `save` can be set aside. */
-enum failure { NO_FAILURE, TEMPORARY, BAD_RECORD, BAD_STATEMENT, FINAL };
+/* Those after TEMPORARY end the run, except that a bad or refused record can be set aside. */
+enum failure {
+    NO_FAILURE,
+    TEMPORARY,
+    BAD_RECORD,     /* the handler or the decoder has rejected it */
+    REFUSED_RECORD, /* the database has rejected it */
+    BAD_STATEMENT,
+    FINAL,
+};
 
-/* A record that waits for `save`. */
+/* A record of the open transaction, or a loss between its records. */
 struct pending_record {
     struct krc_batch_info info;
     struct krc_record record;
+    struct krc_event *loss; /* NULL for a record */
+    bool has_failed_alone;
 };
+
+enum { SHARE_WINDOW = 500 }; /* max_bad_share applies to this many records */
 
 /* The records that were set aside. */
 struct bad_records {
@@ -85,7 +98,10 @@ struct bad_records {
     const char *topic;  /* with `partition`, the last one that `offsets` names */
     int32_t partition;
     int64_t unreported;
-    char last[1024]; /* why the last record is bad, and where it is */
+    int64_t seen;              /* all records, but only with max_bad_share */
+    bool is_bad[SHARE_WINDOW]; /* for the latest of them, by `seen` modulo the size */
+    int in_window;             /* how many of these are true */
+    char last[1024];           /* why the last record is bad, and where it is */
 };
 
 struct saver {
@@ -103,8 +119,9 @@ struct saver {
     size_t share_count, row_count;
     int64_t failing_since_ms, begin_at_ms, review_at_ms;
     int copy_failures;
-    int full_at;  /* options.records, or fewer after a failure */
-    int poll_max; /* the program's max.poll.records */
+    bool must_shrink; /* a smaller transaction may avoid the current failure */
+    int full_at;      /* options.records, or fewer after such a failure */
+    int poll_max;     /* the program's max.poll.records */
 
     struct database *database;
     bool has_session, has_tables, in_transaction, in_save;
@@ -113,7 +130,10 @@ struct saver {
 
     struct pending_record *pending;
     krc_batch **batches; /* they have the bytes of the pending records */
-    size_t pending_count, batch_count, pending_bytes;
+    size_t pending_count, batch_count;
+    size_t tried_count,
+        untried_bytes; /* `save` has had the first pending records, but not the rest */
+    bool is_rehearsal; /* the transaction has suspects, and must be repeated */
     struct bad_records bad, committed_bad; /* with and without the open transaction */
     int64_t report_at_ms;
 
@@ -165,6 +185,7 @@ static void db_check_deferred_constraints(saver *s);
 /* statements.c */
 static void queue_statement(saver *s, const char *sql, const struct saver_value *values);
 static void begin(saver *s);
+static void begin_again(saver *s); /* rolls back first */
 static void commit(saver *s);
 
 /* rows.c */
@@ -190,7 +211,9 @@ static void place_topic(saver *s, const struct row *own);
 
 /* records.c */
 static void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info);
+static void add_loss(saver *s, const struct krc_event *e);
 static void save_pending(saver *s);
+static void finish_pending(saver *s);
 static bool awaits_good_record(const saver *s);
 static void settle_bad_records(saver *s);
 static void report_bad_records(saver *s);
@@ -243,11 +266,14 @@ void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info *info)
                     (long long)info->next_offset - 1);
     if (s->failure != NO_FAILURE)
         return;
-    if (!was_retried(s, info))
+    if (!was_retried(s, info)) {
         warn_of_unread(s, info, unread);
-    else if (s->statement_count != statements_before)
+        /* This commits nothing.  Without it, a later krc_retry would also repeat this batch. */
+        (void)KAFKA(krc_ack, s->member, info->topic, info->partition, info->next_offset);
+    } else if (s->statement_count != statements_before) {
         saver_retry(
             s, "the batch will be delivered again, as after krc_retry, so its writes are undone");
+    }
 }
 
 /* ==== decoding.c ==== */
@@ -281,7 +307,7 @@ const char *saver_decode_with(saver *s, const struct saver_decoding *calls,
     if (rc == KRC_E_CORRUPT && krc_error_kind(&s->error) != KRC_KIND_UNUSABLE_SCHEMA)
         saver_bad(s, s->error.message);
     else if (rc == KRC_E_TIMEOUT || rc == KRC_E_INTERRUPTED)
-        saver_retry(s, s->error.message);
+        set_failure(s, TEMPORARY, "%s", s->error.message);
     else if (rc < 0)
         saver_fail(s, s->error.message);
     return json;
@@ -374,7 +400,7 @@ void follow_group(saver *s, const struct krc_event *event)
     if (share->is_revoked)
         return;
     if (share->state == UNSAVED)
-        saver_retry(s, "the partition has moved to another member");
+        set_failure(s, TEMPORARY, "the partition has moved to another member");
     share->state = event->type == KRC_EVENT_ASSIGNED ? UNPLACED : GONE;
     share->stuck_since_ms = 0;
 }
@@ -416,8 +442,8 @@ static void take_events(saver *s)
             follow_group(s, &e);
         } else if (e.type != KRC_EVENT_NOTE && e.type != KRC_EVENT_CAUGHT_UP && e.from >= 0 &&
                    admit(s, e.topic, e.partition)) {
-            save_pending(s); /* those records came before the loss */
-            record_loss(s, &e);
+            add_loss(s, &e);
+            save_pending(s);
         }
 }
 
@@ -467,7 +493,7 @@ static int gather(saver *s, int timeout_ms)
             add_pending(s, batch, &info);
         else
             handle_batch(s, batch, &info);
-        room = s->pending_bytes < PENDING_BYTES_MAX ? room - info.records : 0;
+        room = s->untried_bytes < PENDING_BYTES_MAX ? room - info.records : 0;
     }
     save_pending(s);
     if (room <= 0 || (info.topic != NULL && has_lag(s, info.topic, info.partition)))
@@ -494,17 +520,20 @@ static int fill_transaction(saver *s)
     return rc;
 }
 
-/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait. */
+/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait.  They do not
+ * help against a timeout or a lost connection. */
 static void end_transaction(saver *s, bool moves_all)
 {
     bool adapts = s->in_transaction && s->options.save != NULL;
     int growth = s->full_at / 8 + 1, room = s->options.records - s->full_at;
+    finish_pending(s);
     commit_positions(s, moves_all);
     settle_bad_records(s);
     if (adapts && s->failure == NO_FAILURE)
         s->full_at += growth < room ? growth : room;
-    else if (adapts)
+    else if (adapts && s->must_shrink)
         s->full_at = s->full_at / 8 + 1;
+    s->must_shrink = false;
 }
 
 /* ---- Rounds ---------------------------------------------------------------------------------- */
@@ -644,6 +673,8 @@ static const char *mistake_in(const struct saver_options *o)
         return "set either `database` or `db`";
     if ((o->save == NULL) == (o->handle == NULL))
         return "set either `save` or `handle`";
+    if (!(o->max_bad_share >= 0 && o->max_bad_share <= 1))
+        return "`max_bad_share` must be between 0 and 1";
     return o->bad != NULL && o->save == NULL ? "`bad` needs `save` in place of `handle`" : NULL;
 }
 
@@ -915,7 +946,11 @@ void place_topic(saver *s, const struct row *own)
 
 #ifndef SAVER_SQLITE
 
-enum { PREPARED_MAX = 32 };
+enum {
+    PREPARED_MAX = 32,
+    SOCKET_BYTES = 64 << 10, /* what a server's socket takes while nobody reads it */
+    MESSAGE_BYTES = 50,      /* roughly what the protocol adds to a statement's values */
+};
 
 struct prepared {
     char *sql, name[32];
@@ -932,6 +967,8 @@ struct database {
     struct prepared named[PREPARED_MAX], unnamed;
     int named_count;
     int64_t sent, received; /* the commands of all pipelines, and their results */
+    size_t queued_bytes;    /* of the current pipeline */
+    bool has_table_locks;   /* the server has parsed the handler's statements of this attempt */
 };
 
 /* ---- Values and results ---------------------------------------------------------------------- */
@@ -982,20 +1019,22 @@ static enum failure failure_of(saver *s, const PGresult *result)
         const char *prefix; /* of the SQLSTATE */
         enum failure failure;
     } states[] = {
-        {"40001", TEMPORARY},  /* a serialization failure */
-        {"40P01", TEMPORARY},  /* a deadlock */
-        {"55P03", TEMPORARY},  /* lock_timeout */
-        {"57014", TEMPORARY},  /* statement_timeout */
-        {"25006", TEMPORARY},  /* the server is read-only */
-        {"22", BAD_RECORD},    /* invalid data */
-        {"23", BAD_RECORD},    /* a violated constraint */
-        {"44", BAD_RECORD},    /* a view's CHECK OPTION */
-        {"54000", BAD_RECORD}, /* a value is too large, for example for an index */
-        {"54001", BAD_RECORD}, /* a value is nested too deeply */
+        {"40001", TEMPORARY},      /* a serialization failure */
+        {"40P01", TEMPORARY},      /* a deadlock */
+        {"55P03", TEMPORARY},      /* lock_timeout */
+        {"57014", TEMPORARY},      /* statement_timeout */
+        {"25006", TEMPORARY},      /* the server is read-only */
+        {"2200H", BAD_STATEMENT},  /* a sequence is exhausted */
+        {"22", REFUSED_RECORD},    /* invalid data */
+        {"23", REFUSED_RECORD},    /* a violated constraint */
+        {"44", REFUSED_RECORD},    /* a view's CHECK OPTION */
+        {"54000", REFUSED_RECORD}, /* a value is too large, for example for an index */
+        {"54001", REFUSED_RECORD}, /* a value is nested too deeply */
     };
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     if (PQstatus(s->options.db) != CONNECTION_OK)
         return TEMPORARY;
+    s->must_shrink |= state != NULL && strncmp(state, "40", 2) == 0; /* the first two */
     for (size_t i = 0; state != NULL && i < sizeof states / sizeof *states; i++)
         if (strncmp(state, states[i].prefix, strlen(states[i].prefix)) == 0)
             return states[i].failure;
@@ -1087,6 +1126,7 @@ static PGresult *finish_pipeline(saver *s)
                     PQerrorMessage(db));
     check_result(s, last);
     d->received = d->sent;
+    d->queued_bytes = 0;
     forget_unnamed(d);
     return last;
 }
@@ -1113,6 +1153,7 @@ static const char *prepare_query(saver *s, const struct query *q, const Oid *typ
     forget_unnamed(d);
     if (s->in_save && d->is_direct && d->named_count < PREPARED_MAX) {
         it = &d->named[d->named_count++];
+        d->has_table_locks = false;
         snprintf(it->name, sizeof it->name, "krc_%lld", (long long)d->sent);
     }
     it->sql = copy_of(q->sql);
@@ -1120,6 +1161,24 @@ static const char *prepare_query(saver *s, const struct query *q, const Oid *typ
     it->command = d->sent++;
     memcpy(it->types, types, (size_t)q->count * sizeof *types);
     return PQsendPrepare(s->options.db, it->name, q->sql, q->count, types) ? it->name : NULL;
+}
+
+/*
+ * A server that waits for a lock reads nothing.  If the pipeline then fills its socket, tcp_user_timeout
+ * breaks the connection.  So a large pipeline first waits for its statements to lock their tables.
+ * Returns whether the pipeline can take the statement.
+ */
+static bool await_table_locks(saver *s, const struct query *q, const struct parameters *p)
+{
+    struct database *d = s->database;
+    d->queued_bytes += MESSAGE_BYTES;
+    for (int i = 0; i < q->count; i++)
+        d->queued_bytes += (size_t)p->lengths[i];
+    if (!s->in_save || d->has_table_locks || d->queued_bytes <= SOCKET_BYTES)
+        return true;
+    db_wait(s);
+    d->has_table_locks = true;
+    return s->failure == NO_FAILURE && PQenterPipelineMode(s->options.db);
 }
 
 /* Returns false if the statement has to run alone: `handle` may also use the connection itself. */
@@ -1134,11 +1193,11 @@ static bool send_in_pipeline(saver *s, const struct query *q)
         refuse_copy(s); /* the server would close the connection, which looks temporary */
     encode_parameters(s, q, &p);
     if (s->failure == NO_FAILURE && PQenterPipelineMode(db) &&
-        (name = prepare_query(s, q, p.types)) != NULL &&
+        (name = prepare_query(s, q, p.types)) != NULL && await_table_locks(s, q, &p) &&
         PQsendQueryPrepared(db, name, q->count, p.values, p.lengths, p.is_binary, 0))
         s->database->sent++;
     else
-        saver_retry(s, PQerrorMessage(db));
+        set_failure(s, TEMPORARY, "%s", PQerrorMessage(db));
     free_parameters(q, &p);
     return true;
 }
@@ -1188,6 +1247,7 @@ void db_expire_statements(saver *s)
         db_queue(s, &(struct query){.sql = sql});
     }
     forget_named(s->database, 0);
+    s->database->has_table_locks = false;
 }
 
 /*
@@ -1214,7 +1274,7 @@ bool db_has_transaction(saver *s)
     return PQtransactionStatus(s->options.db) != PQTRANS_IDLE;
 }
 
-/* The roles come last, because they may lack the right to change the other settings. */
+/* The roles come last, because they may not have the privilege to change the other settings. */
 static void remember_settings(saver *s)
 {
     PGresult *result = PQexec(
@@ -1273,7 +1333,7 @@ void db_start_session(saver *s)
             s, "SELECT count(*) FROM pg_constraint WHERE condeferrable AND NOT condeferred") == 0;
 }
 
-/* After a failover, a connection may lead to a standby, which only a new connection cures. */
+/* After a failover, a connection may lead to a standby, which only a new connection fixes. */
 void db_reset(saver *s)
 {
     db_wait(s);
@@ -1311,11 +1371,17 @@ void db_close(saver *s)
  * All pending records are first tried at once, inside a savepoint.  A failure does not show which of
  * them is bad, because statements are pipelined and constraints may be deferred.  So their writes are
  * undone, and each half is tried in turn, until a record fails alone.
+ *
+ * The database may refuse a sound record after a race with another member.  So the first refusal only
+ * makes the record a *suspect*, and turns the transaction into a *rehearsal*, which looks for further
+ * suspects.  A new transaction then repeats everything, and tries each suspect again.
  */
 
 enum {
-    REPORT_MS = 10000,    /* between two warnings of bad records */
-    AWAIT_GOOD_MS = 3000, /* how long a transaction may stay open after a bad record */
+    REPORT_MS = 10000,          /* between two warnings of bad records */
+    AWAIT_GOOD_MS = 3000,       /* how long a transaction may stay open after a bad record */
+    AWAIT_RECORDS_MAX = 100000, /* and how many records it may keep in memory meanwhile */
+    SHARE_SEEN_MIN = 100,       /* max_bad_share applies from this record on */
 };
 
 enum saver_result saver_bad(saver *s, const char *why)
@@ -1337,6 +1403,7 @@ static void call_save(saver *s, const struct pending_record *it)
     s->in_save = true;
     enum saver_result result = s->options.save(s, &it->info, &it->record, s->options.arg);
     s->in_save = false;
+    s->must_shrink |= result == SAVER_AGAIN && s->failure == NO_FAILURE;
     if (result == SAVER_BAD)
         saver_bad(s, "the handler has returned SAVER_BAD");
     else if (result == SAVER_AGAIN)
@@ -1404,10 +1471,30 @@ static void end_run_at_limit(saver *s, const struct pending_record *it)
         s->options.max_bad_in_a_row, began_earlier ? committed->offsets : "none");
 }
 
+static void count_share(saver *s, bool is_bad)
+{
+    struct bad_records *bad = &s->bad;
+    bool *slot = &bad->is_bad[bad->seen++ % SHARE_WINDOW];
+    bad->in_window += is_bad - *slot;
+    *slot = is_bad;
+    int size = bad->seen < SHARE_WINDOW ? (int)bad->seen : SHARE_WINDOW;
+    if (size >= SHARE_SEEN_MIN && (double)bad->in_window / size > s->options.max_bad_share)
+        set_failure(
+            s, FINAL,
+            "%d of the last %d records have failed, which is more than max_bad_share = %g, so "
+            "the program, its settings or a change to the database is the likely cause; the "
+            "bad records of this transaction are not set aside; the last one is at %s",
+            bad->in_window, size, s->options.max_bad_share, bad->last);
+}
+
+static void count_record(saver *s, bool is_bad)
+{
+    if (s->options.max_bad_share > 0 && !s->is_rehearsal)
+        count_share(s, is_bad);
+}
+
 static void call_bad(saver *s, const struct pending_record *it)
 {
-    if (it->record.value.data != NULL)
-        count_in_a_row(&s->bad, it);
     if (s->bad.in_a_row == s->options.max_bad_in_a_row) {
         end_run_at_limit(s, it);
         return;
@@ -1425,12 +1512,27 @@ static void call_bad(saver *s, const struct pending_record *it)
     snprintf(s->bad.last, sizeof s->bad.last, "offset %lld of %s-%d: %s",
              (long long)it->record.offset, it->info.topic, (int)it->info.partition, why);
     free(why);
+    count_record(s, true);
+}
+
+/* In a rehearsal, any record may fail only because a suspect before it is missing. */
+static void judge_record(saver *s, struct pending_record *it)
+{
+    s->is_rehearsal |= s->failure == REFUSED_RECORD && !it->has_failed_alone;
+    it->has_failed_alone = true;
+    if (it->record.value.data != NULL)
+        count_in_a_row(&s->bad, it);
+    if (s->is_rehearsal)
+        undo_attempt(s);
+    else
+        call_bad(s, it);
 }
 
 /* Returns whether the transaction ends with bad records that may be the start of too many. */
 bool awaits_good_record(const saver *s)
 {
-    return s->options.max_bad_in_a_row > 0 && s->bad.uncommitted_in_a_row > 0 &&
+    return s->bad.uncommitted_in_a_row > 0 && s->bad.in_a_row < s->options.max_bad_in_a_row &&
+           s->pending_count < AWAIT_RECORDS_MAX &&
            monotonic_ms() - s->bad.last_at_ms < AWAIT_GOOD_MS;
 }
 
@@ -1466,17 +1568,19 @@ static void try_records(saver *s, const struct pending_record *records, size_t c
     for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++)
         call_save(s, &records[i]);
     end_attempt(s);
-    for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++)
+    for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++) {
         if (records[i].record.value.data != NULL)
             s->bad.in_a_row = s->bad.uncommitted_in_a_row = 0;
+        count_record(s, false);
+    }
 }
 
-static void save_records(saver *s, const struct pending_record *records, size_t count)
+static void save_records(saver *s, struct pending_record *records, size_t count)
 {
     if (count == 0 || s->failure != NO_FAILURE)
         return;
     try_records(s, records, count);
-    if (s->failure != BAD_RECORD && s->failure != BAD_STATEMENT)
+    if (s->failure <= TEMPORARY || s->failure == FINAL)
         return;
     if (!db_has_transaction(s)) {
         append_text(s->why, sizeof s->why,
@@ -1492,28 +1596,68 @@ static void save_records(saver *s, const struct pending_record *records, size_t 
     } else if (s->options.bad == NULL) {
         end_run_at(s, records, "; to set such records aside, give saver_options a function `bad`");
     } else {
-        call_bad(s, records);
+        judge_record(s, records);
     }
 }
 
-/* Keeps the batch until save_pending. */
+/* ---- The transaction's records --------------------------------------------------------------- */
+
+/* Keeps the batch until finish_pending. */
 void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info)
 {
     s->batches = resized(s->batches, s->batch_count + 1, sizeof *s->batches);
     s->batches[s->batch_count++] = batch;
     s->pending = resized(s->pending, s->pending_count + (size_t)info->records, sizeof *s->pending);
     for (struct krc_record record; krc_next(batch, &record) == 1;) {
-        s->pending[s->pending_count++] = (struct pending_record){*info, record};
-        s->pending_bytes += record.key.len + record.value.len + record.headers.len;
+        s->pending[s->pending_count++] = (struct pending_record){*info, .record = record};
+        s->untried_bytes += record.key.len + record.value.len + record.headers.len;
     }
 }
 
+void add_loss(saver *s, const struct krc_event *e)
+{
+    struct krc_event *copy = memcpy(resized(NULL, 1, sizeof *e), e, sizeof *e);
+    s->pending = resized(s->pending, s->pending_count + 1, sizeof *s->pending);
+    s->pending[s->pending_count++] = (struct pending_record){.loss = copy};
+}
+
+/* Saves what is new.  Losses and suspects go alone, and the records between them go together. */
 void save_pending(saver *s)
 {
-    save_records(s, s->pending, s->pending_count);
+    size_t first = s->tried_count;
+    for (size_t i = first; i < s->pending_count; i++) {
+        struct pending_record *it = &s->pending[i];
+        if (it->loss == NULL && !it->has_failed_alone)
+            continue;
+        save_records(s, s->pending + first, i - first);
+        first = i + 1;
+        if (it->loss == NULL)
+            save_records(s, it, 1);
+        else if (s->failure == NO_FAILURE)
+            record_loss(s, it->loss);
+    }
+    if (first < s->pending_count)
+        save_records(s, s->pending + first, s->pending_count - first);
+    s->tried_count = s->pending_count;
+    s->untried_bytes = 0;
+}
+
+/* Comes before the commit.  Each further rehearsal needs a new suspect, so the repetitions end. */
+void finish_pending(saver *s)
+{
+    while (s->is_rehearsal && s->failure == NO_FAILURE) {
+        s->is_rehearsal = false;
+        s->bad = s->committed_bad;
+        s->tried_count = 0;
+        begin_again(s);
+        save_pending(s);
+    }
+    for (size_t i = 0; i < s->pending_count; i++)
+        free(s->pending[i].loss);
     for (size_t i = 0; i < s->batch_count; i++)
         krc_release(s->batches[i]);
-    s->pending_count = s->batch_count = s->pending_bytes = 0;
+    s->pending_count = s->batch_count = s->tried_count = 0;
+    s->is_rehearsal = false;
 }
 
 /* ==== rows.c ==== */
@@ -1522,7 +1666,7 @@ void save_pending(saver *s)
  * The tables krc_checkpoints and krc_losses, and the fence that stops a partition's former owner.
  */
 
-/* Tables that exist need no right to create them. */
+/* Tables that exist need no privilege to create them. */
 static void create_tables(saver *s)
 {
     begin(s);
@@ -1542,6 +1686,10 @@ static void create_tables(saver *s)
                       "TEXT NOT NULL, message TEXT NOT NULL, recorded_at " TIME
                       " NOT NULL DEFAULT CURRENT_TIMESTAMP)",
                       NULL);
+    if (saver_execute(s, FIND_PRIVILEGE, NULL) == 0)
+        write_log(s, KRC_LEVEL_WARNING,
+                  "this role cannot insert into krc_losses, so the run will end if Kafka loses "
+                  "records: grant INSERT on krc_losses");
 }
 
 void prepare_tables(saver *s)
@@ -1650,7 +1798,7 @@ static void commit_rows(saver *s, struct row *rows, const struct row *seen, size
         write_row(s, &rows[i], seen != NULL ? &seen[i] : NULL);
     db_wait(s);
     if ((size_t)s->queued_rows != count)
-        saver_retry(s, "somebody else has moved the checkpoint");
+        set_failure(s, TEMPORARY, "somebody else has moved the checkpoint");
     for (size_t i = 0; i < count && s->options.moved != NULL && s->failure == NO_FAILURE; i++)
         s->options.moved(s, rows[i].topic, rows[i].partition, &rows[i].at, s->options.arg);
     commit(s);
@@ -1774,7 +1922,7 @@ static void fail_with_code(saver *s, int rc)
     set_failure(s,
                 code == SQLITE_BUSY ? TEMPORARY
                 : is_of_system      ? FINAL
-                : is_bad            ? BAD_RECORD
+                : is_bad            ? REFUSED_RECORD
                                     : BAD_STATEMENT,
                 "%s", message);
 }
@@ -1886,7 +2034,7 @@ void db_check_deferred_constraints(saver *s)
     int is_violated = 0, unused;
     sqlite3_db_status(s->options.db, SQLITE_DBSTATUS_DEFERRED_FKS, &is_violated, &unused, false);
     if (is_violated)
-        set_failure(s, BAD_RECORD, "FOREIGN KEY constraint failed");
+        set_failure(s, REFUSED_RECORD, "FOREIGN KEY constraint failed");
 }
 
 bool db_has_transaction(saver *s)
@@ -1982,6 +2130,13 @@ void begin(saver *s)
     if (!s->in_transaction)
         queue_statement(s, BEGIN, NULL);
     s->in_transaction = true;
+}
+
+void begin_again(saver *s)
+{
+    saver_execute(s, "ROLLBACK", NULL);
+    s->in_transaction = false;
+    begin(s);
 }
 
 void commit(saver *s)
@@ -2094,6 +2249,7 @@ void saver_fail(saver *s, const char *why)
 
 void saver_retry(saver *s, const char *why)
 {
+    s->must_shrink |= s->failure == NO_FAILURE; /* the records before this one may succeed */
     set_failure(s, TEMPORARY, "%s", why);
 }
 

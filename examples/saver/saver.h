@@ -38,7 +38,7 @@ typedef struct saver saver;
 
 enum saver_type { SAVER_END, SAVER_INTEGER, SAVER_TEXT, SAVER_BLOB };
 
-/* The value of $1, $2 and so on.  Bytes without data, such as a tombstone's value, are NULL. */
+/* The value of $1, $2 and so on.  If `bytes.data` is NULL, as for a tombstone, the value is SQL's NULL. */
 struct saver_value {
     enum saver_type type;
     int64_t integer;
@@ -69,39 +69,40 @@ static inline struct saver_value saver_string(const char *string)
     return saver_text(bytes);
 }
 
-#ifdef __cplusplus /* here the list is a temporary, so write it inside the call */
+#ifdef __cplusplus /* in C++ the list is a temporary, so write it inside the call */
 #define SAVER_VALUES(...) (std::initializer_list<saver_value>{__VA_ARGS__, saver_value()}.begin())
 #else
 #define SAVER_VALUES(...) ((const struct saver_value[]){__VA_ARGS__, {.type = SAVER_END}})
 #endif
 
-enum { SAVER_VALUES_MAX = 64 }; /* of a statement, and of a row */
+enum { SAVER_VALUES_MAX = 64 }; /* the most values in a statement, and columns in a row */
 enum { SAVER_QUEUED = -2 };     /* neither a count nor a failure */
 
-/* Gets a row's columns as strings, or NULL.  It may run further statements. */
+/* Receives a row's columns as strings; a null column is NULL.  It may run further statements. */
 typedef void saver_row_fn(saver *s, const char *const *columns, void *arg);
 
 /*
- * These run one statement, and return how many rows it has returned or else changed, or -1.  But
- * inside `save`, saver_execute does not wait for the database, and always returns SAVER_QUEUED.
+ * These run one statement, and return the number of rows that it returned or changed, or -1 on failure.
+ * Inside `save`, saver_execute does not wait for the database, and always returns SAVER_QUEUED.
  * `values` and `each` may be NULL.  The SQL and the values need not outlive the call.
  *
  * You need not check the result.  After a failure, all later statements do nothing, and the saver
- * undoes the writes.  It tries again after a deadlock, a lock, a timeout or a lost connection.  Invalid
- * data or a violated constraint makes the record a bad one.  Any other failure ends saver_run.
+ * undoes the writes.  It tries again after a deadlock, a timeout or a lost connection.  Invalid data or
+ * a violated constraint makes the record bad, if it fails again in a new transaction.  Any other failure
+ * ends saver_run.
  */
 long saver_execute(saver *s, const char *sql, const struct saver_value *values);
 long saver_query(saver *s, const char *sql, const struct saver_value *values, saver_row_fn *each,
                  void *arg);
 
-/* ---- What became of a record ----------------------------------------------------------------- */
+/* ---- The handler's result -------------------------------------------------------------------- */
 
-/* If a call of the saver has failed in the handler, that failure counts instead of the result. */
+/* If one of the saver's functions has failed in the handler, that failure overrides the result. */
 enum saver_result {
     SAVER_DONE,  /* the record is saved, or needs no saving */
     SAVER_BAD,   /* it can never be saved: undo its writes, and pass it to `bad` */
     SAVER_AGAIN, /* it cannot be saved now: roll back, and try again for `retry_seconds` */
-    SAVER_STOP,  /* roll back, and end the run with 1; the next run gets the record again */
+    SAVER_STOP,  /* roll back, and end the run with status 1; the next run gets the record again */
 };
 
 /* These have the effect of SAVER_BAD, SAVER_AGAIN and SAVER_STOP, with a reason of your own. */
@@ -122,11 +123,11 @@ const char *saver_decode_with(saver *s, const struct saver_decoding *calls,
                               const struct krc_batch_info *info, const struct krc_record *record);
 
 /*
- * These return a value or a key as JSON, by the properties "decode.value" and "decode.key".  The text
- * is valid until the same function is called again.  It is NULL for a null, and after a failure.
+ * These return a value or a key as JSON, as the properties "decode.value" and "decode.key" specify.  The
+ * text is valid until the same function is called again.  It is NULL for a null field, and after a failure.
  *
- * The saver deals with the failure.  A record that cannot be decoded is bad.  A schema registry that
- * is down is tried again.  Anything else ends the run, such as a schema that krc cannot use.
+ * The saver handles the failure.  A record that cannot be decoded is bad.  If the schema registry is
+ * down, the saver retries.  Anything else ends the run, such as a schema that krc cannot use.
  */
 static inline const char *saver_decode_value(saver *s, const struct krc_batch_info *info,
                                              const struct krc_record *record)
@@ -146,46 +147,51 @@ static inline const char *saver_decode_key(saver *s, const struct krc_batch_info
 
 /* Set `database`, `config`, `topics` and `save`.  The rest is optional.  The struct may grow. */
 struct saver_options {
-    /* In place of `database`: your own connection, outside a transaction.  The saver reconnects it. */
+    /* Instead of `database`: your own connection, outside a transaction.  The saver reconnects it. */
     saver_connection *db;
     krc_config *config;        /* the saver changes some of its properties */
     const char *const *topics; /* NULL ends the list */
     /*
-     * In place of `save`: gets a whole batch, and each statement waits for the database.  The saver owns
+     * Instead of `save`: receives a whole batch, and each statement waits for the database.  The saver owns
      * the batch, so never pass it to krc_release, krc_done or krc_retry.  When `handle` returns, all its
-     * records count as saved, also unread ones, unless it has called saver_retry or saver_fail.
+     * records count as saved, even unread ones, unless it has called saver_retry or saver_fail.
      */
     void (*handle)(saver *s, krc_batch *batch, void *arg);
 
     void *arg;
-    const saver_flag *stop; /* a signal handler or another thread sets it */
-    int records;            /* a transaction is full at this many; 0: 500 */
-    int retry_seconds;      /* how long a temporary failure may last; 0: 60 */
-    /* It runs in a transaction at the start, and every few seconds, before the rows are read. */
+    const saver_flag *stop; /* a signal handler or another thread sets it to end the run */
+    int records;            /* the most records per transaction; 0 means 500 */
+    int retry_seconds;      /* how long a temporary failure may last; 0 means 60 */
+    /* Runs in a transaction at the start and every few seconds, before the saver reads the checkpoints. */
     void (*prepare)(saver *s, void *arg);
     /* These run in each transaction that writes a checkpoint, or records a loss. */
     void (*moved)(saver *s, const char *topic, int32_t partition, const struct krc_checkpoint *to,
                   void *arg);
     void (*lost)(saver *s, const struct krc_event *loss, void *arg);
 
-    /* The handler.  It may get a record several times, but the writes of only one call are committed.
-     * The record is valid until it returns. */
+    /* The handler.  It may receive a record several times, but the writes of only one call are committed.
+     * The record is valid until the handler returns. */
     enum saver_result (*save)(saver *s, const struct krc_batch_info *info,
                               const struct krc_record *record, void *arg);
-    /* Gets a bad record after its writes are undone, in the transaction that passes it.  `why` is one
-     * line of UTF-8.  Without this function, or if it fails, a bad record ends the run. */
+    /* Receives a bad record (a dead letter) after its writes are undone, in the transaction that passes it.
+     * `why` is one line of UTF-8.  Without this function, or if it fails, a bad record ends the run. */
     void (*bad)(saver *s, const struct krc_batch_info *info, const struct krc_record *record,
                 const char *why, void *arg);
-    int max_bad_in_a_row; /* so many bad records without a good one end the run; 0: 20; -1: no limit */
+    /* The run ends after this many consecutive bad records.  0 means 20, and -1 means no limit. */
+    int max_bad_in_a_row;
     const char *database; /* libpq's connection string, or SQLite's path */
-    /* It runs outside a transaction, at the start and after each reconnection: for SET and PRAGMA. */
+    /* Runs outside a transaction, at the start and after each reconnection.  Use it for SET and PRAGMA. */
     void (*connected)(saver *s, void *arg);
+    /* The run ends when more than this share of the last 500 records was bad, tombstones included, once
+     * it has seen 100 records.  0 means no limit; 0.2 suits most services. */
+    double max_bad_share;
 };
 
 /*
  * Joins the group, and saves until `stop` is set, or a log directory ends.  Messages go to the function
- * of krc_config_set_log, or else to stderr; with `handle`, the saver's own always go to stderr.
- * Returns an exit status: 0; 1 after a failure; or 3 if records were lost, as krc_losses then says.
+ * of krc_config_set_log, or else to stderr; with `handle`, the saver's own messages always go to stderr.
+ * Returns an exit status: 0 on success, 1 after a failure, or 3 if records were lost; krc_losses
+ * then lists them.
  */
 int saver_run(const struct saver_options *options);
 

@@ -40,9 +40,12 @@ void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info *info)
                     (long long)info->next_offset - 1);
     if (s->failure != NO_FAILURE)
         return;
-    if (!was_retried(s, info))
+    if (!was_retried(s, info)) {
         warn_of_unread(s, info, unread);
-    else if (s->statement_count != statements_before)
+        /* This commits nothing.  Without it, a later krc_retry would also repeat this batch. */
+        (void)KAFKA(krc_ack, s->member, info->topic, info->partition, info->next_offset);
+    } else if (s->statement_count != statements_before) {
         saver_retry(
             s, "the batch will be delivered again, as after krc_retry, so its writes are undone");
+    }
 }

@@ -28,7 +28,7 @@ const char *saver_decode_with(saver *s, const struct saver_decoding *calls,
     if (rc == KRC_E_CORRUPT && krc_error_kind(&s->error) != KRC_KIND_UNUSABLE_SCHEMA)
         saver_bad(s, s->error.message);
     else if (rc == KRC_E_TIMEOUT || rc == KRC_E_INTERRUPTED)
-        saver_retry(s, s->error.message);
+        set_failure(s, TEMPORARY, "%s", s->error.message);
     else if (rc < 0)
         saver_fail(s, s->error.message);
     return json;

@@ -84,7 +84,7 @@ void follow_group(saver *s, const struct krc_event *event)
     if (share->is_revoked)
         return;
     if (share->state == UNSAVED)
-        saver_retry(s, "the partition has moved to another member");
+        set_failure(s, TEMPORARY, "the partition has moved to another member");
     share->state = event->type == KRC_EVENT_ASSIGNED ? UNPLACED : GONE;
     share->stuck_since_ms = 0;
 }

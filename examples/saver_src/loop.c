@@ -34,8 +34,8 @@ static void take_events(saver *s)
             follow_group(s, &e);
         } else if (e.type != KRC_EVENT_NOTE && e.type != KRC_EVENT_CAUGHT_UP && e.from >= 0 &&
                    admit(s, e.topic, e.partition)) {
-            save_pending(s); /* those records came before the loss */
-            record_loss(s, &e);
+            add_loss(s, &e);
+            save_pending(s);
         }
 }
 
@@ -85,7 +85,7 @@ static int gather(saver *s, int timeout_ms)
             add_pending(s, batch, &info);
         else
             handle_batch(s, batch, &info);
-        room = s->pending_bytes < PENDING_BYTES_MAX ? room - info.records : 0;
+        room = s->untried_bytes < PENDING_BYTES_MAX ? room - info.records : 0;
     }
     save_pending(s);
     if (room <= 0 || (info.topic != NULL && has_lag(s, info.topic, info.partition)))
@@ -112,17 +112,20 @@ static int fill_transaction(saver *s)
     return rc;
 }
 
-/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait. */
+/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait.  They do not
+ * help against a timeout or a lost connection. */
 static void end_transaction(saver *s, bool moves_all)
 {
     bool adapts = s->in_transaction && s->options.save != NULL;
     int growth = s->full_at / 8 + 1, room = s->options.records - s->full_at;
+    finish_pending(s);
     commit_positions(s, moves_all);
     settle_bad_records(s);
     if (adapts && s->failure == NO_FAILURE)
         s->full_at += growth < room ? growth : room;
-    else if (adapts)
+    else if (adapts && s->must_shrink)
         s->full_at = s->full_at / 8 + 1;
+    s->must_shrink = false;
 }
 
 /* ---- Rounds ---------------------------------------------------------------------------------- */
@@ -262,6 +265,8 @@ static const char *mistake_in(const struct saver_options *o)
         return "set either `database` or `db`";
     if ((o->save == NULL) == (o->handle == NULL))
         return "set either `save` or `handle`";
+    if (!(o->max_bad_share >= 0 && o->max_bad_share <= 1))
+        return "`max_bad_share` must be between 0 and 1";
     return o->bad != NULL && o->save == NULL ? "`bad` needs `save` in place of `handle`" : NULL;
 }
 

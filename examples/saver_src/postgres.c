@@ -8,7 +8,11 @@
 
 #ifndef SAVER_SQLITE
 
-enum { PREPARED_MAX = 32 };
+enum {
+    PREPARED_MAX = 32,
+    SOCKET_BYTES = 64 << 10, /* what a server's socket takes while nobody reads it */
+    MESSAGE_BYTES = 50,      /* roughly what the protocol adds to a statement's values */
+};
 
 struct prepared {
     char *sql, name[32];
@@ -25,6 +29,8 @@ struct database {
     struct prepared named[PREPARED_MAX], unnamed;
     int named_count;
     int64_t sent, received; /* the commands of all pipelines, and their results */
+    size_t queued_bytes;    /* of the current pipeline */
+    bool has_table_locks;   /* the server has parsed the handler's statements of this attempt */
 };
 
 /* ---- Values and results ---------------------------------------------------------------------- */
@@ -75,20 +81,22 @@ static enum failure failure_of(saver *s, const PGresult *result)
         const char *prefix; /* of the SQLSTATE */
         enum failure failure;
     } states[] = {
-        {"40001", TEMPORARY},  /* a serialization failure */
-        {"40P01", TEMPORARY},  /* a deadlock */
-        {"55P03", TEMPORARY},  /* lock_timeout */
-        {"57014", TEMPORARY},  /* statement_timeout */
-        {"25006", TEMPORARY},  /* the server is read-only */
-        {"22", BAD_RECORD},    /* invalid data */
-        {"23", BAD_RECORD},    /* a violated constraint */
-        {"44", BAD_RECORD},    /* a view's CHECK OPTION */
-        {"54000", BAD_RECORD}, /* a value is too large, for example for an index */
-        {"54001", BAD_RECORD}, /* a value is nested too deeply */
+        {"40001", TEMPORARY},      /* a serialization failure */
+        {"40P01", TEMPORARY},      /* a deadlock */
+        {"55P03", TEMPORARY},      /* lock_timeout */
+        {"57014", TEMPORARY},      /* statement_timeout */
+        {"25006", TEMPORARY},      /* the server is read-only */
+        {"2200H", BAD_STATEMENT},  /* a sequence is exhausted */
+        {"22", REFUSED_RECORD},    /* invalid data */
+        {"23", REFUSED_RECORD},    /* a violated constraint */
+        {"44", REFUSED_RECORD},    /* a view's CHECK OPTION */
+        {"54000", REFUSED_RECORD}, /* a value is too large, for example for an index */
+        {"54001", REFUSED_RECORD}, /* a value is nested too deeply */
     };
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     if (PQstatus(s->options.db) != CONNECTION_OK)
         return TEMPORARY;
+    s->must_shrink |= state != NULL && strncmp(state, "40", 2) == 0; /* the first two */
     for (size_t i = 0; state != NULL && i < sizeof states / sizeof *states; i++)
         if (strncmp(state, states[i].prefix, strlen(states[i].prefix)) == 0)
             return states[i].failure;
@@ -180,6 +188,7 @@ static PGresult *finish_pipeline(saver *s)
                     PQerrorMessage(db));
     check_result(s, last);
     d->received = d->sent;
+    d->queued_bytes = 0;
     forget_unnamed(d);
     return last;
 }
@@ -206,6 +215,7 @@ static const char *prepare_query(saver *s, const struct query *q, const Oid *typ
     forget_unnamed(d);
     if (s->in_save && d->is_direct && d->named_count < PREPARED_MAX) {
         it = &d->named[d->named_count++];
+        d->has_table_locks = false;
         snprintf(it->name, sizeof it->name, "krc_%lld", (long long)d->sent);
     }
     it->sql = copy_of(q->sql);
@@ -213,6 +223,24 @@ static const char *prepare_query(saver *s, const struct query *q, const Oid *typ
     it->command = d->sent++;
     memcpy(it->types, types, (size_t)q->count * sizeof *types);
     return PQsendPrepare(s->options.db, it->name, q->sql, q->count, types) ? it->name : NULL;
+}
+
+/*
+ * A server that waits for a lock reads nothing.  If the pipeline then fills its socket, tcp_user_timeout
+ * breaks the connection.  So a large pipeline first waits for its statements to lock their tables.
+ * Returns whether the pipeline can take the statement.
+ */
+static bool await_table_locks(saver *s, const struct query *q, const struct parameters *p)
+{
+    struct database *d = s->database;
+    d->queued_bytes += MESSAGE_BYTES;
+    for (int i = 0; i < q->count; i++)
+        d->queued_bytes += (size_t)p->lengths[i];
+    if (!s->in_save || d->has_table_locks || d->queued_bytes <= SOCKET_BYTES)
+        return true;
+    db_wait(s);
+    d->has_table_locks = true;
+    return s->failure == NO_FAILURE && PQenterPipelineMode(s->options.db);
 }
 
 /* Returns false if the statement has to run alone: `handle` may also use the connection itself. */
@@ -227,11 +255,11 @@ static bool send_in_pipeline(saver *s, const struct query *q)
         refuse_copy(s); /* the server would close the connection, which looks temporary */
     encode_parameters(s, q, &p);
     if (s->failure == NO_FAILURE && PQenterPipelineMode(db) &&
-        (name = prepare_query(s, q, p.types)) != NULL &&
+        (name = prepare_query(s, q, p.types)) != NULL && await_table_locks(s, q, &p) &&
         PQsendQueryPrepared(db, name, q->count, p.values, p.lengths, p.is_binary, 0))
         s->database->sent++;
     else
-        saver_retry(s, PQerrorMessage(db));
+        set_failure(s, TEMPORARY, "%s", PQerrorMessage(db));
     free_parameters(q, &p);
     return true;
 }
@@ -281,6 +309,7 @@ void db_expire_statements(saver *s)
         db_queue(s, &(struct query){.sql = sql});
     }
     forget_named(s->database, 0);
+    s->database->has_table_locks = false;
 }
 
 /*
@@ -307,7 +336,7 @@ bool db_has_transaction(saver *s)
     return PQtransactionStatus(s->options.db) != PQTRANS_IDLE;
 }
 
-/* The roles come last, because they may lack the right to change the other settings. */
+/* The roles come last, because they may not have the privilege to change the other settings. */
 static void remember_settings(saver *s)
 {
     PGresult *result = PQexec(
@@ -366,7 +395,7 @@ void db_start_session(saver *s)
             s, "SELECT count(*) FROM pg_constraint WHERE condeferrable AND NOT condeferred") == 0;
 }
 
-/* After a failover, a connection may lead to a standby, which only a new connection cures. */
+/* After a failover, a connection may lead to a standby, which only a new connection fixes. */
 void db_reset(saver *s)
 {
     db_wait(s);

@@ -37,6 +37,7 @@
 #define FIND_TABLE "SELECT 1 FROM sqlite_master WHERE name = $1"
 #define BEFORE_UPDATE ""
 #define BEFORE_CREATE ""
+#define FIND_PRIVILEGE "SELECT 1"
 #else
 #define BEGIN "BEGIN"
 #define SERIAL "BIGINT GENERATED ALWAYS AS IDENTITY"
@@ -46,6 +47,7 @@
 #define BEFORE_UPDATE "SET LOCAL idle_in_transaction_session_timeout = '10s'"
 /* Two members must not create a table at once.  The number is "krc". */
 #define BEFORE_CREATE "SELECT pg_advisory_xact_lock(7041635)"
+#define FIND_PRIVILEGE "SELECT 1 WHERE has_any_column_privilege('krc_losses', 'INSERT')"
 #endif
 
 struct row {
@@ -63,14 +65,25 @@ struct share {
     int64_t stuck_since_ms; /* since when its transactions have failed; 0: they have not */
 };
 
-/* The last three end the run, except that a bad record in `save` can be set aside. */
-enum failure { NO_FAILURE, TEMPORARY, BAD_RECORD, BAD_STATEMENT, FINAL };
+/* Those after TEMPORARY end the run, except that a bad or refused record can be set aside. */
+enum failure {
+    NO_FAILURE,
+    TEMPORARY,
+    BAD_RECORD,     /* the handler or the decoder has rejected it */
+    REFUSED_RECORD, /* the database has rejected it */
+    BAD_STATEMENT,
+    FINAL,
+};
 
-/* A record that waits for `save`. */
+/* A record of the open transaction, or a loss between its records. */
 struct pending_record {
     struct krc_batch_info info;
     struct krc_record record;
+    struct krc_event *loss; /* NULL for a record */
+    bool has_failed_alone;
 };
+
+enum { SHARE_WINDOW = 500 }; /* max_bad_share applies to this many records */
 
 /* The records that were set aside. */
 struct bad_records {
@@ -79,7 +92,10 @@ struct bad_records {
     const char *topic;  /* with `partition`, the last one that `offsets` names */
     int32_t partition;
     int64_t unreported;
-    char last[1024]; /* why the last record is bad, and where it is */
+    int64_t seen;              /* all records, but only with max_bad_share */
+    bool is_bad[SHARE_WINDOW]; /* for the latest of them, by `seen` modulo the size */
+    int in_window;             /* how many of these are true */
+    char last[1024];           /* why the last record is bad, and where it is */
 };
 
 struct saver {
@@ -97,8 +113,9 @@ struct saver {
     size_t share_count, row_count;
     int64_t failing_since_ms, begin_at_ms, review_at_ms;
     int copy_failures;
-    int full_at;  /* options.records, or fewer after a failure */
-    int poll_max; /* the program's max.poll.records */
+    bool must_shrink; /* a smaller transaction may avoid the current failure */
+    int full_at;      /* options.records, or fewer after such a failure */
+    int poll_max;     /* the program's max.poll.records */
 
     struct database *database;
     bool has_session, has_tables, in_transaction, in_save;
@@ -107,7 +124,10 @@ struct saver {
 
     struct pending_record *pending;
     krc_batch **batches; /* they have the bytes of the pending records */
-    size_t pending_count, batch_count, pending_bytes;
+    size_t pending_count, batch_count;
+    size_t tried_count,
+        untried_bytes; /* `save` has had the first pending records, but not the rest */
+    bool is_rehearsal; /* the transaction has suspects, and must be repeated */
     struct bad_records bad, committed_bad; /* with and without the open transaction */
     int64_t report_at_ms;
 
@@ -159,6 +179,7 @@ extern void db_check_deferred_constraints(saver *s);
 /* statements.c */
 extern void queue_statement(saver *s, const char *sql, const struct saver_value *values);
 extern void begin(saver *s);
+extern void begin_again(saver *s); /* rolls back first */
 extern void commit(saver *s);
 
 /* rows.c */
@@ -184,7 +205,9 @@ extern void place_topic(saver *s, const struct row *own);
 
 /* records.c */
 extern void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info);
+extern void add_loss(saver *s, const struct krc_event *e);
 extern void save_pending(saver *s);
+extern void finish_pending(saver *s);
 extern bool awaits_good_record(const saver *s);
 extern void settle_bad_records(saver *s);
 extern void report_bad_records(saver *s);

@@ -4,12 +4,18 @@
  * All pending records are first tried at once, inside a savepoint.  A failure does not show which of
  * them is bad, because statements are pipelined and constraints may be deferred.  So their writes are
  * undone, and each half is tried in turn, until a record fails alone.
+ *
+ * The database may refuse a sound record after a race with another member.  So the first refusal only
+ * makes the record a *suspect*, and turns the transaction into a *rehearsal*, which looks for further
+ * suspects.  A new transaction then repeats everything, and tries each suspect again.
  */
 #include "private.h"
 
 enum {
-    REPORT_MS = 10000,    /* between two warnings of bad records */
-    AWAIT_GOOD_MS = 3000, /* how long a transaction may stay open after a bad record */
+    REPORT_MS = 10000,          /* between two warnings of bad records */
+    AWAIT_GOOD_MS = 3000,       /* how long a transaction may stay open after a bad record */
+    AWAIT_RECORDS_MAX = 100000, /* and how many records it may keep in memory meanwhile */
+    SHARE_SEEN_MIN = 100,       /* max_bad_share applies from this record on */
 };
 
 enum saver_result saver_bad(saver *s, const char *why)
@@ -31,6 +37,7 @@ static void call_save(saver *s, const struct pending_record *it)
     s->in_save = true;
     enum saver_result result = s->options.save(s, &it->info, &it->record, s->options.arg);
     s->in_save = false;
+    s->must_shrink |= result == SAVER_AGAIN && s->failure == NO_FAILURE;
     if (result == SAVER_BAD)
         saver_bad(s, "the handler has returned SAVER_BAD");
     else if (result == SAVER_AGAIN)
@@ -98,10 +105,30 @@ static void end_run_at_limit(saver *s, const struct pending_record *it)
         s->options.max_bad_in_a_row, began_earlier ? committed->offsets : "none");
 }
 
+static void count_share(saver *s, bool is_bad)
+{
+    struct bad_records *bad = &s->bad;
+    bool *slot = &bad->is_bad[bad->seen++ % SHARE_WINDOW];
+    bad->in_window += is_bad - *slot;
+    *slot = is_bad;
+    int size = bad->seen < SHARE_WINDOW ? (int)bad->seen : SHARE_WINDOW;
+    if (size >= SHARE_SEEN_MIN && (double)bad->in_window / size > s->options.max_bad_share)
+        set_failure(
+            s, FINAL,
+            "%d of the last %d records have failed, which is more than max_bad_share = %g, so "
+            "the program, its settings or a change to the database is the likely cause; the "
+            "bad records of this transaction are not set aside; the last one is at %s",
+            bad->in_window, size, s->options.max_bad_share, bad->last);
+}
+
+static void count_record(saver *s, bool is_bad)
+{
+    if (s->options.max_bad_share > 0 && !s->is_rehearsal)
+        count_share(s, is_bad);
+}
+
 static void call_bad(saver *s, const struct pending_record *it)
 {
-    if (it->record.value.data != NULL)
-        count_in_a_row(&s->bad, it);
     if (s->bad.in_a_row == s->options.max_bad_in_a_row) {
         end_run_at_limit(s, it);
         return;
@@ -119,12 +146,27 @@ static void call_bad(saver *s, const struct pending_record *it)
     snprintf(s->bad.last, sizeof s->bad.last, "offset %lld of %s-%d: %s",
              (long long)it->record.offset, it->info.topic, (int)it->info.partition, why);
     free(why);
+    count_record(s, true);
+}
+
+/* In a rehearsal, any record may fail only because a suspect before it is missing. */
+static void judge_record(saver *s, struct pending_record *it)
+{
+    s->is_rehearsal |= s->failure == REFUSED_RECORD && !it->has_failed_alone;
+    it->has_failed_alone = true;
+    if (it->record.value.data != NULL)
+        count_in_a_row(&s->bad, it);
+    if (s->is_rehearsal)
+        undo_attempt(s);
+    else
+        call_bad(s, it);
 }
 
 /* Returns whether the transaction ends with bad records that may be the start of too many. */
 bool awaits_good_record(const saver *s)
 {
-    return s->options.max_bad_in_a_row > 0 && s->bad.uncommitted_in_a_row > 0 &&
+    return s->bad.uncommitted_in_a_row > 0 && s->bad.in_a_row < s->options.max_bad_in_a_row &&
+           s->pending_count < AWAIT_RECORDS_MAX &&
            monotonic_ms() - s->bad.last_at_ms < AWAIT_GOOD_MS;
 }
 
@@ -160,17 +202,19 @@ static void try_records(saver *s, const struct pending_record *records, size_t c
     for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++)
         call_save(s, &records[i]);
     end_attempt(s);
-    for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++)
+    for (size_t i = 0; i < count && s->failure == NO_FAILURE; i++) {
         if (records[i].record.value.data != NULL)
             s->bad.in_a_row = s->bad.uncommitted_in_a_row = 0;
+        count_record(s, false);
+    }
 }
 
-static void save_records(saver *s, const struct pending_record *records, size_t count)
+static void save_records(saver *s, struct pending_record *records, size_t count)
 {
     if (count == 0 || s->failure != NO_FAILURE)
         return;
     try_records(s, records, count);
-    if (s->failure != BAD_RECORD && s->failure != BAD_STATEMENT)
+    if (s->failure <= TEMPORARY || s->failure == FINAL)
         return;
     if (!db_has_transaction(s)) {
         append_text(s->why, sizeof s->why,
@@ -186,26 +230,66 @@ static void save_records(saver *s, const struct pending_record *records, size_t 
     } else if (s->options.bad == NULL) {
         end_run_at(s, records, "; to set such records aside, give saver_options a function `bad`");
     } else {
-        call_bad(s, records);
+        judge_record(s, records);
     }
 }
 
-/* Keeps the batch until save_pending. */
+/* ---- The transaction's records --------------------------------------------------------------- */
+
+/* Keeps the batch until finish_pending. */
 void add_pending(saver *s, krc_batch *batch, const struct krc_batch_info *info)
 {
     s->batches = resized(s->batches, s->batch_count + 1, sizeof *s->batches);
     s->batches[s->batch_count++] = batch;
     s->pending = resized(s->pending, s->pending_count + (size_t)info->records, sizeof *s->pending);
     for (struct krc_record record; krc_next(batch, &record) == 1;) {
-        s->pending[s->pending_count++] = (struct pending_record){*info, record};
-        s->pending_bytes += record.key.len + record.value.len + record.headers.len;
+        s->pending[s->pending_count++] = (struct pending_record){*info, .record = record};
+        s->untried_bytes += record.key.len + record.value.len + record.headers.len;
     }
 }
 
+void add_loss(saver *s, const struct krc_event *e)
+{
+    struct krc_event *copy = memcpy(resized(NULL, 1, sizeof *e), e, sizeof *e);
+    s->pending = resized(s->pending, s->pending_count + 1, sizeof *s->pending);
+    s->pending[s->pending_count++] = (struct pending_record){.loss = copy};
+}
+
+/* Saves what is new.  Losses and suspects go alone, and the records between them go together. */
 void save_pending(saver *s)
 {
-    save_records(s, s->pending, s->pending_count);
+    size_t first = s->tried_count;
+    for (size_t i = first; i < s->pending_count; i++) {
+        struct pending_record *it = &s->pending[i];
+        if (it->loss == NULL && !it->has_failed_alone)
+            continue;
+        save_records(s, s->pending + first, i - first);
+        first = i + 1;
+        if (it->loss == NULL)
+            save_records(s, it, 1);
+        else if (s->failure == NO_FAILURE)
+            record_loss(s, it->loss);
+    }
+    if (first < s->pending_count)
+        save_records(s, s->pending + first, s->pending_count - first);
+    s->tried_count = s->pending_count;
+    s->untried_bytes = 0;
+}
+
+/* Comes before the commit.  Each further rehearsal needs a new suspect, so the repetitions end. */
+void finish_pending(saver *s)
+{
+    while (s->is_rehearsal && s->failure == NO_FAILURE) {
+        s->is_rehearsal = false;
+        s->bad = s->committed_bad;
+        s->tried_count = 0;
+        begin_again(s);
+        save_pending(s);
+    }
+    for (size_t i = 0; i < s->pending_count; i++)
+        free(s->pending[i].loss);
     for (size_t i = 0; i < s->batch_count; i++)
         krc_release(s->batches[i]);
-    s->pending_count = s->batch_count = s->pending_bytes = 0;
+    s->pending_count = s->batch_count = s->tried_count = 0;
+    s->is_rehearsal = false;
 }

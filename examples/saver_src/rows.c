@@ -3,7 +3,7 @@
  */
 #include "private.h"
 
-/* Tables that exist need no right to create them. */
+/* Tables that exist need no privilege to create them. */
 static void create_tables(saver *s)
 {
     begin(s);
@@ -23,6 +23,10 @@ static void create_tables(saver *s)
                       "TEXT NOT NULL, message TEXT NOT NULL, recorded_at " TIME
                       " NOT NULL DEFAULT CURRENT_TIMESTAMP)",
                       NULL);
+    if (saver_execute(s, FIND_PRIVILEGE, NULL) == 0)
+        write_log(s, KRC_LEVEL_WARNING,
+                  "this role cannot insert into krc_losses, so the run will end if Kafka loses "
+                  "records: grant INSERT on krc_losses");
 }
 
 void prepare_tables(saver *s)
@@ -131,7 +135,7 @@ static void commit_rows(saver *s, struct row *rows, const struct row *seen, size
         write_row(s, &rows[i], seen != NULL ? &seen[i] : NULL);
     db_wait(s);
     if ((size_t)s->queued_rows != count)
-        saver_retry(s, "somebody else has moved the checkpoint");
+        set_failure(s, TEMPORARY, "somebody else has moved the checkpoint");
     for (size_t i = 0; i < count && s->options.moved != NULL && s->failure == NO_FAILURE; i++)
         s->options.moved(s, rows[i].topic, rows[i].partition, &rows[i].at, s->options.arg);
     commit(s);

@@ -30,7 +30,7 @@ static void fail_with_code(saver *s, int rc)
     set_failure(s,
                 code == SQLITE_BUSY ? TEMPORARY
                 : is_of_system      ? FINAL
-                : is_bad            ? BAD_RECORD
+                : is_bad            ? REFUSED_RECORD
                                     : BAD_STATEMENT,
                 "%s", message);
 }
@@ -142,7 +142,7 @@ void db_check_deferred_constraints(saver *s)
     int is_violated = 0, unused;
     sqlite3_db_status(s->options.db, SQLITE_DBSTATUS_DEFERRED_FKS, &is_violated, &unused, false);
     if (is_violated)
-        set_failure(s, BAD_RECORD, "FOREIGN KEY constraint failed");
+        set_failure(s, REFUSED_RECORD, "FOREIGN KEY constraint failed");
 }
 
 bool db_has_transaction(saver *s)

@@ -52,6 +52,13 @@ void begin(saver *s)
     s->in_transaction = true;
 }
 
+void begin_again(saver *s)
+{
+    saver_execute(s, "ROLLBACK", NULL);
+    s->in_transaction = false;
+    begin(s);
+}
+
 void commit(saver *s)
 {
     if (s->in_transaction)

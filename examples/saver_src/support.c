@@ -100,6 +100,7 @@ void saver_fail(saver *s, const char *why)
 
 void saver_retry(saver *s, const char *why)
 {
+    s->must_shrink |= s->failure == NO_FAILURE; /* the records before this one may succeed */
     set_failure(s, TEMPORARY, "%s", why);
 }
 

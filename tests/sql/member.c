@@ -3,7 +3,7 @@
  *
  * By default, and with --batches for `handle`, it has the handler that test_faults.py describes, and
  * checks no result.  With --scripts, each record's key says what to do with it: see run_line.  The
- * environment can set RECORDS, MAX_BAD and CONNECTED, which is SQL for that function; with SETUP, the
+ * environment can set RECORDS, MAX_BAD, MAX_SHARE and CONNECTED, which is SQL for that function; with SETUP, the
  * program opens the connection itself, and runs that SQL on it.
  */
 #include <stdlib.h>
@@ -80,6 +80,16 @@ static void set_aside(saver *s, const struct krc_batch_info *info, const struct 
     (void)info, (void)unused;
 }
 
+static void set_aside_or_wait(saver *s, const struct krc_batch_info *info,
+                              const struct krc_record *record, const char *why, void *unused)
+{
+    if (strstr(why, "foreign key") != NULL)
+        saver_retry(s, why);
+    saver_execute(s, "INSERT INTO aside VALUES ($1, $2)",
+                  SAVER_VALUES(saver_integer(info->partition), saver_integer(record->offset)));
+    (void)unused;
+}
+
 static const char *variable(const char *name)
 {
     return getenv(name) != NULL ? getenv(name) : "";
@@ -120,10 +130,13 @@ int main(int argc, char **argv)
         .save = has_batches   ? NULL
                 : has_scripts ? run_script
                               : save_record,
-        .bad = has_scripts ? set_aside : NULL,
+        .bad = has_batches   ? NULL
+               : has_scripts ? set_aside
+                             : set_aside_or_wait,
         .connected = set_up_session,
         .records = atoi(variable("RECORDS")),
         .max_bad_in_a_row = atoi(variable("MAX_BAD")),
+        .max_bad_share = atof(variable("MAX_SHARE")),
         .stop = &stopped};
     if (has_batches || getenv("SETUP") != NULL)
         open_own_connection(&options);

@@ -120,7 +120,9 @@ def save_and_count(batches):
         raise ValueError("the handler rejects this record, after its writes")
 
 
-def set_aside(record, _error):
+def set_aside(record, error):
+    if "foreign key" in str(error).lower():
+        raise krc.sql.TryLater(record)
     yield f"INSERT INTO aside VALUES ({record.partition}, {record.offset})"
 
 

@@ -6,7 +6,7 @@ records to `n` in the rows 1, 2 and 3 of `counters`, with one UPDATE each.  It e
 SIGTERM, and with another status if its handler fails for good.
 
 For the members in Python, every seventh record is bad, and goes into `aside`.  The handler and the
-database reject these in turn.
+database reject these in turn.  A record that violates a foreign key waits, in both languages.
 """
 
 import contextlib
@@ -42,6 +42,7 @@ for server in "postgresql", "pgbouncer", "sqlite":
     COMMANDS[server, "C"] = [BUILD / f"tests/sql/{'SQLITE' if server == 'sqlite' else 'POSTGRES'}"]
 COMMANDS["postgresql", "batches in C"] = [*COMMANDS["postgresql", "C"], "--batches"]
 FAULTS = "cuts_during_commit", "deadlock", "kills", "failing_handler", "frozen_member", "sigterm"
+OF_POSTGRESQL = "race", "changed_column", "late_parent"  # sound records that it refuses at first
 WITHOUT_SERVER = "kill_at_work", "failing_handler", "sigterm"  # SQLite has no socket, and one lock
 PARTITIONS = 3
 
@@ -191,6 +192,42 @@ class Trial:
         self.replace_member()
         self.judge()
 
+    def race(self):
+        """The member looks for a customer, and inserts it just before a rival commits the same."""
+        self.query("""CREATE TABLE customers (id integer PRIMARY KEY);
+            CREATE FUNCTION meet() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                INSERT INTO customers SELECT 1 WHERE NOT EXISTS (SELECT FROM customers);
+                RETURN NEW; END $$;
+            CREATE TRIGGER meet BEFORE INSERT ON saved FOR EACH ROW EXECUTE FUNCTION meet()""")
+        (rival := self.connect()).cursor().execute("INSERT INTO customers VALUES (1)")
+        with producing:
+            self.broker.helper("send", self.name, 0, self.end, 1, 8)
+        self.await_blocked(1)
+        rival.commit()
+        with producing:
+            for partition in range(1, PARTITIONS):
+                self.broker.helper("send", self.name, partition, self.end, 1, 8)
+        self.end += 1
+        self.produce(6)
+        self.judge()
+
+    def changed_column(self):
+        for kind in "smallint", "bigint":
+            self.query(f"ALTER TABLE saved ALTER at TYPE {kind}")
+            self.produce()
+            self.judge()
+
+    def late_parent(self):
+        late, count = self.end + 4, "SELECT count(*) FROM saved"
+        self.query(f"""CREATE TABLE parents (at bigint PRIMARY KEY);
+            INSERT INTO parents SELECT generate_series(0, {late - 1});
+            ALTER TABLE saved ADD FOREIGN KEY (at) REFERENCES parents""")
+        before = self.query(count)
+        self.produce()
+        wait_until("the records before the orphan", lambda: self.query(count) > before)
+        self.query(f"INSERT INTO parents SELECT generate_series({late}, 999)")
+        self.judge()
+
     def frozen_member(self):
         """It holds the locks of krc's rows, until the server ends its session."""
         self.at_the_next_commit(False, signal.SIGSTOP)
@@ -235,9 +272,14 @@ def trials(request, servers, broker):
         yield started
 
 
+def faults_of(server, stack):
+    if server == "sqlite":
+        return WITHOUT_SERVER
+    return OF_POSTGRESQL * (server == "postgresql" and stack != "batches in C") + FAULTS
+
+
 @pytest.mark.parametrize(
-    ("server", "stack", "fault"),
-    [(*row, it) for row in COMMANDS for it in (WITHOUT_SERVER if row[0] == "sqlite" else FAULTS)],
+    ("server", "stack", "fault"), [(*row, it) for row in COMMANDS for it in faults_of(*row)]
 )
 def test_each_record_is_saved_once(trials, server, stack, fault):
     passed, log, outcome = trials[server, stack]

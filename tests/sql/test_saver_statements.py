@@ -1,13 +1,16 @@
 """The saver's statements and bad records in real databases.  It reads a log directory."""
 
+import contextlib
 import os
 import random
 import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 from logs import BUILD, Record, write_log
 from pages import with_pkg_config
-from processes import PATIENCE
+from processes import PATIENCE, wait_until
 from stacks import url_of
 
 INSERT = "INSERT INTO saved VALUES ($1, $2)"
@@ -67,6 +70,19 @@ def add_cut_once(saver):
     )
 
 
+def add_first_refusals(saver):
+    """Like a race, a late parent or an outdated statement, the function refuses a record throughout
+    the first transaction that tries it.  Only a sequence remembers that after the rollback."""
+    saver.query(
+        *(f"CREATE SEQUENCE first_{at} OWNED BY saved.at" for at in range(200)),
+        """CREATE OR REPLACE FUNCTION refuse_at_first(at integer) RETURNS void LANGUAGE plpgsql
+        AS $$ DECLARE name text := 'public.first_' || at; BEGIN
+            IF coalesce(pg_sequence_last_value(name), setval(name, txid_current())) = txid_current()
+            THEN RAISE USING ERRCODE = (ARRAY['23505', '22003', '23503'])[at % 3 + 1]; END IF;
+        END $$""",
+    )
+
+
 @everywhere
 @pytest.mark.parametrize("seed", range(4))
 def test_each_record_is_either_saved_or_set_aside(saver, seed):
@@ -80,7 +96,8 @@ def test_each_record_is_either_saved_or_set_aside(saver, seed):
         bad += [record(INSERT, "SELECT json('{')"), record("INSERT INTO saved VALUES ('x', '')")]
     else:
         add_cut_once(saver)
-        good += [record(INSERT, CUT_ONCE)]
+        add_first_refusals(saver)
+        good += [record(INSERT, CUT_ONCE), record(INSERT, "SELECT refuse_at_first($1)")]
         bad += [record(value=b"caf\xe9"), record(value=b"a\0b")]
         bad += [record("SELECT $1::int, $2::int", value=("x" * seed + "€" * 900).encode())]
     chance = random.Random(seed)
@@ -103,7 +120,7 @@ def test_bad_records_do_not_repeat_the_deferred_checks_of_others(saver):
         "FOR EACH ROW EXECUTE FUNCTION count_check()",
     )
     saver.run(([record()] * 9 + [record(value=b"refused")]) * 10)
-    assert saver.query("SELECT last_value FROM checks") == [(90,)]
+    assert saver.query("SELECT last_value FROM checks") == [(2 * 90,)]  # also in the rehearsal
 
 
 @on("postgresql")
@@ -207,6 +224,50 @@ def test_a_reconnection_keeps_the_settings(saver, way):
 def test_a_database_that_cannot_be_opened_ends_the_run(saver):
     saver.url += "/absent"
     assert "absent" in saver.run([record()], 1).stderr
+
+
+@on("postgresql")
+def test_an_exhausted_sequence_ends_the_run(saver):
+    saver.query("CREATE SEQUENCE few MAXVALUE 3 OWNED BY saved.at")
+    said = saver.run([record(INSERT, "SELECT nextval('few')")] * 9, 1, RECORDS=1).stderr
+    assert "maximum value" in said and (saver.offsets(), saver.offsets("other")) == ([0, 1, 2], [])
+
+
+@everywhere
+def test_good_records_between_bad_ones_do_not_hide_their_share(saver):
+    records = ([record()] + [record(value=b"refused")] * 9) * 20
+    assert "90 of the last 100 records" in saver.run(records, 1, MAX_SHARE=0.2).stderr
+    assert saver.offsets() == saver.offsets("other") == []
+
+
+@on("postgresql")
+def test_a_missing_privilege_on_the_table_of_losses_gets_a_warning(saver):
+    assert "krc_losses" not in saver.run([record()]).stderr
+    saver.query("CREATE ROLE limited", "GRANT ALL ON saved, krc_checkpoints TO limited")
+    assert "grant INSERT on krc_losses" in saver.run(None, SETUP="SET ROLE limited").stderr
+
+
+@on("postgresql")
+@pytest.mark.parametrize(("count", "size"), [(30, 20_000), (1, 600_000)])
+def test_a_large_pipeline_outwaits_a_table_lock(saver, servers, count, size):
+    saver.url += "?tcp_user_timeout=500"
+    blocked = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
+    with ThreadPoolExecutor(1) as pool, contextlib.closing(servers["postgresql"].connect()) as lock:
+        lock.execute("LOCK saved")
+        run = pool.submit(saver.run, [record(value=b"x" * size)] * count, per_batch=1)
+        wait_until("the saver", lambda: saver.query(blocked) == [(1,)])
+        time.sleep(2)
+        assert saver.query(blocked) == [(1,)]
+    assert "again" not in run.result().stderr and len(saver.offsets()) == count
+
+
+@on("postgresql", "sqlite")
+def test_a_retry_before_the_first_statement_repeats_no_earlier_batch(saver):
+    saver.query("DROP TABLE saved", "CREATE TABLE saved (at integer, part integer)")
+    saver.query("CREATE TABLE counters (id integer, n integer)")
+    records = [record("retry" if at == 20 else "") for at in range(60)]
+    saver.run(records, per_batch=20, form="--batches")
+    assert saver.offsets() == [*range(60)]
 
 
 @on("postgresql", "sqlite")

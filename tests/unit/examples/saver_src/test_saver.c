@@ -23,6 +23,7 @@ static struct saver_options options;
 static atomic_bool stop;
 static int64_t now_ms = START_MS;
 static int polls, poll_max = 1000, batch_size = 1000, batches_out, commits, attempts, decoders;
+static int rollbacks;
 static bool is_live; /* the logs do not end */
 static int stop_at_poll = 2000;
 static const char *epochs = "a"; /* the text of checkpoints */
@@ -175,6 +176,14 @@ FAKE(int, krc_locate, krc *h, const char *topic, int32_t p, int64_t *position, k
     return KRC_OK;
 }
 
+static int64_t acknowledged;
+
+FAKE(int, krc_ack, krc *h, const char *topic, int32_t p, int64_t next_offset, krc_error *error)
+{
+    acknowledged = next_offset;
+    return KRC_OK;
+}
+
 FAKE(int, krc_event_next, krc *h, struct krc_event *event)
 {
     if (events_taken == events_raised)
@@ -260,7 +269,8 @@ static long insert(saver *s, struct saver_value letter)
                          SAVER_VALUES(letter, saver_integer(commits)));
 }
 
-/* The table refuses 'x' and '_'. */
+/* The table refuses 'x' and '_'.  A digit from 2 on is refused until so many transactions, less one, have
+ * rolled back, and 'C' is a child that is bad without a '2' before it. */
 static enum saver_result handle_letter(saver *s, const struct krc_batch_info *info,
                                        const struct krc_record *record, void *unused)
 {
@@ -275,6 +285,17 @@ static enum saver_result handle_letter(saver *s, const struct krc_batch_info *in
         return SAVER_AGAIN;
     case '1':
         return attempts++ < 1 ? SAVER_AGAIN : SAVER_DONE;
+    case '2':
+    case '3':
+        if (rollbacks < record->key.data[0] - '1')
+            insert(s, saver_string("x"));
+        break;
+    case 'C':
+        return sql("SELECT 1 FROM saved WHERE letter = '2'")[0] != '\0' ? SAVER_DONE : SAVER_BAD;
+    case 'W':
+        if (attempts++ == 0)
+            saver_retry(s, "wait");
+        break;
     case '?':
         return (enum saver_result)7;
     case 'R':
@@ -301,6 +322,12 @@ static void set_aside(saver *s, const struct krc_batch_info *info, const struct 
     if (options.arg != NULL && attempts++ == 0)
         saver_retry(s, "later");
     (void)info, (void)record, (void)why, (void)unused;
+}
+
+static void count_rollback(void *unused)
+{
+    rollbacks++;
+    (void)unused;
 }
 
 static int count_commit(void *unused)
@@ -332,6 +359,7 @@ static void setup(void)
     krc_config_set_log(options.config, note_line, NULL);
     sqlite3_open(":memory:", &options.db);
     sqlite3_commit_hook(options.db, count_commit, NULL);
+    sqlite3_rollback_hook(options.db, count_rollback, NULL);
     sql("CREATE TABLE saved (letter CHECK (letter NOT IN ('x', '_')), commits)");
 }
 
@@ -408,6 +436,10 @@ static const struct {
      "ON CONFLICT or a trigger\n"},
     {{"aEb"}, 0, 0, 1, "", "the handler has ended the transaction"},
     {{"x1"}, 0, 2, 0, "!1", "(at offset 1 of t-0); trying again\nset aside the bad record"},
+    {{"a2bC2"}, 0, 0, 0, "a2bC2", ""},
+    {{"222"}, 0, 2, 0, "222", ""},
+    {{"a3b"}, 0, 0, 0, "a!b", "set aside the bad record at offset 1"},
+    {{"Wbcd"}, 3, 0, 0, "W bc d", "wait; trying again"},
     {{"1bcdefghijklm"}, 3, 0, 0, "1 bc def ghi jkl m", "trying again"},
     {{"1bcdefghijklmnopqrs"}, 56, 0, 0, "1bcdefgh ijklmnopqr s", "trying again"},
 };
@@ -441,6 +473,53 @@ START_TEST(a_bad_record_ends_the_run_unless_it_is_set_aside)
     options.arg = &options; /* it fails once */
     run("aB", 0);
     SAVED("a!");
+}
+END_TEST
+
+START_TEST(one_new_transaction_tries_all_refused_records_again)
+{
+    static const struct {
+        const char *log;
+        int rollbacks;
+    } cases[] = {{"abc", 0}, {"aBc", 0}, {"axbxxc", 1}, {"xBa", 1}};
+    run(cases[_i].log, 0);
+    ck_assert_int_eq(rollbacks, cases[_i].rollbacks);
+}
+END_TEST
+
+/* Each part is a count and a pattern, which fills that many records. */
+static const struct {
+    struct {
+        int count;
+        const char *pattern;
+    } parts[3];
+    const char *said; /* NULL: the run succeeds */
+} shares[] = {
+    {{{99, "ax"}}, NULL},
+    {{{100, "ax"}},
+     "50 of the last 100 records have failed, which is more than max_bad_share = 0.2"},
+    {{{600, "aaaax"}}, NULL},
+    {{{21, "_"}, {79, "a"}}, "21 of the last 100 records"},
+    {{{500, "a"}, {100, "_"}}, NULL},
+    {{{500, "a"}, {101, "_"}}, "101 of the last 500 records"},
+    {{{500, "aaaaB"}, {5, "aaaBa"}}, "the last one is at offset 503 of t-0"},
+    {{{100, "a2"}}, NULL},
+};
+
+START_TEST(too_large_a_share_of_bad_records_ends_the_run)
+{
+    static char log[1000];
+    char *end = log;
+    for (int part = 0; part < 3; part++)
+        for (int i = 0; i < shares[_i].parts[part].count; i++)
+            *end++ =
+                shares[_i].parts[part].pattern[i % (int)strlen(shares[_i].parts[part].pattern)];
+    *end = '\0';
+    options.max_bad_share = 0.2;
+    run(log, shares[_i].said != NULL);
+    SAYS(said, shares[_i].said != NULL ? shares[_i].said : "");
+    if (shares[_i].said != NULL && strlen(log) <= 500)
+        SAVED("");
 }
 END_TEST
 
@@ -666,6 +745,28 @@ START_TEST(an_event_comes_between_two_records)
     run("ab", event_case->status);
     SAVED(event_case->saved);
     HAS("SELECT reason, from_offset, to_offset FROM krc_losses", event_case->losses);
+}
+END_TEST
+
+START_TEST(a_repeated_transaction_records_its_loss_once)
+{
+    event_case = &event_cases[0];
+    before_poll = raise_at_second_poll;
+    options.lost = note_loss;
+    set("max.poll.records", "1");
+    run(_i == 0 ? "2b" : "a2", 3);
+    SAVED(_i == 0 ? "2*b" : "a*2");
+    HAS("SELECT reason FROM krc_losses", "deleted");
+}
+END_TEST
+
+START_TEST(other_temporary_failures_do_not_shrink_transactions)
+{
+    change = "UPDATE krc_checkpoints SET token = 'other'";
+    before_poll = change_once;
+    options.records = 3;
+    run("abcd", 0);
+    SAVED("abc d");
 }
 END_TEST
 
@@ -900,7 +1001,7 @@ static void handle_batch_of_letters(saver *s, krc_batch *batch, void *unused)
     for (struct krc_record record; batch->info.records > 1 && krc_next(batch, &record) == 1;) {
         uint8_t letter = record.key.data[0];
         if (letter == 'r' && attempts++ == 0) {
-            partitions[0].position = (int)batch->info.base_offset;
+            partitions[0].position = (int)acknowledged;
             return;
         }
         if (letter == '1' && attempts++ == 0)
@@ -916,6 +1017,7 @@ START_TEST(a_handler_of_batches_gets_them_whole)
     static const char *const cases[][3] = {
         {"abcdefg", "abcdef", ""},
         {"rbc", "rbc", ""},
+        {"abcrefghi", "abc refghi", ""},
         {"arc", "arc",
          "the batch will be delivered again, as after krc_retry, so its writes are undone; trying "
          "again\n"},
@@ -1025,6 +1127,8 @@ START_TEST(invalid_options_are_named)
     REFUSES(options.handle = handle_batch_of_letters, "set either `save` or `handle`");
     REFUSES((options.handle = handle_batch_of_letters, options.save = NULL), "`bad` needs `save`");
     REFUSES((options.db = NULL, options.database = ""), "path of the database is empty");
+    REFUSES(options.max_bad_share = 20, "between 0 and 1");
+    REFUSES(options.max_bad_share = -1, "between 0 and 1");
     REFUSES(options.connected = use_many_values, "too many values");
     set("bootstrap.servers", "127.0.0.1:1");
     REFUSES(set("group.id", ""), "set group.id");
@@ -1054,6 +1158,10 @@ int main(void)
     TCase *tc = begin_tests("saver", setup, teardown);
     tcase_add_loop_test(tc, each_record_is_saved_or_set_aside_or_ends_the_run, 0, COUNT(stories));
     tcase_add_test(tc, a_bad_record_ends_the_run_unless_it_is_set_aside);
+    tcase_add_loop_test(tc, one_new_transaction_tries_all_refused_records_again, 0, 4);
+    tcase_add_loop_test(tc, too_large_a_share_of_bad_records_ends_the_run, 0, COUNT(shares));
+    tcase_add_loop_test(tc, a_repeated_transaction_records_its_loss_once, 0, 2);
+    tcase_add_test(tc, other_temporary_failures_do_not_shrink_transactions);
     tcase_add_test(tc, the_count_of_bad_records_spans_transactions);
     tcase_add_loop_test(tc, the_wait_for_a_good_record_outlasts_only_a_short_pause, 0, 5);
     tcase_add_loop_test(tc, a_changed_row_stops_the_transaction_and_is_followed, 0, COUNT(changes));
@@ -1066,7 +1174,7 @@ int main(void)
     tcase_add_test(tc, an_idle_row_moves_at_each_review_and_at_the_end);
     tcase_add_test(tc, only_a_transaction_without_a_backlog_is_followed_by_a_pause);
     tcase_add_test(tc, it_gives_up_on_a_partition_that_keeps_failing);
-    tcase_add_loop_test(tc, a_handler_of_batches_gets_them_whole, 0, 6);
+    tcase_add_loop_test(tc, a_handler_of_batches_gets_them_whole, 0, 7);
     tcase_add_loop_test(tc, only_a_corrupt_value_makes_a_record_bad, 0, COUNT(decoding_cases));
     tcase_add_test(tc, invalid_options_are_named);
     tcase_add_test(tc, it_keeps_the_log_and_the_properties_of_the_program);
