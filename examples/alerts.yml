@@ -26,6 +26,14 @@ groups:
           summary:
             "{{ $labels.topic }}-{{ $labels.partition }} may have lost records; see krc's messages"
 
+      # The second line also fires for records that were set aside before the first scrape.
+      - alert: KrcBadRecords
+        expr: increase(krc_bad_records_total[1h]) > 0
+          or (krc_bad_records_total > 0 unless krc_bad_records_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "a service has set records aside; see its log and its table of bad records"
+
       - alert: KrcNotFetching
         expr: krc_partition_fetch_age_seconds > 300
         labels: {severity: warning}

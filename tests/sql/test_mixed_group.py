@@ -24,7 +24,9 @@ def save(db, batches):
     db.cursor().executemany("INSERT INTO events VALUES (0, %s)", rows)
 
 def set_aside(db, record, error):
-    db.execute("INSERT INTO bad_events VALUES (0, 0, %s, %s)", [record.value_bytes(), str(error)])
+    db.execute(
+        "INSERT INTO bad_events (v, why) VALUES (%s, %s)", [record.value_bytes(), str(error)]
+    )
 
 url, file, topic = sys.argv[1:]
 with krc.sql.Consumer({}, lambda: psycopg.connect(url), config_file=file) as consumer:
@@ -48,7 +50,8 @@ class Service(contextlib.ExitStack):
         postgres.query(f"CREATE DATABASE {name}", autocommit=True)
         self.db = self.enter_context(postgres.connect(dbname=name, autocommit=True))
         self.db.execute(f"CREATE TABLE events (at int8, v jsonb CHECK (v->'n' >= '0'), {WRITER})")
-        self.db.execute(f"CREATE TABLE bad_events (p int, o int8, v bytea, why text, {WRITER})")
+        columns = "t text, p int, o int8, k bytea, v bytea, why text"
+        self.db.execute(f"CREATE TABLE bad_events ({columns}, {WRITER})")
         self.registry = self.enter_context(Registry())
         self.relays = {it: self.enter_context(Relay(postgres.address)) for it in COMMANDS}
 
@@ -87,7 +90,7 @@ class Group:
         """Some records are no Avro, and the table refuses some."""
         for _ in range(25 * PARTITIONS):
             n = len(self.good) + len(self.bad) + 1
-            if self.chance.random() < 0.1:
+            if self.chance.random() < 0.05:  # far below the max_bad_share of the guide
                 value = self.chance.choice([b"text %d" % n, self.frame + zigzag(-n)])
                 self.bad.append(value)
             else:

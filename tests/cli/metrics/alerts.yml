@@ -51,6 +51,28 @@ tests:
             exp_annotations: {summary: "t-0 may have lost records; see krc's messages"}
       - {alertname: KrcOffsetsLost, eval_time: 62m}
 
+  - name: bad records, also before the first scrape
+    interval: 1m
+    input_series:
+      - series: krc_bad_records_total{instance="early"}
+        values: _ 3x200
+      - series: krc_bad_records_total{instance="late"}
+        values: 0x100 1x100
+    alert_rule_test:
+      - alertname: KrcBadRecords
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: early}
+            exp_annotations: &bad
+              summary: "a service has set records aside; see its log and its table of bad records"
+      - {alertname: KrcBadRecords, eval_time: 90m}
+      - alertname: KrcBadRecords
+        eval_time: 102m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: late}
+            exp_annotations: *bad
+      - {alertname: KrcBadRecords, eval_time: 170m}
+
   - name: no fetch
     interval: 1m
     input_series:
