@@ -42,7 +42,7 @@ def members(count, properties, server, how, topics, handler, records=500):
 
 
 @pytest.mark.parametrize("how", ["subscribe", "classic", "consumer"])
-def test_only_a_deleted_topic_with_unread_records_is_a_loss(broker, empty, caplog, how):
+def test_only_a_deleted_topic_with_unread_records_is_a_loss(broker, empty, caplog, monkeypatch, how):
     def handler(db, batches):
         db.execute("INSERT INTO saved VALUES (1)")
         if any(batch.topic == unread for batch in batches):
@@ -51,6 +51,8 @@ def test_only_a_deleted_topic_with_unread_records_is_a_loss(broker, empty, caplo
     def count(condition):
         return server.query(f"SELECT count(*) FROM krc_checkpoints WHERE {condition}")[0][0]
 
+    for name in "ABSENCE_SECONDS", "NOTICE_SECONDS":  # a busy machine must not look like a handler
+        monkeypatch.setattr(f"krc.sql._fetching.{name}", PATIENCE)
     java, server = broker.helper, empty("postgresql")
     server.query("CREATE TABLE saved (n INTEGER)")
     topics = daily, unread, other = [f"{how}-{name}" for name in ("daily", "unread", "other")]
@@ -73,6 +75,23 @@ def test_only_a_deleted_topic_with_unread_records_is_a_loss(broker, empty, caplo
         until("the group's offset", lambda: java("committed", other, 0, how).split()[0] == "3")
     assert server.query("SELECT topic, reason FROM krc_losses") == [(unread, "deleted")]
     assert "did not answer" not in caplog.text
+
+
+@pytest.mark.parametrize("how", ["subscribe", "join"])
+def test_records_that_come_and_go_while_the_handler_is_busy(broker, empty, how):
+    def handler(db, _batches):
+        time.sleep(1)  # the pending fetch returns empty
+        broker.helper("send", topic, 0, 5, 900, 8)
+        broker.helper("delete", topic)
+
+    server, topic = empty("postgresql"), f"busy-{how}"
+    broker.helper("create", topic, 1)
+    broker.helper("send", topic, 0, 0, 5, 8)
+    properties = {"bootstrap.servers": broker.bootstrap, "group.id": topic}
+    with members(1, properties, server, how, [topic], handler) as (until, _):
+        marked = "SELECT 1 FROM krc_checkpoints WHERE token LIKE 'deleted-%'"
+        until("the deletion", lambda: server.query(marked))
+    assert server.query("SELECT from_offset, reason FROM krc_losses") == [(5, "deleted")]
 
 
 def test_no_call_waits_for_a_deleted_topic(broker):

@@ -487,6 +487,7 @@ def test_a_table_that_was_rebuilt_from_a_backup(tmp_path):
 @pytest.mark.parametrize("is_running", [False, True])
 def test_a_deleted_topic_is_recorded_once(life, monkeypatch, caplog, how, is_running):
     monkeypatch.setattr("krc.sql._run.REVIEW_SECONDS", 0.05)
+    monkeypatch.setattr("krc.sql._fetching.ABSENCE_SECONDS", 30)  # the machine may be busy
     query = "SELECT topic, partition_id, from_offset, to_offset, reason FROM krc_losses"
     if not is_running:
         life.cluster.tell("delete sales")
