@@ -215,7 +215,9 @@ enum krc_level {
     X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")   \
     X(KRC_KIND_UNUSABLE_SCHEMA, KRC_LEVEL_ERROR, "krc cannot use a record's schema")             \
     X(KRC_KIND_SCHEMA_WARNING, KRC_LEVEL_WARNING, "a schema is unusable, or encrypts fields")    \
-    X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")
+    X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")             \
+    X(KRC_KIND_GAP_UNPROVEN, KRC_LEVEL_WARNING, "a gap counts as compacted, without proof")      \
+    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,

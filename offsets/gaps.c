@@ -1,6 +1,6 @@
 /*
  * The rules that decide what a gap means.  Evidence takes precedence over log.gaps, and log.gaps
- * over the defaults.  A default never treats a gap as harmless, and never moves the position past
+ * over the defaults.  A default never passes a gap silently, and never moves the position past
  * offsets that may still have records.
  */
 #include "offsets/gaps.h"
@@ -26,7 +26,10 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(INSIDE, F(NO_MANIFEST),          LOST,      "without krc.db or _krc/, krc cannot tell aborted records from a missing segment"),
     RULE(INSIDE, F(UNCLEANED),            LOST,      "the cleaner's checkpoint is before them, so a segment is missing; if that checkpoint is older than the segments, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(REFUSED) | F(EARLIER_TRACES), COMPACTED, NULL),
-    RULE(INSIDE, F(REFUSED),              LOST,      "they count as lost, but may have been compacted away; " SETTLE_IT),
+    RULE(INSIDE, F(REFUSED) | F(BACKUP),  LOST,      "they count as lost, but may have been compacted away; " SETTLE_IT),
+    RULE(INSIDE, F(REFUSED) | F(CLEANED), COMPACTED, NULL),
+    RULE(INSIDE, F(REFUSED) | F(KEYLESS), LOST,      "a record next to them has no key, so the topic is not compacted; " SETTLE_IT),
+    RULE(INSIDE, F(REFUSED),              UNPROVEN,  "they and similar gaps in this topic count as compacted, but a segment may be missing; " SETTLE_IT),
     RULE(INSIDE, F(REDPANDA),             LOST,      "Redpanda hides one offset for each transaction, but krc has not seen that many transactions begin in this partition; if they are hidden or were compacted, set log.gaps=compacted, which counts no gap as lost"),
     RULE(INSIDE, F(DELETE),               LOST,      "the topic is not compacted now (cleanup.policy=delete); " IF_IT_WAS_COMPACTED),
     RULE(INSIDE, 0,                       LOST,      "nothing shows compaction, so segments are missing; " IF_IT_WAS_COMPACTED),
@@ -48,6 +51,7 @@ const struct krc_gap_rule krc_gap_rules[] = {
     RULE(TAIL,   F(FOLLOWER),             UNKNOWN,   "a follower may have them in remote storage that is slow: read without client.rack"),
     RULE(TAIL,   F(SAID_LOST),            LOST,      "log.gaps is lost"),
     RULE(TAIL,   F(REFUSED) | F(EARLIER_TRACES), COMPACTED, "they count as compacted, because the log shows traces of compaction"),
+    RULE(TAIL,   F(REFUSED) | F(CLEANED), COMPACTED, "they count as compacted, because earlier gaps show compaction"),
     RULE(TAIL,   F(REFUSED),              UNKNOWN,   "they may be compacted away, or lost; " SETTLE_IT),
     RULE(TAIL,   F(REDPANDA),             UNKNOWN,   "Redpanda hides the batch that begins a transaction: try again when open transactions have ended, or set log.gaps to compacted or lost"),
     RULE(TAIL,   0,                       UNKNOWN,   "the topic is not compacted now (cleanup.policy=delete): check the broker's log and try again, or set log.gaps to compacted or lost"),
@@ -77,7 +81,7 @@ const struct krc_gap_rule *krc_gap_decide(enum krc_gap_place place, unsigned fac
 
 enum krc_fate krc_gap_fate(enum krc_gap_verdict verdict)
 {
-    if (verdict == KRC_GAP_COMPACTED)
+    if (verdict == KRC_GAP_COMPACTED || verdict == KRC_GAP_UNPROVEN)
         return KRC_ABSENT;
     return verdict == KRC_GAP_HIDDEN ? KRC_CONTROL : KRC_LOST;
 }

@@ -29,6 +29,9 @@ enum krc_gap_setting { KRC_GAPS_AUTO, KRC_GAPS_COMPACTED, KRC_GAPS_LOST };
     X(COMPACT, "`cleanup.policy` includes `compact`")                                          \
     X(DELETE, "`cleanup.policy` is `delete`")                                                  \
     X(REFUSED, "the broker does not report `cleanup.policy`")                                  \
+    X(BACKUP, "the reader is a backup")                                                        \
+    X(CLEANED, "this gap or another one lies within a segment, or at the log start offset")    \
+    X(KEYLESS, "a record next to the gap has no key")                                          \
     X(ORPHAN, "an index without its segment lies in the gap")                                  \
     X(UNCLEANED, "the gap ends where a segment begins, beyond the cleaner's checkpoint")       \
     X(CLEAN_STOP, "the broker stopped cleanly")                                                \
@@ -38,9 +41,9 @@ enum krc_gap_setting { KRC_GAPS_AUTO, KRC_GAPS_COMPACTED, KRC_GAPS_LOST };
     X(UNPROBED, "the partition has not been probed with two full-length waits")                \
     X(RECENT, "the responses have been empty for less than five seconds")                      \
     X(NO_MANIFEST, "the gap ends where a segment begins, in an archive without its manifest")  \
-    X(LISTED, "the manifest lists a file there that is missing, truncated or damaged")         \
+    X(LISTED, "the manifest lists a file for them that is missing, truncated or damaged")      \
     X(UNREAD, "the replay lost or skipped the offsets, or left them to another member")        \
-    X(PRUNED, "files there have expired, and the reader began at an offset, not at the start") \
+    X(PRUNED, "their files have expired, and the reader began at an offset, not at the start") \
     X(UNPLACED, "an earlier release has counted a loss, but has not stored where")             \
     X(SAID_COMPACTED, "`log.gaps=compacted`")                                                  \
     X(SAID_LOST, "`log.gaps=lost`")
@@ -60,6 +63,7 @@ enum krc_gap_fact {
 
 enum krc_gap_verdict {
     KRC_GAP_COMPACTED, /* the offsets are skipped, and counted as absent */
+    KRC_GAP_UNPROVEN,  /* as KRC_GAP_COMPACTED, but with a warning */
     KRC_GAP_HIDDEN,    /* the offsets are skipped, and counted as control records */
     KRC_GAP_LOST,      /* the offsets are skipped, and counted as lost */
     KRC_GAP_EXPIRED,   /* retention has deleted the offsets, so the log starts after them */
@@ -85,7 +89,7 @@ const struct krc_gap_rule *krc_gap_decide(enum krc_gap_place place, unsigned fac
                                           enum krc_gap_setting setting);
 
 /* Returns whether a gap's offsets count as absent, control or lost, for a verdict of COMPACTED,
- * HIDDEN or LOST. */
+ * UNPROVEN, HIDDEN or LOST. */
 enum krc_fate krc_gap_fate(enum krc_gap_verdict verdict);
 
 #endif

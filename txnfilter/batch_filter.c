@@ -14,6 +14,7 @@ void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fate fate)
     item->to = to;
     item->fate = fate;
     item->missing.length = 0;
+    item->was_warned = NULL;
 }
 
 void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,

@@ -35,6 +35,8 @@ struct krc_item {
     /* If the offsets are lost because a file is missing, the position of the file's path in
      * `why`. */
     struct krc_path_span missing;
+    /* If `why` is the warning about an unproven gap, the flag to set once it is reported. */
+    bool *was_warned;
     /* The item is a marker which shows that its transaction's records were wrongly delivered or
      * wrongly left out. */
     bool is_misjudged;

@@ -19,6 +19,8 @@ static enum krc_found found_of_note(const struct krc_event *event)
         return KRC_FOUND_STORE_UPGRADED;
     case KRC_KIND_WINDOW_UNPROVEN:
         return KRC_FOUND_WINDOW_UNPROVEN;
+    case KRC_KIND_GAP_UNPROVEN:
+        return KRC_FOUND_GAP_UNPROVEN;
     case KRC_KIND_NULL_ROWS:
         return KRC_FOUND_NULL_FIELDS;
     case KRC_KIND_COLUMNS_CHANGED:

@@ -72,6 +72,7 @@ void krc_findings_clear(krc_findings *findings)
     findings->list = NULL;
     findings->count = 0;
     krc_index_free(&findings->by_message);
+    krc_index_free(&findings->gap_topics);
     for (enum krc_found kind = 0; kind < KRC_FOUND_KINDS; kind++)
         findings->counts[kind] = 0;
 }
@@ -135,6 +136,20 @@ static int keep_finding(krc_findings *findings, const struct krc_finding *findin
     return KRC_OK;
 }
 
+/* A job may read a topic with several clients, each of which warns once about its gaps. */
+static bool repeats_gap_warning(krc_findings *findings, const struct krc_finding *finding)
+{
+    if (finding->kind != KRC_FOUND_GAP_UNPROVEN || finding->topic == NULL)
+        return false;
+    uint32_t hash = krc_hash(krc_bytes_of(finding->topic));
+    lock_findings(findings);
+    bool is_repeated = krc_index_find(&findings->gap_topics, hash) != NULL;
+    if (!is_repeated) /* if memory runs out, the warning may be repeated */
+        (void)!krc_index_put(&findings->gap_topics, hash, findings, NULL);
+    unlock_findings(findings);
+    return is_repeated;
+}
+
 static int add_finding(krc_findings *findings, enum krc_found kind, struct krc_finding *finding,
                        krc_error *error)
 {
@@ -143,6 +158,8 @@ static int add_finding(krc_findings *findings, enum krc_found kind, struct krc_f
     finding->severity = finding_kinds[kind].severity;
     if (finding->topic != NULL && finding->topic[0] == '\0')
         finding->topic = NULL;
+    if (repeats_gap_warning(findings, finding))
+        return KRC_OK;
     lock_findings(findings);
     bool is_kept = findings->counts[kind]++ < KRC_FINDINGS_KEPT && !findings->only_counts;
     int rc = is_kept ? keep_finding(findings, finding, error) : KRC_OK;

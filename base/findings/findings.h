@@ -37,6 +37,7 @@ struct krc_findings {
     struct krc_kept_finding **list;
     size_t count;
     struct krc_index by_message;
+    struct krc_index gap_topics; /* the hashes of the topics that have a KRC_FOUND_GAP_UNPROVEN */
     /* The number of findings of each kind.  The counts are read without the mutex, because the
      * application's listener may be running with the mutex held. */
     atomic_llong counts[KRC_FOUND_KINDS];

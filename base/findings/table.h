@@ -99,10 +99,15 @@
       "deleted records that may have belonged to it, or a backup has not saved all of it.", \
       "Read the range into a new output when the transaction has ended, from an archive, or " \
       "after the backup's next run. For regular exports, continue one replay instead.") \
+    X(GAP_UNPROVEN, "gap-unproven", UNPROVEN, \
+      "Offsets are missing in a topic whose cleanup.policy the broker does not report. They " \
+      "count as compacted, but a segment that the broker has lost looks the same.", \
+      "Grant DescribeConfigs on the topic. If you know whether it is compacted, set log.gaps to " \
+      "compacted or lost instead.") \
     \
     X(OFFSETS_LOST, "offsets-lost", INCOMPLETE, \
       "Records were deleted before krc could read them, usually by retention. A gap also counts " \
-      "as lost if krc cannot show that compaction has caused it.", \
+      "as lost if the topic is not compacted, or if a backup cannot tell whether it is.", \
       "Read them from an archive or another replica, if there is one. To prevent it, read more " \
       "often or raise the retention. For a compacted topic, " \
       "grant DescribeConfigs. With log.gaps=compacted, krc counts no gap as lost.") \

@@ -72,6 +72,7 @@ struct krc_config {
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
     int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
+    int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
     int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
     int64_t reset_policy;         /* auto.offset.reset: enum krc_reset_policy */
     int64_t truncates_to_nearest; /* truncation.reset */
@@ -161,7 +162,7 @@ struct krc_config {
     void *token_arg;
     void (*caught_up)(void *arg, bool is_caught_up); /* may be NULL */
     struct krc_confinement confinement;
-    /* A consumer only copies these two pointers.  The tools define and use them. */
+    /* The tools define and use these two pointers.  Only a backup sets `policy`. */
     const struct krc_replay_policy *policy;
     const struct krc_supervisor *supervisor;
     /* Selects the partitions that krc_open loads from an archive. */

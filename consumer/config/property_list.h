@@ -153,6 +153,9 @@ enum {
     P_FLAG(P_REPLAYS, "replay.new.losses.only", "false", new_losses_only, \
         "Makes a replay count as incomplete only for losses that no earlier run has reported " \
         "(--new-losses-only)."), \
+    P_FLAG(P_REPLAYS, "replay.new.schema", "false", accepts_new_schema, \
+        "Lets a replay continue its output although the contents of a schema file have changed " \
+        "(--new-schema)."), \
     P_NUMBER(P_INTERNAL, "replay.start.ms", "milliseconds", "-1", krc_value_number, \
         replay_start_ms, -1, INT64_MAX, \
         "The timestamp from which a replay's start offsets were looked up, so that the replay " \

@@ -57,6 +57,7 @@ static void pass(struct krc_completed_fetch *completed, int32_t size)
 /* Moves past the current batch.  Its memory is kept until the next call. */
 static void finish_batch(struct krc_cluster_source *s, struct krc_completed_fetch *completed)
 {
+    s->previous = (struct krc_bytes){completed->records.data, (size_t)s->header.size};
     pass(completed, s->header.size);
     s->previous_offset = s->header.last_offset;
     s->completed = completed->records.data;
@@ -462,6 +463,7 @@ static void note_discarded(struct krc_cluster_source *s)
     s->completed = s->bytes = NULL;
     krc_source_forget_tail(s);
     s->gaps.examined_to = s->gaps.policy_to = 0;
+    s->gaps.inquiry.from = -1;
     s->fetch_generation = s->fetch->fetch_generation;
     krc_txn_fates_discard(&s->fates);
 }

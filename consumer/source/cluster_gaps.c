@@ -19,58 +19,42 @@ static bool is_redpanda(const struct krc_cluster_source *s)
 
 /*
  * Returns what the log shows about a gap at `from`.  The cleaner works from the start of a log, so
- * it has processed all offsets before a trace of compaction.
+ * it has processed all offsets before a trace of compaction.  Only a backup can trust its stored
+ * account, because other readers also count unproven gaps as absent.
  */
 static unsigned facts_of_log(const struct krc_cluster_source *s, int64_t from)
 {
-    unsigned kind = is_redpanda(s) ? KRC_FACT_REDPANDA : 0;
+    unsigned reader = krc_fact_of_reader(s->base.config);
+    unsigned facts = reader | (is_redpanda(s) ? KRC_FACT_REDPANDA : 0) |
+                     (from >= s->gaps.inquiry.cleaned_from ? KRC_FACT_CLEANED : 0);
     if (from < s->gaps.traces_to)
-        return kind | KRC_FACT_TRACES;
-    return kind |
-           (s->gaps.traces_to > 0 || s->base.resumed.absent > 0 ? KRC_FACT_EARLIER_TRACES : 0);
+        return facts | KRC_FACT_TRACES;
+    bool was_compacted = reader == KRC_FACT_BACKUP && s->base.resumed.absent > 0;
+    return facts | (s->gaps.traces_to > 0 || was_compacted ? KRC_FACT_EARLIER_TRACES : 0);
 }
 
 static int ask_policy(struct krc_cluster_source *s, krc_error *error)
 {
-    return krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
+    const struct krc_partition_fetch *r = s->fetch;
+    if (!krc_policy_stays_refused(r->topic, s->base.config, r->fetching->link->now_ms))
+        return krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_CLEANUP}, error);
+    if (r->query.type == KRC_QUERY_CLEANUP)
+        krc_query_drop(&s->fetch->query); /* its result must not pass for a new one later */
+    return KRC_ANSWERED;
 }
 
 /* ---- A gap before a batch -------------------------------------------------------------------- */
 
 /*
- * Counts a transactional producer.  Redpanda begins each transaction with a batch that takes an
- * offset, and that no client sees.
+ * Counts the transactional producers of a response.  Redpanda begins each transaction with a batch
+ * that takes an offset, and that no client sees.
  */
-static int note_producer(struct krc_cluster_source *s, int64_t producer_id, krc_error *error)
+static int count_producers(struct krc_cluster_source *s, struct krc_bytes records, krc_error *error)
 {
     enum { PRODUCERS_MAX = 1024 };
-    if (!is_redpanda(s) || s->gaps.producers.count >= PRODUCERS_MAX)
-        return KRC_OK;
-    return krc_index_put_number(&s->gaps.producers, producer_id, 0, error);
-}
-
-void krc_source_note_compaction(struct krc_cluster_source *s, const struct krc_batch_header *h)
-{
-    if (krc_batch_shows_compaction(h) && s->gaps.traces_to <= h->last_offset)
-        s->gaps.traces_to = h->last_offset + 1;
-}
-
-/*
- * Looks for traces of compaction and for transactional producers.  A trace counts only if its batch
- * has a valid checksum.
- */
-static int examine_batches(struct krc_cluster_source *s, struct krc_bytes left, krc_error *error)
-{
-    /* `trace` is the last batch that shows signs of compaction. */
-    struct krc_batch_view batch = {0}, trace = {0};
-    while (krc_split_off_batch(&left, &batch)) {
-        if (krc_batch_shows_compaction(&batch.header))
-            trace = batch;
-        if (batch.header.transactional)
-            KRC_TRY(note_producer(s, batch.header.producer_id, error));
-    }
-    if (trace.bytes != NULL && krc_batch_check_crc(trace.bytes, &trace.header, NULL) >= 0)
-        krc_source_note_compaction(s, &trace.header);
+    for (struct krc_batch_view batch; krc_split_off_batch(&records, &batch);)
+        if (batch.header.transactional && s->gaps.producers.count < PRODUCERS_MAX)
+            KRC_TRY(krc_index_put_number(&s->gaps.producers, batch.header.producer_id, 0, error));
     return KRC_OK;
 }
 
@@ -80,7 +64,9 @@ static int examine_responses(struct krc_cluster_source *s, krc_error *error)
     const struct krc_partition_fetch *r = s->fetch;
     for (int i = 0; i < r->completed_count; i++)
         if (r->completed[i].end > s->gaps.examined_to) {
-            KRC_TRY(examine_batches(s, r->completed[i].records, error));
+            if (is_redpanda(s))
+                KRC_TRY(count_producers(s, r->completed[i].records, error));
+            krc_source_find_traces(s, r->completed[i].records);
             s->gaps.examined_to = r->completed[i].end;
         }
     return KRC_OK;
@@ -96,8 +82,17 @@ static unsigned facts_inside(const struct krc_cluster_source *s, int64_t from, i
     unsigned policy = krc_fact_of_policy(s->fetch->topic);
     bool is_old = policy != KRC_FACT_COMPACT && to > s->gaps.policy_to;
     bool fits = (uint64_t)(to - from) <= s->gaps.producers.count;
+    bool is_keyless = s->gaps.inquiry.from == from && s->gaps.inquiry.is_keyless;
     return facts_of_log(s, from) | (is_old ? KRC_FACT_UNASKED : policy) |
-           (fits ? KRC_FACT_FENCES : 0);
+           (fits ? KRC_FACT_FENCES : 0) | (is_keyless ? KRC_FACT_KEYLESS : 0);
+}
+
+/* Only the topic's first unproven gap gets a warning. */
+static void limit_warnings(struct krc_topic *topic, struct krc_item *item)
+{
+    item->was_warned = &topic->has_gap_warning;
+    if (topic->has_gap_warning)
+        item->why[0] = '\0';
 }
 
 int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int64_t to,
@@ -115,9 +110,17 @@ int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int
         int64_t end = s->fetch->completed[0].end; /* may be below `to` after a corrupt batch */
         s->gaps.policy_to = end > to ? end : to;
     }
+    if (rule->verdict == KRC_GAP_UNPROVEN) {
+        int rc = krc_source_inquire(s, item->from, error);
+        if (rc <= 0)
+            return rc;
+        rule = decide(s, KRC_GAP_INSIDE, facts_inside(s, item->from, to));
+    }
     if (rule->verdict != KRC_GAP_HIDDEN)
         s->fates.gap_end = to;
     krc_pass_gap(item, to, rule, "are missing on", "the broker");
+    if (rule->verdict == KRC_GAP_UNPROVEN)
+        limit_warnings(s->fetch->topic, item);
     return KRC_ANSWERED;
 }
 
@@ -134,7 +137,8 @@ void krc_source_forget_tail(struct krc_cluster_source *s)
 
 /*
  * Requests cleanup.policy, and then the local log start offset.  Only the leader reports this
- * offset, and a broker that is too old does not report it.
+ * offset, and a broker that is too old does not report it.  If the policy is refused, the start of
+ * the log may show compaction.
  */
 static int ask_about_tail(struct krc_cluster_source *s, krc_error *error)
 {
@@ -150,11 +154,18 @@ static int ask_about_tail(struct krc_cluster_source *s, krc_error *error)
         tail->policy = krc_fact_of_policy(s->fetch->topic);
         tail->step = KRC_TAIL_LOCAL_START;
     }
-    tail->local_start = -1;
-    int rc =
-        krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &tail->local_start, error);
-    if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
-        return rc;
+    if (tail->step == KRC_TAIL_LOCAL_START) {
+        tail->local_start = -1;
+        int rc = krc_source_ask_offset(s, KRC_TIMESTAMP_EARLIEST_LOCAL, false, &tail->local_start,
+                                       error);
+        if (rc <= 0 && rc != KRC_E_UNSUPPORTED)
+            return rc;
+        s->gaps.inquiry.local_start = tail->local_start;
+        tail->step = KRC_TAIL_LOG_START;
+    }
+    if (tail->policy == KRC_FACT_REFUSED && krc_fact_of_reader(s->base.config) == 0 &&
+        krc_source_sample_log_start(s, s->fetch->probe.offset) == KRC_NOT_YET)
+        return KRC_NOT_YET;
     tail->step = KRC_TAIL_KNOWN;
     return KRC_ANSWERED;
 }

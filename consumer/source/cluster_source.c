@@ -136,6 +136,9 @@ static enum krc_notice notice(struct krc_source *source)
     if (recreated && was_known) {
         r->log_start_offset = r->last_stable_offset = r->high_watermark = -1;
         s->gaps.traces_to = 0;
+        if (r->query.examiner == &s->gaps.inquiry.examiner)
+            krc_query_drop(&r->query);
+        s->gaps.inquiry = KRC_NEW_GAP_INQUIRY;
         source->resumed = (struct krc_resumption){0};
         return KRC_NOTICE_RECREATED;
     }
@@ -276,6 +279,7 @@ int krc_cluster_source_new(struct krc_source **source, struct krc_cluster *clust
         .unstable_at = -1,
         .caught_up_at = -1,
         .range_start = -1,
+        .gaps.inquiry = KRC_NEW_GAP_INQUIRY,
     };
     krc_txn_fates_init(&s->fates);
     int rc = krc_fetch_open(&s->fetch, &cluster->fetching, topic, partition, owner, error);

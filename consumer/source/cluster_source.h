@@ -4,6 +4,7 @@
  *   cluster_source.c  the operations, and the answers to the state machine
  *   cluster_fetch.c   the item at a position, from completed fetches
  *   cluster_gaps.c    offsets that the broker does not return
+ *   cluster_inquiry.c what the log itself shows about those offsets
  *   cluster_hidden.c  records that an open transaction hides from an end time
  *   cluster_batch.c   where the next batch begins, to tell compaction from a truncation
  *   cluster_query.c   queries to brokers, such as ListOffsets
@@ -21,6 +22,7 @@ struct krc_tail {
         KRC_TAIL_NONE,
         KRC_TAIL_POLICY,      /* cleanup.policy is being requested */
         KRC_TAIL_LOCAL_START, /* the local log start offset is being requested */
+        KRC_TAIL_LOG_START,   /* the first batches of the log are being fetched */
         KRC_TAIL_KNOWN,
         KRC_TAIL_EPOCH, /* the leader epoch of the last missing offset is being requested */
     } step;
@@ -32,6 +34,26 @@ struct krc_tail {
     int32_t epoch;
 };
 
+/* What the log shows about gaps when the broker does not report cleanup.policy. */
+struct krc_gap_inquiry {
+    struct krc_records_examiner examiner; /* must be the first member */
+    struct krc_cluster_source *source;
+    int64_t from; /* the first offset of the gap that `step` and `is_keyless` are about; -1: none */
+    enum {
+        KRC_INQUIRY_LOCAL_START,
+        KRC_INQUIRY_RESPONSE,
+        KRC_INQUIRY_LOG_START,
+        KRC_INQUIRY_BEFORE, /* the batch before the gap is being fetched */
+        KRC_INQUIRY_DONE,
+    } step;
+    bool is_keyless; /* a batch next to the gap contains a record without a key */
+    bool has_sampled_start;
+    int64_t local_start;  /* earlier offsets are in remote storage */
+    int64_t cleaned_from; /* gaps from this offset on are due to compaction; INT64_MAX: none */
+};
+
+#define KRC_NEW_GAP_INQUIRY ((struct krc_gap_inquiry){.from = -1, .cleaned_from = INT64_MAX})
+
 struct krc_gap_evidence {
     int64_t traces_to;          /* the end of the last batch that shows compaction; 0: none */
     struct krc_index producers; /* the transactional producers seen so far; only for Redpanda */
@@ -39,6 +61,7 @@ struct krc_gap_evidence {
     /* cleanup.policy was requested after all responses up to this offset had arrived. */
     int64_t policy_to;
     struct krc_tail tail;
+    struct krc_gap_inquiry inquiry;
 };
 
 /* With KRC_UNTIL_TIME, what is known of the offsets beyond `present_end`. */
@@ -96,9 +119,10 @@ struct krc_cluster_source {
     struct krc_frame *frame;
     /* The batches of the response whose list of aborted transactions is in fates.aborted. */
     const uint8_t *completed;
-    size_t completed_len;    /* the size of `completed` in bytes */
-    int64_t previous_offset; /* the last offset of the previous batch in the response; -1: none */
-    size_t claimed;          /* the sum of the sizes in the headers of corrupt batches */
+    size_t completed_len;      /* the size of `completed` in bytes */
+    int64_t previous_offset;   /* the last offset of the previous batch in the response; -1: none */
+    struct krc_bytes previous; /* that batch */
+    size_t claimed;            /* the sum of the sizes in the headers of corrupt batches */
     struct krc_txn_fates fates;
     struct krc_batch_header header; /* the header of the current batch */
     const uint8_t *bytes;           /* the current batch, or NULL */
@@ -149,6 +173,17 @@ void krc_source_forget_tail(struct krc_cluster_source *source);
 /* Records whether a batch shows compaction.  Its checksum must have been verified. */
 void krc_source_note_compaction(struct krc_cluster_source *source,
                                 const struct krc_batch_header *header);
+
+/* Like krc_source_note_compaction, for all batches of a response.  It verifies the checksum. */
+void krc_source_find_traces(struct krc_cluster_source *source, struct krc_bytes records);
+
+/* Collects the evidence about the gap from `from` to the current batch, in `gaps.inquiry`. */
+int krc_source_inquire(struct krc_cluster_source *source, int64_t from,
+                       krc_error *error) KRC_MUST_USE;
+
+/* Looks once for compaction at the start of the log, if the log starts before `from`.  Returns
+ * KRC_ANSWERED or KRC_NOT_YET. */
+int krc_source_sample_log_start(struct krc_cluster_source *source, int64_t from) KRC_MUST_USE;
 
 /* Handles an empty tail: the last response at item->from was empty, although the log ends later. */
 int krc_cluster_source_tail(struct krc_cluster_source *source, struct krc_item *item,

@@ -16,9 +16,12 @@ struct searched_response {
     int64_t txn_batches; /* no more transactions than this begin in the response */
 };
 
-static void collect_gap_evidence(struct searched_response *r)
+static void collect_gap_evidence(struct searched_response *r, const struct krc_topic *topic)
 {
     struct krc_batch_view batch;
+    if (!(r->search->gap_facts & KRC_FACT_REDPANDA) && !topic->is_tiered &&
+        krc_has_gap_between_batches(r->rest))
+        r->search->gap_facts |= KRC_FACT_CLEANED;
     for (struct krc_bytes rest = r->rest; krc_split_off_batch(&rest, &batch);) {
         r->txn_batches += batch.header.transactional;
         if (krc_batch_shows_compaction(&batch.header)) {
@@ -42,7 +45,9 @@ static bool scan_over_gap(struct searched_response *r, int64_t to)
         search->step = KRC_SEARCH_POLICY;
         return false;
     }
-    krc_time_scan_pass(scan, to, krc_gap_fate(rule->verdict));
+    /* A range starts before an unproven gap, so that its reader reports the gap. */
+    krc_time_scan_pass(scan, to,
+                       rule->verdict == KRC_GAP_UNPROVEN ? KRC_LOST : krc_gap_fate(rule->verdict));
     return krc_time_scan_goes_on(scan);
 }
 
@@ -137,7 +142,7 @@ static bool examine_for_time(const struct krc_partition_query *query,
         scan->end = krc_least(scan->end, end);
     krc_aborted_begin(&r.aborted, (struct krc_aborted *)(void *)p->aborted,
                       p->aborted_count > 0 ? (size_t)p->aborted_count : 0);
-    collect_gap_evidence(&r);
+    collect_gap_evidence(&r, query->topic);
     scan_response(&r);
     return scan->next > query->position || !krc_time_scan_goes_on(scan) ||
            search->step == KRC_SEARCH_POLICY;
@@ -203,12 +208,16 @@ void krc_time_search_ask(struct krc_time_search *search, struct krc_partition_qu
     query->examiner = &search->examiner;
 }
 
-static void begin_time_scan(struct krc_time_search *search, int64_t candidate)
+static void begin_time_scan(struct krc_time_search *search, const struct krc_topic *topic,
+                            int64_t candidate)
 {
     search->scan.candidate = search->scan.next = candidate;
     search->scan.end = KRC_NO_END;
     search->began_ms = search->queries->link->now_ms;
-    search->gap_facts = KRC_FACT_UNASKED | krc_fact_of_vendor(search->queries->metadata);
+    bool is_refused = krc_policy_stays_refused(topic, search->config, search->began_ms);
+    search->gap_facts = (is_refused ? KRC_FACT_REFUSED : KRC_FACT_UNASKED) |
+                        krc_fact_of_vendor(search->queries->metadata) |
+                        krc_fact_of_reader(search->config);
     search->is_broker_match = search->step != KRC_SEARCH_START;
     search->step = KRC_SEARCH_RECORDS;
 }
@@ -240,7 +249,7 @@ static void take_looked_up(struct krc_time_search *search, const struct krc_part
         is_done = true;
     }
     if (is_candidate)
-        begin_time_scan(search, query->offset);
+        begin_time_scan(search, query->topic, query->offset);
     else
         search->step = is_done ? KRC_SEARCH_DONE : search->step + 1;
 }

@@ -111,6 +111,15 @@ void krc_tracker_report_returned(struct krc_tracker *t)
     t->lost_to = from;
 }
 
+KRC_COLD static void report_unproven(struct krc_tracker *t, const struct krc_item *item)
+{
+    struct krc_event event = event_at(t, KRC_EVENT_NOTE, item->from, item->to);
+    memcpy(event.message, item->why, strlen(item->why) + 1);
+    krc_event_set_kind(KRC_KIND_GAP_UNPROVEN, &event);
+    *item->was_warned = true;
+    t->on_event(t->arg, &event, NULL);
+}
+
 KRC_COLD static void report_lost(struct krc_tracker *t, const struct krc_item *item)
 {
     struct krc_event event = event_at(t, KRC_EVENT_LOST, item->from, item->to);
@@ -131,6 +140,8 @@ void krc_tracker_report_passed(struct krc_tracker *t, const struct krc_item *ite
                (long long)item->to, item->why);
     else if (item->is_misjudged)
         report(t, KRC_EVENT_MISJUDGED, item->misjudged_from, item->from, "%s", item->why);
+    else if (item->why[0] != '\0' && item->was_warned != NULL)
+        report_unproven(t, item);
     else if (item->why[0] != '\0')
         report(t, KRC_EVENT_NOTE, item->from, item->to, "%s", item->why);
 }

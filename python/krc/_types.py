@@ -111,6 +111,8 @@ class Kind(enum.Enum):
     UNUSABLE_SCHEMA = 34
     SCHEMA_WARNING = 35
     LIKELY_BUG = 36
+    GAP_UNPROVEN = 37
+    DELIMITER_IN_VALUE = 38
 
 
 @dataclass(frozen=True)

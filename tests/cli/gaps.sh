@@ -13,27 +13,31 @@ says() {
 }
 
 # ---- a gap, without the right to describe the topic's configuration
-run 3 read -b "$b" -t t -e -q
+run 0 read -b "$b" -t t -e -q
 says 'offsets 5 to 6 are missing'
 says DescribeConfigs
+run 3 read -b "$b" -t t -e -q --strict
+says 'count as compacted'
 run 0 read -b "$b" -t t -e -X log.gaps=compacted --account json
 same 'compacted' '0 10 8 0 0 2 0 0 0' "$(account t 0)"
 run 3 read -b "$b" -t t -e -X log.gaps=lost --account json
 same 'lost' '0 10 8 0 0 0 2 0 0' "$(account t 0)"
 run 2 read -b "$b" -t t -e -X log.gaps=maybe
-run 3 read -b "$b" -t v -e -q
+run 0 read -b "$b" -t v -e -q --strict
+same 'lines about gaps within a segment' 0 "$(wc -l <"$dir/err")"
+run 3 read -b "$b" -t v -e -q -X log.gaps=lost
 same 'lines about 30 gaps' 21 "$(wc -l <"$dir/err")"
 says '--log-level debug lists them'
-run 3 read -b "$b" -t v -e --log-level debug
-same 'the same with --log-level debug' 30 "$(grep -c DescribeConfigs "$dir/err")"
+run 3 read -b "$b" -t v -e --log-level debug -X log.gaps=lost
+same 'the same with --log-level debug' 30 "$(grep -c 'log.gaps is lost' "$dir/err")"
 
-# ---- a replay remembers that the log was compacted
+# ---- a replay that continues still finds that the log was compacted
 run 0 replay -b "$b" -t w --to "$dir/w" --until 9
 run 0 replay -b "$b" -t w --to "$dir/w" --account json
 same 'continued' '0 11 8 0 0 3 0 0 0' "$(account w 0)"
 
 # ---- a later run of a replay says why its status is 3
-run 3 replay -b "$b" -t t --to "$dir/lost" -q
+run 3 replay -b "$b" -t t --to "$dir/lost" -q -X log.gaps=lost
 same 'the first run' 0 "$(grep -c 'earlier runs' "$dir/err")"
 expect 3 '' 'krc: t-0: earlier runs counted 2 offsets as lost and 0 as skipped; only a replay into a new output counts them anew, and with --new-losses-only they fail no further run' \
     replay -b "$b" -t t --to "$dir/lost" -q
@@ -74,8 +78,8 @@ says 'offsets 5 to 7 were not read'
 same 'the position' 5 "$(sqlite3 "$dir/s.db" 'SELECT offset FROM offsets')"
 ended tail 3
 same 'the last records' '2 3 4' "$(xargs <"$dir/tail.out")"
-# the search and the reading probe once each, and a probe asks for the policy up to three times
-same 'probes of --tail' 1 "$(($(grep -c refused "$dir/own") <= 6))"
+# the search and the reading probe once each, and the refusal is remembered
+same 'denied requests of --tail' 1 "$(grep -c refused "$dir/own")"
 ended join 3
 says 'u-0: offsets 5 to 7 were not read'
 says 'u-1: offsets 5 to 7 were not read'

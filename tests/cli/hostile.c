@@ -238,6 +238,7 @@ static void add_gaps(void)
     add_topic("v", 1);
     world.topics[0].cleanup = world.topics[1].cleanup = world.topics[2].cleanup = NULL;
     put_hole(&world.topics[0].partitions[0], 2);
+    world.topics[0].partitions[0].roll = world.topics[0].partitions[0].end;
     put_plain(&world.topics[0].partitions[0], 3);
     grow(&world.topics[1]);
     put_hole(&world.topics[1].partitions[0], 3);

@@ -223,6 +223,11 @@ static void spoil(const char *how)
     } else if (strcmp(how, "hidden-end") == 0) {
         world.topics[0].cleanup = NULL;
         put_hole(partition(0), 2);
+    } else if (strcmp(how, "hidden-gap") == 0) {
+        world.topics[0].cleanup = NULL;
+        put_hole(partition(0), 2);
+        partition(0)->roll = partition(0)->end;
+        put_plain(partition(0), 1);
     } else if (strcmp(how, "aborted-lists") == 0) {
         world.edit = omit_aborted;
     } else if (strcmp(how, "stall") == 0) {

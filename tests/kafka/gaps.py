@@ -1,8 +1,9 @@
 """Missing offsets on a real broker: lost segments, a policy that was changed, and a principal with
-only the rights of `kafka-acls --consumer`."""
+only the permissions of `kafka-acls --consumer`."""
 import glob
 import os
 import tempfile
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 from common import check, differ, run
@@ -30,6 +31,10 @@ def write_topics(broker, helper):
         helper("create", topic, 1, "segment.ms=1")
         for offset in range(6):
             helper("send", topic, 0, offset, 1, 10)
+    helper("create", "keyed", 1, "segment.ms=1")
+    for key in "abcdef":
+        helper("send-key", "keyed", key)
+        time.sleep(0.01)
     helper("create", "changed", 1, "segment.ms=1", "cleanup.policy=compact",
            "min.cleanable.dirty.ratio=0")
     for key in "abbbbc":
@@ -40,8 +45,9 @@ def write_topics(broker, helper):
 
 
 def lose_segments(broker):
-    """Each record has a segment. `middle` loses offset 2, and `tail` all from 2 to its end at 5."""
-    for topic, offset in (("middle", 2), ("tail", 2), ("tail", 3), ("tail", 4), ("tail", 5)):
+    """Each record has a segment. `middle` and `keyed` lose offset 2, and `tail` 2 to 4."""
+    for topic, offset in (("middle", 2), ("keyed", 2),
+                          ("tail", 2), ("tail", 3), ("tail", 4), ("tail", 5)):
         files = glob.glob(f"{broker.logs}/{topic}-0/{offset:020}.*")
         check(f"{topic} has a segment at {offset}", None if files else "it has none")
         for path in files:
@@ -60,11 +66,15 @@ def check_with_all_rights(broker):
 def check_as_a_consumer(broker):
     acls = "org.apache.kafka.tools.AclCommand", "--bootstrap-server", broker.bootstrap
     tool(*acls, "--add", "--allow-principal", "User:ANONYMOUS", "--consumer", "--group", "g",
-         "--topic", "middle", "--topic", "tail")
+         "--topic", "middle", "--topic", "tail", "--topic", "keyed", "--topic", "changed")
     # Read and Describe on each topic, and Read on the group
-    wait_until("the ACLs", lambda: tool(*acls, "--list").count("User:ANONYMOUS") == 5)
+    wait_until("the ACLs", lambda: tool(*acls, "--list").count("User:ANONYMOUS") == 9)
     cluster = ("-b", broker.bootstrap, "-e")
-    expect(read(*cluster, "-t", "middle"), 3, "DescribeConfigs", delivered=5, absent=0, lost=1)
+    expect(read(*cluster, "-t", "middle"), 3, "has no key", delivered=5, absent=0, lost=1)
+    expect(read(*cluster, "-t", "keyed"), 0, "DescribeConfigs", delivered=5, absent=1, lost=0)
+    expect(read(*cluster, "-t", "keyed", "--strict"), 3, "offsets 2 to 2", absent=1, lost=0)
+    for start in "beginning", "2":
+        expect(read(*cluster, "-t", "changed", "-o", start, "--strict"), 0, lost=0)
     expect(read(*cluster, "-t", "middle", "-X", "log.gaps=compacted"), 0, absent=1, lost=0)
     with ThreadPoolExecutor() as pool:  # each probes for five seconds
         auto, compacted, lost = pool.map(

@@ -237,8 +237,8 @@ class Rights:
         for command in commands:
             line = COMMANDS[command][0].replace("-t t", "-t thin")
             reader = {"TOPIC": "Read"}
-            self.run(self.user(reader), line).expect(3).expect_word("DescribeConfigs")
-            self.run(self.user(reader), line + " -X log.gaps=compacted").expect(0)
+            self.run(self.user(reader), line + " --strict").expect(0)
+            self.run(self.user(reader), line + " -X log.gaps=lost").expect(3)
             self.run(self.user(reader, "ALLOW,DESCRIBE_CONFIGS,TOPIC,thin"), line).expect(0)
 
     def check_bounds(self, commands):

@@ -311,6 +311,8 @@ void brokers_open(void)
     world.node_count = NODES;
     world.has_sessions = any(4) > 0;
     world.edit = edit;
+    if (run.plan->hides_policy || run.plan->loses_segments)
+        world.segment_offsets = 2 + (int64_t)(run.plan->seed % 13);
     world_topic("t", run.plan->grows ? 1 : run.plan->partitions)->cleanup =
         run.plan->hides_policy ? NULL : cleanup_policy();
     if (run.plan->has_old_brokers)

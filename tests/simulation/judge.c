@@ -18,7 +18,8 @@ static struct claim {
 
 static bool was_delivered[BATCH_IDS][OFFSETS / BATCHES]; /* to a member without a database */
 static bool is_reported_misjudged[PARTITIONS][OFFSETS];
-static bool is_doubted[PARTITIONS][OFFSETS]; /* reported as lost or compacted */
+static bool is_reported_lost[PARTITIONS][OFFSETS];
+static bool was_warned;                 /* about a gap that may be a lost segment */
 static int64_t unsure_to[PARTITIONS];   /* a member has said that a divergence may begin earlier */
 static int64_t reopened_ms[PARTITIONS]; /* when a reader last forgot the open transactions */
 static char complaint[400];
@@ -41,24 +42,34 @@ void judge_start(int partition)
     reopened_ms[partition] = run.now_ms;
 }
 
-/* Logs have no other gaps than compacted ones, so only a hidden policy excuses such a report. */
-static void take_doubt(const struct krc_event *e)
+/* Compaction is never a loss, even if the policy is hidden. */
+static void take_loss(const struct krc_event *e)
 {
-    if (!run.plan->hides_policy || !run.plan->is_compacted || run.plan->states_gaps ||
-        strstr(e->message, "DescribeConfigs") == NULL)
-        violated("a loss without a cause: t-%d: %s", (int)e->partition, e->message);
-    for (int64_t offset = e->from; offset < e->to; offset++)
-        is_doubted[e->partition][offset] = true;
+    for (int64_t offset = e->from; offset < e->to; offset++) {
+        const struct batch *b = batch_at(e->partition, offset);
+        if (!run.plan->loses_segments || (!was_recreated && (b == NULL || !b->is_missing)))
+            violated("a loss without a cause: t-%d: %s", (int)e->partition, e->message);
+        is_reported_lost[e->partition][offset] = true;
+    }
+}
+
+static void take_gap_warning(const struct krc_event *e)
+{
+    if (!run.plan->hides_policy || !run.plan->has_keys || run.plan->states_gaps)
+        violated("a warning without a cause: t-%d: %s", (int)e->partition, e->message);
+    was_warned = true;
 }
 
 void judge_event(void *unused, const struct krc_event *e)
 {
     (void)unused;
     trace("p%d: t-%d %s: %s", self, (int)e->partition, krc_event_name(e->type), e->message);
+    if (krc_event_kind(e) == KRC_KIND_GAP_UNPROVEN)
+        take_gap_warning(e);
     if (e->type == KRC_EVENT_NOTE || e->type == KRC_EVENT_CAUGHT_UP)
         return;
     if (e->type == KRC_EVENT_LOST) {
-        take_doubt(e);
+        take_loss(e);
         return;
     }
     if (e->type == KRC_EVENT_RESET && e->to > truths[e->partition].highest_start && !was_recreated)
@@ -149,6 +160,12 @@ static void check_offset(int p, int offset, bool is_begun)
     require(c->delivered == NULL || c->delivered == b || (b != NULL && b->was_uncopied),
             "a truncation was not noticed: t-%d@%d", p, offset);
     require(!c->is_counted || b != NULL, "an account ends after the log: t-%d@%d", p, offset);
+    if (b != NULL && b->is_missing && c->delivered == NULL && !c->is_lost) {
+        require(is_reported_lost[p][offset] || was_warned,
+                "a lost segment was not reported: t-%d@%d", p, offset);
+        counts.missing_lost += is_reported_lost[p][offset];
+        counts.missing_warned += !is_reported_lost[p][offset];
+    }
     if (b != NULL && b->kind != MARKER && !b->is_aborted && !b->was_compacted)
         require(c->delivered != NULL || c->is_lost, "a committed record is missing: t-%d@%d", p,
                 offset);
@@ -258,7 +275,7 @@ static void claim_losses(sqlite3 *db, const struct account *a)
         }
     int doubted = 0;
     for (int offset = a->from; offset < a->to; offset++)
-        doubted += is_doubted[a->p][offset];
+        doubted += is_reported_lost[a->p][offset];
     require(count <= a->lost && a->lost <= count + doubted,
             "a wrong count of losses: the resets of t-%d have %d, not %d", a->p, count, a->lost);
 }

@@ -63,8 +63,10 @@ static void encode_records(struct world_partition *to, const struct batch *b, in
     struct build_record records[OFFSETS / BATCHES];
     char value[16];
     snprintf(value, sizeof value, "%d", b->id);
+    const struct krc_bytes key = run.plan->has_keys ? build_text("k") : (struct krc_bytes){0};
     for (int i = 0; i < count; i++)
-        records[i] = (struct build_record){.offset_delta = i, .value = build_text(value)};
+        records[i] =
+            (struct build_record){.offset_delta = i, .key = key, .value = build_text(value)};
     build_batch(&to->log, &(struct build_batch){.base_offset = b->base,
                                                 .last_delta = b->count - 1,
                                                 .leader_epoch = b->epoch,
@@ -176,8 +178,9 @@ void delete_records(void)
 {
     int p = any_partition();
     int start = (int)world_stable(partition_at(p)) - any(1 << any(6));
-    if (start <= logs[p][LEADER].start)
-        return;
+    const struct batch *first = batch_at(p, start);
+    if (start <= logs[p][LEADER].start || (first != NULL && first->is_missing))
+        return; /* Kafka's retention moves the log start offset to a segment that exists */
     trace("t-%d: the log start offset is %d", p, start);
     logs[p][LEADER].start = start;
     truths[p].starts[start] = true;
@@ -198,6 +201,30 @@ void compact(void)
             trace("t-%d: batch %d is compacted away", p, log->batches[i]->id);
             log->is_compacted[i] = log->batches[i]->was_compacted = true;
         }
+    publish(p);
+}
+
+/* Deletes a segment of plain records between two others.  It keeps the first batch of each epoch. */
+void lose_segment(void)
+{
+    int p = any_partition(), from = 1, to;
+    struct log *log = &logs[p][LEADER];
+    int64_t segment = world_segment(partition_at(p), log->end - any(1 << any(6)));
+    while (from < log->count && world_segment(partition_at(p), log->batches[from]->base) < segment)
+        from++;
+    for (to = from; to < log->count; to++) {
+        const struct batch *b = log->batches[to];
+        if (world_segment(partition_at(p), b->base) > segment)
+            break;
+        if (b->kind != PLAIN || b->base <= log->start || begins_epoch(log, to))
+            return;
+    }
+    if (to >= log->count || world_segment(partition_at(p), log->batches[from - 1]->base) == segment)
+        return;
+    for (int i = from; i < to; i++) {
+        trace("t-%d: batch %d is lost with its segment", p, log->batches[i]->id);
+        log->is_uncopied[i] = log->batches[i]->was_compacted = log->batches[i]->is_missing = true;
+    }
     publish(p);
 }
 

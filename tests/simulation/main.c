@@ -114,6 +114,8 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->fourth_histories += one->fourth_histories;
     sum->extra_fetches += one->extra_fetches;
     sum->misjudged += one->misjudged;
+    sum->missing_lost += one->missing_lost;
+    sum->missing_warned += one->missing_warned;
 }
 
 /* Faults that have no effect prove nothing. */
@@ -121,7 +123,8 @@ static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
     if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
                         sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 &&
-                        sum->damaged_uploads > 0 && sum->restored > 0 && sum->extra_fetches > 0))
+                        sum->damaged_uploads > 0 && sum->restored > 0 && sum->extra_fetches > 0 &&
+                        sum->missing_lost > 0 && (seeds < 1000 || sum->missing_warned > 0)))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;
@@ -151,6 +154,9 @@ static bool try_seeds(uint64_t first, uint64_t count)
         " offsets lost; %" PRId64 " complete restores; %" PRId64 " fetches on extra connections\n",
         count, failed, sum.steps, sum.ms / 60000, sum.crashes, sum.histories, sum.fourth_histories,
         sum.delivered, sum.misjudged, sum.lost, sum.restored, sum.extra_fetches);
+    printf("of the offsets in lost segments, %" PRId64 " were reported as lost, and %" PRId64
+           " with a warning\n",
+           sum.missing_lost, sum.missing_warned);
     return failed == 0 && has_effects(&sum, count);
 }
 

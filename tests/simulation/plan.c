@@ -28,7 +28,8 @@ enum needs {
     RESTORES = 2048,
     BUCKET = 4096,
     FORGETS = 8192, /* a second reading may find other records */
-    DAMAGES = 16384
+    DAMAGES = 16384,
+    LOSES_SEGMENTS = 32768
 };
 
 /* clang-format off */
@@ -40,6 +41,7 @@ static const struct {
     {produce,           20, READS | ALWAYS},
     {transact,          40, READS},
     {delete_records,     3, FORGETS},
+    {lose_segment,      20, LOSES_SEGMENTS | FORGETS | ALWAYS},
     {compact,            3, COMPACTED | FORGETS},
     {recreate_topic,     1, ALONE | TOPIC_IDS | FORGETS},
     {add_partition,      2, GROWS | ALWAYS},
@@ -91,7 +93,8 @@ static unsigned what_it_has(const struct plan *plan)
            (plan->is_compacted ? COMPACTED : 0) | (plan->has_old_brokers ? 0 : TOPIC_IDS) |
            (plan->diverges ? DIVERGES : ONE_LOG) | (plan->grows ? GROWS : 0) | (polls ? POLLS : 0) |
            (plan->commits ? COMMITS : 0) | (plan->has_bucket ? BUCKET : 0) |
-           (plan->damages_uploads ? DAMAGES : FORGETS);
+           (plan->damages_uploads ? DAMAGES : FORGETS) |
+           (plan->loses_segments ? LOSES_SEGMENTS : 0);
 }
 
 /* Each plan lacks half of the kinds: with all at once, some faults would hide the others. */
@@ -159,6 +162,10 @@ static void plan_readers(struct plan *plan, uint64_t seed)
     plan->hides_policy = draw(&seed, 3) == 0;
     plan->has_small_buffers = plan->partitions > 1 && plan->seed % 7 < 2;
     plan->states_gaps = plan->hides_policy && plan->is_compacted && draw(&seed, 3) == 0;
+    plan->loses_segments =
+        !plan->is_compacted && !plan->is_redpanda && plan->seed % 7 < (plan->hides_policy ? 4 : 1);
+    plan->diverges = plan->diverges && !plan->loses_segments; /* the judge needs a single log */
+    plan->has_keys = plan->is_compacted || (plan->loses_segments && plan->seed % 11 < 6);
     choose_actions(plan, &seed);
 }
 
@@ -201,8 +208,9 @@ static void heal(void)
 static void await_verdict(void)
 {
     const char *complaint = NULL;
+    int64_t limit_ms = CATCH_UP_MS + (run.plan->hides_policy ? KRC_REFUSAL_KEPT_MS : 0);
     pass_time(run.calm_ms);
-    for (int64_t wait_ms = 4000; wait_ms <= CATCH_UP_MS; wait_ms *= 2) {
+    for (int64_t wait_ms = 4000; wait_ms <= limit_ms; wait_ms *= 2) {
         pass_time(run.now_ms + wait_ms);
         if ((complaint = run.plan->reader == RESTORE ? restore_judge() : judge()) == NULL)
             return;

@@ -34,13 +34,14 @@ static bool is_ambiguous(const krc_error *error)
            (late_explains_fencing() && strstr(error->message, "FENCED_INSTANCE_ID") != NULL);
 }
 
-/* An end that is compacted away, or hidden, looks like a loss if nothing else tells. */
+/* An end that is compacted away, hidden or lost looks like a loss if nothing else tells. */
 static bool is_unexplained_tail(const krc_error *error)
 {
     const struct plan *plan = run.plan;
     bool lacks_policy = plan->hides_policy && !plan->states_gaps && plan->is_compacted;
     return error->code == KRC_E_INCOMPLETE &&
-           (plan->is_redpanda || lacks_policy || strstr(error->message, "remote storage") != NULL);
+           (plan->is_redpanda || lacks_policy || plan->loses_segments ||
+            strstr(error->message, "remote storage") != NULL);
 }
 
 /* Faults may end a reader, but only with an error that a restart cures, and only in a call that

@@ -37,13 +37,14 @@ struct plan {
     bool has_bucket;        /* replays write into it, instead of tables */
     bool damages_uploads, drops_uploads;
     bool hides_policy; /* DescribeConfigs is refused until the faults end */
-    bool states_gaps;  /* log.gaps=compacted */
-    bool commits;      /* to the group: as a member, or after the store */
-    bool diverges;     /* there may be unclean elections */
-    bool grows;        /* the topic begins with one partition */
-    bool has_workers;  /* members that are consumers hand their batches to a pool */
-    bool uses_read;    /* consumers call krc_read instead of krc_poll */
-    bool follows;      /* otherwise replays end at the present end, and are started again */
+    bool has_keys, loses_segments;
+    bool states_gaps; /* log.gaps=compacted */
+    bool commits;     /* to the group: as a member, or after the store */
+    bool diverges;    /* there may be unclean elections */
+    bool grows;       /* the topic begins with one partition */
+    bool has_workers; /* members that are consumers hand their batches to a pool */
+    bool uses_read;   /* consumers call krc_read instead of krc_poll */
+    bool follows;     /* otherwise replays end at the present end, and are started again */
     struct action {
         int64_t at_ms;
         int kind;
@@ -54,8 +55,9 @@ struct plan {
 
 struct outcome {
     int64_t steps, ms, crashes, delivered, lost, histories, misjudged, restored;
-    int64_t fourth_histories; /* a reader has met three divergences */
-    int64_t extra_fetches;    /* on such connections */
+    int64_t fourth_histories;             /* a reader has met three divergences */
+    int64_t extra_fetches;                /* on such connections */
+    int64_t missing_lost, missing_warned; /* offsets of lost segments, by how they were reported */
     int64_t objects, damaged_uploads;
     char violation[1200]; /* "law: details"; "": none */
 };
@@ -91,6 +93,7 @@ struct batch {
     bool is_aborted;
     bool is_hidden;      /* a MARKER that begins a transaction, and that no broker returns */
     bool was_compacted;  /* in some replica */
+    bool is_missing;     /* its segment was lost; `was_compacted` is set, too */
     bool was_uncopied;   /* some replica does not even know its epoch */
     int64_t unlisted_ms; /* when a response first did not list it as aborted; 0: never */
 };
@@ -115,7 +118,7 @@ void logs_open(void);
 void logs_end_transactions(void);
 void produce(void), transact(void), delete_records(void), compact(void), move_leader(void),
     replace_leader(void), fall_behind(void), elect_uncleanly(void), recreate_topic(void),
-    add_partition(void);
+    add_partition(void), lose_segment(void);
 
 /* ---- late.c: what requests that nobody waits for may cause ---- */
 

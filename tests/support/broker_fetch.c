@@ -155,6 +155,7 @@ static struct krc_bytes slice(const struct broker_request *r, const struct world
 {
     struct krc_bytes records = {p->log.data, 0};
     struct krc_batch_header h;
+    int64_t segment = 0; /* a response has the batches of one segment */
     int64_t end = body_of(r)->isolation_level == 1 ? world_stable(p) : world_high(p);
     size_t most = budget < (size_t)part->max_bytes ? budget : (size_t)part->max_bytes;
     for (size_t at = 0; at < p->log.len; at += (size_t)h.size) {
@@ -163,8 +164,12 @@ static struct krc_bytes slice(const struct broker_request *r, const struct world
             break;
         if (h.last_offset < part->offset)
             continue;
-        if (records.len == 0)
+        if (records.len == 0) {
             records.data = p->log.data + at;
+            segment = world_segment(p, h.base_offset);
+        }
+        if (world_segment(p, h.base_offset) != segment)
+            break;
         if (records.len == 0 && (size_t)h.size > most)
             most = is_first ? (size_t)h.size : 0; /* the first batch is complete, or left out */
         if ((records.len += (size_t)h.size) >= most)

@@ -104,7 +104,8 @@ extern struct world {
     struct world_topic topics[WORLD_TOPICS];
     int topic_count;
     int32_t coordinator;
-    size_t metadata_max; /* offset.metadata.max.bytes; 0: no limit */
+    size_t metadata_max;     /* offset.metadata.max.bytes; 0: no limit */
+    int64_t segment_offsets; /* a new segment begins after so many offsets; 0: see `roll` */
     bool has_sessions;
     struct world_sasl sasl;
     int32_t next_session_id;
@@ -179,6 +180,12 @@ void world_truncate(struct world_partition *p, int64_t end);
 void world_delete(struct world_partition *p, int64_t start);
 /* Recreates the topic: empty, in epoch 0, with another id. */
 void world_recreate(struct world_topic *topic);
+
+/* The number of the segment that has the batch with this base offset. */
+static inline int64_t world_segment(const struct world_partition *p, int64_t offset)
+{
+    return world.segment_offsets > 0 ? offset / world.segment_offsets : offset >= p->roll;
+}
 
 int64_t world_high(const struct world_partition *p);
 int64_t world_stable(const struct world_partition *p);

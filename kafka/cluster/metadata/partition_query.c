@@ -209,6 +209,16 @@ static enum krc_cleanup cleanup_of(const struct krc_config_result *result)
     return KRC_CLEANUP_REFUSED;
 }
 
+/* Finishes the queries that have waited for this response, so that they are not denied, too. */
+static void share_refusal(struct krc_queries *queries, const struct krc_topic *topic)
+{
+    for (struct krc_partition_query *q = queries->open, *next; q != NULL; q = next) {
+        next = q->next;
+        if (q->type == KRC_QUERY_CLEANUP && q->topic == topic)
+            krc_query_done(q);
+    }
+}
+
 /* Handles the DescribeConfigs response.  The response is for the whole topic, whichever partition
  * asked. */
 static void take_cleanups(struct krc_query_batch *batch, const struct krc_response *answer)
@@ -220,8 +230,12 @@ static void take_cleanups(struct krc_query_batch *batch, const struct krc_respon
         bool is_final = !krc_kafka_error_retriable(r->results[i].error_code);
         if (topic == NULL)
             continue;
-        if (is_final)
+        if (is_final) {
             topic->cleanup = cleanup_of(&r->results[i]);
+            topic->cleanup_ms = batch->queries->link->now_ms;
+        }
+        if (is_final && topic->cleanup == KRC_CLEANUP_REFUSED)
+            share_refusal(batch->queries, topic);
         for (; q != NULL; q = next) {
             next = q->next;
             if (q->topic == topic && is_final)

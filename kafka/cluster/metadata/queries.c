@@ -164,11 +164,21 @@ static void answered(void *arg, const struct krc_response *response)
 
 /* ---- Sending --------------------------------------------------------------------------------  */
 
+/* Returns whether a DescribeConfigs is in flight.  The next one waits for it, because a refusal
+ * holds for all partitions of its topic. */
+static bool awaits_cleanup(const struct krc_queries *queries)
+{
+    const struct krc_query_batch *b = queries->sent;
+    while (b != NULL && (b->list == NULL || b->list->type != KRC_QUERY_CLEANUP))
+        b = b->next;
+    return b != NULL;
+}
+
 /* Returns the connection for a query other than COMMITTED, or NULL if it is not usable now. */
 static struct krc_conn *conn_for(struct krc_queries *queries, const struct krc_partition_query *q)
 {
     if (q->type == KRC_QUERY_CLEANUP)
-        return krc_any_conn(queries->nodes);
+        return awaits_cleanup(queries) ? NULL : krc_any_conn(queries->nodes);
     struct krc_partition_info *p = krc_partition_info(q->topic, q->partition);
     struct krc_node *node = p == NULL ? NULL : krc_node_find(queries->nodes, p->leader_id);
     if (node == NULL)

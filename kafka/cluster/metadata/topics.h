@@ -31,6 +31,8 @@ enum krc_cleanup {
     KRC_CLEANUP_REFUSED /* the broker has refused to describe the topic's configuration */
 };
 
+enum { KRC_REFUSAL_KEPT_MS = 180000 }; /* how long readers rely on KRC_CLEANUP_REFUSED */
+
 /* A topic's `error_code` until metadata arrives for it.  Kafka has no such error code. */
 enum { KRC_TOPIC_UNANSWERED = INT16_MIN };
 
@@ -42,6 +44,7 @@ struct krc_topic {
     int32_t partition_count, read_count; /* read_count: partitions that are read */
     struct krc_stall stall;              /* when to report errors of the partitions that are read */
     struct krc_stall absence;            /* when to report that the topic is missing */
+    int64_t cleanup_ms;                  /* when `cleanup` was set */
     /* The topic's error code in the newest metadata, or KRC_TOPIC_UNANSWERED before the first
      * response. */
     int16_t error_code;
@@ -50,11 +53,12 @@ struct krc_topic {
     uint8_t recreations; /* counts how often the topic was recreated, and wraps around */
     bool is_known;       /* some Metadata response has listed the topic */
     bool is_internal;
-    bool is_tiered;   /* some of its records were found in remote storage */
-    bool is_wanted;   /* the topic is to be requested by name */
-    bool was_asked;   /* the newest Metadata request has named the topic */
-    bool is_answered; /* the response that is being handled includes the topic */
-    bool is_omitted;  /* missing from the last response, which listed all topics */
+    bool is_tiered;       /* some of its records were found in remote storage */
+    bool has_gap_warning; /* a gap of unknown cause was reported */
+    bool is_wanted;       /* the topic is to be requested by name */
+    bool was_asked;       /* the newest Metadata request has named the topic */
+    bool is_answered;     /* the response that is being handled includes the topic */
+    bool is_omitted;      /* missing from the last response, which listed all topics */
     char name[];
 };
 

@@ -12,14 +12,19 @@ enum { SETTINGS = 3, FOUND = F(SAID_COMPACTED) }; /* sources find the facts belo
 
 typedef bool holds_fn(unsigned facts, enum krc_gap_setting setting, const struct krc_gap_rule *);
 
+/* Tries all subsets of the facts that the rules for this place use. */
 static void check_all(enum krc_gap_place place, holds_fn *holds)
 {
-    for (unsigned facts = 0; facts < FOUND; facts++)
+    unsigned used = 0, facts = 0;
+    for (size_t i = 0; i < krc_gap_rule_count; i++)
+        used |= krc_gap_rules[i].place == place ? krc_gap_rules[i].facts % FOUND : 0;
+    do {
         for (enum krc_gap_setting setting = 0; (int)setting < SETTINGS; setting++) {
             const struct krc_gap_rule *rule = krc_gap_decide(place, facts, setting);
             if (rule->place != place || !holds(facts, setting, rule))
                 ck_abort_msg("facts %#x, setting %d: verdict %d", facts, setting, rule->verdict);
         }
+    } while ((facts = (facts - used) & used) != 0);
 }
 
 static bool is_harmless_by_evidence(unsigned facts, enum krc_gap_setting setting,
@@ -29,7 +34,11 @@ static bool is_harmless_by_evidence(unsigned facts, enum krc_gap_setting setting
         return (facts & F(REDPANDA)) && (facts & F(FENCES));
     if (rule->verdict == KRC_GAP_COMPACTED)
         return (facts & (F(COMPACT) | F(TRACES))) || setting == KRC_GAPS_COMPACTED ||
-               ((facts & F(EARLIER_TRACES)) && (facts & F(REFUSED)) && setting == KRC_GAPS_AUTO);
+               ((facts & (F(EARLIER_TRACES) | F(CLEANED))) && (facts & F(REFUSED)) &&
+                setting == KRC_GAPS_AUTO);
+    if (rule->verdict == KRC_GAP_UNPROVEN)
+        return (facts & F(REFUSED)) && !(facts & (F(KEYLESS) | F(BACKUP))) &&
+               setting == KRC_GAPS_AUTO && rule->why != NULL;
     return true;
 }
 
@@ -89,6 +98,7 @@ END_TEST
 START_TEST(fates)
 {
     ck_assert_int_eq(krc_gap_fate(KRC_GAP_COMPACTED), KRC_ABSENT);
+    ck_assert_int_eq(krc_gap_fate(KRC_GAP_UNPROVEN), KRC_ABSENT);
     ck_assert_int_eq(krc_gap_fate(KRC_GAP_HIDDEN), KRC_CONTROL);
     ck_assert_int_eq(krc_gap_fate(KRC_GAP_LOST), KRC_LOST);
 }

@@ -283,6 +283,11 @@ def window_unproven(s):
     return Job("until", "t", 2000, {"bootstrap.servers": brokers.address, "window.wait.ms": 0})
 
 
+@row(0)
+def gap_unproven(s):
+    return Job("jsonl", "t", s.out, s.cluster("hidden-gap"))
+
+
 # ---- Evidence
 
 

@@ -96,12 +96,14 @@ static int take_event(void *arg, void *owner, const struct krc_event *event, krc
     struct krc_comparing *c = reader->set->c;
     struct partition_pair *pair = owner;
     (void)error;
-    if (event->type == KRC_EVENT_NOTE)
-        krc_admin_note(c->admins[reader->side]->config, "%s", event->message);
+    const krc_config *config = c->admins[reader->side]->config;
+    if (krc_event_kind(event) == KRC_KIND_GAP_UNPROVEN)
+        config->note(config->note_arg, event);
+    else if (event->type == KRC_EVENT_NOTE)
+        krc_admin_note(config, "%s", event->message);
     else if (event->type == KRC_EVENT_INCOMPLETE)
-        krc_admin_report(c->admins[reader->side]->config, krc_found_of_event(event),
-                         krc_spot_of_event(event), "%s-%d: %s", event->topic, (int)event->partition,
-                         event->message);
+        krc_admin_report(config, krc_found_of_event(event), krc_spot_of_event(event), "%s-%d: %s",
+                         event->topic, (int)event->partition, event->message);
     else if (krc_event_casts_doubt(event) && pair != NULL)
         return krc_compare_doubt(c, &pair->compared->row, reader->side, event->message);
     return KRC_OK;

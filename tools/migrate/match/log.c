@@ -195,6 +195,9 @@ int krc_migrate_log_take_event(void *arg, void *owner, const struct krc_event *e
     struct krc_migrate_log *side = owner;
     (void)arg;
     (void)error;
+    if (side != NULL && side->handle->config->note != NULL &&
+        krc_event_kind(event) == KRC_KIND_GAP_UNPROVEN)
+        side->handle->config->note(side->handle->config->note_arg, event);
     if (side == NULL || (event->type != KRC_EVENT_LOST && event->type != KRC_EVENT_SKIPPED &&
                          event->type != KRC_EVENT_RESET))
         return KRC_OK;

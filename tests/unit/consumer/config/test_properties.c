@@ -70,6 +70,7 @@ START_TEST(all_properties)
         {"client.id", "krc"},
         {"client.rack", ""},
         {"replay.new.losses.only", "false"},
+        {"replay.new.schema", "false"},
         {"replay.start.ms", "-1"},
         {"columns.portable", "false"},
         {"columns.read.ahead", "true"},
