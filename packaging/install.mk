@@ -17,7 +17,7 @@ $P/man/krc.1: $P/manual
 $P/man/libkrc.3: include/krc.h
 $P/man/libkrc-admin.3: include/krc-admin.h
 $P/man/libkrc.3 $P/man/libkrc-admin.3: packaging/reference.awk
-	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=man $(filter %.h,$^) > $@
+	@mkdir -p $(@D) && awk -f packaging/reference.awk $(filter %.h,$^) > $@
 $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 	@{ cat packaging/krc.$*; echo; $< $*; } > $@
 -include $(wildcard $P/*.d)

@@ -1,77 +1,71 @@
-# Prints a public header as a reference: its comments as text, its declarations as code.
+# Prints a public header as a man page.  It needs nothing but awk, because `make install` runs it.
+# The manual's pages come from docs/generate/headers.py.
 #
-#     awk -f reference.awk -v to=man|markdown include/krc.h
+#     awk -f reference.awk include/krc.h
 
 function escaped(text) {
-    if (to == "markdown") return text
     gsub(/\\/, "\\e", text)
     gsub(/-/, "\\-", text)
     return text ~ /^[.']/ ? "\\&" text : text
 }
 
-# Text, code or neither, with what begins and ends it.
-function become(kind, language) {
+# Switches between "text", "code" and neither.
+function become(kind) {
     if (kind == now) return
-    if (now == "code") print to == "man" ? ".fi\n.RE" : "```"
-    if (kind == "code") print to == "man" ? ".PP\n.RS\n.nf" : "\n```" (language == "" ? "c" : language)
-    if (kind == "text") print to == "man" ? ".PP" : ""
+    if (now == "code") print ".fi"
+    if (kind != "") print kind == "code" ? ".PP\n.nf" : ".PP"
     now = kind
 }
 
-# A line of a comment, without its frame; those that are indented stay as they are, up to a blank line or
-# one that is not.
+# Prints a line of a comment.  An indented line stays as it is, unless it is part of a list.
 function put_text(line) {
-    if (line ~ /^ *$/) { become(""); is_list = 0; return }
-    if (line ~ /^ +- /) is_list = 1
-    if (line ~ /^  / && !is_list) {
-        if (now != "code") { match(line, /^ +/); indent = RLENGTH }
-        become("code", line ~ /\(.*[;{]$/ ? "c" : "text")
-        match(line, /^ */)
-        print escaped(substr(line, (RLENGTH < indent ? RLENGTH : indent) + 1))
-        return
-    }
-    become("text")
-    if (to == "man" && sub(/^ +- /, "", line)) print ".IP \\(bu 2"
-    print escaped(to == "man" ? substr(line, match(line, /[^ ]/)) : line)
+    if (line == "") { become(""); is_list = 0; return }
+    if (sub(/^  - /, "", line)) { become("text"); print ".IP \\(bu 2"; is_list = 1 }
+    if (is_list) sub(/^ +/, "", line)
+    become(line ~ /^ / ? "code" : "text")
+    print escaped(line)
 }
 
-function put_section(title) {
+# Prints the comment that was saved.  That of a declaration comes after it, and is indented.
+function put_comment(    i) {
     become("")
-    print to == "man" ? ".SH " toupper(title) : "\n## " title
+    if (is_declared) print ".RS"
+    for (i = 1; i <= count; i++) put_text(comment[i])
+    put_text("")
+    if (is_declared) print ".RE"
+    count = is_declared = 0
 }
 
 # The second line has the name of the file, and what it is for.
 NR == 2 {
     name = "lib" $2; sub(/\.h$/, "", name)
     purpose = $0; sub(/^.* - /, "", purpose); sub(/\.$/, "", purpose)
-    if (to == "man")
-        print ".TH \"" toupper(name) "\" 3 \"\" \"\" \"Library Functions\"\n.SH NAME\n" escaped(name) " \\- " \
-              purpose "\n.SH SYNOPSIS\n.nf\n#include <" escaped($2) ">\n\ncc program.c " \
-              "$(pkg\\-config \\-\\-cflags \\-\\-libs krc)\n.fi\n.SH DESCRIPTION"
-    else
-        print "# Reference of " $2 "\n\n<!-- Printed from include/" $2 " by `make docs`; not to be edited. -->"
+    print ".TH \"" toupper(name) "\" 3 \"\" \"\" \"Library Functions\"\n.SH NAME\n" escaped(name) " \\- " \
+          purpose "\n.SH SYNOPSIS\n.nf\n#include <" escaped($2) ">\n\ncc program.c " \
+          "$(pkg\\-config \\-\\-cflags \\-\\-libs krc)\n.fi\n.SH DESCRIPTION"
     next
 }
 
 /^\/\* ---- / { # a section
     sub(/^\/\* ---- /, ""); sub(/ -+ \*\/$/, "")
-    put_section($0)
+    print ".SH " toupper($0)
     begun = 1
     next
 }
-/^#ifdef __cplusplus/ && begun { become(""); exit }
+/^#ifdef __cplusplus/ && begun { exit }
 /^\/\*/ { in_comment = 1; sub(/^\/\* ?/, "") }
 in_comment {
-    ends = sub(/ *\*\/$/, "")
-    if (NR > 1 && !(ends && $0 == "")) { sub(/^ \* ?/, ""); put_text($0) }
-    if (ends) { in_comment = 0; become("") }
+    if (sub(/ *\*\/$/, "")) in_comment = 0
+    sub(/^ \* ?/, "")
+    comment[++count] = $0
     next
 }
-!begun { next }
-/^$/ { become(""); next }
-{
+/^$/ && !(is_declared && in_body) { put_comment(); next }
+begun {
+    if (/[{\\]$/) in_body = 1
+    if (/^}/) in_body = 0
     become("code")
+    is_declared = 1
     gsub(/KRC_(API|ANONYMOUS) /, ""); gsub(/ KRC_MUST_USE/, "")
     print escaped($0)
 }
-END { become("") }

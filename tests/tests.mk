@@ -168,7 +168,8 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 # ---- Generated pages, public header --------------------------------------------------------------
 
 GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin) \
-             docs/reference/commands $(if $(filter release,$(VARIANT)),docs/reference/python) \
+             docs/reference/krc docs/reference/krc-admin docs/reference/commands \
+             $(if $(filter release,$(VARIANT)),docs/reference/python) \
              docs/internals/states.md examples/saver/saver.c
 GENERATOR := $(BUILD)/docs/generate
 .SECONDARY: $(patsubst %.c,$(BUILD)/%.o,$(wildcard docs/generate/*.c))
@@ -179,8 +180,11 @@ $(GENERATOR)/%.md: $(GENERATOR)/%.o $(BUILD)/libkrc.a
 	@$(GENERATOR)/$* > $@
 
 REFERENCE := $(BUILD)/docs/reference
-$(REFERENCE)/krc.md $(REFERENCE)/krc-admin.md: $(REFERENCE)/%.md: include/%.h packaging/reference.awk
-	@mkdir -p $(@D) && awk -f packaging/reference.awk -v to=markdown $< > $@
+C_REFERENCE := $(REFERENCE)/krc $(REFERENCE)/krc-admin
+$(C_REFERENCE:=.md): $(REFERENCE)/%.md: include/%.h $(wildcard include/*.h) consumer/config/property_list.h \
+                                        docs/generate/headers.py docs/generate/comments.py
+	@rm -rf $(REFERENCE)/$* && $(CLANG_PYTHON) -B docs/generate/headers.py $< $(REFERENCE)
+$(C_REFERENCE): %: %.md ;
 
 $(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%: $(GENERATOR)/%
 	@mkdir -p $(@D) && cp $< $@
@@ -222,6 +226,10 @@ site: $(SITE_TOOLS)/installed ## the manual as a web site, in build/site/; a bro
 	@! grep -rE --include='*.html' --include='*.css' -l '(src=|<link [^>]*href=|url\()"?(https?:)?//' build/site || \
 	    { echo 'site: these files load something from another host' >&2; false; }
 	@echo 'site: open build/site/index.html'
+
+.PHONY: check-site
+check-site: site ## try searches, and look for clipped tables and programs, in Chromium
+	@python3 -B tests/tooling/site/check.py build/site
 
 HEADER_FLAGS := -Wall -Wextra -Wpedantic -Werror -Iinclude -fsyntax-only
 
@@ -398,7 +406,8 @@ check-cmake: ## build the last commit in another project, with CMake's FetchCont
 
 SLOW := check-newest model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
         check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
-        check-s3 check-old-sqlite check-brokers check-sanitized check-versions check-mirror check-translate check-pip soak
+        check-s3 check-old-sqlite check-brokers check-sanitized check-versions check-mirror check-translate check-pip \
+        check-site soak
 
 .PHONY: check-slow
 check-slow: ## the rest; run it before a release, as root

@@ -37,5 +37,5 @@ jobs:
         with:
           go-version-file: tests/kafka/kfake/go.mod
           cache: false
-      - run: scripts/setup && scripts/setup brokers
+      - run: scripts/setup && scripts/setup brokers && scripts/setup pictures
       - run: make ${{ matrix.part }}

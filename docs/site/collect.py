@@ -15,11 +15,10 @@ HOME, INDEX = Path("README.md"), Path("docs/README.md")
 LINK = re.compile(r"(?ms)^```.*?^```|\]\((?!https?:)([^)# ]+)(#[^) ]*)?\)")
 # Mermaid would need a script from another host.  A table beside each diagram says the same.
 DIAGRAM = re.compile(r"(?ms)^#+ Diagram\n.*?^```\n")
-# Where the reference defines a flag, a property or a function of C.
+# Where the reference defines a flag.
 FLAG = re.compile(r"(?m)^- \*\*(?=`(-\w, )?--\w)")
-PROPERTY = re.compile(r"(?m)^\| (?=`[\w.]+` \|)")
-C_BLOCK = re.compile(r"(?ms)^```c\n.*?^```")
-FUNCTION = re.compile(r"(?m)^\w[\w *]*\b(krc_\w+)\(")
+KEYWORDS = {Path("docs", page): words.split(", ") for page, words in
+            re.findall(r"(?m)^([^#\s]+): +(.*)", Path("docs/site/keywords.txt").read_text())}
 LANGUAGES = {".c": "c", ".h": "c", ".cc": "cpp", ".py": "python", ".json": "json", ".yml": "yaml",
              ".toml": "toml", ".sh": "sh"}
 
@@ -47,18 +46,12 @@ def relink(link: re.Match[str]) -> str:
     return f"]({place_of(Path(link[1]))}{link[2] or ''})" if link[1] else link[0]
 
 
-def index_functions(block: re.Match[str]) -> str:
-    entries = (f"```{{index}} ! {name}\n```\n" for name in FUNCTION.findall(block[0]))
-    return "".join(entries) + block[0]
-
-
 def with_index(page: Path, text: str) -> str:
-    """A search for a name then lists its definition first, and not each page with its words."""
+    """A search for a flag or a keyword then lists this page first, not each page with its words."""
     if page.match("docs/reference/commands/*"):
-        return FLAG.sub(r"\g<0>{defined}", text)
-    if page.match("docs/reference/properties.md"):
-        return PROPERTY.sub(r"\g<0>{defined}", text)
-    return C_BLOCK.sub(index_functions, text) if page.match("docs/reference/krc*") else text
+        text = FLAG.sub(r"\g<0>{defined}", text)
+    entries = "".join(f"\n```{{index}} ! {word}\n```\n" for word in KEYWORDS.pop(page, []))
+    return re.sub(r"(?m)^# .*\n", lambda title: title[0] + entries, text, count=1)
 
 
 def menu(pages: list[Path], caption: str = "") -> str:
@@ -75,6 +68,9 @@ def menus_of(page: Path) -> Iterator[str]:
             yield menu(targets(INDEX, links), subject)
     elif page.match("docs/reference/*/README.md"):
         yield menu([it for it in targets(page, page.read_text()) if it.parent == page.parent])
+    elif page.match("docs/reference/krc*.md"):
+        table = re.findall(r"(?m)^\| \[.*?\)", page.read_text())
+        yield menu(targets(page, "\n".join(table)))
 
 
 def main(site: Path) -> None:
@@ -89,6 +85,8 @@ def main(site: Path) -> None:
                 sys.exit(f"{file} has a link to {target}, which does not exist")
             files += [target] * (target not in files)
         copy.write_text(with_index(file, LINK.sub(relink, text)) + "".join(menus_of(file)))
+    if KEYWORDS:
+        sys.exit(f"docs/site/keywords.txt names {min(KEYWORDS)}, which is not in the site")
 
 
 if __name__ == "__main__":
