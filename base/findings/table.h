@@ -10,22 +10,22 @@
 #define KRC_FINDING_TABLE(X) \
     X(NOTE, "note", NOTE, \
       "krc says what it does, or why.", \
-      "Nothing has to be done. -q hides notes.") \
+      "No action is needed. -q hides notes.") \
     \
     X(WARNING, "warning", WARNING, \
       "Something is unusual, and no more specific finding applies. Nothing is missing.", \
       "Read the message.") \
     X(STALLED, "stalled", WARNING, \
-      "krc cannot make progress, and keeps trying. A broker may be down, a right may be missing, " \
-      "or an open transaction may hold a partition back.", \
-      "Remove the cause that the message names. krc then continues by itself.") \
+      "krc cannot make progress, and keeps trying. A broker may be down, a permission may be " \
+      "missing, or an open transaction may hold a partition back.", \
+      "Remove the cause that the message names. krc then continues automatically.") \
     X(STORE_UPGRADED, "store-upgraded", WARNING, \
       "krc has converted a store to a newer format. The release that created the store can no " \
       "longer open it.", \
       "Upgrade the other programs that use this store.") \
     X(NULL_FIELDS, "null-fields", WARNING, \
       "A key or value could not be decoded, or a field did not fit its column, so it is null. " \
-      "The row still has the original bytes.", \
+      "The row still contains the original bytes.", \
       "Select the rows in which value_error or key_error is set. It says what went wrong.") \
     X(COLUMNS_CHANGED, "columns-changed", WARNING, \
       "The schema of a topic has changed, so its new files and its old files have different " \
@@ -33,15 +33,15 @@
       "Query them with union_by_name in DuckDB, or mergeSchema in Spark.") \
     X(FILE_UNCHECKED, "file-unchecked", WARNING, \
       "An earlier release wrote the file, and stored no checksum for it.", \
-      "Nothing has to be done. New files get checksums.") \
+      "No action is needed. New files get checksums.") \
     X(LEFT_OUT, "left-out", WARNING, \
       "Something is left out on purpose, such as an internal topic, an earlier history, a " \
       "transaction that has not ended, or the column of a field.", \
       "If you want it, select it as the message says.") \
     X(OFFSETS_PURGED, "offsets-purged", WARNING, \
-      "A repartition topic lacks offsets. Kafka Streams deletes the records of such a topic as " \
-      "soon as it has processed them.", \
-      "Nothing has to be done. If a group still needs those records, krc also reports a loss.") \
+      "A repartition topic has missing offsets. Kafka Streams deletes the records of such a " \
+      "topic as soon as it has processed them.", \
+      "No action is needed. If a group still needs those records, krc also reports a loss.") \
     X(TARGET_DIFFERS, "target-differs", WARNING, \
       "A restored topic will differ from the original in its settings or layout, or the target " \
       "limits how safely krc can write it. All records are restored.", \
@@ -53,15 +53,15 @@
     X(FILES_SPARED, "files-spared", WARNING, \
       "A prune keeps old files, because their topic is compacted, or their age is unknown.", \
       "Check them with krc verify, and back up compacted topics with --full-every. --force " \
-      "deletes them, even if they have the only value of a key.") \
+      "deletes them, even if they contain the only value of a key.") \
     X(REPAIR_STEP, "repair-step", WARNING, \
       "A repair has changed a file of a backup, or plans to change it.", \
       "Add --execute to carry out a plan. Delete _krc/damaged/ once you no longer need it.") \
     \
     X(LOG_UNPROVEN, "log-unproven", UNPROVEN, \
       "A broker's checkpoints list records that its directory does not have, and the broker did " \
-      "not stop cleanly. The records may be lost, but a sound copy of a running broker looks the " \
-      "same.", \
+      "not stop cleanly. The records may be lost, but an intact copy of a running broker looks " \
+      "the same.", \
       "Name all disks of the broker with -d, or compare the log with another replica.") \
     X(ARCHIVE_UNPROVEN, "archive-unproven", UNPROVEN, \
       "The archive's list of files is stored elsewhere, or does not include all files of the " \
@@ -92,10 +92,10 @@
       "raise --unread-max.") \
     X(POLICY_UNKNOWN, "policy-unknown", UNPROVEN, \
       "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
-      "topic is compacted, an old file may have the only value of a key.", \
+      "topic is compacted, an old file may contain the only value of a key.", \
       "Name the cluster with -b, so that krc can ask.") \
     X(WINDOW_UNPROVEN, "window-unproven", UNPROVEN, \
-      "A range of time may lack records: an open transaction still hides some, retention has " \
+      "A time range may be missing records: an open transaction still hides some, retention has " \
       "deleted records that may have belonged to it, or a backup has not saved all of it.", \
       "Read the range into a new output when the transaction has ended, from an archive, or " \
       "after the backup's next run. For regular exports, continue one replay instead.") \
@@ -125,17 +125,17 @@
       "A transaction's marker contradicts the broker's list of aborted transactions, or was never " \
       "written. So aborted records may be delivered, or committed ones left out.", \
       "Run krc verify on that broker's log directory, and read the range from another replica. If " \
-      "all replicas lack the marker, only the producer's own records tell whether it committed.") \
+      "no replica has the marker, only the producer's own records tell whether it committed.") \
     X(END_NOT_REACHED, "end-not-reached", INCOMPLETE, \
       "A partition could not be read to its end: the broker does not return its last offsets, or " \
       "the topic was deleted meanwhile.", \
       "If compaction has removed those offsets, grant DescribeConfigs. With " \
       "log.gaps=compacted, krc counts no gap as lost.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
-      "A log directory or a backup lacks a partition that its own metadata lists.", \
-      "Name all disks or archives with -d, or select only the partitions that are there.") \
+      "A log directory or a backup is missing a partition that its own metadata lists.", \
+      "Name all disks or archives with -d, or select only the partitions that exist.") \
     X(FILE_MISSING, "file-missing", INCOMPLETE, \
-      "A file that the archive lists is not there, or is too short.", \
+      "A file that the archive lists is missing or too short.", \
       "Put it back, or run krc repair on a backup. If you have moved it, name that place with a second -d. If you have deleted " \
       "it on purpose, record that with krc prune --missing-only.") \
     X(MANIFEST_OUTDATED, "manifest-outdated", INCOMPLETE, \
@@ -146,7 +146,7 @@
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
       "The restore would write only a part of a transaction, or group offsets that do not match " \
       "the records, or its restore point is not proven to be consistent. Or a standby's topic " \
-      "cannot follow the backup.", \
+      "cannot be updated from the backup.", \
       "Choose a point that krc points lists as consistent. For a standby's topic, do what the " \
       "message says.") \
     X(POINT_DAMAGED, "point-damaged", INCOMPLETE, \
@@ -161,7 +161,7 @@
       "Check that your scheduler still starts krc backup, and that the runs finish.") \
     X(GROUPS_MISSING, "groups-missing", INCOMPLETE, \
       "The offsets of a group were not saved, restored or moved, or the brokers may have left " \
-      "groups out of their list: for lack of a right, or because a coordinator is down.", \
+      "groups out of their list: because a permission is missing, or a coordinator is down.", \
       "Grant Describe on the cluster and the groups, and Read to commit. Stop the group's " \
       "members in the target. Run the command again when all brokers are up.") \
     X(SETTINGS_MISSING, "settings-missing", INCOMPLETE, \
@@ -181,11 +181,11 @@
       "Replace the file from a copy or another replica, or run krc repair on a backup. " \
       "--skip-corrupt reads the rest.") \
     X(TARGET_REFUSES, "target-refuses", FAILED, \
-      "A restore cannot begin, because the target lacks a right or a partition, has other " \
-      "records, or has settings that would harm the restored ones.", \
+      "A restore cannot begin, because the target is missing a permission or a partition, " \
+      "contains other records, or has settings that would harm the restored ones.", \
       "Change the target as the message says. Nothing was written.") \
     X(ERROR, "error", FAILED, \
-      "The job was not done. The field `code` of the JSON log has the kind of error.", \
+      "The job was not done. The field `code` of the JSON log gives the kind of error.", \
       "Remove the cause that the message names, and run the command again.")
 /* clang-format on */
 

@@ -9,8 +9,8 @@ static const char *const introduction[] = {
     "<!-- Generated from base/findings/table.h by `make docs`; do not edit. -->\n\n"
     "A finding is something that krc has noticed. It has a stable name, a severity, a message and "
     "a place.\n"
-    "The worst finding decides the exit status, and `krc help FINDING` prints its cause and "
-    "cure.\n\n"
+    "The worst finding decides the exit status, and `krc help FINDING` prints its cause and how to "
+    "fix it.\n\n"
     "| severity | meaning | exit status |\n|---|---|---|\n"
     "| `note`, `warning` | nothing is missing; `-q` hides only notes | 0 |\n"
     "| `unproven` | krc cannot tell | 0, or 3 with `--strict` (property `strict`) |\n"
@@ -20,7 +20,7 @@ static const char *const introduction[] = {
     "the verdict.\n"
     "A pipe or a file gets a line for each. The text report of `krc verify` says `fault:` for what "
     "has failed, `missing:` for\n"
-    "what is incomplete, and `note:` for all others, also with `-q`.\n\n"
+    "what is incomplete, and `note:` for all others, even with `-q`.\n\n"
     "## In scripts\n\n"
     "`krc verify -J` prints one finding per line on standard output. In every command, "
     "`--log-format json` adds the same\n"
@@ -35,7 +35,7 @@ static const char *const introduction[] = {
     "## In programs\n\n"
     "A C program passes a `krc_findings` to `krc_config_set_findings`, and asks "
     "`krc_findings_verdict` at the end\n"
-    "([krc.h](krc.md#findings-is-anything-missing)). In Python, consumers, `Admin` and the "
+    "([krc.h](krc/findings.md)). In Python, consumers, `Admin` and the "
     "functions for archives take `findings`:\n\n"
     "```python\n"
     "findings = krc.Findings()\n"
@@ -56,7 +56,7 @@ int main(void)
         fputs(introduction[i], stdout);
     for (size_t i = 0; (kind = krc_finding_kind_at(i)) != NULL; i++) {
         if (i == 0 || krc_finding_kind_at(i - 1)->severity != kind->severity)
-            printf("\n## %s\n\n| finding | cause | cure |\n|---|---|---|\n",
+            printf("\n## %s\n\n| finding | cause | what to do |\n|---|---|---|\n",
                    titles[kind->severity]);
         printf("| `%s` | %s | %s |\n", kind->name, kind->cause, kind->cure);
     }

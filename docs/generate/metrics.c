@@ -19,8 +19,9 @@ int main(void)
          "<!-- Generated from base/metrics/table.h by `make docs`; do not edit. -->\n\n"
          "[The guide](../operate/monitor.md#monitor-a-reader-or-a-replay) shows how to get them. "
          "Counters begin at 0 in each "
-         "run. A value that is\nnot known has no sample. A partition appears when krc begins to "
-         "read it. Its ages go when reading ends, and\nits offsets and lag when it is unassigned "
+         "run. An unknown value\nhas no sample. A partition appears when krc begins to "
+         "read it. Its ages disappear when reading ends, and\nits offsets and lag disappear when "
+         "it is unassigned "
          "or revoked.");
     print_table("Totals", false);
     print_table("With the labels `topic` and `partition`", true);

@@ -218,7 +218,7 @@ class Target:
         return name, self.it.run(name, line + " ".join(flags))
 
     def check_rights(self):
-        """With those of docs/operate/rights.md, and without each; the plan already says what to grant."""
+        """With those of docs/operate/permissions.md, and without each; the plan already says what to grant."""
         rows = rights_to_restore()
         name, done = self.run_with(rows, "--execute", "-q")
         check("with all rights", done.expect(0).err or None)

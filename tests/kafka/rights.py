@@ -1,4 +1,4 @@
-"""Runs each command with only the rights that docs/operate/rights.md lists for it, and without
+"""Runs each command with only the rights that docs/operate/permissions.md lists for it, and without
 each of them. A principal is the subject of an unsigned token."""
 import itertools
 import json
@@ -15,7 +15,7 @@ from processes import wait_until
 from secure import OAUTH_MODULE, token
 from txns import STRANGER, produce
 
-PAGE = "docs/operate/rights.md"
+PAGE = "docs/operate/permissions.md"
 SETTINGS = f"""\
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS

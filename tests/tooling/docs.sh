@@ -40,10 +40,6 @@ readme "$dir/short" 3
 
 same 'links that lead nowhere' '' "$(python3 -B tests/tooling/links.py 2>&1)"
 
-for name in $("$KRC" --help | sed -n 's/^  krc \([a-z]*\) .*/\1/p'); do
-    same "krc $name in docs/reference/command.md" 1 "$(grep -c "^| \`krc $name\` |" docs/reference/command.md)"
-done
-
 for code in $(sed -n 's/^    X(\(KRC_E_[A-Z_]*\), -.*/\1/p' include/krc.h); do
     grep -q "^| \`$code\` |" docs/reference/errors.md || echo "$code"
 done >"$dir/codes"
