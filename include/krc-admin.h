@@ -317,7 +317,8 @@ KRC_API int krc_admin_set_offsets(krc_admin *admin, const krc_committed_list *of
 /*
  * These functions delete the offsets of the listed partitions, which must belong to one group, or a
  * group with all its offsets.  They return KRC_E_STATE and KRC_E_BUSY as krc_admin_set_offsets
- * does.  KRC_E_MISMATCH: the store's offset differs from a row's offset, and the latter is not -1.
+ * does, but a running group's offsets can be deleted for topics that no member is subscribed to.
+ * KRC_E_MISMATCH: the store's offset differs from a row's offset, and the latter is not -1.
  * KRC_E_REFUSED: the coordinator has refused the deletion, at least for some partitions.
  * KRC_E_NOT_FOUND: the group does not exist.
  */

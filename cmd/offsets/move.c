@@ -1,6 +1,7 @@
 /*
  * krc offsets export and import.
  */
+#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -91,6 +92,64 @@ static int check_readable(const struct offsets_options *options, const krc_plan 
     return KRC_OK;
 }
 
+/* What an import has committed. */
+struct import_totals {
+    size_t committed, created, moved;
+    int64_t skipped, repeated; /* offsets, which are an upper bound of records */
+    const struct krc_change *last_moved;
+};
+
+static int64_t add_distance(int64_t sum, int64_t from, int64_t to)
+{
+    return to <= from ? sum : to - from > INT64_MAX - sum ? INT64_MAX : sum + (to - from);
+}
+
+static struct import_totals count_imported(const krc_plan *plan)
+{
+    struct import_totals t = {0};
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        if (c->status != KRC_CHANGE_APPLIED)
+            continue;
+        t.committed++;
+        t.created += c->old_offset < 0;
+        if (c->old_offset < 0 || c->old_offset == c->new_offset)
+            continue;
+        t.moved++;
+        t.last_moved = c;
+        t.skipped = add_distance(t.skipped, c->old_offset, c->new_offset);
+        t.repeated = add_distance(t.repeated, c->new_offset, c->old_offset);
+    }
+    return t;
+}
+
+/* An import commits without --execute, and its table looks like that of a dry run. */
+static void report_imported(const krc_plan *plan)
+{
+    const struct import_totals t = count_imported(plan);
+    const struct krc_change *c = t.last_moved;
+    const struct cmd_log_line line = {.level = "info"};
+    if (t.committed < krc_plan_count(plan))
+        return; /* the error says what was committed */
+    char effect[120] = "";
+    if (t.moved > 0)
+        snprintf(effect, sizeof effect,
+                 ": consumers skip up to %" PRId64 " records, and read up to %" PRId64 " again",
+                 t.skipped, t.repeated);
+    cmd_log(&line, "committed %zu offset%s%s", t.committed, t.committed == 1 ? "" : "s",
+            t.moved + t.created == 0 ? "; nothing has changed" : effect);
+    if (t.moved == 1)
+        cmd_log(&line,
+                "to undo it, run krc offsets reset with -g %s -t %s:%" PRId32
+                " --to-offset %" PRId64 " --execute",
+                c->group, c->topic, c->partition, c->old_offset);
+    else if (t.moved > 1)
+        cmd_log(&line, "to undo it, import the table again without its column NEW-OFFSET");
+    if (t.created > 0)
+        cmd_log(&line, "%zu %s new; to undo that, use krc offsets delete", t.created,
+                t.created == 1 ? "offset is" : "offsets are");
+}
+
 static int import(const struct offsets_options *options, krc_admin *admin,
                   const krc_committed_list *rows, krc_error *error)
 {
@@ -106,6 +165,8 @@ static int import(const struct offsets_options *options, krc_admin *admin,
         rc =
             offsets_carry_out(admin, &plan, 1, options->dry_run ? "nothing imported" : NULL, error);
     }
+    if (rc == KRC_OK && !options->dry_run)
+        report_imported(plan);
     krc_plan_free(plan);
     return rc;
 }

@@ -215,7 +215,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-#define RUN .notes = cmd_exit_notes, .main = start, .check = check, .run = act
+#define RUN .notes = cmd_offsets_notes, .main = start, .check = check, .run = act
 #define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source)}
 #define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0}
 #define PLACES                                                                                 \
@@ -443,8 +443,9 @@ const struct offsets_action cmd_offsets_delete = {
          .summary = "delete a group, or its offsets in some topics",
          .usage = "--store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
          .text = "Show which committed offsets a group would lose; --execute deletes them. Without "
-                 "-t, the whole group is deleted. krc refuses to change a cluster's group while it "
-                 "has members, and to delete the offsets that a replay needs to continue.\n",
+                 "-t, the whole group is deleted. krc refuses to delete a running group, or its "
+                 "offsets of a topic that a member is subscribed to. It also refuses to delete the "
+                 "offsets that a replay needs to continue.\n",
          .common = "-b|--store|-g|-t|--execute|-F",
          .examples = "  krc offsets delete -b localhost:9092 -g billing\n"
                      "  krc offsets delete -b localhost:9092 -g billing -t orders --execute",

@@ -176,7 +176,13 @@ static int plan_group(struct planning *planning, krc_plan **plan)
         offsets_report_range(*plan);
     if (planning->options->target == TO_LATEST && planning->options->store == NULL)
         explain_open_transactions(planning, *plan);
-    if (krc_committed_count(planning->current.all) == 0)
+    if (krc_committed_count(planning->current.all) > 0)
+        return KRC_OK;
+    if (planning->group[0] == '^' || strchr(planning->group, '*') != NULL)
+        cmd_say("warning: -g takes a name, not a pattern, so this reset creates a group named "
+                "\"%s\"; for several groups, repeat -g or use --all-groups",
+                planning->group);
+    else
         cmd_say("group \"%s\" has no committed offsets yet%s", planning->group,
                 strchr(planning->group, ',') != NULL ? "; for several groups, repeat -g" : "");
     return KRC_OK;

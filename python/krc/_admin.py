@@ -165,7 +165,8 @@ class Admin(Handle):
     def delete_offsets(self, group: str, partitions: Iterable[tuple[str, int]] |
                        Mapping[tuple[str, int], int]) -> None:
         """Deletes a group's offsets of these partitions.  With a mapping, a store raises
-        MismatchError if it has other offsets than these."""
+        MismatchError if it has other offsets than these.  The group may be running, if no member
+        is subscribed to these topics."""
         expected = partitions if isinstance(partitions, Mapping) else {}
         pairs = (partition_of(pair, "a list of such pairs") for pair in partitions)
         self._call(lib.krc_admin_delete_offsets,

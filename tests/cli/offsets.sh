@@ -84,6 +84,8 @@ none='krc: no offset store DIR/krc.db: nothing was committed to it yet'
 expect 1 '' "$none" list --store "$db"
 expect 1 '' "$none" export --store "$db"
 expect 1 '' "$none" reset --store "$db" --to-offset 1 -t t:0
+three_new='krc: committed 3 offsets
+krc: 3 offsets are new; to undo that, use krc offsets delete'
 printf '\n' >"$dir/0.csv"
 expect 1 '' 'krc: DIR/0.csv has no offsets to import' import "$dir/0.csv" --store "$db"
 printf 'trimmed,0,60\ntxns-open,0,100\n"a-topic-of-more-than-24-characters",3,7\n\n' >"$dir/3.csv"
@@ -97,7 +99,8 @@ same 'a dry run makes no store' '' "$(ls "$dir" | grep krc.db)"
 expect 0 'GROUP TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET
 default a-topic-of-more-than-24-characters 3 - 7
 default trimmed 0 - 60
-default txns-open 0 - 100' "$unchecked" import "$dir/3.csv" --store "$db"
+default txns-open 0 - 100' "$unchecked
+$three_new" import "$dir/3.csv" --store "$db"
 expect 0 '"a-topic-of-more-than-24-characters",3,7
 trimmed,0,60
 txns-open,0,100' '' export --store "$db" -g default
@@ -225,7 +228,8 @@ default trimmed 0 - 52
 default txns 0 - 189' "krc: nowhere-3: cannot check offset 1 against the log: the log \
 directories have no partition nowhere-3
 krc: trimmed-0: offset 7 is out of range; using 52
-krc: txns-0: offset 10070 is out of range; using 189" \
+krc: txns-0: offset 10070 is out of range; using 189
+$three_new" \
     import "$dir/none.csv" --store "$dir/inside.db" -d "$LOGS"
 "$KRC" offsets import "$dir/none.csv" --store "$dir/none.db" >"$dir/plan" 2>"$dir/err" || exit 1
 expect 0 "$title NOTE

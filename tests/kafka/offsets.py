@@ -172,6 +172,28 @@ def kafka_member(folder, bootstrap, group, protocol):
                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
+def check_deletion_beside_a_member(folder, bootstrap, helper, protocol):
+    """As with Kafka's tool, the offsets of a topic that no member reads can be deleted."""
+    def topics():
+        return sorted({topic for topic, _ in listed("-b", bootstrap, "-g", group)})
+    group, (_, old, older) = f"has-old-topics-{protocol}", TOPICS
+    for topic in TOPICS:
+        helper("commit", group, topic, 0, 3)
+    member = kafka_member(folder, bootstrap, group, protocol)
+    wait_until("its commits", lambda: listed("-b", bootstrap, "-g", group)["plain", 0]
+               ["committedOffset"] == COUNTS["plain", 0])
+    delete = "offsets", "delete", "-b", bootstrap, "-g", group, "--execute", "-t", old
+    run(*delete, "-t", "plain").expect(1).expect_word("subscribed to topic plain")
+    check(f"a refused deletion deletes nothing, {protocol}", differ(sorted(TOPICS), topics()))
+    run(*delete).expect(0)
+    kafka_groups(bootstrap, "--delete-offsets", "--group", group, "--topic", older)
+    check(f"both tools delete beside a member, {protocol}", differ(["plain"], topics()))
+    member.terminate()
+    member.wait()
+    wait_until("its end", lambda: summaries("-b", bootstrap)[group]["members"] == 0)
+    run("offsets", "delete", "-b", bootstrap, "-g", group, "--execute").expect(0)
+
+
 def check_members(folder, bootstrap, protocol):
     """A group with members is not changed, and the error names them."""
     group = f"at-work-{protocol}"
@@ -343,6 +365,8 @@ def check_offsets():
         for protocol in ("classic", "consumer"):
             attempt(f"a group at work, {protocol}", check_members, folder, broker.bootstrap,
                     protocol)
+            attempt(f"a deletion beside a member, {protocol}", check_deletion_beside_a_member,
+                    folder, broker.bootstrap, helper, protocol)
         attempt("offsets in a transaction", check_open, broker.bootstrap, helper)
         attempt("groups that are deleted", check_delete, folder, broker.bootstrap, helper)
         attempt("some refused", check_partly, folder, broker.bootstrap)

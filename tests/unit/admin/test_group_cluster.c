@@ -472,12 +472,20 @@ START_TEST(one_offset_is_deleted)
 }
 END_TEST
 
-START_TEST(groups_with_members_are_not_deleted)
+START_TEST(offsets_of_a_members_topic_are_not_deleted)
 {
-    group_join("t");
+    group_m(group_join("t"))->has = group_set("t-1");
     ck_assert_int_eq(remove_offsets(1), KRC_E_BUSY);
-    check_says(error.message, "group g has active members");
+    check_says(error.message, "subscribed to topic t: group g has active members");
     check_committed(5, 7);
+}
+END_TEST
+
+START_TEST(offsets_of_other_topics_are_deleted_beside_members)
+{
+    group_join("u");
+    ck_assert_msg(remove_offsets(1) == KRC_OK, "%s", error.message);
+    check_committed(-1, 7);
 }
 END_TEST
 
@@ -538,7 +546,8 @@ int main(void)
                                   no_such_partition,
                                   a_group_is_deleted,
                                   one_offset_is_deleted,
-                                  groups_with_members_are_not_deleted,
+                                  offsets_of_a_members_topic_are_not_deleted,
+                                  offsets_of_other_topics_are_deleted_beside_members,
                                   members_that_join_before_a_deletion,
                                   some_offsets_are_not_deleted,
                                   no_answer_to_a_deletion};

@@ -1,10 +1,11 @@
 /*
- * Deletes groups of a cluster, or some of their committed offsets, while they have no members.
+ * Deletes a cluster's group that has no members, or its offsets of topics that no member reads.
  */
 #include <stdio.h>
 
 #include "admin/calls.h"
 #include "admin/groups/group_cluster.h"
+#include "admin/groups/subscribers.h"
 #include "base/arena.h"
 #include "consumer/private.h"
 #include "kafka/protocol/rights.h"
@@ -15,7 +16,6 @@ static int call_coordinator(krc *handle, const char *group, struct krc_request *
                             krc_error *error)
 {
     krc_error why;
-    KRC_TRY(krc_group_check_idle(handle->client, group, error));
     call->coordinator = krc_coordinator_of(&handle->client->cluster.coordinators, KRC_GROUP, group);
     if (call->coordinator == NULL)
         return krc_fail_nomem(error, 1);
@@ -51,6 +51,7 @@ int krc_group_cluster_delete(krc *handle, const char *group, krc_error *error)
     struct krc_delete_groups_request request = {.groups = &name, .group_count = 1};
     struct krc_request call = {.api = &krc_delete_groups_api, .body = &request, .take = take_group};
     KRC_TRY(krc_need_coordinators(handle, error));
+    KRC_TRY(krc_group_check_idle(handle->client, group, error));
     return call_coordinator(handle, group, &call, error);
 }
 
@@ -119,6 +120,43 @@ static int explain_refusal(const struct refusal *refusal, const char *group, siz
                     (size_t)refusal->count < asked ? "; the others were deleted" : "");
 }
 
+/* The coordinator resolves a pattern of the consumer protocol, so only the assignments show it. */
+static int may_read(krc *handle, const struct krc_group *group, const char *topic, krc_error *error)
+{
+    const struct krc_member *member;
+    for (size_t i = 0; (member = krc_group_member(group, i)) != NULL; i++)
+        for (size_t k = 0; k < member->owned_count; k++)
+            if (strcmp(member->owned[k].topic, topic) == 0)
+                return 1;
+    return krc_group_may_subscribe(handle->client, group, topic, error);
+}
+
+/* A coordinator would refuse the subscribed topics, but still delete the offsets of the others. */
+static int check_unsubscribed(krc *handle, const krc_committed_list *list, krc_error *error)
+{
+    const char *id = krc_committed_at(list, 0)->group, *topic = "";
+    const struct krc_committed *row;
+    krc_error members;
+    int rc = krc_group_check_idle(handle->client, id, &members);
+    if (rc != KRC_E_BUSY)
+        return krc_return(rc, &members, error);
+    krc_group_list *groups = krc_group_list_new();
+    rc = groups == NULL ? krc_fail_nomem(error, sizeof members)
+                        : krc_group_cluster_read(handle, id, NULL, groups, error);
+    const struct krc_group *group = rc >= 0 ? krc_group_find(groups, id) : NULL;
+    for (size_t i = 0; rc == 0 && group != NULL && (row = krc_committed_at(list, i)) != NULL; i++)
+        if (strcmp(row->topic, topic) != 0) {
+            topic = row->topic;
+            rc = may_read(handle, group, topic, error);
+        }
+    krc_group_list_free(groups);
+    if (rc <= 0)
+        return rc;
+    krc_error_in(&members, "nothing was deleted, because a member may be subscribed to topic %s",
+                 topic);
+    return krc_return(KRC_E_BUSY, &members, error);
+}
+
 int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list, krc_error *error)
 {
     const struct krc_committed *first = krc_committed_at(list, 0);
@@ -130,6 +168,7 @@ int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list
     KRC_TRY(krc_need_coordinators(handle, error));
     if (first == NULL)
         return KRC_OK;
+    KRC_TRY(check_unsubscribed(handle, list, error));
     request.group = krc_bytes_of(first->group);
     int rc = put_topics(list, &request, &arena, error);
     if (rc >= 0)

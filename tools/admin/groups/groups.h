@@ -57,7 +57,8 @@ int krc_group_cluster_commit(krc *krc, const krc_committed_list *list, bool *is_
 
 /*
  * Deletes a cluster's group with all its offsets, or only the offsets of a list, which has one
- * group.  KRC_E_BUSY: the group has members, which the message names.  KRC_E_REFUSED: the
+ * group.  KRC_E_BUSY: the group has members, which the message names; a list is refused only if a
+ * member may be subscribed to one of its topics.  KRC_E_REFUSED: the
  * coordinator has refused; if it refused only some offsets, the message names the first of them,
  * and the others are deleted.  KRC_E_TIMEOUT, KRC_E_IO: no response; it is not known whether they
  * were deleted.
