@@ -74,8 +74,7 @@ static void on_failure(void *arg, const krc_error *error)
 static bool is_to_end(void *arg)
 {
     struct arguments *arguments = arg;
-    if (arguments->options.follow) /* its uploads go on for as long as they make progress */
-        cmd_stop_goes_on("committing what was read");
+    cmd_stop_goes_on("committing what was read"); /* commits continue while they make progress */
     return cmd_stop_is_due(arguments->last_data_ms, arguments->source.timeout_ms,
                            &arguments->gave_up);
 }
@@ -179,6 +178,13 @@ static int replay_topics(struct arguments *arguments, krc *handle, krc_error *er
     return rc;
 }
 
+/* Returns whether a stop may have to encode and flush many files. */
+static bool may_have_backlog(const struct arguments *arguments)
+{
+    return arguments->options.follow || arguments->options.format == KRC_REPLAY_PARQUET ||
+           arguments->source.config->partition_by != 0;
+}
+
 static int replay_all(void *arg)
 {
     struct arguments *arguments = arg;
@@ -187,7 +193,7 @@ static int replay_all(void *arg)
     int status = CMD_DONE;
     bool joins = arguments->options.join;
     arguments->last_data_ms = cmd_clock_ms();
-    if (arguments->options.follow)
+    if (may_have_backlog(arguments))
         cmd_stop_allow_backlog();
     cmd_stop_begin();
     krc_config_set_interrupt(arguments->source.config, is_to_end, arguments);
@@ -354,6 +360,8 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_true, AT(options.new_history), .abbreviation = "new-"},
     {0, "new-losses-only", NULL, "exit with 3 only for losses that no earlier run has reported",
      .set = cmd_set_property, AT(source.config), .property = "replay.new.losses.only"},
+    {0, "new-schema", NULL, "continue although a schema file of --decode has changed",
+     .set = cmd_set_property, AT(source.config), .property = "replay.new.schema"},
     {0, "with-groups", NULL,
      "also save the topics' settings, all groups' offsets and restore points, for krc restore "
      "(--format segment)",

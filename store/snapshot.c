@@ -9,6 +9,7 @@
 #include "store/compacted.h"
 #include "store/files.h"
 #include "store/filtered.h"
+#include "store/first_schemas.h"
 #include "store/losses.h"
 #include "store/private.h"
 
@@ -46,6 +47,8 @@ static const struct snapshot_table *tables_of(const struct krc_snapshot_key *key
         {"losses", IN_PARTITION, "topic, partition, history, from_offset, to_offset, kind"},
         {"compacted", IN_PARTITION, "topic, partition"},
         {"policies", IN_PARTITION, "topic, partition, history, compacted"},
+        {"first_schemas", IN_PARTITION,
+         "topic, partition, is_value, fingerprint, schema_id, former_id"},
         {0}};
     return key != NULL ? of_partition : of_output;
 }
@@ -64,6 +67,7 @@ int krc_store_open_in_memory(struct krc_store **store, const char *name, krc_err
     KRC_TRY(krc_store_create_late_batches(s, error));
     KRC_TRY(krc_store_create_filtered(s, error));
     KRC_TRY(krc_store_create_compacted(s, error));
+    KRC_TRY(krc_store_create_first_schemas(s, error));
     return krc_store_make_archive(s, error);
 }
 
@@ -219,9 +223,12 @@ static int write_table(struct krc_store *store, const struct krc_snapshot_key *k
     if (needs_sql(&q))
         krc_build(&q.sql, "SELECT %s FROM %s WHERE %s ORDER BY 1", table->columns, table->name,
                   table->condition);
+    step = first_step(&q);
+    if (step == SQLITE_DONE && strcmp(table->name, "first_schemas") == 0)
+        return end_query(&q, step, error); /* few outputs have it */
     krc_build_comma(json);
     krc_build(json, "\"%s\":[", table->name);
-    for (step = first_step(&q); step == SQLITE_ROW; step = sqlite3_step(q.statement)) {
+    for (; step == SQLITE_ROW; step = sqlite3_step(q.statement)) {
         krc_build_comma(json);
         krc_build(json, "{");
         for (int i = 0; i < sqlite3_column_count(q.statement); i++)

@@ -30,9 +30,9 @@ static void handle(int number, void (*handler)(int))
     sigaction(number, &action, NULL);
 }
 
-#define TOO_LATE                                                                                  \
-    "forced to exit, because the shutdown did not end in time (blocked by a lock, a DNS lookup, " \
-    "or output that nobody reads); committed data is safe"
+#define TOO_LATE                                                                                 \
+    "forced to exit, because the shutdown did not end in time (blocked by a slow disk, a lock, " \
+    "a DNS lookup, or output that nobody reads); committed data is safe"
 
 /* Ends the process, which is as safe as kill -9: nothing is lost or written twice. */
 static void on_alarm(int number)

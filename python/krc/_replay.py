@@ -27,6 +27,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            portable: bool = False,
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
+           new_schema: bool = False,
            follow: bool = False, join: bool = False, recover: bool = False,
            stop: Callable[[], bool] = lambda: False, stats: Stats | None = None,
            on_event: Callable[[Event], object] = lambda _: None,
@@ -38,7 +39,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in
     any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
     others continue, and the first Error is raised.  Lost offsets raise nothing: check `findings`.
-    `start` and `until` are offsets or times, as in read().  krc_replay_options in krc.h has the rest.
+    `start` and `until` are offsets or times, as in read().  With `new_schema`, it continues although a
+    schema file has changed.  krc_replay_options in krc.h has the rest.
     """
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")
@@ -56,6 +58,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         properties = {**properties, "partition.by": partition_by}
     if portable:
         properties = {**properties, "columns.portable": True}
+    if new_schema:
+        properties = {**properties, "replay.new.schema": True}
     options = _native.ReplayOptions(
         to=text(to), format=choice(format, FORMATS), compression=choice(compression, COMPRESSIONS),
         compression_level=integer(compression_level, 32), base64=base64, jobs=integer(jobs, 32),

@@ -6,7 +6,7 @@ import json
 import pyarrow.parquet
 import pytest
 from archived import put
-from logs import krc
+from logs import Record, krc, write_log
 from topics import Registry, Topic, aliased, record
 
 
@@ -70,3 +70,25 @@ def test_a_damaged_object_is_named(topic, prefix):
     (name,) = objects(prefix, "topics")
     put(prefix, {name: prefix.read(name).replace(b'"a"', b'"b"')})
     assert f"{name}: it is damaged" in replay(topic, prefix, 1, status=1)
+
+
+def test_a_changed_schema_file_and_a_second_id(prefix, tmp_path):
+    """The bucket keeps the new schema's checksum, and each partition's first schema id."""
+    file, records = tmp_path / "schema.avsc", []
+
+    def run(id, names, *flags, status=0):
+        file.write_text(json.dumps(record("R", **dict.fromkeys(names, "long"))))
+        records.append(Record(b"\0" + id.to_bytes(4, "big") + b"\2" * len(names)))
+        source = "-qd", write_log(tmp_path / "logs", records, per_batch=1)
+        target = "--to", prefix, "--format=parquet", "--decode", f"value=avro:{file}"
+        return krc("replay", *source, *target, *flags, status=status).stderr.decode()
+
+    assert run(1, "a") == ""
+    assert "more than one schema" in run(2, "a")
+    assert "--new-schema" in run(3, "ab", status=1)
+    assert "union_by_name" in run(3, "ab", "--new-schema")
+    assert run(3, "ab") == ""
+    files = [pyarrow.parquet.read_table(io.BytesIO(data)) for data in prefix.contents().values()]
+    kept = [data for file in files for data in file["value_bytes"].to_pylist()]
+    assert kept == [None, records[1].value, None, None, None]
+    assert values(prefix) == [{"a": 1}] * 2 + [{"a": 1, "b": 1}] * 3

@@ -57,6 +57,25 @@ static int send_news(const struct krc_output *out, const char *topic, struct krc
     return rc;
 }
 
+static const char *const directories[] = {"", "*/", "*/*/"}; /* by enum krc_partition_by */
+
+int krc_note_new_schema_file(const struct krc_output *out, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    if (!krc_field_decoder_has_fixed_schema(out->decoder, KRC_RECORD_KEY) &&
+        !krc_field_decoder_has_fixed_schema(out->decoder, KRC_RECORD_VALUE))
+        return KRC_OK;
+    krc_build(&text,
+              "new files get the columns of the new schema; read old and new files together with "
+              "FROM read_parquet('%s/TOPIC/%s*.parquet', union_by_name = true) in DuckDB",
+              out->path, directories[out->naming.by]);
+    KRC_TRY(send_news(out, "", &text, error));
+    krc_build(&text, "if a field has changed its type, that query may fail or round numbers; then "
+                     "replace its last argument with ");
+    build_casts_to_json(&text, out->decoder);
+    return send_news(out, "", &text, error);
+}
+
 struct variant_list {
     struct krc_strbuf names;
     size_t unnamed;
@@ -106,7 +125,6 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
                          const struct krc_layout *layout, const struct krc_layout_news *news,
                          krc_error *error)
 {
-    static const char *const directories[] = {"", "*/", "*/*/"};
     struct krc_strbuf text = {0};
     KRC_TRY(note_variants(
         out, topic, layout,

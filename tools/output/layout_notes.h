@@ -26,4 +26,7 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
 void krc_note_foreign_type(const struct krc_output *out, const char *topic,
                            enum krc_record_field which);
 
+/* Warns that a schema file has changed, unless the stored layouts show what that changes. */
+int krc_note_new_schema_file(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
+
 #endif

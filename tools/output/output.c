@@ -16,6 +16,7 @@
 #include "base/system.h"
 #include "consumer/source/history.h"
 #include "output/file_guard.h"
+#include "output/first_schemas.h"
 #include "output/policy.h"
 #include "output/rotation.h"
 #include "store/files.h"
@@ -108,6 +109,8 @@ static int open_on_disk(struct krc_output *out, const struct krc_cluster_here *h
         KRC_TRY(krc_store_create_late_batches(out->db, error));
     if (out->selection != NULL)
         KRC_TRY(krc_store_create_filtered(out->db, error));
+    if (out->has_avro_file)
+        KRC_TRY(krc_store_create_first_schemas(out->db, error));
     return KRC_OK;
 }
 
@@ -158,10 +161,12 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const k
 {
     init(out, kind, config, options);
     out->decoder = decoder;
+    out->has_avro_file = krc_output_has_avro_file(out);
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(krc_selection_new(&out->selection, config, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
+    KRC_TRY(krc_output_accept_new_schema(out, error));
     return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }
 
@@ -271,6 +276,7 @@ int krc_sink_load(struct krc_sink *sink, const struct krc_output *out, krc_error
 {
     const char *topic = sink->place->topic;
     int32_t partition = sink->place->partition;
+    KRC_TRY(krc_first_schemas_load(sink, out, error));
     int found = krc_store_load_sink(out->db, topic, partition, &sink->at, error);
     sink->late.newest_ms = -1; /* if there is no row */
     if (found <= 0)
@@ -325,6 +331,8 @@ static void add_to_sample(struct krc_sink *sink, int32_t records)
 int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error)
 {
     const struct krc_output *out = sink->output;
+    if (item->type == KRC_ITEM_RECORDS && out->has_avro_file)
+        krc_first_schemas_take(sink, item);
     if (item->type == KRC_ITEM_RECORDS || out->kind.format->whole_batches)
         KRC_TRY(out->kind.sink->write(sink, item, error));
     if (item->type == KRC_ITEM_RECORDS) {

@@ -49,6 +49,9 @@ struct krc_output {
     char cluster_id[256];
     /* The decoder of keys and values, or NULL if they are not decoded. */
     struct krc_field_decoder *decoder;
+    bool has_avro_file; /* see output/first_schemas.h */
+    /* The setting "decode" if replay.new.schema lets it replace the stored one; otherwise "". */
+    char new_decode[256];
     /* The record filter, or NULL to write all records. */
     struct krc_selection *selection;
     const char *path; /* `to` without "sqlite:" */
@@ -101,6 +104,9 @@ int krc_output_recover(const struct krc_output *out, const struct krc_topic_part
 /* output/settings.c: stores the settings of a new output, or compares them with this run's. */
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error) KRC_MUST_USE;
+
+/* Stores `new_decode`, if it is set.  Call it when nothing can refuse the run any more. */
+int krc_output_accept_new_schema(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
 /* Transfers the store from `single_group`, the group of an earlier single replay, to this run's
  * group. */

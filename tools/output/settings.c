@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "consumer/source/history.h"
+#include "output/layout_notes.h"
 #include "output/output.h"
 #include "output/policy.h"
 #include "store/rename_group.h"
@@ -94,6 +95,33 @@ int krc_output_become_group(struct krc_output *out, krc_error *error)
                                  : KRC_OK;
 }
 
+static int change_schema(struct krc_output *out, const struct setting *now, const char *then,
+                         krc_error *error)
+{
+    if (!out->config->accepts_new_schema)
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "%s was started with decode \"%.255s\", and this run has \"%.255s\": a "
+                        "schema file has changed; to continue with the new schema, add "
+                        "--new-schema (replay.new.schema) once",
+                        out->path, then, now->value);
+    snprintf(out->new_decode, sizeof out->new_decode, "%s", now->value);
+    return KRC_OK;
+}
+
+int krc_output_accept_new_schema(struct krc_output *out, krc_error *error)
+{
+    if (out->new_decode[0] == '\0')
+        return KRC_OK;
+    if (out->journals != NULL) {
+        KRC_TRY(krc_journals_change_setting(out->journals, "decode", out->new_decode, error));
+    } else {
+        KRC_TRY(krc_store_begin(out->db, error));
+        KRC_TRY(krc_store_end(
+            out->db, krc_store_set_setting(out->db, "decode", out->new_decode, error), error));
+    }
+    return out->kind.format->has_columns ? krc_note_new_schema_file(out, error) : KRC_OK;
+}
+
 static int compare(struct krc_output *out, const struct setting *now,
                    const struct krc_cluster_here *here, krc_error *error)
 {
@@ -104,6 +132,8 @@ static int compare(struct krc_output *out, const struct setting *now,
     KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
     if (strcmp(then, now->value) == 0)
         return KRC_OK;
+    if (strcmp(now->name, "decode") == 0 && krc_differ_only_in_schemas(then, now->value))
+        return change_schema(out, now, then, error);
     bool is_cluster = strcmp(now->name, KRC_CLUSTER_SETTING) == 0;
     bool learns_cluster = is_cluster && *then == '\0' && krc_policy_of(out->config)->learns_ids;
     if (out->single_group[0] != '\0' && !learns_cluster)

@@ -222,6 +222,12 @@ static struct krc_file *link_files(struct file_batch *b)
     return b->count > 0 ? b->files : NULL;
 }
 
+/* Lets the application tell a long commit from a blocked one.  A stop does not end the commit. */
+static void show_life(const struct krc_output *out)
+{
+    (void)krc_is_interrupted(&out->config->interrupt);
+}
+
 /* Closes the files; unless `rc` is an error, it prepares them first. */
 static int prepare_batch(struct file_batch *b, int rc, krc_error *error)
 {
@@ -246,7 +252,10 @@ static int end_file(struct file_batch *b, krc_error *error)
     *ended = (struct ended_file){sink->at.file_offset, .written = sink->written, stream->period};
     sink->written = KRC_NOTHING_WRITTEN;
     b->files[b->count++] = krc_stream_take_file(stream, &ended->proof);
-    return b->count == FILES_AT_ONCE ? prepare_batch(b, KRC_OK, error) : KRC_OK;
+    if (b->count < FILES_AT_ONCE)
+        return KRC_OK;
+    show_life(sink->output);
+    return prepare_batch(b, KRC_OK, error);
 }
 
 static int encode_sorted(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
@@ -389,6 +398,7 @@ static int publish(struct krc_sink *sinks, krc_error *error)
             if (b.count == FILES_AT_ONCE) {
                 KRC_TRY(KRC_OPTIONAL(b.target->ops->publish, b.target, link_files(&b), error));
                 b.count = 0;
+                show_life(sink->output);
             }
             b.files[b.count++] = closed_file(sink, &sink->whole->ended[i]);
         }

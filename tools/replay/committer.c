@@ -59,6 +59,9 @@ static int put(const struct krc_output *out, const struct krc_commit *commit, kr
         KRC_TRY(krc_store_put_filtered(
             out->db, krc_store_group(out->config), place->topic, place->partition, commit->filtered,
             commit->pending.topic != NULL ? commit->pending.from : -1, error));
+    if (out->has_avro_file)
+        KRC_TRY(krc_store_put_first_schemas(out->db, place->topic, place->partition,
+                                            commit->sink->first_schemas, error));
     KRC_TRY(KRC_OPTIONAL(out->kind.sink->store, commit->sink, error));
     return krc_store_put_sink(out->db, place->topic, place->partition, &commit->sink->at, error);
 }

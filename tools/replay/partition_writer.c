@@ -56,16 +56,6 @@ static struct krc_full_result result_of(const struct krc_partition_writer *write
     return (struct krc_full_result){result, .filtered = writer->committed_filtered};
 }
 
-static void report_base64(struct krc_partition_writer *writer, int field, const char *name)
-{
-    if (krc_run_is_first(writer->run, writer->sink.encoder.base64_fields & field))
-        krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
-                      "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
-                      "forms may be mixed, and jq and DuckDB show a missing field as null; read "
-                      "both fields, or replay to a new target with --encoding base64",
-                      name, name, name);
-}
-
 /* ---- Committing ---------------------------------------------------------------------------- */
 
 static struct krc_commit_position point_of(const struct krc_tracker *tracker,
@@ -141,8 +131,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
     writer->incidents = (struct krc_incidents){0};
     if (reason != KRC_COMMIT_ASKED)
         writer->taken.first_ms = 0;
-    report_base64(writer, KRC_JSON_KEY_BASE64, "key");
-    report_base64(writer, KRC_JSON_VALUE_BASE64, "value");
+    krc_run_report_encoding(writer->run, &writer->sink);
     if (reason == KRC_COMMIT_HISTORY_END) { /* the tracker is in the next history */
         writer->earlier_to = point->offset;
         writer->plain_from = 0;

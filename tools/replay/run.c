@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/vec.h"
+#include "output/encoders/json.h"
 #include "output/policy.h"
 
 void krc_run_report(void *arg, const struct krc_event *event)
@@ -39,6 +40,28 @@ void krc_run_note_kind(void *run, enum krc_kind kind, const char *topic, const c
 {
     struct krc_event event = krc_note_event(kind, topic, text);
     krc_run_report(run, &event);
+}
+
+static void report_base64(struct krc_replay_run *run, const struct krc_sink *sink, int field,
+                          const char *name)
+{
+    if (krc_run_is_first(run, sink->encoder.base64_fields & field))
+        krc_run_event(run, KRC_EVENT_NOTE, sink->place, 0, 0,
+                      "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
+                      "forms may be mixed, and jq and DuckDB show a missing field as null; read "
+                      "both fields, or replay to a new target with --encoding base64",
+                      name, name, name);
+}
+
+void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *sink)
+{
+    report_base64(run, sink, KRC_JSON_KEY_BASE64, "key");
+    report_base64(run, sink, KRC_JSON_VALUE_BASE64, "value");
+    if (sink->encoder.has_delimiter_in_value && krc_run_is_first(run, KRC_ONCE_DELIMITER))
+        krc_run_note_kind(run, KRC_KIND_DELIMITER_IN_VALUE, sink->place->topic,
+                          "a value contains the delimiter, so the raw files cannot be split into "
+                          "their records; replay to a new target with --format jsonl, or with "
+                          "another delimiter (-D)");
 }
 
 void krc_run_note(void *run, const char *topic, const char *text)

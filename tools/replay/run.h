@@ -100,12 +100,16 @@ enum krc_run_once {
     KRC_ONCE_START_PASSED = 1 << 4,
     KRC_ONCE_GROUP_IGNORED = 1 << 5,
     KRC_ONCE_GROUP_MOVED_BACK = 1 << 6,
+    KRC_ONCE_DELIMITER = 1 << 7,
 };
 
 static inline bool krc_run_is_first(struct krc_replay_run *run, int note)
 {
     return (note & ~run->notes) != 0 && (atomic_fetch_or(&run->notes, note) & note) == 0;
 }
+
+/* Reports, once per run, that a sink has written something that its readers may not expect. */
+void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *sink);
 
 /*
  * Calls the application's interrupt function again if the run is stopped.  Call it between the steps

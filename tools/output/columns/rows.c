@@ -218,6 +218,15 @@ static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
     return true;
 }
 
+/* Returns whether the record may have been written with another schema than that of avro:FILE. */
+static bool has_other_writer(const struct krc_rows *r, const struct field_to_put *f)
+{
+    int64_t fingerprint;
+    return r->first_schemas != NULL && r->field.writer_id >= 0 &&
+           r->field.writer_id != r->first_schemas[f->which].id &&
+           krc_field_decoder_has_avro_file(r->layout.decoder, f->which, &fingerprint);
+}
+
 static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     struct krc_column **at = r->at + f->which;
@@ -234,7 +243,7 @@ static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_err
         bool is_guessed = r->routes[f->which].lacks_schema && judge_unschemed(r, f);
         if (s->null_fields > 0)
             put_faults(r, f);
-        else if (!is_guessed && !field->is_partial && !s->is_truncated)
+        else if (!is_guessed && !field->is_partial && !s->is_truncated && !has_other_writer(r, f))
             return KRC_OK;
     }
     krc_put_bytes(at[AT_BYTES], at[AT_BYTES]->rows + f->i, f->bytes);

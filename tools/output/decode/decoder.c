@@ -58,6 +58,7 @@ void krc_field_decoder_close(struct krc_field_decoder *d)
     krc_protobuf_free(d->value.pool);
     krc_arena_free(&d->schemas);
     krc_partition_map_free(&d->warned);
+    krc_index_free(&d->first_ids);
     pthread_mutex_destroy(&d->mutex);
     free(d);
 }
@@ -107,6 +108,20 @@ void krc_field_decoder_continue(struct krc_field_decoder *d, const char *begun)
     krc_rule_continue(&d->value, value + strlen(",value="));
 }
 
+bool krc_differ_only_in_schemas(const char *left, const char *right)
+{
+    static const char checksum[] = "(CRC-32C ";
+    while (*left != '\0' && *left == *right)
+        if (krc_has_prefix(left, checksum) && krc_has_prefix(right, checksum)) {
+            left += strcspn(left, ")");
+            right += strcspn(right, ")");
+        } else {
+            left++;
+            right++;
+        }
+    return *left == *right;
+}
+
 /* ---- Schemas ------------------------------------------------------------------------------- */
 
 static bool finds_schemas(const struct krc_decode_rule *rule)
@@ -117,6 +132,13 @@ static bool finds_schemas(const struct krc_decode_rule *rule)
 bool krc_field_decoder_has_schemas(const struct krc_field_decoder *d)
 {
     return d != NULL && (finds_schemas(&d->key) || finds_schemas(&d->value));
+}
+
+bool krc_field_decoder_has_fixed_schema(const struct krc_field_decoder *d,
+                                        enum krc_record_field which)
+{
+    const struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    return rule->row != NULL && rule->row->schema == KRC_SCHEMA_IN_FILE && !finds_schemas(rule);
 }
 
 bool krc_field_decoder_has_versions(const struct krc_field_decoder *d, enum krc_record_field which)
@@ -361,7 +383,7 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     field->outcome = KRC_NOT_DECODED;
     field->is_partial = false;
     field->plain = in;
-    field->schema_id = -1;
+    field->schema_id = field->writer_id = -1;
     field->schema_guid = NULL;
     if (rule->row == NULL || in.data == NULL)
         return KRC_OK;
@@ -378,6 +400,7 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     int rc = krc_decoding_end(&t.d);
     field->is_text = rule->is_text;
     field->schema_id = t.frame.id;
+    field->writer_id = t.frame.bytes == NULL ? t.frame.id : krc_schema_id_number(&t.frame);
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     end_task(&t);
     if ((field->is_partial = t.is_partial))

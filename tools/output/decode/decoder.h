@@ -41,6 +41,9 @@ void krc_field_decoder_describe(const struct krc_field_decoder *decoder, char *t
  */
 void krc_field_decoder_continue(struct krc_field_decoder *decoder, const char *begun);
 
+/* Returns whether two texts of krc_field_decoder_describe differ at most in the contents of files. */
+bool krc_differ_only_in_schemas(const char *left, const char *right);
+
 /* Notes how many keys and values could not be decoded since the last report, if any. */
 void krc_field_decoder_report(struct krc_field_decoder *decoder);
 
@@ -61,6 +64,10 @@ enum krc_record_field { KRC_RECORD_KEY, KRC_RECORD_VALUE };
  */
 bool krc_field_decoder_decodes(const struct krc_field_decoder *decoder, enum krc_record_field which,
                                struct krc_writer_schema *schema);
+
+/* Returns whether all keys, or all values, have the one type that a schema file declares. */
+bool krc_field_decoder_has_fixed_schema(const struct krc_field_decoder *decoder,
+                                        enum krc_record_field which);
 
 /* Returns whether the keys or values may use any number of schemas, rather than only the types in
  * one schema file. */
@@ -87,6 +94,23 @@ int krc_field_decoder_list_versions(struct krc_field_decoder *decoder, enum krc_
                                     const char *topic, const struct krc_writer_schema *usual,
                                     struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
 
+/* ---- Schema ids with avro:FILE ---------------------------------------------------------------- */
+
+/* Returns whether the field is decoded as avro:FILE, and then sets the schema's fingerprint.
+ * `decoder` may be NULL. */
+bool krc_field_decoder_has_avro_file(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                     int64_t *fingerprint);
+
+/* Returns the krc_schema_id_number of the record's key or value. */
+int64_t krc_field_decoder_writer_id(const struct krc_field_decoder *decoder,
+                                    enum krc_record_field which, const struct krc_record *record);
+
+/* Says that an earlier run has seen this id in the topic, so that another one gets a warning. */
+void krc_field_decoder_expect_id(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                 const char *topic, int64_t id);
+
+/* ---- Records ---------------------------------------------------------------------------------- */
+
 /* The result of decoding a key or a value.  Zero the struct once, and reuse it. */
 struct krc_decoded_field {
     enum { KRC_NOT_DECODED /* it is null, or has no type */, KRC_DECODED, KRC_UNDECODABLE } outcome;
@@ -99,6 +123,7 @@ struct krc_decoded_field {
     bool is_partial; /* DECODED, but without the fields that its schema lacks */
     /* The schema id that the record names, or -1 if it has no id. */
     int64_t schema_id;
+    int64_t writer_id;          /* the krc_schema_id_number of the record's frame */
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
 };
 

@@ -127,6 +127,8 @@ static const void *find_avro(struct krc_decode_task *t)
             t->d.error);
     else if (schema == NULL)
         schema = ask_catalog(t);
+    else
+        krc_check_writer_id(t);
     return schema;
 }
 

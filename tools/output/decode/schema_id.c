@@ -113,9 +113,18 @@ void krc_schema_id_take(struct krc_schema_id *frame, struct krc_decoding *d,
     }
 }
 
+int64_t krc_schema_id_number(const struct krc_schema_id *frame)
+{
+    if (frame->kind != KRC_ID_GUID && frame->kind != KRC_ID_GLUE)
+        return frame->id;
+    uint64_t hash =
+        krc_be64(frame->bytes) * UINT64_C(0x9e3779b97f4a7c15) + krc_be64(frame->bytes + 8);
+    return (int64_t)((hash ^ hash >> 63) & INT64_MAX);
+}
+
 const char *krc_schema_id_text(const struct krc_schema_id *frame, char text[KRC_UUID_TEXT_SIZE])
 {
-    if (frame->kind == KRC_ID_GUID)
+    if (frame->kind == KRC_ID_GUID || frame->kind == KRC_ID_GLUE)
         krc_uuid_text(text, frame->bytes);
     else
         snprintf(text, KRC_UUID_TEXT_SIZE, "%lld", (long long)frame->id);

@@ -71,6 +71,12 @@ static inline bool krc_schema_id_is_confluent(const struct krc_schema_id *frame)
     return frame->kind == KRC_ID_CONFLUENT || frame->kind == KRC_ID_GUID;
 }
 
+/*
+ * Returns a number that tells schemas apart: the id, or a hash of the UUID.  Outputs store it.  It is
+ * -1 without a frame, and for a fingerprint, which needs no such comparison.
+ */
+int64_t krc_schema_id_number(const struct krc_schema_id *frame);
+
 /* Writes the id or the GUID, and returns `text`. */
 const char *krc_schema_id_text(const struct krc_schema_id *frame, char text[KRC_UUID_TEXT_SIZE]);
 

@@ -10,6 +10,7 @@
 #include "output/decode/json_printer.h"
 #include "archive/spool.h"
 #include "output/targets/stream.h"
+#include "store/first_schemas.h"
 
 /* What a replay needs to know about an output format, including the SQLite table. */
 struct krc_format {
@@ -66,6 +67,9 @@ struct krc_encoder {
     int64_t bytes; /* an appendable format adds what it has encoded, before compression */
     /* The fields that were written in base64 so far: bits of enum krc_json_base64_field. */
     int base64_fields;
+    bool has_delimiter_in_value; /* raw: some value so far contains the delimiter */
+    /* The sink's first schema ids, if the output decodes with avro:FILE; otherwise NULL. */
+    const struct krc_first_schema *first_schemas;
     void *state; /* `state_size` bytes, zero at first */
 };
 

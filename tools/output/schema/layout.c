@@ -401,6 +401,8 @@ int krc_layout_finish(struct krc_layout *layout, krc_error *error)
     KRC_KEY_AND_VALUE (which) {
         struct krc_layout_side *side = &layout->sides[which];
         struct krc_writer_schema schema;
+        if (layout->decoder != NULL && krc_field_decoder_has_fixed_schema(layout->decoder, which))
+            clear_side(side); /* the file may have changed since the layout was stored */
         if (!krc_field_decoder_decodes(layout->decoder, which, &schema))
             side->type = (struct krc_type){.kind = KRC_TYPE_BYTES};
         else if (side->type.kind == KRC_TYPE_NOTHING)
