@@ -296,7 +296,7 @@ static int run(void *arg)
     if (rc == KRC_OK)
         rc = migrate_open(&m->to, &error);
     if (rc == KRC_OK)
-        rc = select_partitions(m, &error);
+        rc = krc_in_side(KRC_SOURCE, select_partitions(m, &error), &error);
     if (rc == KRC_OK && !cmd_has_failed())
         rc = compare(c, &list, &error);
     if (!c->allows_cleanup && !m->json && !m->from.source.messages.quiet)

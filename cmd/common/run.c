@@ -15,15 +15,19 @@
     {"Environment", "KRC_BOOTSTRAP names a cluster (HOST:PORT) if no flag names a source. " \
                     "KRC_CONFIG names a properties file if -F is not given."}
 
-#define EXIT_NOTE                                                                                \
-    {"Exit status",                                                                              \
-     "0 done, 1 failed, 2 wrong usage, 3 done, but something is missing: standard error says "   \
-     "what, and krc help findings lists the kinds. With --strict, the status is also 3 if krc "  \
-     "cannot tell whether something is missing. Ctrl-C, SIGTERM and SIGHUP end krc cleanly. If " \
-     "the reader of standard output goes away (krc ... | head), it exits at once with status 1 " \
-     "and no message."}
+#define STRICT_TEXT \
+    "With --strict, the status is also 3 if krc cannot tell whether something is missing. "
+#define EXIT_NOTE_WITH(text)                                                                    \
+    {"Exit status",                                                                             \
+     "0 done, 1 failed, 2 wrong usage, 3 done, but something is missing: standard error says "  \
+     "what, and krc help findings lists the kinds. " text "Ctrl-C, SIGTERM and SIGHUP end krc " \
+     "cleanly. If the reader of standard output goes away (krc ... | head), it exits at once "  \
+     "with status 1 and no message."}
+#define EXIT_NOTE EXIT_NOTE_WITH(STRICT_TEXT)
 
 const struct cmd_note cmd_exit_notes[] = {ENVIRONMENT_NOTE, EXIT_NOTE, {NULL, NULL}};
+
+const struct cmd_note cmd_offsets_notes[] = {ENVIRONMENT_NOTE, EXIT_NOTE_WITH(""), {NULL, NULL}};
 
 const struct cmd_note cmd_archive_notes[] = {EXIT_NOTE, {NULL, NULL}};
 

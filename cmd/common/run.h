@@ -30,6 +30,7 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
 cmd_flag_fn cmd_set_common;
 
 extern const struct cmd_note cmd_exit_notes[], /* environment, exit status */
+    cmd_offsets_notes[],                       /* the same, for a command without --strict */
     cmd_archive_notes[],                       /* only the exit status */
     cmd_record_notes[];                        /* both, after the fields of JSON lines */
 

@@ -202,6 +202,14 @@ static int print_words(const struct layout *l, int at, const char *text)
     return at;
 }
 
+void cmd_print_wrapped(const char *text, FILE *out)
+{
+    const struct layout l = {.out = out, .limit = cmd_terminal_width(out)};
+    int len = (int)strcspn(text, " ");
+    print_words(&l, fprintf(out, "%.*s", len, text), text + len + (text[len] == ' '));
+    putc('\n', out);
+}
+
 static void print_paragraph(const struct layout *l, column_set set, const char *const *row)
 {
     int at = 0;

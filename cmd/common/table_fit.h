@@ -12,4 +12,7 @@
  */
 bool cmd_table_print_fitted(const struct cmd_table *table, FILE *out);
 
+/* Prints a printable text to a terminal.  Its further lines are indented, and no word is broken. */
+void cmd_print_wrapped(const char *text, FILE *out);
+
 #endif

@@ -207,6 +207,8 @@ static void find_servers(struct migrate_place *place)
 
 void migrate_find_servers(struct migrate *m)
 {
+    m->from.side = KRC_SOURCE;
+    m->to.side = KRC_TARGET;
     find_servers(&m->from);
     find_servers(&m->to);
     krc_config_share_tokens(m->to.source.config, m->from.source.config);

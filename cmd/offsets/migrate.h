@@ -4,10 +4,12 @@
 #ifndef KRC_CMD_MIGRATE_H
 #define KRC_CMD_MIGRATE_H
 
+#include "base/side.h"
 #include "cmd/offsets/offsets.h"
 
 /* The source or the target of a migration: where its committed offsets and its logs are. */
 struct migrate_place {
+    const char *side; /* KRC_SOURCE or KRC_TARGET */
     const char *store;
     /* Where this side's records are read from. */
     struct cmd_source source;
@@ -32,6 +34,12 @@ struct migrate {
     bool json, execute, force, dry_run, drops_metadata;
 };
 
+/* Returns the group of -g, or NULL if several or all groups are moved. */
+static inline const char *migrate_only_group(const struct migrate *m)
+{
+    return m->group_count == 1 ? m->groups[0] : NULL;
+}
+
 /* The flags for the names in the target, and for the fields that are not compared.  They fill a
  * struct migrate; krc compare uses them too. */
 extern const struct cmd_flag migrate_name_flags[], migrate_ignore_flags[];
@@ -49,7 +57,12 @@ int migrate_set_search_options(struct migrate *m, krc_error *error) KRC_MUST_USE
 int migrate_run(struct migrate *m);
 int migrate_undo(struct migrate *m);
 
-/* Fills `servers` of both sides.  Call it once all flags are set, and before migrate_open. */
+/* These print the table of a plan on stdout, and its summary on stderr. */
+int migrate_print_plan(const struct migrate *m, const krc_plan *plan,
+                       krc_error *error) KRC_MUST_USE;
+void migrate_summarize(const struct migrate *m, const krc_plan *plan);
+
+/* Fills `side` and `servers` of both sides.  Call it once all flags are set, and before migrate_open. */
 void migrate_find_servers(struct migrate *m);
 int migrate_open(struct migrate_place *place, krc_error *error) KRC_MUST_USE;
 

@@ -1,22 +1,30 @@
 /*
- * krc offsets migrate: selects the group's offsets, prints the plan, and applies it.
+ * krc offsets migrate: selects the group's offsets, makes the plan, and applies it.
  */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "cmd/common/left_out.h"
+#include "base/kind.h"
 #include "cmd/common/report.h"
-#include "cmd/common/table.h"
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/migrate.h"
 
 /* ---- What is moved --------------------------------------------------------------------------- */
 
-/* NULL: all groups, or several. */
-static const char *only_group(const struct migrate *m)
+/* A warning of a side's client, such as "no broker can be reached", says which side it concerns. */
+static void add_note_of_side(void *place, const struct krc_event *note)
 {
-    return m->group_count == 1 ? m->groups[0] : NULL;
+    struct krc_event named = *note;
+    if (note->type == KRC_EVENT_NOTE && krc_event_level(note) <= KRC_LEVEL_WARNING &&
+        krc_event_kind(note) != KRC_KIND_FILE_MISSING) {
+        snprintf(named.message, sizeof named.message, "in the %s: %.*s",
+                 ((const struct migrate_place *)place)->side, (int)sizeof named.message - 32,
+                 note->message);
+        krc_event_set_kind(krc_event_kind(note), &named);
+    }
+    krc_findings_add_event(cmd_findings(), &named);
 }
 
 int migrate_open(struct migrate_place *place, krc_error *error)
@@ -25,9 +33,10 @@ int migrate_open(struct migrate_place *place, krc_error *error)
     bool has_log = place->servers != NULL || place->source.log_dir != NULL;
     /* the level of the search: this saves the handle a second connection */
     int rc = krc_config_set(config, "isolation.level", "read_committed", error);
+    krc_config_set_note(config, add_note_of_side, place);
     if (rc == KRC_OK)
         rc = cmd_open_admin(config, place->store, has_log, &place->admin, error);
-    return rc;
+    return krc_in_side(place->side, rc, error);
 }
 
 /* Names each topic once, however many groups have it. */
@@ -47,7 +56,7 @@ static int report_unselected(const struct migrate *m, const krc_committed_list *
         cmd_leave_out(&left_out, row->topic);
     cmd_report_left_out(
         &left_out,
-        only_group(m) != NULL
+        migrate_only_group(m) != NULL
             ? "-t and -p do not select all partitions for which the group has offsets"
             : "-t and -p do not select all partitions for which the groups have offsets");
     krc_committed_list_free(topics);
@@ -65,8 +74,9 @@ static int check_selected(const struct migrate *m, const krc_committed_list *all
     for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++)
         if (row->offset >= 0 && cmd_selects(selection, row->topic, row->partition))
             count++;
-    if (only_group(m) != NULL)
-        snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", only_group(m));
+    if (migrate_only_group(m) != NULL)
+        snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of",
+                 migrate_only_group(m));
     int rc = cmd_find_unknown(&known, selection, &unknown, &unknown_count, error);
     if (unknown_count > 0)
         rc = cmd_missing_selected(&known, selection, unknown[0], error);
@@ -94,7 +104,7 @@ static int fetch_groups(const struct migrate *m, krc_admin *admin, struct offset
                         krc_error *error)
 {
     if (m->group_count <= 1)
-        return offsets_fetch(admin, m->from.store, only_group(m), rows, error);
+        return offsets_fetch(admin, m->from.store, migrate_only_group(m), rows, error);
     rows->all = krc_committed_list_new();
     int rc = rows->all == NULL ? cmd_error(error, KRC_E_NOMEM, "out of memory") : KRC_OK;
     for (size_t i = 0; rc == KRC_OK && i < m->group_count; i++)
@@ -120,6 +130,17 @@ static int fetch_source(const struct migrate *m, struct offsets_rows *rows, krc_
     return rc;
 }
 
+/* The other groups are still moved. */
+static void report_unreadable_groups(const krc_group_list *groups)
+{
+    const struct krc_group *group;
+    for (size_t i = 0; (group = krc_group_at(groups, i)) != NULL; i++) {
+        krc_error why = group->error;
+        if (krc_in_side(KRC_SOURCE, why.code, &why) < 0)
+            krc_tell_error(cmd_findings(), KRC_FOUND_GROUPS_MISSING, &why);
+    }
+}
+
 /* Leaves only the selected rows. */
 static int select_offsets(const struct migrate *m, struct offsets_rows *rows, krc_error *error)
 {
@@ -139,7 +160,7 @@ static int select_offsets(const struct migrate *m, struct offsets_rows *rows, kr
 /* Several groups are searched by partition, and printed by group. */
 static bool prints_at_once(const struct migrate *m)
 {
-    return m->json && !m->execute && only_group(m) != NULL;
+    return m->json && !m->execute && migrate_only_group(m) != NULL;
 }
 
 static void print_line(void *arg, const struct krc_progress *progress)
@@ -173,7 +194,7 @@ static int set_options(struct migrate *m, krc_error *error)
             &m->options,
             CMD_OPTIONS({"to-group", m->to_group, "--to-group"}, {"report", m->report, NULL},
                         {"no-json", CMD_IF(!prints_at_once(m)), NULL},
-                        {"skip-active", CMD_IF(only_group(m) == NULL), NULL},
+                        {"skip-active", CMD_IF(migrate_only_group(m) == NULL), NULL},
                         {"drop-metadata", CMD_IF(m->drops_metadata), "--drop-metadata"},
                         {"force", CMD_IF(m->force), "--force"}),
             error);
@@ -182,92 +203,26 @@ static int set_options(struct migrate *m, krc_error *error)
     return rc;
 }
 
-/* ---- What is printed ------------------------------------------------------------------------- */
-
-static void add_migration_rows(const struct migrate *m, const krc_plan *plan,
-                               struct cmd_table *table)
-{
-    for (size_t i = 0; i < krc_plan_count(plan); i++) {
-        const struct krc_migration *result = krc_plan_at(plan, i)->migration;
-        if (only_group(m) == NULL)
-            cmd_table_add_text(table, result->group);
-        cmd_table_add_text(table, result->topic);
-        if (m->renames_topics)
-            cmd_table_add_text(table, result->to_topic);
-        cmd_table_add_number(table, result->partition);
-        cmd_table_add_number(table, result->committed);
-        cmd_table_add_number(table, result->offset);
-        cmd_table_add_text(table, krc_verdict_name(result->verdict));
-        cmd_table_add_number(table, result->reprocessed);
-        cmd_table_add_text(table, result->evidence);
-    }
-}
-
-/* Leaves out the group if there is one, and the name there if all are the same. */
-static int print_table(const struct migrate *m, const krc_plan *plan, krc_error *error)
-{
-    enum { GROUP = 0, TO_TOPIC = 2 };
-    struct cmd_column columns[] = {
-        {"GROUP", true},      {"TOPIC", true},        {"TO-TOPIC", true},
-        {"PARTITION", false}, {"FROM-OFFSET", false}, {"TO-OFFSET", false},
-        {"VERDICT", true},    {"REPROCESSED", false}, {"EVIDENCE", true}};
-    struct cmd_table table;
-    size_t width = 0;
-    for (size_t i = 0; i < sizeof columns / sizeof *columns; i++)
-        if ((i != GROUP || only_group(m) == NULL) && (i != TO_TOPIC || m->renames_topics))
-            columns[width++] = columns[i];
-    cmd_table_init(&table, columns, width);
-    cmd_table_measure(&table, stdout);
-    add_migration_rows(m, plan, &table);
-    cmd_table_stream(&table);
-    add_migration_rows(m, plan, &table);
-    return cmd_table_check(&table, error);
-}
-
-static void summarize(const struct migrate *m, const krc_plan *plan)
-{
-    size_t whole = 0, partly = 0, unmoved = 0, verdicts[KRC_VERDICT_SAME + 1] = {0};
-    const struct krc_change *c, *first;
-    for (size_t i = 0; (first = krc_plan_at(plan, i)) != NULL;) {
-        size_t count = 0, moved = 0;
-        for (; (c = krc_plan_at(plan, i)) != NULL && strcmp(c->group, first->group) == 0; i++) {
-            verdicts[c->migration->verdict]++;
-            count++;
-            moved += c->status == KRC_CHANGE_APPLIED_EARLIER ||
-                     c->status == (m->execute ? KRC_CHANGE_APPLIED : KRC_CHANGE_PLANNED);
-        }
-        whole += moved == count;
-        partly += moved > 0 && moved < count;
-        unmoved += moved == 0;
-    }
-    cmd_log(&(struct cmd_log_line){.level = "info"},
-            "groups: %zu %s, %zu in part, %zu left alone; offsets: %zu exact, %zu by timestamp, "
-            "%zu same, %zu not found",
-            whole, m->execute ? "moved" : "to move", partly, unmoved, verdicts[KRC_VERDICT_EXACT],
-            verdicts[KRC_VERDICT_BY_TIMESTAMP], verdicts[KRC_VERDICT_SAME],
-            verdicts[KRC_VERDICT_NOT_FOUND]);
-}
-
 /* ---- All of it ------------------------------------------------------------------------------- */
 
-/* A dry run needs no right on the target's groups. */
+/* A dry run needs no permission on the target's groups. */
 static int check_target(const krc_plan *plan, krc_error *error)
 {
     const struct krc_group *there;
     for (size_t i = 0; (there = krc_group_at(krc_plan_groups(plan), i)) != NULL; i++)
         if (there->error.code == KRC_E_REFUSED) {
-            cmd_say("cannot tell whether the group is already further on in the target: %s",
+            cmd_say("cannot tell whether the group is already ahead in the target: %s",
                     there->error.message);
         } else if (there->error.code < 0) {
             *error = there->error;
-            return error->code;
+            return krc_in_side(KRC_TARGET, error->code, error);
         }
     return KRC_OK;
 }
 
 static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
 {
-    int rc = m->json ? KRC_OK : print_table(m, plan, error);
+    int rc = m->json ? KRC_OK : migrate_print_plan(m, plan, error);
     if (rc < 0)
         return rc;
     rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
@@ -275,8 +230,7 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
     if (m->json && !prints_at_once(m))
         krc_plan_print_json(plan, stdout);
     krc_findings_add_plan(cmd_findings_of_table(), plan);
-    if (only_group(m) == NULL)
-        summarize(m, plan);
+    migrate_summarize(m, plan);
     if (rc == KRC_OK && !m->execute)
         cmd_say_dry_run("dry run: nothing changed; use --execute to apply");
     return rc;
@@ -293,15 +247,12 @@ int migrate_run(struct migrate *m)
     if (rc == KRC_OK)
         rc = migrate_open(&m->to, &error);
     if (rc == KRC_OK)
-        rc = fetch_source(m, &rows, &error);
-    const struct krc_group *group;
-    for (size_t i = 0; (group = krc_group_at(rows.groups, i)) != NULL; i++)
-        if (group->error.code < 0) /* the others are still moved */
-            krc_tell_error(cmd_findings(), KRC_FOUND_GROUPS_MISSING, &group->error);
+        rc = krc_in_side(KRC_SOURCE, fetch_source(m, &rows, &error), &error);
+    report_unreadable_groups(rows.groups);
     if (rc == KRC_OK && m->all_groups)
-        rc = krc_admin_may_hide_groups(m->from.admin, &error);
+        rc = krc_in_side(KRC_SOURCE, krc_admin_may_hide_groups(m->from.admin, &error), &error);
     if (rc >= 0)
-        rc = select_offsets(m, &rows, &error);
+        rc = krc_in_side(KRC_SOURCE, select_offsets(m, &rows, &error), &error);
     if (rc == KRC_OK) {
         rc = krc_admin_plan_large_migration(m->from.admin, m->to.admin, rows.all, m->options, &plan,
                                             &error);

@@ -34,7 +34,7 @@ a=$dir/A b=$dir/B
 make_cluster "$a" AAA Q
 make_cluster "$b" BBB g
 other() {
-    echo "krc: the offsets of group \"$1\" in the offset store are from cluster \"$2\", and \
+    echo "krc: ${4:+in the $4: }the offsets of group \"$1\" in the offset store are from cluster \"$2\", and \
 this is cluster \"$3\": use another store or group; \
 if the topics were copied, krc offsets migrate with --to-store finds the same records there; \
 --moved-cluster (offset.store.moved.cluster=true) keeps the stored numbers, and so skips or repeats \
@@ -68,11 +68,14 @@ txns|1|212|1|43'
 sql "$s" 'SELECT * FROM clusters' 'one|AAA'
 shown='GROUP TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET
 one   txns          0              -'
-expect 0 "$shown          5" '' offsets import --store "$dir/new.db" -d "$a" -g one "$dir/5.csv"
+one_new='krc: committed 1 offset
+krc: 1 offset is new; to undo that, use krc offsets delete'
+expect 0 "$shown          5" "$one_new" offsets import --store "$dir/new.db" -d "$a" -g one "$dir/5.csv"
 sql "$dir/new.db" 'SELECT * FROM clusters' 'one|AAA'
 sql "$dir/new.db" "$rows" 'txns|0|5|1|43'
 run 1 read -q -d "$b" -t txns --store "$dir/new.db" -g one
-expect 0 "$shown          5" 'krc: offsets were not checked against the log: name it with -b or -d' \
+expect 0 "$shown          5" "krc: offsets were not checked against the log: name it with -b or -d
+$one_new" \
     offsets import --store "$dir/none.db" -g one "$dir/5.csv"
 sql "$dir/none.db" 'SELECT count(*) FROM clusters' 0
 
@@ -86,7 +89,9 @@ for command in 'import --dry-run' 'reset -g one --execute --from-file'; do
     same "$command" 1 "$(grep -c 'offset 189 is of topic id Q1' "$dir/err")"
 done
 expect 0 "$shown        189
-one   txns          1              -        212" '' offsets import --store "$dir/json.db" -d "$a" "$dir/a.json"
+one   txns          1              -        212" 'krc: committed 2 offsets
+krc: 2 offsets are new; to undo that, use krc offsets delete' \
+    offsets import --store "$dir/json.db" -d "$a" "$dir/a.json"
 
 # ---- of several groups, those of another cluster are left out
 group "$s" "$b" two
@@ -153,11 +158,11 @@ txns|1|212|0'
 group "$dir/mb.db" "$b" one
 same 'rows of A, and logs of B' 1 "$(migrate --store "$dir/ma.db" -g one -d "$b" --to-log-dir "$a" \
     --to-store "$dir/new2.db" --same-offsets --execute)"
-same 'why' "$(other one AAA BBB)" "$(cat "$dir/err")"
+same 'why' "$(other one AAA BBB source)" "$(cat "$dir/err")"
 for execute in '' --execute; do
     same 'into rows of B' 1 "$(migrate --store "$dir/ma.db" -g one -d "$a" --to-log-dir "$a" \
         --to-store "$dir/mb.db" --same-offsets $execute)"
-    same 'why' "$(other one BBB AAA)" "$(cat "$dir/err")"
+    same 'why' "$(other one BBB AAA target)" "$(cat "$dir/err")"
 done
 sql "$dir/mb.db" "$rows" 'txns|0|189|1|83
 txns|1|212|1|83'
@@ -170,7 +175,7 @@ cp "$dir/ma.db" "$dir/in.db"
 same 'one partition' 1 "$(migrate --store "$dir/in.db" -g one -d "$a" -t txns:0 --to-log-dir "$b" \
     --to-store "$dir/in.db" --same-offsets --execute)"
 same 'why' "krc: left out txns: -t and -p do not select all partitions for which the group has offsets
-krc: group \"one\" in $dir/in.db cannot move to another cluster without \
+krc: in the target: group \"one\" in $dir/in.db cannot move to another cluster without \
 txns-1; nothing changed; use another store or group" "$(cat "$dir/err")"
 sql "$dir/in.db" "SELECT cluster_id FROM clusters WHERE group_id = 'one'" AAA
 ln -s in.db "$dir/link.db"
@@ -184,7 +189,7 @@ make_cluster "$dir/unknown" '' ''
 rm "$dir/unknown/meta.properties"
 same 'to nobody knows where' 1 "$(migrate --store "$dir/in.db" -g one -d "$a" \
     --to-log-dir "$dir/unknown" --to-store "$dir/in.db" --same-offsets --execute)"
-same 'why' "krc: group \"one\" in $dir/in.db cannot move to a cluster without a known id; use another store or group" "$(cat "$dir/err")"
+same 'why' "krc: in the target: group \"one\" in $dir/in.db cannot move to a cluster without a known id; use another store or group" "$(cat "$dir/err")"
 
 # ---- migrate: offsets that the log there does not have
 printf 'txns,0,5000000\ntrimmed,0,3\n' >"$dir/far.csv"
@@ -192,8 +197,8 @@ run 0 offsets import --store "$dir/far.db" -g one "$dir/far.csv"
 same 'beyond the end, and below the start' 3 "$(migrate --store "$dir/far.db" -g one \
     --to-log-dir "$b" --to-store "$dir/far-b.db" --same-offsets --execute)"
 same 'what it says' 'TOPIC PARTITION FROM-OFFSET TO-OFFSET VERDICT REPROCESSED EVIDENCE
-trimmed 0 3 52 same 0 offsets are the same there, but offset 3 is below the start, 52
-txns 0 5000000 189 same 4999811 offsets are the same there, but offset 5000000 is beyond the end, 189' \
+trimmed 0 3 52 same 0 the target has the same offsets, but offset 3 is below the start, 52
+txns 0 5000000 189 same 4999811 the target has the same offsets, but offset 5000000 is beyond the end, 189' \
     "$(sed -E 's/ +/ /g' "$dir/out")"
 sql "$dir/far-b.db" "$rows" 'trimmed|0|52|1|83
 txns|0|189|1|83'
@@ -300,4 +305,4 @@ for run in 1 2; do
     same "within a store with a report, run $run" 0 "$(migrate --store "$dir/y.db" -g g -b "$x" \
         --to-bootstrap-server "$y" --to-store "$dir/y.db" --same-offsets --report "$dir/y.jsonl" --execute)"
 done
-same 'the second run leaves it alone' 1 "$(grep -c 'an earlier run has committed it' "$dir/out")"
+same 'the second run leaves it alone' 1 "$(grep -c 'an earlier run has committed this offset' "$dir/out")"

@@ -13,7 +13,7 @@ expect() {
     got=$?
     same "exit status of $*" "$status" "$got"
     same "output of $*" "$out" "$(sed -E 's/ +/ /g' "$dir/out")"
-    same "errors of $*" "$err" "$(sed "s#$dir#DIR#g; /^krc: left out /d" "$dir/err")"
+    same "errors of $*" "$err" "$(sed "s#$dir#DIR#g; /^krc: left out /d; / attention: /d" "$dir/err")"
 }
 
 sql() {
@@ -48,14 +48,14 @@ rm -f "$copy"/krc.*
 to="--to-store $dir/to.db --to-log-dir $copy"
 dry='krc: dry run: nothing changed; use --execute to apply'
 title='TOPIC PARTITION FROM-OFFSET TO-OFFSET VERDICT REPROCESSED EVIDENCE'
-found='the next record is there, and no other here is equal; 8 neighbours before and 8 after agree'
+found='found the next record in the target; 8 records before it and 8 after it also match'
 want() {
     "$KRC" read -q -d "$1" -t txns -p "$2" -o "$3" -c 1 -f '%o %s\n'
 }
 
-expect 1 '' 'krc: group "billing" has no committed offset of topic "txn"; the nearest is "txns"' \
+expect 1 '' 'krc: in the source: group "billing" has no committed offset of topic "txn"; the nearest is "txns"' \
     -d "$LOGS" -g billing $to -t txns -t txn
-expect 1 '' 'krc: the log directories have no group none' \
+expect 1 '' 'krc: in the source: the log directories have no group none' \
     -d "$LOGS" -g none $to
 expect 0 "$title
 txns 0 57 58 exact 0 $found
@@ -72,7 +72,7 @@ same '-J' 'billing txns 0 57 58 exact false 58 8 8 false false 0' "$(jq -r 'sele
     "$dir/out")"
 
 # ---- the same log needs no search: its cluster and topic are the same by their ids
-same='offsets are the same there'
+same='the target has the same offsets'
 expect 0 "$title
 txns 0 57 57 same 0 $same
 txns 1 33 33 same 0 $same" "$dry" -d "$LOGS" -g billing --to-store "$dir/to.db" --to-log-dir "$LOGS"
@@ -82,12 +82,12 @@ txns 1 33 33 same 0 $same" "$dry" -d "$LOGS" -g billing --to-store "$dir/to.db" 
 
 # ---- what is not found is said, and the rest is done
 expect 3 "$title
-trimmed 0 7 - not found - there: partition trimmed-0 does not exist (see --map-topic)" "$dry" -d "$LOGS" -g behind $to
+trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)" "$dry" -d "$LOGS" -g behind $to
 printf 'billing,trimmed,0,7\nbilling,txns,0,57\nbilling,txns,1,33\n' |
     "$KRC" offsets import --store "$dir/from.db" >"$dir/plan" 2>"$dir/err" || exit 1
 from="--store $dir/from.db -g billing -d $LOGS"
 expect 3 "$title
-trimmed 0 7 - not found - there: partition trimmed-0 does not exist (see --map-topic)
+trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $found
 txns 1 33 33 exact 0 $found" "$dry" $from $to --report "$dir/report"
 same 'a report' 'trimmed not found false
@@ -97,9 +97,9 @@ txns exact false' "$(jq -r '"\(.topic) \(.verdict) \(.committed)"' "$dir/report"
 # ---- going on from a report: what it has not committed is searched again, the rest is left alone
 sed -i 's/"toOffset":58/"toOffset":51/' "$dir/report"
 printf '{"group":"billing","to' >>"$dir/report" # torn
-earlier='an earlier run has committed it; this one has not checked the copy'
+earlier='an earlier run has committed this offset, and this run has not checked the target again'
 expect 3 "$title
-trimmed 0 7 - not found - there: partition trimmed-0 does not exist (see --map-topic)
+trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $found
 txns 1 33 33 exact 0 $found" '' $from $to --report "$dir/report" --execute
 sql "$dir/to.db" 'SELECT group_id, topic, partition, offset FROM offsets ORDER BY partition' \
@@ -109,7 +109,7 @@ same 'what was committed is in the report' '0 58 0
 1 33 0' "$(grep '^{.*}$' "$dir/report" | jq -r 'select(.committed) | "\(.partition) \(.toOffset) \(.again)"')"
 sqlite3 "$dir/to.db" 'UPDATE offsets SET offset = 40 WHERE partition = 0'
 expect 3 "$title
-trimmed 0 7 - not found - there: partition trimmed-0 does not exist (see --map-topic)
+trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $earlier
 txns 1 33 33 exact 0 $earlier" '' $from $to --report "$dir/report" --execute
 sql "$dir/to.db" 'SELECT offset FROM offsets ORDER BY partition' '40
@@ -192,8 +192,8 @@ txns us-west.txns 0 57 58 exact 0 $earlier
 txns us-west.txns 1 33 33 exact 0 $earlier" "$dry" -d "$LOGS" -g billing $to \
     --topic-prefix us-west. --report "$dir/west.report"
 expect 3 "$mapped
-txns other 0 57 - not found - there: partition other-0 does not exist (see --map-topic)
-txns other 1 33 - not found - there: partition other-1 does not exist (see --map-topic)" \
+txns other 0 57 - not found - in the target: partition other-0 does not exist (see --map-topic)
+txns other 1 33 - not found - in the target: partition other-1 does not exist (see --map-topic)" \
     "krc: --map-topic nobody: group \"billing\" has no committed offset of it
 $dry" -d "$LOGS" -g billing $to --map-topic txns=other --map-topic nobody=x
 printf 'two,txns,0,57\ntwo,trimmed,0,60\n' |
@@ -227,8 +227,8 @@ run 3 $behind --report "$dir/behind.report" --execute
 same 'a copy that is behind' 2 "$(grep -c -e 'is behind the group' -e 'keep the copier' "$dir/err")"
 run 3 $behind --report "$dir/behind.report" --execute
 same 'how to go on' "krc: the copy lacked records when an earlier run committed 1 of 1 partitions: \
-to check and move them again, run without this report before the consumers start there" \
-    "$(tail -n 1 "$dir/err")"
+to check and move them again, run without this report before the consumers start in the target" \
+    "$(grep 'earlier run' "$dir/err")"
 
 # ---- the copy loses records between the dry run and --execute
 cp -r "$copy" "$dir/changing"

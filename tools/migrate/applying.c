@@ -8,6 +8,7 @@
 
 #include "admin/groups/groups.h"
 #include "base/check.h"
+#include "base/side.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
 
@@ -47,7 +48,7 @@ int krc_migration_read_target(krc_admin *target, krc_plan *plan, krc_error *erro
     const struct krc_migration_state *m = plan->state;
     if (m->stays_in_store)
         return KRC_OK;
-    KRC_TRY(krc_plan_read_groups(target, plan, error));
+    KRC_TRY(krc_in_side(KRC_TARGET, krc_plan_read_groups(target, plan, error), error));
     for (size_t i = 0; i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
         if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
@@ -112,8 +113,8 @@ static void sum_up_plan(const krc_plan *plan, krc_findings *findings)
     krc_migration_add_doubts(plan, findings);
 }
 
-const struct krc_plan_kind krc_migration_kind = {"migrated by the user", prepare, report_applied,
-                                                 free_migration, sum_up_plan};
+const struct krc_plan_kind krc_migration_kind = {
+    "migrated by the user", prepare, report_applied, free_migration, sum_up_plan, KRC_TARGET};
 
 void krc_plan_print_json(const krc_plan *plan, FILE *out)
 {

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/side.h"
 #include "migrate/match/migrate.h"
 #include "base/names.h"
 #include "base/partition_map.h"
@@ -120,8 +121,9 @@ static int open_side(const struct planning *p, enum side side, enum krc_isolatio
         rc = krc_admin_logs(side == SOURCE ? p->source : p->target, isolation,
                             krc_refresh_named_topics, needed, &logs, p->error);
     krc_committed_list_free(needed);
-    return krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS) ? rc
-                                                                  : krc_advise_read(rc, p->error);
+    if (!krc_option_number(p->options, KRC_OPTION_SAME_OFFSETS))
+        rc = krc_advise_read(rc, p->error);
+    return krc_in_side(side == SOURCE ? KRC_SOURCE : KRC_TARGET, rc, p->error);
 }
 
 static int open_uncommitted(void *arg, krc **from, krc_error *error)
@@ -315,7 +317,7 @@ static int check(const struct planning *p)
 {
     const struct krc_committed *row;
     size_t i = 0;
-    KRC_TRY(krc_admin_need_writable(p->target, p->error));
+    KRC_TRY(krc_in_side(KRC_TARGET, krc_admin_need_writable(p->target, p->error), p->error));
     KRC_TRY(require_both_logs(p));
     while ((row = krc_committed_at(p->offsets, i)) != NULL && row->offset < 0)
         i++;
@@ -476,7 +478,7 @@ static int plan_migration(struct planning *p)
     KRC_TRY(warn_of_source(p));
     note_unused_pairs(p);
     if (p->target->store != NULL)
-        KRC_TRY(check_store(p));
+        KRC_TRY(krc_in_side(KRC_TARGET, check_store(p), p->error));
     else if (p->m->report.path != NULL) /* for recall(), and for an undo after a crash */
         KRC_TRY(krc_plan_read_groups(p->target, p->plan, p->error));
     if (p->spent != NULL) {
@@ -500,7 +502,9 @@ int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
     struct planning p = {source, target, offsets, options, .error = &why};
     int rc = plan_migration(&p);
     if (rc >= 0 && offsets->is_of_all_groups)
-        rc = krc_admin_check_hidden_groups(source, KRC_FOUND_GROUPS_MISSING, &why);
+        rc = krc_in_side(KRC_SOURCE,
+                         krc_admin_check_hidden_groups(source, KRC_FOUND_GROUPS_MISSING, &why),
+                         &why);
     if (rc > 0) {
         p.plan->lacks_groups = true;
         rc = KRC_OK;

@@ -176,7 +176,7 @@ void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has
         SUM_UP(findings,
                "the copy lacked records when an earlier run committed %zu of %zu partitions: to "
                "check and move them again, run without this report before the consumers start "
-               "there",
+               "in the target",
                t.recalled, t.all);
     name_aborted(findings, plan);
     name_ahead(findings, plan, has_many_groups, advice);

@@ -177,7 +177,7 @@ static void sum_up_undo(const krc_plan *plan, krc_findings *findings)
 }
 
 static const struct krc_plan_kind undo_kind = {"migration undone by the user", prepare_undo, NULL,
-                                               free_undo, sum_up_undo};
+                                               free_undo, .sum_up = sum_up_undo};
 
 /* ---- The report ------------------------------------------------------------------------------ */
 

@@ -112,13 +112,13 @@ class Operator:
             elif row["verdict"] == "not found":
                 self.reset(guide.TO_LOG_START, row)
             elif row["verdict"] != "exact":
-                is_covered = re.search("missing there|gone here|all was read", row["evidence"])
+                is_covered = re.search("missing in the target|were deleted in the source|has read everything", row["evidence"])
                 check("the guide covers the verdict", None if is_covered else repr(row))
         self.check_unread(self.old, self.new, may_lack=status == 3)
 
     def catch_up(self):
         for row in self.rows(guide.PLAN, 3):
-            if re.search("missing there|are gone here[,;]|no record around", row["evidence"]):
+            if re.search("missing in the target|were deleted in the source|none of the records around", row["evidence"]):
                 self.old.commit(row["group"], row["topic"], self.old.ends(row["topic"])[1])
 
     def check_lag(self):

@@ -65,7 +65,7 @@ same 'what follow commits of unwritten records' '' "$(sqlite3 "$dir/full.db" 'SE
 output=$dir/out
 serve orders
 status 0 move_group g "$b" "$b"
-same 'what move_group says' 't-0: 3 -> 3, moved: offsets are the same there' "$(cat "$output")"
+same 'what move_group says' 't-0: 3 -> 3, moved: the target has the same offsets' "$(cat "$output")"
 status 2 move_group g "$b"
 status 1 move_group g "$b" 'not an address'
 output=/dev/full

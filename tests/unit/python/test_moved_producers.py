@@ -165,7 +165,7 @@ def test_a_safe_offset_that_may_still_pass_records_is_unproven(tmp_path):
                   log(*A[90:95], *EARLY, *A[95:110], MOVED[9], *A[110:]))
     done = sides.translate(120, "-q", "--safe-offsets")
     assert (done.returncode, done.stdout) == (0, "t,0,25")
-    assert "from offset 0 there, records that are not read may be a moved producer's" in done.stderr
+    assert "from offset 0 of the target, the group skips records that are" in done.stderr
     assert sides.translate(120, "--safe-offsets", "--strict").returncode == 3
     assert sides.migrate(120, "--safe-offsets", "--strict").returncode == 3
 
@@ -177,3 +177,20 @@ def test_old_records_that_cannot_be_read_are_a_doubt(tmp_path):
     done = sides.translate(500, "-q")
     assert (done.returncode, done.stdout) == (0, "t,0,500")
     assert "cannot tell for 1 of 1 offsets" in done.stderr
+
+
+NEW = [Record(f"n{i}", 120 + i) for i in range(5)]
+ABORTED = as_state("aborted", [Record("x", 117.5)])
+
+
+@pytest.mark.parametrize("source", [log(*A, start=110), log(*A[:118], *ABORTED, *A[118:])])
+def test_new_records_after_a_caught_up_group_are_no_repeats(tmp_path, source):
+    """The partition is quiet, so most of it has expired; or it has an aborted transaction."""
+    done = Sides(tmp_path, source, log(*A, *NEW)).translate(len(source.entries), "--strict", "-J")
+    assert (done.returncode, done.stdout) == (0, "t,0,120"), done.stderr
+    assert json.loads(done.stderr)["again"] == 0
+
+
+def test_but_copies_of_expired_records_are(tmp_path):
+    done = Sides(tmp_path, log(*A, start=110), log(*A, *A[100:105])).translate(120, "--strict")
+    assert done.returncode == 3 and "may reprocess up to 5 records" in done.stderr

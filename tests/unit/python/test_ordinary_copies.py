@@ -102,14 +102,14 @@ def judge(cutover, m, is_safe):
         assert cutover.loss in ("copy", "idle") and (truth.unread or truth.there)
         return
     passed = [at for at in truth.moved if at < m.offset]
-    if "may be a moved producer's" in m.evidence:  # the command warns, or exits with 3
+    if "from a producer that has moved" in m.evidence:  # the command warns, or exits with 3
         assert cutover.loss in ("compacted", "expired") and truth.moved and m.passed != 0
-        suspect = int(re.search(r"from offset (\d+) there", m.evidence)[1])
+        suspect = int(re.search(r"from offset (\d+) of the target", m.evidence)[1])
         assert suspect <= min(passed, default=suspect)
         assert not set(truth.unread) - set(truth.gets(m.offset))
         return
     if m.passed is None:  # the command warns
-        assert "older than all here" in m.evidence and passed
+        assert "older than all in the source" in m.evidence and passed
         assert cutover.copy.entries[passed[0]].second < min(
             record.second for record in cutover.source.delivered().values())
         return
@@ -163,5 +163,5 @@ def test_no_unread_record_is_passed_silently(world, is_safe):
             faults.append(f"{m.topic}, {cutovers[m.topic].loss}, at {m.committed}: {m.offset}, "
                           f"{m.evidence}: {str(fault).splitlines()[0]}")
     assert not faults, "\n".join([f"{len(faults)} of {len(migrated)}", *faults])
-    for clause in "only there", "schema ids", "read again", "all was read here":
+    for clause in "only in the target", "schema ids", "read again", "has read everything":
         assert sum(clause in m.evidence for m in migrated) > len(SEEDS) // 50

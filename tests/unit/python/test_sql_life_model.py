@@ -182,7 +182,7 @@ class RandomLife(Life):
             self.restore(is_in_place=True)
         else:
             # A moved producer's records may look like copies of aborted or expired ones.
-            assert result.returncode == 0 or "use offset" in said or "only there" in said
+            assert result.returncode == 0 or "use offset" in said or "only in the target" in said
             self.load_rows(said)
 
     def go_on(self, is_sound):

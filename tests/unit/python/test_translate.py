@@ -212,9 +212,9 @@ def test_quiet_still_reports_an_inexact_offset(tmp_path):
 
 def test_only_the_target_can_have_another_name():
     said = translate("-", *SIDES, "-q", text=b"orders,7,0", status=3)[1]
-    assert "here: partition orders-7 does not exist\n" in said
+    assert "in the source: partition orders-7 does not exist\n" in said
     said = translate("-", *SIDES, "--topic-prefix", "x", text=b"orders,0,0", status=3)[1]
-    assert "there: partition xorders-0 does not exist (see --map-topic)" in said
+    assert "in the target: partition xorders-0 does not exist (see --map-topic)" in said
 
 
 def test_sizes_are_limited(checkpoint, out):

@@ -9,6 +9,7 @@
 
 #include "admin/groups/group_cluster.h"
 #include "admin/options.h"
+#include "base/side.h"
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
@@ -377,6 +378,18 @@ static bool has_status(const krc_plan *plan, enum krc_change_status status)
     return false;
 }
 
+static int change_offsets(krc_admin *admin, krc_plan *plan, struct krc_committed_place how,
+                          krc_error *error)
+{
+    KRC_TRY(commit_planned(admin, plan, how, error));
+    return delete_planned(admin, plan, error);
+}
+
+static int name_side(const krc_plan *plan, int rc, krc_error *error)
+{
+    return plan->kind->side != NULL ? krc_in_side(plan->kind->side, rc, error) : rc;
+}
+
 static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
 {
     if (plan == NULL)
@@ -389,10 +402,8 @@ static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
         return krc_fail(error, KRC_E_STATE, "the plan was applied already: make a new one");
     struct krc_committed_place how = {.reason = plan->kind->reason};
     if (plan->kind->prepare != NULL)
-        KRC_TRY(plan->kind->prepare(admin, plan, &how, error));
-    int rc = commit_planned(admin, plan, how, error);
-    if (rc >= 0)
-        rc = delete_planned(admin, plan, error);
+        KRC_TRY(name_side(plan, plan->kind->prepare(admin, plan, &how, error), error));
+    int rc = name_side(plan, change_offsets(admin, plan, how, error), error);
     if (plan->kind->applied == NULL || !has_status(plan, KRC_CHANGE_APPLIED))
         return rc;
     int later = plan->kind->applied(plan, rc < 0 ? NULL : error); /* the first error counts */

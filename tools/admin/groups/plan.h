@@ -33,6 +33,7 @@ struct krc_plan_kind {
     int (*applied)(krc_plan *plan, krc_error *error);
     void (*free)(void *state);
     void (*sum_up)(const krc_plan *plan, krc_findings *findings);
+    const char *side; /* the side that errors name (base/side.h), or NULL */
 };
 
 struct krc_plan {

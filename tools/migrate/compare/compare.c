@@ -55,14 +55,22 @@ static int add_if_selected(struct krc_comparing *c, const char *topic, int32_t p
                        : KRC_OK;
 }
 
+/* `topics` is NULL for all topics. */
+static int open_compared(struct krc_comparing *c, enum krc_side side,
+                         const krc_committed_list *topics)
+{
+    int rc = krc_admin_logs(c->admins[side], KRC_READ_COMMITTED,
+                            topics == NULL ? krc_refresh_topics : krc_refresh_named_topics, topics,
+                            &c->logs[side], c->error);
+    return krc_on_side(side, krc_advise_read(rc, c->error), c->error);
+}
+
 static int list_source(struct krc_comparing *c)
 {
     const krc_committed_list *selection = krc_options_selection(c->options);
     const struct krc_committed *row;
     struct krc_partition p;
-    KRC_TRY(krc_admin_logs(c->admins[KRC_ORIGINAL], KRC_READ_COMMITTED,
-                           selection == NULL ? krc_refresh_topics : krc_refresh_named_topics,
-                           selection, &c->logs[KRC_ORIGINAL], c->error));
+    KRC_TRY(open_compared(c, KRC_ORIGINAL, selection));
     for (size_t i = 0; krc_source_partition(c->logs[KRC_ORIGINAL], i, &p); i++)
         KRC_TRY(add_if_selected(c, p.topic, p.partition));
     for (size_t i = 0; (row = krc_committed_at(selection, i)) != NULL; i++)
@@ -131,8 +139,7 @@ static int list_target(struct krc_comparing *c)
         KRC_TRY(add_name(c->names[KRC_COPY], name, KRC_ALL_PARTITIONS, row->topic, c->error));
     }
     KRC_TRY(check_pairs(c));
-    KRC_TRY(krc_admin_logs(c->admins[KRC_COPY], KRC_READ_COMMITTED, krc_refresh_named_topics,
-                           c->names[KRC_COPY], &c->logs[KRC_COPY], c->error));
+    KRC_TRY(open_compared(c, KRC_COPY, c->names[KRC_COPY]));
     warn_of_same_topic(c);
     for (size_t i = 0; krc_source_partition(c->logs[KRC_COPY], i, &p); i++) {
         const char *topic = original_of(c, p.topic);
@@ -211,9 +218,7 @@ static int compare(struct krc_comparing *c)
     KRC_TRY(krc_admin_need_logs(c->admins[KRC_ORIGINAL], "the source of a comparison", c->error));
     KRC_TRY(krc_admin_need_logs(c->admins[KRC_COPY], "the target of a comparison", c->error));
     KRC_TRY(init_digester(&c->digester, c->options, c->error));
-    int rc = list_rows(c);
-    if (rc < 0)
-        return krc_advise_read(rc, c->error);
+    KRC_TRY(list_rows(c));
     KRC_TRY(krc_compare_measure(c, c->result->list, c->result->count));
     krc_compare_expect(c, c->result->list, c->result->count);
     struct krc_cleanup_policy policy = {0};

@@ -29,6 +29,7 @@ static void take_offsets(struct krc_compared *to, enum krc_side side,
     for (size_t i = 0; i < count; i++) {
         if (queries[i].error.code < 0) {
             to->row.error = queries[i].error;
+            (void)krc_on_side(side, to->row.error.code, &to->row.error);
             return;
         }
         found[queries[i].kind] = queries[i].offset;
@@ -61,7 +62,7 @@ static int measure_slice(struct krc_comparing *c, enum krc_side side, struct krc
         if (is_on(&list[i].row, side))
             take_offsets(&list[i], side, &queries[kinds * taken++], kinds);
     free(queries);
-    return rc;
+    return krc_on_side(side, rc, c->error);
 }
 
 /* Also drops the events of earlier jobs, which would become doubts. */

@@ -155,13 +155,12 @@ static int refuse_lone_key(struct key_review *k, enum krc_side side, int64_t off
 {
     k->row->different_keys++;
     if (side == KRC_ORIGINAL)
-        return krc_review_refuse(
-            k->review,
-            "the copy lacks the record at offset %" PRId64 ", which no later one replaces", offset);
-    return krc_review_refuse(k->review,
-                             "the key at offset %" PRId64
-                             " in the target has a value there, and none in the source",
-                             offset);
+        return krc_review_refuse(k->review,
+                                 "the copy is missing the record at offset %" PRId64
+                                 ", which no later one replaces",
+                                 offset);
+    return krc_review_refuse(
+        k->review, "the key at target offset %" PRId64 " has a value only in the target", offset);
 }
 
 /* Judges a key that has a value on this side, and no record on the other. */
@@ -289,8 +288,9 @@ static int check_copy_without_gaps(struct key_review *k)
     bool lacks_inside =
         review->compared->missing_inside > misaligned && (row->changed == 0 || row->extra == 0);
     if (lacks_inside || (lacks_any && !review->policy->retention.deletes))
-        return krc_review_refuse(review, "the copy lacks records, but has no gaps in its offsets, "
-                                         "so compaction has not removed them");
+        return krc_review_refuse(review,
+                                 "the copy is missing records, but has no gaps in its offsets, "
+                                 "so compaction has not removed them");
     return lacks_any ? krc_review_overdue(review, review->compared->last_before_start) : KRC_OK;
 }
 

@@ -75,13 +75,13 @@ static enum krc_stored_policy policy_by_traces(const struct krc_log_place *place
 static int load_policy_of_side(struct krc_cleanup_policy *policy, struct krc_comparing *c,
                                const struct krc_comparison *row, enum krc_side side)
 {
+    int rc = KRC_OK;
     if (krc_admin_has_cluster(c->admins[side]))
-        return ask_for_policy(policy, c->logs[side]->client, krc_compared_topic(row, side),
-                              c->error);
-    const struct krc_log_place *place = compared_place(c, row, side);
-    return place->provider == NULL
-               ? KRC_OK
-               : read_saved_policy(policy, krc_archived(place)->history, c->error);
+        rc = ask_for_policy(policy, c->logs[side]->client, krc_compared_topic(row, side), c->error);
+    else if (compared_place(c, row, side)->provider != NULL)
+        rc = read_saved_policy(policy, krc_archived(compared_place(c, row, side))->history,
+                               c->error);
+    return krc_on_side(side, rc, c->error);
 }
 
 /* The copy's limits are never used: they would excuse whatever the copy has lost. */

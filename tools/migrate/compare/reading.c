@@ -54,8 +54,9 @@ static int assign(struct pair_set *set, struct partition_pair *pair, enum krc_si
     const struct krc_comparison *row = &pair->compared->row;
     if (from >= until || row->error.code < 0)
         return KRC_OK;
-    KRC_TRY(krc_scan_add(&set->readers[side].scan, krc_compared_topic(row, side), row->partition,
-                         from, until, pair, set->c->error));
+    int rc = krc_scan_add(&set->readers[side].scan, krc_compared_topic(row, side), row->partition,
+                          from, until, pair, set->c->error);
+    KRC_TRY(krc_on_side(side, rc, set->c->error));
     set->ended[side] = false;
     return KRC_OK;
 }
@@ -115,6 +116,7 @@ static void take_failure(void *arg, void *owner, const krc_error *failure)
     const struct reader *reader = arg;
     struct partition_pair *pair = owner;
     pair->compared->row.error = *failure;
+    (void)krc_on_side(reader->side, failure->code, &pair->compared->row.error);
     unassign(reader->set, pair);
 }
 
@@ -197,7 +199,8 @@ static int read_both(struct pair_set *set)
         enum krc_side side =
             set->queued[KRC_COPY] < set->queued[KRC_ORIGINAL] ? KRC_COPY : KRC_ORIGINAL;
         side = set->ended[side] ? !side : side;
-        int rc = krc_scan_step(&set->readers[side].scan, set->c->error);
+        int rc = krc_on_side(side, krc_scan_step(&set->readers[side].scan, set->c->error),
+                             set->c->error);
         if (rc == 0) {
             set->ended[side] = true;
             for (size_t i = 0; rc >= 0 && i < set->count; i++)
@@ -239,8 +242,11 @@ static int assign_origins(struct pair_set *set, struct partition_pair *pair,
         return KRC_OK;
     struct krc_scan *scan = &set->readers[KRC_ORIGINAL].scan;
     if (scan->assigned == 0)
-        KRC_TRY(krc_admin_logs(set->c->admins[KRC_ORIGINAL], isolation, krc_refresh_named_topics,
-                               set->c->names[KRC_ORIGINAL], &scan->handle, set->c->error));
+        KRC_TRY(krc_on_side(KRC_ORIGINAL,
+                            krc_admin_logs(set->c->admins[KRC_ORIGINAL], isolation,
+                                           krc_refresh_named_topics, set->c->names[KRC_ORIGINAL],
+                                           &scan->handle, set->c->error),
+                            set->c->error));
     return assign(set, pair, KRC_ORIGINAL, from, krc_uncommitted_end(log));
 }
 
@@ -254,7 +260,7 @@ static int read_origins(struct pair_set *set, enum krc_isolation isolation)
     for (size_t i = 0; i < set->count; i++)
         if (set->pairs[i].compared->row.extra > 0)
             KRC_TRY(assign_origins(set, &set->pairs[i], isolation));
-    return krc_scan_run(&reader->scan, set->c->error);
+    return krc_on_side(KRC_ORIGINAL, krc_scan_run(&reader->scan, set->c->error), set->c->error);
 }
 
 /* ---- The set --------------------------------------------------------------------------------- */

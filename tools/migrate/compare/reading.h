@@ -11,6 +11,7 @@
 
 #include "migrate/compare/digest.h"
 #include "admin/handle.h"
+#include "base/side.h"
 
 struct krc_compared {
     struct krc_comparison row;
@@ -65,6 +66,12 @@ static inline int64_t krc_compared_offsets(const struct krc_compared *c, enum kr
 
 /* Returns a row for the same partition, without any results. */
 struct krc_comparison krc_blank_comparison(const struct krc_comparison *row);
+
+/* Names the side in the message of an error.  Returns `rc`. */
+static inline int krc_on_side(enum krc_side side, int rc, krc_error *error)
+{
+    return krc_in_side(side == KRC_ORIGINAL ? KRC_SOURCE : KRC_TARGET, rc, error);
+}
 
 static inline bool krc_event_casts_doubt(const struct krc_event *event)
 {

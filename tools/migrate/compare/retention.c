@@ -58,7 +58,7 @@ static int fills_retention(struct krc_review *review, int64_t bytes)
     return copy.bytes >= limit;
 }
 
-#define LACKS_PREFIX "the copy lacks the records up to offset %" PRId64 ", and the source"
+#define LACKS_PREFIX "the copy is missing the records up to offset %" PRId64 ", and the source"
 
 int krc_review_overdue(struct krc_review *review, int64_t last_offset)
 {

@@ -101,7 +101,7 @@ int krc_review_read(struct krc_review *review, struct krc_review_reading *readin
                       krc_compared_until(&review->compared->logs[side]), row, review->c->error);
     krc_buffer_free(&r.scratch);
     if (rc < 0 || r.has_stopped)
-        return rc;
+        return krc_on_side(side, rc, review->c->error);
     review->changes += r.log.records != review->logs[side].records;
     review->logs[side] = r.log;
     return KRC_OK;

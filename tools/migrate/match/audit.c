@@ -25,6 +25,7 @@ struct entry {
     uint32_t reach;  /* the cursor's furthest position after a copy of it */
     bool is_done;    /* FROM has it below the committed offset */
     bool is_late;    /* by its timestamp, it is not processed */
+    bool is_newer;   /* by its timestamp, it is newer than a record that FROM still has */
     bool is_leading; /* the copy has it before the first unread record */
     int64_t seen_at; /* its last offset in the copy, out of step; -1: none */
 };
@@ -52,6 +53,7 @@ struct auditing {
 
     int64_t originals_from; /* FROM has no original of such a record before this offset */
     bool may_be_gone;       /* FROM may have lost the original of such a record */
+    bool may_be_gone_last;  /* also after the last processed record that it still has */
     bool has_aborted;       /* or have aborted it */
 };
 
@@ -97,6 +99,8 @@ static int add(struct auditing *a, const struct krc_mark *mark, struct entry **e
     **entry = (struct entry){.content = krc_mark_content(mark, a->search->timed),
                              .offset = -1,
                              .is_late = krc_search_is_late(a->search, mark),
+                             .is_newer = a->search->timed && a->search->window.count > 0 &&
+                                         mark->timestamp_ms > a->search->early,
                              .seen_at = -1};
     *bucket_of(a, &(*entry)->content) = (uint32_t)a->count;
     return KRC_OK;
@@ -218,6 +222,12 @@ static int read_processed(struct auditing *a, krc_error *error)
     a->originals_from = krc_least(from, s->committed);
     a->may_be_gone = unseen.gone > 0 || (from == start && start > 0);
     a->has_aborted = unseen.aborted > 0;
+    a->may_be_gone_last = a->may_be_gone;
+    if (!a->may_be_gone || s->window.split == 0)
+        return KRC_OK;
+    from = s->window.marks[s->window.split - 1].offset + 1;
+    KRC_TRY(krc_migrate_log_read(s->from, from, s->committed, NULL, NULL, &unseen, error));
+    a->may_be_gone_last = unseen.gone > 0;
     return KRC_OK;
 }
 
@@ -288,23 +298,35 @@ static void count_unwanted(struct auditing *a)
     }
 }
 
+/*
+ * Returns whether a record that FROM does not deliver may be the copy of one that the group has
+ * processed.  If it follows an exact place, the copier must have gone back.  It then repeats the
+ * records that FROM still has, too, unless it has not got beyond the older ones.
+ */
+static bool may_be_processed(const struct auditing *a, const struct entry *e, bool has_repeats)
+{
+    bool is_new = a->place->is_exact && !has_repeats && !a->may_be_gone_last && e->is_newer;
+    bool may_be_aborted =
+        e->aborted > 0 || a->search->from->options->foreign == KRC_FOREIGN_UNCHECKED;
+    return !e->is_late && ((a->may_be_gone && !is_new) ||
+                           (a->has_aborted && may_be_aborted && (has_repeats || e->is_leading)));
+}
+
 static void count_again(struct auditing *a)
 {
-    int64_t repeats = 0, suspects = 0, leading_suspects = 0;
+    int64_t repeats = 0;
     for (size_t i = 0; i < a->count; i++) {
         const struct entry *e = &a->entries[i];
-        if (e->is_done) {
-            repeats += e->copies;
-        } else if (e->offset >= 0) {
-            repeats += e->copies > e->unread ? e->copies - e->unread : 0;
-        } else {
-            a->audit->extra += e->copies;
-            suspects += e->is_late ? 0 : e->copies;
-            leading_suspects += e->is_leading && !e->is_late ? e->copies : 0;
-        }
+        if (e->offset >= 0)
+            repeats += e->is_done ? e->copies : surplus_of(e);
     }
-    bool may_repeat = a->may_be_gone || (a->has_aborted && repeats > 0);
-    a->audit->suspected = may_repeat ? suspects : a->has_aborted ? leading_suspects : 0;
+    for (size_t i = 0; i < a->count; i++) {
+        const struct entry *e = &a->entries[i];
+        if (e->offset >= 0)
+            continue;
+        a->audit->extra += e->copies;
+        a->audit->suspected += may_be_processed(a, e, repeats > 0) ? e->copies : 0;
+    }
     a->audit->again += repeats + a->audit->suspected;
 }
 

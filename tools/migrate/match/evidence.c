@@ -63,7 +63,7 @@ static bool check_gone(struct migrating *g, const struct krc_audit *audit)
         return false;
     krc_remark(g, "unread offsets %" PRId64 " to %" PRId64 " %s", committed, start - 1,
                is_replay ? "are not in the archive: they were aborted, or the replay began later"
-                         : "are gone here, and may be missing there");
+                         : "were deleted in the source, and may be missing in the target");
     return !is_replay;
 }
 
@@ -74,9 +74,9 @@ static bool check_losses(struct migrating *g, const struct krc_audit *audit)
     bool there =
         g->to->losses.to > 0 && g->to->losses.to >= g->m->offset && audit->first_absent >= 0;
     if (here)
-        krc_remark(g, "here: %s", g->from->losses.last);
+        krc_remark(g, "in the source: %s", g->from->losses.last);
     if (there)
-        krc_remark(g, "there: %s", g->to->losses.last);
+        krc_remark(g, "in the target: %s", g->to->losses.last);
     return here || there;
 }
 
@@ -90,15 +90,16 @@ static void report_missing(struct migrating *g, const struct krc_audit *audit)
     m->not_copied = audit->may_be_missing || audit->is_partial ? -1 : audit->not_copied;
     m->is_incomplete = audit->missing > 0 || is_unknown || audit->is_behind;
     if (audit->missing > 0)
-        krc_remark(g, "%" PRId64 " unread %s missing there, from offset %" PRId64 " here",
+        krc_remark(g, "%" PRId64 " unread %s missing in the target, from source offset %" PRId64,
                    audit->missing, records_are(audit->missing), audit->first_absent);
     if (audit->missing > 0 && audit->has_gaps)
-        krc_remark(g, "offsets there have gaps, so compaction may be the cause");
+        krc_remark(g, "the target's offsets have gaps, so compaction may be the cause");
     if (audit->is_behind)
         krc_remark(g, "the copy is behind the group");
     if (audit->not_copied > 0)
         krc_remark(g, "%" PRId64 " unread %s %s", audit->not_copied, records_are(audit->not_copied),
-                   audit->may_be_missing ? "missing there, or not copied yet" : "not copied yet");
+                   audit->may_be_missing ? "missing in the target, or not copied yet"
+                                         : "not copied yet");
     if (audit->is_partial)
         krc_remark(g, "only the first %" PRId64 " unread records were compared (%s)",
                    audit->compared, g->options->labels.unread_max);
@@ -123,7 +124,7 @@ static void report_again(struct migrating *g, const struct krc_audit *audit)
         krc_remark(g, "at most %" PRId64 " %s read again", m->reprocessed,
                    records_are(m->reprocessed));
     if (m->reprocessed_uncommitted > 0)
-        krc_remark(g, "with read_committed at most %" PRId64,
+        krc_remark(g, "at most %" PRId64 " of them with read_committed",
                    m->reprocessed - m->reprocessed_uncommitted);
 }
 
@@ -182,7 +183,7 @@ static int audit_place(struct migrating *g, const struct krc_search *s)
     m->extra = audit.extra;
     if (audit.extra == 0)
         return KRC_OK;
-    krc_remark(g, "%" PRId64 " %s only there", audit.extra, records_are(audit.extra));
+    krc_remark(g, "%" PRId64 " %s only in the target", audit.extra, records_are(audit.extra));
     return m->missing != 0 && audit.first_absent >= 0 ? krc_add_hint(g, s, audit.first_absent)
                                                       : KRC_OK;
 }
@@ -195,7 +196,7 @@ static void report_passed(struct migrating *g, const struct krc_passed *passed)
     struct krc_migration *m = g->m;
     m->passed = passed->doubt == KRC_FOREIGN_SURE && passed->suspect == 0 ? 0 : -1;
     if (passed->count > 0 && m->offset == passed->first) {
-        krc_remark(g, "this offset is earlier, because %" PRId64 " %s only there, and unread",
+        krc_remark(g, "this offset is earlier, because %" PRId64 " unread %s only in the target",
                    passed->count, records_are(passed->count));
     } else if (passed->count > 0) {
         m->passed = passed->count;
@@ -203,22 +204,25 @@ static void report_passed(struct migrating *g, const struct krc_passed *passed)
         m->is_incomplete = true;
         m->verdict = KRC_VERDICT_BY_TIMESTAMP;
         krc_remark(g,
-                   "before this offset, %" PRId64 " %s only there, and would never be read: the "
+                   "before this offset, %" PRId64
+                   " %s only in the target, and would never be read: the "
                    "safe offset is %" PRId64 " (use %s)",
                    passed->count, records_are(passed->count), passed->first, labels->safe_offsets);
     }
     if (passed->suspect > 0)
         krc_remark(g,
-                   "from offset %" PRId64 " there, records that are not read may be a moved "
-                   "producer's, or copies of those that are gone here",
+                   "from offset %" PRId64
+                   " of the target, the group skips records that are either from a producer that "
+                   "has moved, or copies of records that the source has deleted",
                    passed->suspect - 1);
     else if (passed->trusts)
-        krc_remark(g, "earlier records there are taken for copies of those that are gone here");
+        krc_remark(g, "earlier records in the target are assumed to be copies of records that the "
+                      "source has deleted");
     if (passed->doubt == KRC_FOREIGN_OLDER)
-        krc_remark(g,
-                   "the copy begins with records that are older than all here, and are not read");
+        krc_remark(g, "the target begins with records that are older than all in the source, and "
+                      "the group skips them");
     if (passed->doubt == KRC_FOREIGN_TOO_FAR)
-        krc_remark(g, "only the last %" PRId64 " offsets before it were compared (%s)",
+        krc_remark(g, "only the last %" PRId64 " offsets before this one were compared (%s)",
                    krc_foreign_reach(g->options), labels->unread_max);
 }
 
@@ -242,7 +246,7 @@ int krc_check_rest(struct migrating *g, const struct krc_search *s)
     report_passed(g, &passed);
     if (rc < 0) {
         g->m->passed = -1;
-        krc_remark(g, "the records before it were not compared: %s", why.message);
+        krc_remark(g, "the records before this offset were not compared: %s", why.message);
     }
     return KRC_OK;
 }

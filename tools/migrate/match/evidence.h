@@ -16,7 +16,7 @@ struct migrating {
     /* The new offset may belong to another record with equal content, so missing and repeated
      * records cannot be counted. */
     bool is_guess;
-    char evidence[768];
+    char evidence[1024];
     krc_error *error;
 };
 

@@ -171,17 +171,17 @@ static void describe(const struct probe *probe, const struct krc_migrate_labels 
     char headers[3 * NAME_SIZE + 64], timestamps[128];
     unsigned d = probe->differences;
     const char *field =
-        d & VALUE       ? "records there with the same key and timestamp have other values"
-        : d & KEY       ? "records there with the same value and timestamp have other keys"
+        d & VALUE ? "in the target, records with the same key and timestamp have different values"
+        : d & KEY ? "in the target, records with the same value and timestamp have different keys"
         : d & TIMESTAMP ? timestamps
                         : "";
-    snprintf(timestamps, sizeof timestamps, "timestamps differ there (use %s)",
+    snprintf(timestamps, sizeof timestamps, "timestamps differ in the target (use %s)",
              labels->ignore_timestamps);
     if (probe->header[0] != '\0')
-        snprintf(headers, sizeof headers, "header \"%s\" differs there (use %s %s)", probe->header,
-                 labels->ignore_header, probe->header);
+        snprintf(headers, sizeof headers, "header \"%s\" differs in the target (use %s %s)",
+                 probe->header, labels->ignore_header, probe->header);
     else
-        snprintf(headers, sizeof headers, "the order of headers differs there (use %s)",
+        snprintf(headers, sizeof headers, "the order of headers differs in the target (use %s)",
                  labels->ignore_headers);
     snprintf(text, size, "%s%s%s", field, d > HEADERS && d & HEADERS ? ", and " : "",
              d & HEADERS ? headers : "");

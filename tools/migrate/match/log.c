@@ -8,6 +8,7 @@
 
 #include "archive/reading/partition.h"
 #include "base/bytes.h"
+#include "base/side.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "consumer/scan.h"
@@ -136,13 +137,12 @@ static int64_t find_time_in_tail(const struct krc_migrate_log *side, int64_t tim
     return i == first ? side->floor.offset : tail->marks[i - 1].offset + 1;
 }
 
-/* A timeout's own message does not say which cluster is silent. */
-static int name_silent_side(const struct krc_migrate_log *side, int rc, krc_error *error)
+static int name_side(const struct krc_migrate_log *side, int rc, krc_error *error)
 {
+    const char *name = side->is_copy ? KRC_TARGET : KRC_SOURCE;
     if (rc == KRC_E_TIMEOUT)
-        krc_error_in(error, "cannot read %s-%d in the %s", side->topic, (int)side->partition,
-                     side->is_copy ? "target" : "source");
-    return rc;
+        krc_error_in(error, "cannot read %s-%d in the %s", side->topic, (int)side->partition, name);
+    return rc == KRC_MIGRATE_WAITS ? rc : krc_in_side(name, rc, error);
 }
 
 static int offset_for_time(struct krc_migrate_log *side, int64_t time_ms, int64_t *offset,
@@ -160,7 +160,7 @@ static int offset_for_time(struct krc_migrate_log *side, int64_t time_ms, int64_
         }
     *side->is_direct |= side->time_count == KRC_KEPT_TIMES;
     if (*side->is_direct)
-        return name_silent_side(
+        return name_side(
             side,
             krc_offset_for_time(side->handle, side->topic, side->partition, time_ms, offset, error),
             error);
@@ -272,7 +272,7 @@ int krc_migrate_log_stream(struct krc_migrate_log *side, int64_t from, int64_t u
     if (unseen != NULL)
         *unseen = streaming.unseen;
     krc_scan_clear(&scan);
-    return name_silent_side(side, rc, error);
+    return name_side(side, rc, error);
 }
 
 /* ---- Marks ----------------------------------------------------------------------------------- */
@@ -376,6 +376,7 @@ int krc_migrate_log_read_aside(const struct krc_migrate_log *side, krc *handle, 
                                     .topic = side->topic,
                                     .partition = side->partition,
                                     .options = side->options,
+                                    .is_copy = side->is_copy,
                                     .is_direct = &is_direct};
     krc_migrate_log_set_offsets(&aside, side->log);
     return krc_migrate_log_read(&aside, from, until, each, arg, NULL, error);

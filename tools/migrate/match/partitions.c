@@ -11,8 +11,8 @@ int krc_refuse_partitions(struct migrating *g)
 {
     krc_forget_results(g->m);
     return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                        "the topic has %" PRId32 " partitions here and %" PRId32
-                        " there, so its records are in other partitions",
+                        "the topic has %" PRId32 " partitions in the source and %" PRId32
+                        " in the target, so its records are in other partitions",
                         krc_migrate_log_partitions(g->from), krc_migrate_log_partitions(g->to));
 }
 
@@ -36,7 +36,8 @@ int krc_check_added_partitions(struct migrating *g)
     if (g->routes->added == KRC_ADDED_UNKNOWN)
         KRC_TRY(look_at_added(g, first, last));
     if (g->routes->added == KRC_ADDED_EMPTY) {
-        krc_remark(g, "partitions from %" PRId32 " on are only there, and empty", first);
+        krc_remark(g, "partitions from %" PRId32 " on exist only in the target, and are empty",
+                   first);
         return KRC_OK;
     }
     if (m->verdict == KRC_VERDICT_NOT_FOUND || m->missing > 0 || m->not_copied > 0)
@@ -46,7 +47,8 @@ int krc_check_added_partitions(struct migrating *g)
     m->verdict = KRC_VERDICT_BY_TIMESTAMP;
     m->is_incomplete = true;
     krc_remark(g,
-               "partitions from %" PRId32 " on are only there, and have records: start the "
+               "partitions from %" PRId32
+               " on exist only in the target, and have records: start the "
                "consumers at their beginning",
                first);
     return KRC_OK;

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "base/side.h"
 #include "migrate/match/evidence.h"
 #include "migrate/match/partitions.h"
 #include "migrate/match/twins.h"
@@ -20,20 +21,22 @@ const char *krc_verdict_name(enum krc_verdict verdict)
     return (size_t)verdict < sizeof names / sizeof *names ? names[verdict] : "unknown";
 }
 
-/* Turns a failure into a verdict, so that other partitions continue, unless it concerns all. */
-static int explain(struct migrating *g, const char *where, int rc)
+/* Turns a failure into a verdict, so that other partitions continue, unless it concerns all.
+ * `side` is NULL if the message already names it. */
+static int explain(struct migrating *g, const char *side, int rc)
 {
     if (rc >= 0 || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED || rc == KRC_MIGRATE_WAITS)
         return rc;
-    g->m->error_code = rc;
-    return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1, "%s: %s", where, g->error->message);
+    g->m->error_code = side != NULL ? krc_in_side(side, rc, g->error) : rc;
+    return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1, "%s%s",
+                        side != NULL ? "" : "search failed: ", g->error->message);
 }
 
 /* ---- Results of the search ------------------------------------------------------------------ */
 
 static const char *timing(const struct krc_search *s)
 {
-    return s->timed ? "" : ", timestamps left out";
+    return s->timed ? "" : " (timestamps were not compared)";
 }
 
 static int take_exact(struct migrating *g, const struct krc_search *s)
@@ -43,21 +46,20 @@ static int take_exact(struct migrating *g, const struct krc_search *s)
     g->m->neighbours_after = match->after;
     g->m->by_neighbours = !match->is_unique;
     g->copied_to = s->committed;
-    return krc_conclude(g, KRC_VERDICT_EXACT, match->found,
-                        "%s is there%s, %s; %d neighbours before and %d after agree%s",
-                        krc_window_has_record(&s->window) ? "the next record" : "the last record",
-                        krc_window_has_record(&s->window) ? "" : " right before",
-                        match->is_unique ? "and no other here is equal"
-                                         : "chosen by its neighbours",
-                        match->before, match->after, timing(s));
+    return krc_conclude(
+        g, KRC_VERDICT_EXACT, match->found,
+        "found the %s in the target%s; %d records before it and %d after it also match%s",
+        krc_window_has_record(&s->window) ? "next record" : "last processed record",
+        match->is_unique ? "" : ", and told it from equal records by its neighbours", match->before,
+        match->after, timing(s));
 }
 
 /* The copy begins after the next record. */
 static int take_begin(struct migrating *g, int64_t first)
 {
-    return krc_conclude(
-        g, KRC_VERDICT_BY_TIMESTAMP, first,
-        "its log begins at offset %" PRId64 ", with a later record than the next one here", first);
+    return krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, first,
+                        "the target begins at offset %" PRId64 ", after the group's next record",
+                        first);
 }
 
 static int take_earlier(struct migrating *g, int64_t offset, const char *why)
@@ -69,8 +71,8 @@ static int take_time(struct migrating *g, const struct krc_search *s, const char
 {
     int64_t offset;
     KRC_TRY(krc_search_find_start(s, g->to, s->slack_ms, &offset, g->error));
-    return krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset, "%s; using an offset by timestamp",
-                        why);
+    return krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, offset,
+                        "%s; this offset was chosen by timestamp", why);
 }
 
 static int take_guess(struct migrating *g, const struct krc_search *s, const char *why)
@@ -89,20 +91,23 @@ static int take_found(struct migrating *g, struct krc_search *s)
     if (s->timed || (!match->is_unique && !is_trimmed))
         return take_exact(g, s);
     if (!match->is_unique)
-        return take_guess(g, s, "equal records are there, and earlier ones may be gone here");
+        return take_guess(g, s,
+                          "the target has several equal records, and the source may have deleted "
+                          "the earlier ones");
     if (is_trimmed && match->before + match->after - !krc_window_has_record(&s->window) <= 0)
         return take_guess(g, s,
-                          "an equal record is there, but none of its neighbours, and other equal "
-                          "ones may be gone here");
+                          "the target has an equal record but not its neighbours, and the source "
+                          "may have deleted other equal records");
     int is_repeated = krc_search_finds_another(s, g->error);
     KRC_TRY(is_repeated);
-    return is_repeated
-               ? take_guess(g, s, "several equal records are there, and the first may be gone here")
-               : take_exact(g, s);
+    return is_repeated ? take_guess(g, s,
+                                    "the target has several equal records, and the source may have "
+                                    "deleted the first one")
+                       : take_exact(g, s);
 }
 
 /* The next record may be there all the same: out of order, or among equal ones. */
-#define UNIDENTIFIED "the next record was not identified there"
+#define UNIDENTIFIED "could not identify the next record in the target"
 
 static int take_related(struct migrating *g, const struct krc_search *s)
 {
@@ -111,13 +116,13 @@ static int take_related(struct migrating *g, const struct krc_search *s)
     if (match->after_processed >= 0) {
         g->copied_to = s->window.marks[match->processed_index].offset + 1;
         return take_earlier(g, match->after_processed,
-                            UNIDENTIFIED "; this offset follows a processed one");
+                            UNIDENTIFIED "; this offset follows a processed record");
     }
     if (!has_first && match->met == s->first_seen && s->scan_start == g->to->log.log_start_offset)
         return take_begin(g, match->met);
     if (has_first || match->met >= 0)
         return take_earlier(g, has_first ? match->first : match->met,
-                            UNIDENTIFIED "; the one at this offset equals an unread one");
+                            UNIDENTIFIED "; the record at this offset equals an unread record");
     return take_time(g, s, UNIDENTIFIED);
 }
 
@@ -149,12 +154,14 @@ static int take_unrelated(struct migrating *g, const struct krc_search *s)
     if (side > 0)
         return take_begin(g, first);
     if (side < 0)
-        return take_time(g, s, "no record around it is there");
+        return take_time(g, s, "the target has none of the records around the committed offset");
     if (has_nothing_read)
         return take_earlier(g, g->to->log.log_start_offset,
-                            "all was read here, and none of it is there, so this is the log start");
+                            "the group has read everything, and the target has none of those "
+                            "records, so this offset is the target's log start");
     return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                        "no record around the committed offset is there%s", timing(s));
+                        "the target has none of the records around the committed offset%s",
+                        timing(s));
 }
 
 static int stop(void *arg, const struct krc_mark *mark, krc_error *error)
@@ -174,10 +181,11 @@ static int take_nothing(struct migrating *g)
     if (!has_any)
         return krc_conclude(g, KRC_VERDICT_EXACT, g->to->log.last_stable_offset,
                             "neither log has a record left");
-    (void)take_earlier(g, g->to->log.log_start_offset,
-                       "no record is left here to search for, so this is the log start there");
+    (void)take_earlier(
+        g, g->to->log.log_start_offset,
+        "the source has no record left to search for, so this offset is the target's log start");
     if (g->m->committed >= g->from->log.log_start_offset)
-        krc_remark(g, "if only the copier has written there, the log end is right");
+        krc_remark(g, "if only the copier has written to the target, the log end is right");
     return KRC_OK;
 }
 
@@ -214,13 +222,15 @@ static int search(struct migrating *g, struct krc_search *s)
     if (s->window.count == 0)
         return take_nothing(g);
     if (s->match.stray >= 0 && s->match.stray < place_of(&s->match))
-        return take_earlier(g, s->match.stray, "records have another order there");
+        return take_earlier(g, s->match.stray, "the target has the records in a different order");
     if (s->match.found >= 0)
         return take_found(g, s);
     return s->match.has_matched ? take_related(g, s) : take_unrelated(g, s);
 }
 
 /* ---- Samples --------------------------------------------------------------------------------- */
+
+#define OTHER_ROUTES "the target assigns keys to different partitions"
 
 static bool are_clusters(const struct migrating *g)
 {
@@ -241,10 +251,10 @@ static int take_samples(struct migrating *g, struct krc_search *s, struct krc_se
         (there->missing == 0 || (are_clusters(g) && here->there >= KRC_MISSES)))
         return KRC_OK;
     if (g->routes->reads >= KRC_ROUTE_READS)
-        return g->routes->differ ? krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                                                "keys are routed differently there, as other "
-                                                "partitions of the topic show")
-                                 : KRC_OK;
+        return g->routes->differ
+                   ? krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                                  OTHER_ROUTES ", as other partitions of the topic show")
+                   : KRC_OK;
     KRC_TRY(krc_sample_look_elsewhere(s, here, g->error));
     if (!krc_sample_is_elsewhere(here))
         KRC_TRY(krc_sample_look_elsewhere(back, there, g->error));
@@ -259,22 +269,24 @@ static int compare_samples(struct migrating *g, const struct krc_copy_sample *he
     if (krc_sample_is_elsewhere(here))
         return krc_conclude(
             g, KRC_VERDICT_NOT_FOUND, -1,
-            "keys are routed differently there: of %zu records around the offset %zu are "
-            "not in this partition, and of %zu of those %zu are in others",
-            here->there + here->missing, here->missing, here->miss_count, here->elsewhere);
+            OTHER_ROUTES
+            ": %zu of the %zu source records around the offset are not in this partition of the "
+            "target, and %zu of %zu sampled ones are in other partitions",
+            here->missing, here->there + here->missing, here->elsewhere, here->miss_count);
     if (krc_sample_is_elsewhere(there))
         return krc_conclude(
             g, KRC_VERDICT_NOT_FOUND, -1,
-            "keys are routed differently there: of %zu records around the place %zu are "
-            "not in this partition here, and of %zu of those %zu are in others",
-            there->there + there->missing, there->missing, there->miss_count, there->elsewhere);
+            OTHER_ROUTES
+            ": %zu of the %zu target records around the offset are not in this partition of the "
+            "source, and %zu of %zu sampled ones are in other partitions",
+            there->missing, there->there + there->missing, there->elsewhere, there->miss_count);
     if (krc_sample_agrees(here) || krc_sample_agrees(there))
         return KRC_OK;
     return krc_conclude(
         g, KRC_VERDICT_NOT_FOUND, -1,
-        "this is not a copy of the partition: of %zu records around the offset only %zu "
-        "are there, and of %zu around the place there only %zu are here",
-        here->there + here->missing, here->there, there->there + there->missing, there->there);
+        "the target is not a copy of this partition: it has only %zu of the %zu source records "
+        "around the offset, and the source has only %zu of the %zu target records",
+        here->there, here->there + here->missing, there->there, there->there + there->missing);
 }
 
 /* Checks that the copy's partition has this partition's records at all: a few in common would be
@@ -309,11 +321,10 @@ static int check_lost(struct migrating *g)
     KRC_TRY(krc_migrate_log_read(g->to, 0, g->m->offset, stop, &has_more, NULL, g->error));
     if (!has_more)
         return KRC_OK;
-    return krc_conclude(
-        g, KRC_VERDICT_NOT_FOUND, -1,
-        "offsets %" PRId64 " to %" PRId64
-        " were still to be read and are gone here; there they may be before offset %" PRId64,
-        g->m->committed, start - 1, g->m->offset);
+    return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
+                        "the source has deleted unread offsets %" PRId64 " to %" PRId64
+                        "; the target may have their records before offset %" PRId64,
+                        g->m->committed, start - 1, g->m->offset);
 }
 
 /* If offsets are lost between the committed one and the next record, the copy may have them.  So
@@ -341,8 +352,9 @@ static int check_hole(struct migrating *g, const struct krc_search *s)
         if (found.verdict != KRC_VERDICT_NOT_FOUND)
             offset = found.offset + (found.verdict == KRC_VERDICT_EXACT);
     }
-    return take_earlier(g, krc_least(offset, g->m->offset),
-                        "the next record may be lost here, so this offset is before the loss");
+    return take_earlier(
+        g, krc_least(offset, g->m->offset),
+        "the source may have lost the next record, so this offset is before the loss");
 }
 
 /* The committed offset may be 0: nothing was processed yet. */
@@ -352,8 +364,9 @@ static void check_beginning(struct migrating *g)
         return;
     g->is_guess = false;
     g->copied_to = -1;
-    (void)krc_conclude(g, KRC_VERDICT_EXACT, g->to->log.log_start_offset,
-                       "nothing was processed yet, so everything there is still to be read");
+    (void)krc_conclude(
+        g, KRC_VERDICT_EXACT, g->to->log.log_start_offset,
+        "the group has processed nothing yet, so it reads the target from the start");
 }
 
 /* ---- All steps ------------------------------------------------------------------------------- */
@@ -391,7 +404,7 @@ static int find_offset(struct migrating *g)
                            .timed = !g->options->timeless};
     if (committed > end && !g->options->allows_beyond_end)
         return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                            "the committed offset is beyond the end of the log, offset %" PRId64,
+                            "the committed offset is beyond the end of the source, offset %" PRId64,
                             end);
     g->m->committed = s.committed;
     int rc = krc_twins_match(&s) ? take_twin(g, &s) : search_and_check(g, &s);
@@ -424,12 +437,12 @@ static int take_same(struct migrating *g)
     int64_t committed = g->m->committed;
     g->m->reprocessed = 0;
     if (g->to->handle == NULL || (committed >= log->log_start_offset && committed <= end))
-        return krc_conclude(g, KRC_VERDICT_SAME, committed, "offsets are the same there");
+        return krc_conclude(g, KRC_VERDICT_SAME, committed, "the target has the same offsets");
     int64_t nearest = committed > end ? end : log->log_start_offset;
     g->m->is_incomplete = committed < log->log_start_offset;
     g->m->reprocessed = committed > end ? committed - end : 0;
     return krc_conclude(g, KRC_VERDICT_SAME, nearest,
-                        "offsets are the same there, but offset %" PRId64 " is %s, %" PRId64,
+                        "the target has the same offsets, but offset %" PRId64 " is %s, %" PRId64,
                         committed, committed > end ? "beyond the end" : "below the start", nearest);
 }
 
@@ -446,7 +459,7 @@ static int find_in_target(struct migrating *g)
 static int keep_offset(struct migrating *g)
 {
     int rc = g->to->handle == NULL ? KRC_OK : find_in_target(g);
-    return rc < 0 ? explain(g, "there", rc) : take_same(g);
+    return rc < 0 ? explain(g, KRC_TARGET, rc) : take_same(g);
 }
 
 static int migrate(struct migrating *g)
@@ -455,14 +468,14 @@ static int migrate(struct migrating *g)
         return keep_offset(g);
     int rc = krc_migrate_log_find(g->from, g->error);
     if (rc < 0 && rc != KRC_MIGRATE_WAITS)
-        return explain(g, "here", rc);
+        return explain(g, KRC_SOURCE, rc);
     int there = find_in_target(g);
     if (there < 0)
-        return explain(g, "there", there);
+        return explain(g, KRC_TARGET, there);
     KRC_TRY(rc);
     if (is_another_topic(g))
         return krc_conclude(g, KRC_VERDICT_NOT_FOUND, -1,
-                            "the topic was recreated since the offset was committed");
+                            "the source topic was recreated since the offset was committed");
     if (is_same_log(g))
         return take_same(g);
     /* a broker's folder may have only some of the partitions */
@@ -470,8 +483,8 @@ static int migrate(struct migrating *g)
         are_clusters(g) && krc_migrate_log_partitions(g->from) != krc_migrate_log_partitions(g->to);
     if (has_others && krc_migrate_log_partitions(g->from) > krc_migrate_log_partitions(g->to))
         return krc_refuse_partitions(g);
-    KRC_TRY(explain(g, "search failed", find_offset(g)));
-    return has_others ? explain(g, "there", krc_check_added_partitions(g)) : KRC_OK;
+    KRC_TRY(explain(g, NULL, find_offset(g)));
+    return has_others ? explain(g, KRC_TARGET, krc_check_added_partitions(g)) : KRC_OK;
 }
 
 int krc_verdict_find(struct krc_migrate_log *from, struct krc_migrate_log *to,
@@ -487,7 +500,7 @@ int krc_verdict_find(struct krc_migrate_log *from, struct krc_migrate_log *to,
     krc_forget_results(m);
     KRC_TRY(migrate(&g));
     if (g.options->ignores_schema_ids)
-        krc_remark(&g, "schema ids differ there, and were left out");
+        krc_remark(&g, "schema ids differ in the target, and were not compared");
     m->safe_offset = m->passed > 0 ? m->safe_offset : m->offset;
     if (from->evidence == NULL || strcmp(from->evidence, g.evidence) != 0)
         from->evidence = krc_arena_text(g.options->texts, krc_bytes_of(g.evidence));

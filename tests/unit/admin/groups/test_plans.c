@@ -206,7 +206,7 @@ START_TEST(a_group_is_moved)
     const struct krc_migration *found = krc_plan_at(plan, 0)->migration;
     ck_assert_str_eq(krc_verdict_name(found->verdict), "exact");
     ck_assert(found->reprocessed == 0 && found->missing == 0 && found->error_code == KRC_OK);
-    check_says(found->evidence, "the next record is there");
+    check_says(found->evidence, "found the next record in the target");
     check_says(found->json, "\"toOffset\":104,\"verdict\":\"exact\",\"committed\":true");
     ck_assert_str_eq(fetch(other, "g"), "c.t,0,104\nc.t,1,112\n\n");
 }

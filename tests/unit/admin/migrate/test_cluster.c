@@ -146,13 +146,15 @@ END_TEST
 
 START_TEST(added_partitions_may_have_unread_records)
 {
-    check_says(migrate_between("one", "two", 10, 6, 1).evidence, "1 partitions here and 2 there");
+    check_says(migrate_between("one", "two", 10, 6, 1).evidence,
+               "1 partitions in the source and 2 in the target");
 }
 END_TEST
 
 START_TEST(the_copy_has_fewer_partitions)
 {
-    check_says(migrate_between("two", "one", 10, 10, 0).evidence, "2 partitions here and 1 there");
+    check_says(migrate_between("two", "one", 10, 10, 0).evidence,
+               "2 partitions in the source and 1 in the target");
 }
 END_TEST
 

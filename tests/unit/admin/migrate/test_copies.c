@@ -120,12 +120,13 @@ static struct krc_migration migrate(int64_t committed, struct shape to, const ch
 START_TEST(unread_records_are_missing)
 {
     migrate(200, COPY(.until = 300, .hole = 150, .hole_end = 250), "by timestamp 150 0 50 0 !",
-            "50 unread records are missing there, from offset 200 here");
+            "50 unread records are missing in the target, from source offset 200");
     migrate(200, COPY(.first = 250, .until = 300), "by timestamp 0 0 50 0 !", "50 unread");
     migrate(0, COPY(.first = 100, .until = 300), "by timestamp 0 0 100 0 !", "100 unread");
     migrate(100, COPY(.until = 300, .hole = 280, .hole_end = 290), "by timestamp 100 0 10 0 !",
-            "the next record is there");
-    migrate(0, COPY(.start = 300), "by timestamp 300 0 -1 -1 !", "missing there, or not copied");
+            "found the next record in the target");
+    migrate(0, COPY(.start = 300), "by timestamp 300 0 -1 -1 !",
+            "missing in the target, or not copied");
 }
 END_TEST
 
@@ -157,11 +158,13 @@ START_TEST(the_source_was_emptied_of_unread_records)
 {
     struct krc_migration m =
         migrate_from(COPY(.start = 300), 200, COPY(.until = 100), "by timestamp 0 100 -1 0 !",
-                     "unread offsets 200 to 299 are gone here");
+                     "unread offsets 200 to 299 were deleted in the source");
     ck_assert_ptr_null(strstr(m.evidence, "log end"));
-    migrate_from(COPY(.start = 300), 200, COPY(.until = 220), "by timestamp 0 220 -1 0 !", "gone");
-    migrate_from(COPY(.start = 300), 200, COPY(.until = 300), "by timestamp 0 300 -1 0 !", "gone");
-    migrate_from(COPY(.start = 300), 0, COPY(.until = 300), "by timestamp 0 0 -1 0 !", "gone");
+    migrate_from(COPY(.start = 300), 200, COPY(.until = 220), "by timestamp 0 220 -1 0 !",
+                 "deleted");
+    migrate_from(COPY(.start = 300), 200, COPY(.until = 300), "by timestamp 0 300 -1 0 !",
+                 "deleted");
+    migrate_from(COPY(.start = 300), 0, COPY(.until = 300), "by timestamp 0 0 -1 0 !", "deleted");
 }
 END_TEST
 
@@ -173,7 +176,7 @@ START_TEST(only_the_first_unread_records_are_compared)
     migrate(100, COPY(.until = 300, .hole = 120, .hole_end = 130), "by timestamp 100 -1 10 -1 !",
             "10 unread records are missing");
     migrate(100, COPY(.until = 300, .hole = 140, .hole_end = 160), "by timestamp 100 -1 -1 -1 !",
-            "10 unread records are missing there, or not copied yet");
+            "10 unread records are missing in the target, or not copied yet");
     migrate(250, COPY(.until = 300), "exact 250 0 0 0", "");
 }
 END_TEST
@@ -198,10 +201,10 @@ START_TEST(other_headers_are_named)
 {
     static const char *const names[] = {"via", "hop"};
     const struct shape copy = {.first = 50, .until = 300, .headers = {"via", "hop"}};
-    struct krc_migration m =
-        migrate(200, copy, NOT_FOUND, "; header \"via\" differs there (use --ignore-header via)");
+    struct krc_migration m = migrate(
+        200, copy, NOT_FOUND, "; header \"via\" differs in the target (use --ignore-header via)");
     ck_assert_ptr_null(strstr(m.evidence, "timestamp"));
-    migrate(0, copy, "by timestamp 0 0 -1 -1 !", "missing there, or not copied yet");
+    migrate(0, copy, "by timestamp 0 0 -1 -1 !", "missing in the target, or not copied yet");
     migrate(0, COPY(.until = 300, .headers = {"via"}), "by timestamp 0 0 -1 -1 !",
             "header \"via\"");
     migrate(200, COPY(.until = 300, .headers = {"a\033"}), NOT_FOUND, "header \"a\\x1b\"");
@@ -222,22 +225,23 @@ END_TEST
 START_TEST(a_header_is_added_from_some_record_on)
 {
     migrate(200, COPY(.until = 300, .headers = {"via"}, .headers_from = 280),
-            "by timestamp 200 0 -1 -1 !", "20 records are only there; header \"via\" differs");
+            "by timestamp 200 0 -1 -1 !",
+            "20 records are only in the target; header \"via\" differs");
 }
 END_TEST
 
 START_TEST(other_fields_are_named)
 {
     migrate(200, COPY(.until = 300, .later_ms = 5000001), NOT_FOUND,
-            "; timestamps differ there (use --ignore-timestamps)");
+            "; timestamps differ in the target (use --ignore-timestamps)");
     migrate(200, COPY(.until = 300, .later_ms = -500001), NOT_FOUND, "timestamps differ");
     migrate(200, COPY(.until = 300, .later_ms = 1, .headers = {"via"}), NOT_FOUND,
             "(use --ignore-timestamps), and header \"via\"");
-    migrate(200, COPY(.until = 300, .value = "w"), NOT_FOUND, "have other values");
-    migrate(200, COPY(.until = 300, .key = "l"), NOT_FOUND, "have other keys");
+    migrate(200, COPY(.until = 300, .value = "w"), NOT_FOUND, "have different values");
+    migrate(200, COPY(.until = 300, .key = "l"), NOT_FOUND, "have different keys");
     struct krc_migration m =
         migrate(200, COPY(.until = 300, .key = "l", .value = "w"), NOT_FOUND, "");
-    ck_assert_str_eq(m.evidence, "no record around the committed offset is there");
+    ck_assert_str_eq(m.evidence, "the target has none of the records around the committed offset");
 }
 END_TEST
 

@@ -233,8 +233,8 @@ END_TEST
 START_TEST(a_copy_that_begins_later)
 {
     struct krc_migration m = migrate("a b | c d e", "@7 d e", "by timestamp 7, 0 again, 1 missing");
-    check_says(m.evidence, "its log begins at offset 7");
-    check_says(m.evidence, "1 unread record is missing there, from offset 2 here");
+    check_says(m.evidence, "the target begins at offset 7");
+    check_says(m.evidence, "1 unread record is missing in the target, from source offset 2");
     migrate("a b | c d e", "@7 x d e", "by timestamp 8, 0 again, 1 missing");
     migrate("a b | c d e", "@7 ~b ! d e", "by timestamp 10, 0 again, 1 missing");
     migrate("a b | c d e", "@7 c d e", "exact 7, 0 before, 2 after");
@@ -300,7 +300,7 @@ END_TEST
 START_TEST(an_empty_copy)
 {
     struct krc_migration m = migrate("a b | c d", "x y", "not found");
-    check_says(m.evidence, "no record around the committed offset is there");
+    check_says(m.evidence, "the target has none of the records around the committed offset");
     migrate("a b | c d", "", "not found");
     migrate("a b |", "", "by timestamp 0, 2 again");
     migrate("a b |", "@2 x", "by timestamp 2, 2 again");
@@ -313,7 +313,7 @@ START_TEST(an_aborted_attempt_and_its_retry)
 {
     struct krc_migration m =
         migrate("a b | c d", "a b c ~d d", "exact 2, 2 before, 1 after, 1 again");
-    check_says(m.evidence, "at most 1 record is read again; with read_committed at most 0");
+    check_says(m.evidence, "at most 1 record is read again; at most 0 of them with read_committed");
     ck_assert_int_eq(m.reprocessed_uncommitted, 1);
     migrate("a b | c d", "a ~b ~c b c d", "exact 6, 2 before, 1 after");
     migrate("a b c | d", "a ~b ~c", "by timestamp 1, 4 again");
@@ -362,11 +362,11 @@ END_TEST
 START_TEST(the_evidence_claims_only_what_was_established)
 {
     struct krc_migration m = migrate("a b | c d", "a b d c", "by timestamp 2, 1 again");
-    check_says(m.evidence, "the next record was not identified there");
+    check_says(m.evidence, "could not identify the next record in the target");
     m = migrate("p p | p p", "p p p", "by timestamp 0, 4 again");
-    check_says(m.evidence, "the next record was not identified there");
+    check_says(m.evidence, "could not identify the next record in the target");
     m = migrate("a b | c d", "a b c b c d", "exact 2, 2 before, 0 after, 2 again");
-    check_says(m.evidence, "no other here is equal");
+    check_says(m.evidence, "found the next record in the target;");
 }
 END_TEST
 
@@ -378,7 +378,7 @@ START_TEST(logs_without_records)
     check_says(m.evidence, "neither log has a record left");
     migrate("@9 |", "a", "by timestamp 0, 1 again");
     m = migrate("|", "@4 a", "exact 4, 0 before, 0 after");
-    check_says(m.evidence, "nothing was processed yet");
+    check_says(m.evidence, "has processed nothing yet");
     migrate("| b", "@4 a", "by timestamp 4, 0 again, -1 missing");
 }
 END_TEST
@@ -389,12 +389,14 @@ START_TEST(records_deleted_here_may_exist_there)
     write_log("to", "a b c d", false);
     struct krc_migration m = migrate_offset(3);
     ck_assert_str_eq(describe(&m), "not found");
-    check_says(m.evidence, "offsets 3 to 4 were still to be read and are gone here; there they may "
-                           "be before offset 2");
+    check_says(m.evidence, "has deleted unread offsets 3 to 4; the target may "
+                           "have their records before offset 2");
     write_log("to", "! c d", false);
     m = migrate_offset(3);
     ck_assert_str_eq(describe(&m), "by timestamp 1, 0 again, -1 missing");
-    check_says(m.evidence, "unread offsets 3 to 4 are gone here, and may be missing there");
+    check_says(
+        m.evidence,
+        "unread offsets 3 to 4 were deleted in the source, and may be missing in the target");
     tempdir_write("from/cleaner-offset-checkpoint", "0\n1\nt 0 7\n", 10); /* as a replay does */
     m = migrate_offset(3);
     ck_assert_str_eq(describe(&m), "exact 1, 0 before, 1 after");
@@ -412,7 +414,7 @@ START_TEST(offsets_beyond_the_end)
     write_log("to", "a b", false);
     struct krc_migration m = migrate_offset(3);
     ck_assert_str_eq(describe(&m), "not found");
-    check_says(m.evidence, "beyond the end of the log, offset 2");
+    check_says(m.evidence, "beyond the end of the source, offset 2");
 }
 END_TEST
 
@@ -439,7 +441,7 @@ START_TEST(missing_partitions)
     krc *from = consume_open(tempdir_path("from"), NULL);
     ck_assert_int_eq(search_offsets(from, from, &options, &m, 1, &error), KRC_OK);
     ck_assert_str_eq(describe(&m), "not found");
-    check_says(m.evidence, "here: partition t-1 does not exist");
+    check_says(m.evidence, "in the source: partition t-1 does not exist");
     krc_close(from);
 }
 END_TEST

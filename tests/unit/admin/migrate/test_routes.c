@@ -157,9 +157,9 @@ static void check_other(const struct copying *how, const char *why)
 
 START_TEST(other_routes)
 {
-    check_other(&(struct copying){.partitions = 2, .is_rerouted = true}, "routed differently");
-    check_other(&(struct copying){.partitions = 3, .is_rerouted = true}, "routed differently");
-    check_other(&(struct copying){.partitions = 8, .is_rerouted = true}, "routed differently");
+    check_other(&(struct copying){.partitions = 2, .is_rerouted = true}, "to different partitions");
+    check_other(&(struct copying){.partitions = 3, .is_rerouted = true}, "to different partitions");
+    check_other(&(struct copying){.partitions = 8, .is_rerouted = true}, "to different partitions");
     check_other(&(struct copying){.partitions = 50, .is_rerouted = true}, "");
 }
 END_TEST
@@ -167,11 +167,11 @@ END_TEST
 START_TEST(other_routes_of_copies_that_are_not_whole)
 {
     check_other(&(struct copying){.partitions = 3, .is_rerouted = true, .is_compacted = true},
-                "routed differently");
+                "to different partitions");
     check_other(&(struct copying){.partitions = 3, .is_rerouted = true, .others = 50},
-                "routed differently");
+                "to different partitions");
     check_other(&(struct copying){.partitions = 3, .is_rerouted = true, .is_appended = true},
-                "routed differently");
+                "to different partitions");
 }
 END_TEST
 
@@ -194,7 +194,7 @@ START_TEST(many_partitions_at_once)
     ck_assert_int_eq(search_offsets(from, to, &options, all, 12, &error), KRC_OK);
     int relying = 0;
     for (int p = 0; p < 12; p++) {
-        check_says(all[p].evidence, "routed differently");
+        check_says(all[p].evidence, "to different partitions");
         relying += strstr(all[p].evidence, "other partitions of the topic show") != NULL;
     }
     ck_assert(relying > 0 && relying < 12);

@@ -27,9 +27,8 @@ static void put_log(struct world_partition *to, const char *offsets)
         if (*offsets == 'k')
             put_plain(to, 1);
         else if (*offsets == 'n')
-            build_batch(&to->log, &(struct build_batch){.base_offset = to->end++,
-                                                        .records = &keyless,
-                                                        .count = 1});
+            build_batch(&to->log, &(struct build_batch){
+                                      .base_offset = to->end++, .records = &keyless, .count = 1});
         else if (*offsets == '.')
             put_hole(to, 1);
 }

@@ -231,7 +231,7 @@ START_TEST(a_key_ends_alike_or_has_no_value)
     CASE(COMPACT, "a2 b1", "a1 b1", "ends with another record in the target, at offset 0, 1 keys");
     CASE(COMPACT, "a0 b1", "a1 b1", "ends with another");
     CASE(COMPACT, "a1", "a1 a0", "ends with another");
-    CASE(COMPACT, "A1 b1", ". b1", "lacks the record at offset 0", .before_start = 1);
+    CASE(COMPACT, "A1 b1", ". b1", "missing the record at offset 0", .before_start = 1);
     CASE(COMPACT, ". | b1", "A1 b1", "none in the source, 1 keys");
     CASE(COMPACT, "a1 b1", "b1 a1", "offset 1 is out of order");
     CASE(COMPACT, "a0 b1", "b1 a0", "sound");
@@ -243,9 +243,9 @@ START_TEST(only_the_first_records_without_keys_may_be_discarded)
 {
     CASE(COMPACT, "a1 _1 _2", "a1 . _2", "sound");
     CASE(COMPACT, ". _2", "_1 _2", "sound");
-    CASE(COMPACT, "_0 _2", "_2", "lacks the record at offset 0");
+    CASE(COMPACT, "_0 _2", "_2", "missing the record at offset 0");
     CASE(COMPACT, "_2", "_0 _2", "none in the source");
-    CASE(COMPACT, "_1 _2 a1", "_1 . a1", "lacks the record at offset 1");
+    CASE(COMPACT, "_1 _2 a1", "_1 . a1", "missing the record at offset 1");
 }
 END_TEST
 
@@ -260,7 +260,7 @@ START_TEST(a_copy_without_the_last_record_is_behind)
     CASE(COMPACT, "a1 a1", ". | a1", "sound", .not_copied = 1);
     CASE(COMPACT, ". a1 a1", "a2 a1", "sound", .not_copied = 1, .extra = 1);
     CASE(COMPACT, "a1 b1 c1", "b1 a1", "behind");
-    CASE(COMPACT, "a1 b1 c1", "b1", "lacks the record at offset 0");
+    CASE(COMPACT, "a1 b1 c1", "b1", "missing the record at offset 0");
     CASE(COMPACT, "a1 b1", "a1 a2", "ends with another");
 }
 END_TEST
@@ -269,14 +269,14 @@ START_TEST(keys_may_expire_only_before_the_first_common_record)
 {
     CASE(MIXED, "A1 A2 b1", ". . | b1", "sound 0 2 0", .before_start = 2);
     CASE(MIXED, "a1 b1", ". | b1", "must still keep offset 0");
-    CASE(MIXED, "A1 B1 C1", "A1 . C1", "lacks the record at offset 1");
+    CASE(MIXED, "A1 B1 C1", "A1 . C1", "missing the record at offset 1");
     CASE(MIXED, "A1", ". |", "sound 0 1 0");
     CASE(MIXED, "A1 b0", ". |", "must still keep offset 1");
     CASE(MIXED, "b0", ". | .", "sound");
     CASE(COMPACT, ".", ". |", "sound");
     CASE(MIXED, ". | b1", "A1 A2 b1", "sound 2 0 0", .earlier = 2);
     CASE(MIXED, "c1", "A1 B1 c1", "none in the source, 2 keys");
-    CASE(MIXED, ". | c1", "A1 B1 c1", "offset 1 in the target has a value there");
+    CASE(MIXED, ". | c1", "A1 B1 c1", "target offset 1 has a value only in the target");
     CASE(MIXED, ". | a1 . a2", "a1 B1 a2", "none in the source");
 }
 END_TEST
@@ -296,7 +296,7 @@ START_TEST(a_later_range_may_refute_a_prefix)
 {
     CASE(MIXED, "A1 z1", ". | z1", "sound");
     CASE(MIXED, "Z1 A1 b1", "Z1 . b1", "offset 1, which no later one replaces, 1 keys");
-    CASE(MIXED, "A1 Z1 b1", "A1 . b1", "lacks the record at offset 1");
+    CASE(MIXED, "A1 Z1 b1", "A1 . b1", "missing the record at offset 1");
     CASE(MIXED, ". | c0 z1 b1", "z1 A1 b1", "none in the source");
     CASE(MIXED, "A1 Z1 b1", "A1 Z1 b1", "sound", .later_source = ". . | b1", .changes_at = 2);
 }
