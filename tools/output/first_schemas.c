@@ -1,5 +1,11 @@
-/* Implements output/first_schemas.h. */
-#include "output/first_schemas.h"
+/*
+ * Tracks the first schema id of a partition that is decoded with avro:FILE.
+ *
+ * krc assumes that the file contains the schema of that id, and Parquet keeps the bytes of all records
+ * with another id.  The id is stored with each commit, so that a restart changes no byte.  After the
+ * schema in the file has changed, the first id other than the former one takes its place.
+ */
+#include "output/output.h"
 
 bool krc_output_has_avro_file(const struct krc_output *out)
 {

@@ -16,7 +16,6 @@
 #include "base/system.h"
 #include "consumer/source/history.h"
 #include "output/file_guard.h"
-#include "output/first_schemas.h"
 #include "output/policy.h"
 #include "output/rotation.h"
 #include "store/files.h"

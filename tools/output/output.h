@@ -49,7 +49,7 @@ struct krc_output {
     char cluster_id[256];
     /* The decoder of keys and values, or NULL if they are not decoded. */
     struct krc_field_decoder *decoder;
-    bool has_avro_file; /* see output/first_schemas.h */
+    bool has_avro_file; /* see output/first_schemas.c */
     /* The setting "decode" if replay.new.schema lets it replace the stored one; otherwise "". */
     char new_decode[256];
     /* The record filter, or NULL to write all records. */
@@ -149,5 +149,17 @@ static inline bool krc_sink_next_record(struct krc_sink *sink, struct krc_item *
 /* Returns why a commit is due before the item `next` is written.  If `next` is NULL, returns why a
  * commit is due after the last item. */
 enum krc_commit_reason krc_sink_due(const struct krc_sink *sink, const struct krc_item *next);
+
+/* ---- First schema ids ------------------------------------------------------------------------ */
+
+/* Returns whether the output decodes keys or values as avro:FILE. */
+bool krc_output_has_avro_file(const struct krc_output *out);
+
+/* Fills the sink's `first_schemas` from the store. */
+int krc_first_schemas_load(struct krc_sink *sink, const struct krc_output *out,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Call it before the item's records are written. */
+void krc_first_schemas_take(struct krc_sink *sink, const struct krc_item *item);
 
 #endif

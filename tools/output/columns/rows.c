@@ -222,8 +222,8 @@ static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
 static bool has_other_writer(const struct krc_rows *r, const struct field_to_put *f)
 {
     int64_t fingerprint;
-    return r->first_schemas != NULL && r->field.writer_id >= 0 &&
-           r->field.writer_id != r->first_schemas[f->which].id &&
+    return r->first_ids[f->which] != NULL && r->field.writer_id >= 0 &&
+           r->field.writer_id != *r->first_ids[f->which] &&
            krc_field_decoder_has_avro_file(r->layout.decoder, f->which, &fingerprint);
 }
 

@@ -7,7 +7,6 @@
 #include "output/columns/shredder.h"
 #include "output/columns/slice.h"
 #include "output/schema/layout.h"
-#include "store/first_schemas.h"
 
 enum { KRC_ROW_COLUMNS = 16 };
 
@@ -15,8 +14,8 @@ enum { KRC_ROW_COLUMNS = 16 };
 struct krc_rows {
     struct krc_layout layout;
     bool is_dense; /* nulls take memory in the owner's format */
-    /* With avro:FILE, the records of other schema ids keep their bytes; may be NULL. */
-    const struct krc_first_schema *first_schemas;
+    /* With avro:FILE, keys and values of other schema ids keep their bytes; may be NULL. */
+    const int64_t *first_ids[2];
     /* The root column, which stands for the whole row.  The caller reads and clears its members. */
     struct krc_column *columns;
     /* private */

@@ -10,7 +10,6 @@
 #include "output/decode/json_printer.h"
 #include "archive/spool.h"
 #include "output/targets/stream.h"
-#include "store/first_schemas.h"
 
 /* What a replay needs to know about an output format, including the SQLite table. */
 struct krc_format {
@@ -68,9 +67,8 @@ struct krc_encoder {
     /* The fields that were written in base64 so far: bits of enum krc_json_base64_field. */
     int base64_fields;
     bool has_delimiter_in_value; /* raw: some value so far contains the delimiter */
-    /* The sink's first schema ids, if the output decodes with avro:FILE; otherwise NULL. */
-    const struct krc_first_schema *first_schemas;
-    void *state; /* `state_size` bytes, zero at first */
+    const int64_t *first_ids[2]; /* the sink's first schema ids of keys and values; may be NULL */
+    void *state;                 /* `state_size` bytes, zero at first */
 };
 
 struct krc_encoder_ops {
