@@ -159,8 +159,10 @@ static int refuse_lone_key(struct key_review *k, enum krc_side side, int64_t off
                                  "the copy is missing the record at offset %" PRId64
                                  ", which no later one replaces",
                                  offset);
-    return krc_review_refuse(
-        k->review, "the key at target offset %" PRId64 " has a value only in the target", offset);
+    return krc_review_refuse(k->review,
+                             "the key at offset %" PRId64
+                             " in the target has a value, but has none in the source",
+                             offset);
 }
 
 /* Judges a key that has a value on this side, and no record on the other. */

@@ -276,7 +276,7 @@ START_TEST(keys_may_expire_only_before_the_first_common_record)
     CASE(COMPACT, ".", ". |", "sound");
     CASE(MIXED, ". | b1", "A1 A2 b1", "sound 2 0 0", .earlier = 2);
     CASE(MIXED, "c1", "A1 B1 c1", "none in the source, 2 keys");
-    CASE(MIXED, ". | c1", "A1 B1 c1", "target offset 1 has a value only in the target");
+    CASE(MIXED, ". | c1", "A1 B1 c1", "offset 1 in the target has a value");
     CASE(MIXED, ". | a1 . a2", "a1 B1 a2", "none in the source");
 }
 END_TEST
