@@ -92,8 +92,10 @@ def term_of(term: str, links: Links) -> str:
 
 
 def as_markdown(text: str, links: Links) -> str:
-    paragraphs = []
+    paragraphs: list[str] = []
     for block in re.findall(r"(?m)(?:^ .*\n?)+|(?:^\S.*\n?)+", text):
+        if block.startswith("  - KRC_E_") and not paragraphs[-1].endswith(":"):
+            paragraphs.append("Errors:")
         if block.startswith(" "):
             paragraphs.append(indented(textwrap.dedent(block).rstrip(), links))
         elif re.fullmatch(r"\w+( \w+){0,2}\n?", block):

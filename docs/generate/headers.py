@@ -93,7 +93,7 @@ class Header:
                 entry = self.listed_enum(before, cursor)
             else:
                 entry = self.entry(cursor)
-            if not entry.text and self.path.name == "krc.h":
+            if not entry.text:
                 sys.exit(f"{self.path}:{cursor.location.line}: {entry.title} has no comment")
             yield entry
 

@@ -17,7 +17,7 @@ LINK = re.compile(r"(?ms)^```.*?^```|\]\((?!https?:)([^)# ]+)(#[^) ]*)?\)")
 DIAGRAM = re.compile(r"(?ms)^#+ Diagram\n.*?^```\n")
 # Where the reference defines a flag.
 FLAG = re.compile(r"(?m)^- \*\*(?=`(-\w, )?--\w)")
-KEYWORDS = {Path("docs", page): words.split(", ") for page, words in
+KEYWORDS = {Path(os.path.normpath(f"docs/{page}")): words.split(", ") for page, words in
             re.findall(r"(?m)^([^#\s]+): +(.*)", Path("docs/site/keywords.txt").read_text())}
 LANGUAGES = {".c": "c", ".h": "c", ".cc": "cpp", ".py": "python", ".json": "json", ".yml": "yaml",
              ".toml": "toml", ".sh": "sh"}

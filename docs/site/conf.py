@@ -59,7 +59,7 @@ def definitions(app: Sphinx) -> dict[str, tuple[str, str]]:
 
 
 def is_pointer_type(word: Tag) -> bool:
-    return "".join(it.get_text() for it in islice(word.next_siblings, 2)) == " *"
+    return "".join(it.get_text() for it in islice(word.next_siblings, 2)).startswith(" *")
 
 
 def link_names(app: Sphinx, page: str, html: BeautifulSoup) -> None:
