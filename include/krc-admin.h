@@ -5,17 +5,21 @@
  * store.  Resets, imports and migrations have two steps: make a plan, which changes nothing, and
  * apply it.
  *
+ * This example resets a group to the earliest offsets:
  *     int rc = krc_admin_open(&admin, config, &error);
  *     if (rc >= 0)
- *         rc = krc_admin_plan_reset(admin, "billing", KRC_TO_EARLIEST, 0, NULL, &plan, &error);
+ *         rc = krc_admin_plan_reset(admin, "billing", KRC_TO_EARLIEST, 0, NULL,
+ *                                   &plan, &error);
  *     for (size_t i = 0; rc >= 0 && (change = krc_plan_at(plan, i)) != NULL; i++)
- *         show(change->topic, change->partition, change->old_offset, change->new_offset);
+ *         show(change->topic, change->partition, change->new_offset);
  *     if (rc >= 0)
  *         rc = krc_admin_apply(admin, plan, NULL, &error);
  *     krc_plan_free(plan);
  *     krc_admin_close(admin);
  *
- * The conventions of krc.h apply, and these:
+ * Conventions
+ *
+ * The conventions of krc.h apply, as well as these:
  *   - Results are lists.  `_count` is the number of rows, `_at` returns a row or NULL after the
  *     last, `_find` returns a row or NULL, and `_free` releases the list with all its rows and
  *     strings.  A list stays valid after its handle is closed.  A call that fails sets it to NULL,
@@ -23,7 +27,7 @@
  *   - Rows belong to the library, and later versions may add fields at their ends.  Read them
  *     through the pointers that you get; do not allocate them, or use their size.  Enums may gain
  *     values.
- *   - A number that is not known is -1.
+ *   - An unknown number is -1.
  *   - These must not be NULL: a handle, a configuration, the options or list that a function adds
  *     to, and a pointer for a result unless the function allows it.  Any other NULL is safe: no
  *     options, an empty list, a row or name that is not found, or KRC_E_INVALID.
@@ -43,42 +47,54 @@
 extern "C" {
 #endif
 
-/* ---- The handle ---------------------------------------------------------------------------- */
+/* ---- The handle ----------------------------------------------------------------------------- */
 
+/* Open a handle for the groups of a cluster, a log directory or an offset store. */
+
+/* A handle for administration. */
 typedef struct krc_admin krc_admin;
 
 /*
  * Opens a handle, without connecting yet.  The configuration is copied, and says where the groups
  * and the logs are:
  *
- *     properties                       groups and their offsets       logs
- *     bootstrap.servers                in the cluster                 in the cluster
- *     log.dirs                         __consumer_offsets, read-only  in the log directory
- *     offset.store.file                in the store                   none
- *     a store and one of the others    in the store                   cluster or log directory
+ *     properties                     groups and their offsets       logs
+ *     -----------------------------  -----------------------------  ------------------------
+ *     bootstrap.servers              in the cluster                 in the cluster
+ *     log.dirs                       __consumer_offsets, read-only  in the log directory
+ *     offset.store.file              in the store                   none
+ *     a store and one of the others  in the store                   cluster or log directory
  *
  * The handle requests a cluster's metadata when it needs it, and reuses it for a second.  It lists
- * the partitions of a log directory once, here.  A store is created when offsets are first written
- * to it.
+ * the partitions of a log directory only once, in this call.  A store is created when offsets are
+ * first written to it.
  *
- * KRC_E_INVALID: none of these properties is set, or both of the first two.  Other errors as
- * krc_open.
+ * It can fail like krc_open.  KRC_E_INVALID means that none of these properties is set, or that
+ * both of the first two are.
  */
 KRC_API int krc_admin_open(krc_admin **admin, const krc_config *config,
                            krc_error *error) KRC_MUST_USE;
+
+/* Closes a handle.  The lists that it has returned stay valid. */
 KRC_API void krc_admin_close(krc_admin *admin);
 
-/* Returns the handle's internal consumer, for queries such as krc_load_topics and krc_list_offsets,
+/*
+ * Returns the handle's internal consumer, for queries such as krc_load_topics and krc_list_offsets,
  * or NULL if the handle has only an offset store.  Do not assign partitions to the consumer, or
- * close it.  It is valid until the next call with `admin`. */
+ * close it.  It is valid until the next call with `admin`.
+ */
 KRC_API krc *krc_admin_source(const krc_admin *admin);
 
-/* Gets the next KRC_EVENT_NOTE, unless a callback receives the notes (krc_config_set_note).
+/*
+ * Gets the next KRC_EVENT_NOTE, unless a callback receives the notes (krc_config_set_note).
  * Returns 1 for a note, and 0 if no note is left.  krc keeps the first 1,024 unread notes; a
- * further note says how many it has dropped. */
+ * further note says how many it has dropped.
+ */
 KRC_API int krc_admin_event_next(krc_admin *admin, struct krc_event *event) KRC_MUST_USE;
 
-/* ---- Options ------------------------------------------------------------------------------- */
+/* ---- Options -------------------------------------------------------------------------------- */
+
+/* Pass named options, a selection of partitions and a progress function to a call. */
 
 /*
  * The named options of a call.  Each function lists the options that it accepts, if any.  Pass NULL
@@ -87,22 +103,37 @@ KRC_API int krc_admin_event_next(krc_admin *admin, struct krc_event *event) KRC_
  */
 typedef struct krc_options krc_options;
 
-KRC_API krc_options *krc_options_new(void); /* NULL: out of memory */
+/* Creates an empty set of options.  Returns NULL if there is not enough memory. */
+KRC_API krc_options *krc_options_new(void);
+
+/* Frees a set of options. */
 KRC_API void krc_options_free(krc_options *options);
 
-/* Sets an option, or adds a value to a repeatable one.  Switches are "true" or "false" (the
- * default); numbers are decimal.  KRC_E_INVALID: an unknown name or an invalid value. */
+/*
+ * Sets an option, or adds a value to a repeatable option.  Switches are "true" or "false" (the
+ * default), and numbers are decimal.  Returns KRC_E_INVALID if the name is unknown, or the value is
+ * not valid.
+ */
 KRC_API int krc_options_set(krc_options *options, const char *name, const char *value,
                             krc_error *error) KRC_MUST_USE;
 
+/* Selects all partitions of a topic in krc_options_select. */
+enum { KRC_ALL_PARTITIONS = -1 };
+
 /* Adds a partition, or all partitions of a topic, to the selection that a call works on.  Returns
  * KRC_E_INVALID if the topic name or the partition is not valid. */
-enum { KRC_ALL_PARTITIONS = -1 };
 KRC_API int krc_options_select(krc_options *options, const char *topic, int32_t partition,
                                krc_error *error) KRC_MUST_USE;
 
-/* Messages that recommend an option call it "option NAME".  A program can have them use its own
- * word instead, such as the flag that sets the option.  KRC_E_INVALID: an unknown name. */
+/*
+ * Sets a filter for krc_admin_plan_restore, and for all calls on archives except krc_list_points.
+ * `wants` decides which partitions the call works on, for example by a pattern; NULL removes the
+ * filter.  The partitions that krc_options_select names must still exist.
+ */
+KRC_API void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg);
+
+/* Sets the word that messages use for an option, such as the flag that sets it.  By default, they
+ * call it "option NAME".  Returns KRC_E_INVALID if the name is unknown. */
 KRC_API int krc_options_set_label(krc_options *options, const char *name, const char *label,
                                   krc_error *error) KRC_MUST_USE;
 
@@ -118,17 +149,16 @@ struct krc_progress {
     /* may grow: later versions can add fields here */
 };
 
-/* `progress` gets each result as soon as it is known, in the calling thread.  It must not use the
- * call's handles.  To end the call, let the interrupt function return true. */
+/* Receives each result as soon as it is known, in the calling thread.  It must not use the call's
+ * handles.  To end the call, let the interrupt function return true. */
 typedef void krc_progress_fn(void *arg, const struct krc_progress *progress);
+
+/* Sets the progress function of a call. */
 KRC_API void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, void *arg);
 
-/* Sets a filter for krc_admin_plan_restore, and for all calls on archives except krc_list_points.
- * `wants` decides which partitions the call works on, for example by a pattern; NULL removes the
- * filter.  The partitions that krc_options_select names must still exist. */
-KRC_API void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg);
+/* ---- Groups --------------------------------------------------------------------------------- */
 
-/* ---- Groups -------------------------------------------------------------------------------- */
+/* List consumer groups and their members. */
 
 /* A partition that is assigned to a member.  This struct never grows. */
 struct krc_owned {
@@ -136,6 +166,7 @@ struct krc_owned {
     int32_t partition;
 };
 
+/* A member of a group. */
 struct krc_member {
     const char *id, *client_id, *host;
     const char *instance_id; /* NULL unless the member is static */
@@ -145,12 +176,13 @@ struct krc_member {
     /* may grow: later versions can add fields here */
 };
 
+/* A consumer group. */
 struct krc_group {
     const char *id;
     /* The group's type: "classic", "consumer", "streams" or "share".  A share group has no
      * committed offsets.  The type is NULL if it is unknown, as in an offset store. */
     const char *type;
-    const char *state;    /* Kafka's name: "Stable", "Empty", ...; NULL: not known */
+    const char *state;    /* Kafka's name: "Stable", "Empty", ...; NULL if unknown */
     const char *assignor; /* NULL if the group has no assignor, or it is unknown */
     int32_t coordinator;  /* the id of the coordinating broker */
     const void *members;  /* private: use krc_group_member */
@@ -163,16 +195,17 @@ struct krc_group {
 /* A list of groups, sorted by group id. */
 typedef struct krc_group_list krc_group_list;
 
+/* Returns the number of groups. */
 KRC_API size_t krc_group_count(const krc_group_list *groups);
-KRC_API const struct krc_group *krc_group_at(const krc_group_list *groups, size_t i);
-KRC_API const struct krc_group *krc_group_find(const krc_group_list *groups, const char *id);
-KRC_API void krc_group_list_free(krc_group_list *groups);
 
-/* These functions return the i-th member of a group, and the member that a partition is assigned
- * to.  They return NULL if there is no such member. */
-KRC_API const struct krc_member *krc_group_member(const struct krc_group *group, size_t i);
-KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
-                                                 int32_t partition);
+/* Returns the i-th group, or NULL after the last one. */
+KRC_API const struct krc_group *krc_group_at(const krc_group_list *groups, size_t i);
+
+/* Returns the group with this id, or NULL if the list does not contain it. */
+KRC_API const struct krc_group *krc_group_find(const krc_group_list *groups, const char *id);
+
+/* Frees the list, with all its rows and strings. */
+KRC_API void krc_group_list_free(krc_group_list *groups);
 
 /*
  * Describes a group, or all groups if `group` is NULL.  In a list of all groups, a group that
@@ -183,20 +216,29 @@ KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, 
  * a partition stays in this state for five seconds, the call fails with KRC_E_TIMEOUT.  krc can
  * detect the omission only with Describe on all groups, or on __consumer_offsets.  With the option
  * "partial", the call returns the other groups, and adds the finding groups-missing.
- *
- * KRC_E_NOT_FOUND: the group or the store does not exist, or the log directory has no
- * __consumer_offsets.  KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a record of __consumer_offsets is damaged,
- * or has a newer version.
+ *   - KRC_E_NOT_FOUND: the group or the store does not exist, or the log directory has no
+ *     __consumer_offsets.
+ *   - KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a record of __consumer_offsets is damaged, or has a newer
+ *     version.
  */
 KRC_API int krc_admin_describe_groups(krc_admin *admin, const char *group,
                                       const krc_options *options, krc_group_list **groups,
                                       krc_error *error) KRC_MUST_USE;
 
+/* Returns the i-th member of a group, or NULL after the last one. */
+KRC_API const struct krc_member *krc_group_member(const struct krc_group *group, size_t i);
+
+/* Returns the member that a partition is assigned to, or NULL if the partition has no owner. */
+KRC_API const struct krc_member *krc_group_owner(const struct krc_group *group, const char *topic,
+                                                 int32_t partition);
+
 /* Returns 1, and adds a finding, if brokers may omit groups from a list of all groups because the
- * client lacks Describe on the cluster.  Otherwise returns 0. */
+ * client does not have the Describe permission on the cluster.  Otherwise it returns 0. */
 KRC_API int krc_admin_may_hide_groups(krc_admin *admin, krc_error *error) KRC_MUST_USE;
 
-/* ---- Committed offsets --------------------------------------------------------------------- */
+/* ---- Committed offsets ---------------------------------------------------------------------- */
+
+/* Fetch, set and delete the offsets of groups. */
 
 /* Where an offset lies relative to the start and the end of its log. */
 enum krc_range {
@@ -205,6 +247,7 @@ enum krc_range {
     KRC_BELOW_START, /* below the log start offset: its record is gone */
     KRC_BEYOND_END,  /* after the log end */
 };
+
 /* Returns a text such as "beyond the end", or NULL for an unknown range. */
 KRC_API const char *krc_range_name(enum krc_range range);
 
@@ -234,36 +277,23 @@ struct krc_committed {
     /* may grow: later versions can add fields here */
 };
 
-/* A list of committed offsets, sorted by group, topic and partition, with one row for each
+/* A list of committed offsets, sorted by group, topic and partition, with one row per
  * combination. */
 typedef struct krc_committed_list krc_committed_list;
 
-KRC_API krc_committed_list *krc_committed_list_new(void); /* NULL: out of memory */
+/* Returns the number of offsets. */
 KRC_API size_t krc_committed_count(const krc_committed_list *offsets);
+
+/* Returns the i-th offset, or NULL after the last one. */
 KRC_API const struct krc_committed *krc_committed_at(const krc_committed_list *offsets, size_t i);
+
+/* Returns the offset of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_committed *krc_committed_find(const krc_committed_list *offsets,
                                                        const char *group, const char *topic,
                                                        int32_t partition);
+
+/* Frees the list, with all its rows and strings. */
 KRC_API void krc_committed_list_free(krc_committed_list *offsets);
-
-/* Returns the first topic whose offsets were left out because its name is not valid, or NULL.  The
- * name is escaped for a terminal. */
-KRC_API const char *krc_committed_left_out(const krc_committed_list *offsets);
-
-/*
- * These functions add a row to a list.  The first takes an offset.  The second takes more fields,
- * of which the last two may be NULL.  The third copies the i-th row of another list.  Pass -1 as
- * `offset` if only the partition matters.  They return KRC_E_INVALID if the list already has this
- * partition of the group, or an argument is not valid.
- */
-KRC_API int krc_committed_put(krc_committed_list *offsets, const char *group, const char *topic,
-                              int32_t partition, int64_t offset, krc_error *error) KRC_MUST_USE;
-KRC_API int krc_committed_put_full(krc_committed_list *offsets, const char *group,
-                                   const char *topic, int32_t partition, int64_t offset,
-                                   int32_t leader_epoch, const char *metadata,
-                                   const struct krc_uuid *topic_id, krc_error *error) KRC_MUST_USE;
-KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_committed_list *other,
-                                   size_t i, krc_error *error) KRC_MUST_USE;
 
 /*
  * Fetches the committed offsets of a group, or of all groups if `group` is NULL.  If partitions are
@@ -276,22 +306,48 @@ KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_commit
  * the topics that you expect: the call then fails with KRC_E_REFUSED for such a topic, and with
  * KRC_E_NOT_FOUND for a selected topic or partition that has no offset.  Likewise, without Describe
  * on the cluster, brokers list only the groups that you may describe.
+ *   - KRC_E_UNSUPPORTED: the named group is a share group.
+ *   - KRC_E_MISMATCH: the store's offsets belong to another cluster than the logs (see
+ *     "offset.store.moved.cluster").
  *
- * KRC_E_UNSUPPORTED: the named group is a share group.  KRC_E_MISMATCH: the store's offsets belong
- * to another cluster than the logs (see "offset.store.moved.cluster").  The other errors, and the
- * option "partial", are the same as for krc_admin_describe_groups.
+ * The other errors, and the option "partial", are the same as for krc_admin_describe_groups.
  */
 KRC_API int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_options *options,
                                     krc_committed_list **offsets, krc_group_list **groups,
                                     krc_error *error) KRC_MUST_USE;
 
-/* Adds a warning for each row that `is_pending`. */
+/* Returns the first topic whose offsets were left out because its name is not valid, or NULL.  The
+ * name is escaped for a terminal. */
+KRC_API const char *krc_committed_left_out(const krc_committed_list *offsets);
+
+/* Adds a warning for each row whose `is_pending` is set. */
 KRC_API void krc_findings_add_offsets(krc_findings *findings, const krc_committed_list *offsets);
 
 /* Sets `range` and `nearest_offset` of each row whose log is known, without reading records.
- * KRC_E_STATE: the handle has no logs. */
+ * Returns KRC_E_STATE if the handle has no logs. */
 KRC_API int krc_admin_check_offsets(krc_admin *admin, krc_committed_list *offsets,
                                     const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* Creates an empty list.  Returns NULL if there is not enough memory. */
+KRC_API krc_committed_list *krc_committed_list_new(void);
+
+/*
+ * Adds an offset to a list.  Pass -1 as `offset` if only the partition matters.  Returns
+ * KRC_E_INVALID if the list already contains this partition of the group, or an argument is not
+ * valid.
+ */
+KRC_API int krc_committed_put(krc_committed_list *offsets, const char *group, const char *topic,
+                              int32_t partition, int64_t offset, krc_error *error) KRC_MUST_USE;
+
+/* Like krc_committed_put, with more fields.  `metadata` and `topic_id` may be NULL. */
+KRC_API int krc_committed_put_full(krc_committed_list *offsets, const char *group,
+                                   const char *topic, int32_t partition, int64_t offset,
+                                   int32_t leader_epoch, const char *metadata,
+                                   const struct krc_uuid *topic_id, krc_error *error) KRC_MUST_USE;
+
+/* Like krc_committed_put, but copies the i-th row of another list. */
+KRC_API int krc_committed_put_from(krc_committed_list *offsets, const krc_committed_list *other,
+                                   size_t i, krc_error *error) KRC_MUST_USE;
 
 /*
  * Commits the listed offsets unchanged, even if they are out of range; use krc_admin_plan_import to
@@ -303,7 +359,7 @@ KRC_API int krc_admin_check_offsets(krc_admin *admin, krc_committed_list *offset
  *                      changed
  *     KRC_E_BUSY       a group in a cluster has members; the message names them
  *     KRC_E_NOT_FOUND  the cluster has no such partition
- *     KRC_E_REFUSED    the client may not describe a topic; the message names the right to grant
+ *     KRC_E_REFUSED    the client may not describe a topic; the message names the ACL to grant
  *     KRC_E_MISMATCH   a row's topic id differs from the log's, or the store belongs to another
  *                      cluster
  *     KRC_E_INVALID    a row has no offset, or is for a cluster and has no group
@@ -315,22 +371,28 @@ KRC_API int krc_admin_set_offsets(krc_admin *admin, const krc_committed_list *of
                                   const krc_options *options, krc_error *error) KRC_MUST_USE;
 
 /*
- * These functions delete the offsets of the listed partitions, which must belong to one group, or a
- * group with all its offsets.  They return KRC_E_STATE and KRC_E_BUSY as krc_admin_set_offsets
- * does, but a running group's offsets can be deleted for topics that no member is subscribed to.
- * KRC_E_MISMATCH: the store's offset differs from a row's offset, and the latter is not -1.
- * KRC_E_REFUSED: the coordinator has refused the deletion, at least for some partitions.
- * KRC_E_NOT_FOUND: the group does not exist.
+ * Deletes the offsets of the listed partitions, which must belong to one group.
+ *   - KRC_E_STATE, KRC_E_BUSY: as for krc_admin_set_offsets.  However, a running group's offsets
+ *     can be deleted for topics that no member is subscribed to.
+ *   - KRC_E_MISMATCH: the store's offset differs from a row's offset, and the latter is not -1.
+ *   - KRC_E_REFUSED: the coordinator has refused the deletion, at least for some partitions.
+ *   - KRC_E_NOT_FOUND: the group does not exist.
  */
 KRC_API int krc_admin_delete_offsets(krc_admin *admin, const krc_committed_list *offsets,
                                      const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* Deletes a group with all its offsets.  It can fail like krc_admin_delete_offsets, and returns
+ * KRC_E_BUSY if the group has members. */
 KRC_API int krc_admin_delete_group(krc_admin *admin, const char *group, const krc_options *options,
                                    krc_error *error) KRC_MUST_USE;
 
-/* ---- Offsets as text ----------------------------------------------------------------------- */
+/* ---- Offsets as text ------------------------------------------------------------------------ */
 
+/* Read and write offsets as CSV or JSON. */
+
+/* The text formats of a list of offsets. */
 enum krc_text_format {
-    KRC_TEXT_CSV,           /* group,topic,partition,offset, as kafka-consumer-groups.sh has it */
+    KRC_TEXT_CSV,           /* group,topic,partition,offset, as in kafka-consumer-groups.sh */
     KRC_TEXT_CSV_ONE_GROUP, /* topic,partition,offset */
     /* an array of {"group", "topic", "partition", "offset", "leaderEpoch", "metadata", "topicId"};
      * strings that are not UTF-8 are in "groupBase64" and "metadataBase64" */
@@ -347,7 +409,7 @@ enum krc_text_format {
  *            read.  Without this option, rows that name no group get the group "default", which
  *            only an offset store accepts
  *
- * KRC_E_INVALID: the message says where the text is wrong.
+ *   - KRC_E_INVALID: the message says where the text is wrong.
  */
 KRC_API int krc_committed_from_text(krc_committed_list **offsets, const char *text, size_t len,
                                     const krc_options *options, krc_error *error) KRC_MUST_USE;
@@ -358,13 +420,15 @@ KRC_API int krc_committed_from_text(krc_committed_list **offsets, const char *te
  *
  *     printable   escape characters that are not safe for a terminal; such CSV cannot be read back
  *
- * KRC_E_INVALID: KRC_TEXT_CSV_ONE_GROUP with several groups.
+ *   - KRC_E_INVALID: KRC_TEXT_CSV_ONE_GROUP with several groups.
  */
 KRC_API int krc_committed_to_text(krc_committed_list *offsets, enum krc_text_format format,
                                   const krc_options *options, const char **text,
                                   krc_error *error) KRC_MUST_USE;
 
-/* ---- Lag ----------------------------------------------------------------------------------- */
+/* ---- Lag ------------------------------------------------------------------------------------ */
+
+/* Measure how far consumer groups are behind. */
 
 /* A group's lag in a partition. */
 struct krc_lag {
@@ -400,10 +464,17 @@ struct krc_lag {
 /* A list of lags, in the same order as the committed offsets that were measured. */
 typedef struct krc_lag_list krc_lag_list;
 
+/* Returns the number of lags. */
 KRC_API size_t krc_lag_count(const krc_lag_list *lags);
+
+/* Returns the i-th lag, or NULL after the last one. */
 KRC_API const struct krc_lag *krc_lag_at(const krc_lag_list *lags, size_t i);
+
+/* Returns the lag of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_lag *krc_lag_find(const krc_lag_list *lags, const char *group,
                                            const char *topic, int32_t partition);
+
+/* Frees the list, with all its rows and strings. */
 KRC_API void krc_lag_list_free(krc_lag_list *lags);
 
 /*
@@ -415,18 +486,21 @@ KRC_API void krc_lag_list_free(krc_lag_list *lags);
  *     read-max  for repeated measurements: the handle caches what it has read, and from the second
  *               call on, it reports a lag of more than this many offsets without reading the log
  *
- * KRC_E_STATE: the handle has no logs.
+ *   - KRC_E_STATE: the handle has no logs.
  */
 KRC_API int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *offsets,
                                   const krc_options *options, krc_lag_list **lags,
                                   krc_error *error) KRC_MUST_USE;
 
-/* ---- Plans: reset and import --------------------------------------------------------------- */
+/* ---- Resets and imports --------------------------------------------------------------------- */
 
+/* Plan changes to the offsets of groups, and apply them. */
+
+/* The status of a change in a plan.  The values after KRC_CHANGE_APPLIED occur only in migrations
+ * and restores. */
 enum krc_change_status {
     KRC_CHANGE_PLANNED, /* krc_admin_apply will commit the new offset */
     KRC_CHANGE_APPLIED,
-    /* The following values occur only in migrations and restores. */
     KRC_CHANGE_APPLIED_EARLIER, /* an earlier run with the same report has applied it */
     KRC_CHANGE_NOT_FOUND,       /* there is no offset to commit: see the evidence */
     KRC_CHANGE_AHEAD,           /* the target's group is already ahead, and is not rewound */
@@ -445,7 +519,7 @@ struct krc_change {
     /* The requested offset, which differs from `new_offset` if it is outside the log. */
     int64_t wanted_offset;
     const char *warning; /* why an import was not checked, or a change is left out; or NULL */
-    const struct krc_migration *migration; /* NULL: the plan is not a migration */
+    const struct krc_migration *migration; /* NULL unless the plan is a migration */
     /* may grow: later versions can add fields here */
 };
 
@@ -453,27 +527,18 @@ struct krc_change {
  * source. */
 typedef struct krc_plan krc_plan;
 
+/* Returns the number of changes. */
 KRC_API size_t krc_plan_count(const krc_plan *plan);
+
+/* Returns the i-th change, or NULL after the last one. */
 KRC_API const struct krc_change *krc_plan_at(const krc_plan *plan, size_t i);
+
+/* Returns the change of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_change *krc_plan_find(const krc_plan *plan, const char *group,
                                                const char *topic, int32_t partition);
+
+/* Frees the plan, with all its rows and strings. */
 KRC_API void krc_plan_free(krc_plan *plan);
-
-/* These functions return the existing groups that the plan changes, and all their offsets before
- * the change.  A cluster's group that could not be read is listed with its error.  Both lists are
- * valid until the plan is freed.  Applying a migration reads the group again, so afterwards the
- * functions return newer lists. */
-KRC_API const krc_group_list *krc_plan_groups(const krc_plan *plan);
-KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
-
-/* False if a plan leaves a partition unchanged (not found, ahead or skipped), or a copy is
- * incomplete.  The command exits with status 3 then. */
-KRC_API bool krc_plan_is_complete(const krc_plan *plan);
-
-/* Adds a finding for each change that makes the plan incomplete or is uncertain.  It also adds
- * summary warnings, which name no partition.  If you apply the plan, call this function after
- * krc_admin_apply. */
-KRC_API void krc_findings_add_plan(krc_findings *findings, const krc_plan *plan);
 
 /* Where a reset moves a group. */
 enum krc_reset_target {
@@ -486,15 +551,16 @@ enum krc_reset_target {
 };
 
 /*
- * Plans a reset of the selected partitions (krc_options_select), or of all in which the group has
- * an offset.  An offset outside the log is replaced by the log's start or end.  An offset that
- * changes loses its metadata and leader epoch.  A negative time is before 1970, so -1 does not mean
- * "latest".
+ * Plans a reset of the selected partitions (krc_options_select), or of all partitions in which the
+ * group has an offset.  An offset outside the log is replaced by the log's start or end.  An offset
+ * that changes loses its metadata and leader epoch.  A negative time is before 1970, so -1 does not
+ * mean "latest".
+ *   - KRC_E_NOT_FOUND: the topic or partition does not exist, or there is nothing to reset.
+ *   - KRC_E_INVALID: KRC_TO_SHIFTED and KRC_TO_CURRENT need a committed offset.
+ *   - KRC_E_STATE: KRC_TO_EARLIEST, KRC_TO_LATEST and KRC_TO_TIME need logs; or the groups are in a
+ *     log directory.
  *
- * KRC_E_NOT_FOUND: no such topic or partition, or nothing to reset.  KRC_E_INVALID: KRC_TO_SHIFTED
- * and KRC_TO_CURRENT need a committed offset.  KRC_E_STATE: KRC_TO_EARLIEST, KRC_TO_LATEST and
- * KRC_TO_TIME need logs; or the groups are in a log directory.  Other errors as
- * krc_admin_fetch_offsets.
+ * The call can also fail like krc_admin_fetch_offsets.
  */
 KRC_API int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_target target,
                                  int64_t value, const krc_options *options, krc_plan **plan,
@@ -507,8 +573,10 @@ KRC_API int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_r
  *     reset  plan a reset to these offsets instead: all partitions must exist, and the rows' other
  *            fields are ignored
  *
- * KRC_E_INVALID: the list is empty.  The call also makes the checks of krc_admin_set_offsets,
- * except that a group may have members until the plan is applied.
+ *   - KRC_E_INVALID: the list is empty.
+ *
+ * The call also makes the checks of krc_admin_set_offsets, except that a group may have members
+ * until the plan is applied.
  */
 KRC_API int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
                                   const krc_options *options, krc_plan **plan,
@@ -516,10 +584,11 @@ KRC_API int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *of
 
 /*
  * Commits the planned changes, and updates their status.  `admin` is the handle that has made the
- * plan; for a migration, the target.  Checks and errors are those of krc_admin_set_offsets, and:
+ * plan; for a migration, the target.  It makes the same checks as krc_admin_set_offsets.  In
+ * addition:
  *
- *   - KRC_E_MISMATCH: a topic was recreated since the plan was made (going by metadata that is up
- *     to a second old).
+ *   - KRC_E_MISMATCH: a topic was recreated since the plan was made (according to metadata that is
+ *     up to a second old).
  *   - A reset fails with KRC_E_MISMATCH if somebody has committed one of its partitions since it
  *     was planned.
  *   - A migration checks again where the target is ahead, and appends to its report.
@@ -529,18 +598,45 @@ KRC_API int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *of
 KRC_API int krc_admin_apply(krc_admin *admin, krc_plan *plan, const krc_options *options,
                             krc_error *error) KRC_MUST_USE;
 
-/* ---- Migration ----------------------------------------------------------------------------- */
+/*
+ * Returns the existing groups that the plan changes.  A cluster's group that could not be read is
+ * listed with its error.  The list is valid until the plan is freed.  Applying a migration reads
+ * the groups again, so afterwards this function returns a newer list.
+ */
+KRC_API const krc_group_list *krc_plan_groups(const krc_plan *plan);
+
+/* Returns all offsets that the plan's groups had before the change.  The list is valid and updated
+ * like that of krc_plan_groups. */
+KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
+
+/* Returns false if the plan leaves a partition unchanged (not found, ahead or skipped), or if a
+ * copy is incomplete.  The command then exits with status 3. */
+KRC_API bool krc_plan_is_complete(const krc_plan *plan);
+
+/*
+ * Adds a finding for each change that makes the plan incomplete or is uncertain.  It also adds
+ * summary warnings, which name no partition.  If you apply the plan, call this function after
+ * krc_admin_apply.
+ */
+KRC_API void krc_findings_add_plan(krc_findings *findings, const krc_plan *plan);
+
+/* ---- Migration ------------------------------------------------------------------------------ */
+
+/* Move groups to a cluster that has copies of their topics, and undo such a move. */
 
 /* How certain the offset in the target is. */
 enum krc_verdict {
     KRC_VERDICT_NOT_FOUND,
     KRC_VERDICT_BY_TIMESTAMP, /* records may be read again; see also is_incomplete */
-    KRC_VERDICT_EXACT,        /* the offset of the very record that the group would read next */
+    KRC_VERDICT_EXACT,        /* the offset of exactly the record that the group would read next */
     KRC_VERDICT_SAME,         /* both sides have the same offsets; nothing was searched */
 };
-KRC_API const char *krc_verdict_name(enum krc_verdict verdict); /* "exact", "by timestamp", ... */
 
-/* What the search has found in a partition; docs/migrate/verdicts.md explains verdicts and counts. */
+/* Returns the name of a verdict, such as "exact" or "by timestamp". */
+KRC_API const char *krc_verdict_name(enum krc_verdict verdict);
+
+/* What the search has found in a partition; docs/migrate/verdicts.md explains verdicts and
+ * counts. */
 struct krc_migration {
     const char *topic;    /* the topic's name in the source */
     const char *to_topic; /* the topic's name in the target */
@@ -558,8 +654,8 @@ struct krc_migration {
     int64_t missing;    /* at least this many unread records are not in the copy */
     int64_t not_copied; /* unread records that come after the last copied record */
     int64_t extra;      /* records in the copy that the source does not deliver */
-    /* The group would skip unread records, the copy may lack unread records, or the copy is
-     * behind. */
+    /* The group would skip unread records, unread records may be missing from the copy, or the copy
+     * is behind. */
     bool is_incomplete;
     bool is_partial; /* there are more unread records than "unread-max" */
 
@@ -595,7 +691,7 @@ struct krc_migration {
 
 /*
  * Plans to move groups to copies of their topics, in which the records may have other offsets.
- * `offsets` has the groups' offsets in the source: all or some of the rows from
+ * `offsets` contains the groups' offsets in the source: all or some of the rows from
  * krc_admin_fetch_offsets.  Stop the consumers first, because offsets that they commit later are
  * not moved.  The `source` handle gets a note if a group has members, or if a transaction has a
  * newer offset pending.
@@ -628,18 +724,21 @@ struct krc_migration {
  *     window-ms          how far timestamps may go back within a log (default 120000)
  *     unread-max         how many unread records of a partition to compare (default 1000000)
  *
- * KRC_E_NOT_FOUND: no row has an offset.  KRC_E_INVALID: two topics or groups would have the same
- * name in the target, or a group in a cluster would have no name.  KRC_E_STATE: a handle has no
- * logs, or the target's groups are in a log directory.  KRC_E_MISMATCH: the file is not a report,
- * or the target's store belongs to another cluster.
+ *   - KRC_E_NOT_FOUND: no row has an offset.
+ *   - KRC_E_INVALID: two topics or groups would have the same name in the target, or a group in a
+ *     cluster would have no name.
+ *   - KRC_E_STATE: a handle has no logs, or the target's groups are in a log directory.
+ *   - KRC_E_MISMATCH: the file is not a report, or the target's store belongs to another cluster.
  */
 KRC_API int krc_admin_plan_migration(krc_admin *source, krc_admin *target,
                                      const krc_committed_list *offsets, const krc_options *options,
                                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
 
-/* Like krc_admin_plan_migration, for very many offsets.  It frees the list of offsets before the
+/*
+ * Like krc_admin_plan_migration, for very many offsets.  It frees the list of offsets before the
  * search, to make its memory available, and also frees it on failure.  It does not call
- * krc_admin_may_hide_groups. */
+ * krc_admin_may_hide_groups.
+ */
 KRC_API int krc_admin_plan_large_migration(krc_admin *source, krc_admin *target,
                                            krc_committed_list *offsets, const krc_options *options,
                                            krc_plan **plan, krc_error *error) KRC_MUST_USE;
@@ -656,20 +755,23 @@ KRC_API void krc_plan_print_json(const krc_plan *plan, FILE *out);
  *     KRC_CHANGE_APPLIED_EARLIER  the previous offset is already restored
  *     KRC_CHANGE_AHEAD            somebody has committed another offset since the migration
  *     KRC_CHANGE_SKIPPED          the group has members
- *     KRC_CHANGE_NOT_FOUND        the report lacks the previous offset, or the topic is gone
+ *     KRC_CHANGE_NOT_FOUND        the report has no previous offset, or the topic is gone
  *
  * krc_admin_apply checks these conditions again, and records the undo in the report.  Options:
  *
  *     only-group  a group to undo, by its name in the source; repeatable (default: all groups)
  *     force       also restore offsets that somebody has changed since the migration
  *
- * KRC_E_NOT_FOUND: the file does not exist, or it records no moved offset, at all or for a named
- * group.  KRC_E_MISMATCH: the file is not a report, or belongs to another target.
+ *   - KRC_E_NOT_FOUND: the file does not exist, or it records no moved offset, at all or for a
+ *     named group.
+ *   - KRC_E_MISMATCH: the file is not a report, or belongs to another target.
  */
 KRC_API int krc_admin_plan_undo(krc_admin *target, const char *report, const krc_options *options,
                                 krc_plan **plan, krc_error *error) KRC_MUST_USE;
 
-/* ---- Offsets outside Kafka ----------------------------------------------------------------- */
+/* ---- Offsets outside Kafka ------------------------------------------------------------------ */
+
+/* Translate the offsets in a file or a Spark checkpoint to those of a copied topic. */
 
 /*
  * Reads offsets from a file, from standard input ("-"), or from a Spark checkpoint directory.  It
@@ -681,6 +783,7 @@ KRC_API int krc_admin_plan_undo(krc_admin *target, const char *report, const krc
 KRC_API int krc_admin_read_offsets(krc_admin *admin, const char *path, const krc_options *options,
                                    krc_committed_list **offsets, krc_error *error) KRC_MUST_USE;
 
+/* An offset in the input, and its translation. */
 struct krc_translated {
     /* Where the offset is in the input, such as "line 2, column 7" or, in a Spark checkpoint,
      * "offsets/4, line 3, column 11". */
@@ -693,74 +796,100 @@ struct krc_translated {
 /* The offsets that a consumer resumes from, in the order of the input. */
 typedef struct krc_translation krc_translation;
 
+/* Returns the number of offsets. */
 KRC_API size_t krc_translation_count(const krc_translation *translation);
+
+/* Returns the i-th offset, or NULL after the last one. */
 KRC_API const struct krc_translated *krc_translation_at(const krc_translation *translation,
                                                         size_t i);
+
+/* Frees the translation, with all its rows and strings. */
 KRC_API void krc_translation_free(krc_translation *translation);
 
-/* A translation has output only if all offsets were found.  It is complete if, in addition, no
- * topic's copy is incomplete; otherwise the command exits with status 3. */
+/*
+ * Translates the offsets in a file for a copy of its topics.  It finds each offset's record in the
+ * target, as a migration does, and writes the input again with the target's offsets and topic names
+ * (docs/migrate/translate.md).  The input is anything that krc_admin_read_offsets reads, and is
+ * never changed.  `to` is created atomically, and may be NULL unless `from` is a directory.  An
+ * offset that is not found does not fail the call, so check krc_translation_is_complete.
+ *
+ * These options work as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets,
+ * no-json, ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are
+ * selected, the offsets of other topics stay unchanged.  The progress count restarts when krc
+ * translates the old batches of a Spark checkpoint.  With allow-beyond-end, an offset beyond the
+ * end of the source stands for that end, and a warning names the records that only the consumer
+ * has.
+ *   - KRC_E_INVALID: the input is wrong, and the message says where; or `to` exists.
+ *   - KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a checkpoint is damaged, or has an unknown version.
+ *   - KRC_E_BUSY: the checkpoint's query is running.
+ *   - KRC_E_TOO_LARGE: the input exceeds 64 MiB.
+ *   - KRC_E_NOT_FOUND: the input does not contain a selected topic.
+ *   - KRC_E_STATE: a handle has no logs.
+ */
+KRC_API int krc_admin_translate_file(krc_admin *source, krc_admin *target, const char *from,
+                                     const char *to, const krc_options *options,
+                                     krc_translation **translation, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Like krc_admin_translate_file, for a text of `len` bytes in memory.  krc_translation_text returns
+ * the result.
+ */
+KRC_API int krc_admin_translate_text(krc_admin *source, krc_admin *target, const char *text,
+                                     size_t len, const krc_options *options,
+                                     krc_translation **translation, krc_error *error) KRC_MUST_USE;
+
+/* Returns whether the translation has output, which requires that all offsets were found. */
 KRC_API bool krc_translation_has_output(const krc_translation *translation);
+
+/*
+ * Returns whether all offsets were found, and no topic's copy is incomplete.  Otherwise the command
+ * exits with status 3.
+ */
 KRC_API bool krc_translation_is_complete(const krc_translation *translation);
+
+/* Returns the translated text, or NULL if there is no output or the output is a directory. */
+KRC_API const char *krc_translation_text(const krc_translation *translation);
 
 /* Adds a finding for each offset that makes the translation incomplete or is uncertain.  It also
  * adds summary warnings, which name no partition. */
 KRC_API void krc_findings_add_translation(krc_findings *findings,
                                           const krc_translation *translation);
 
-/* Returns the translated text, or NULL if there is no output or the output is a directory. */
-KRC_API const char *krc_translation_text(const krc_translation *translation);
-
 /*
- * These functions translate the offsets in a file or a text for a copy of its topics.  They find
- * each offset's record in the target, as a migration does, and write the input again with the
- * target's offsets and topic names (docs/migrate/translate.md).  The input is anything that
- * krc_admin_read_offsets reads, and is never changed.  `to` is created atomically, and may be NULL
- * unless `from` is a directory.  An offset that is not found does not fail the call, so check
- * krc_translation_is_complete.
- *
- * These options work as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets,
- * no-json, ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are
- * selected, the offsets of other topics stay unchanged.  The progress count restarts when krc
- * translates the old batches of a Spark checkpoint.  With allow-beyond-end, an offset beyond the end of the
- * source stands for that end, and a warning names the records that only the consumer has.
- *
- * KRC_E_INVALID: the input is wrong, and the message says where; or `to` exists.  KRC_E_CORRUPT,
- * KRC_E_UNSUPPORTED: a checkpoint is damaged, or has an unknown version.  KRC_E_BUSY: the
- * checkpoint's query is running.  KRC_E_TOO_LARGE: the input exceeds 64 MiB.  KRC_E_NOT_FOUND: the
- * input lacks a selected topic.  KRC_E_STATE: a handle has no logs.
- */
-KRC_API int krc_admin_translate_file(krc_admin *source, krc_admin *target, const char *from,
-                                     const char *to, const krc_options *options,
-                                     krc_translation **translation, krc_error *error) KRC_MUST_USE;
-KRC_API int krc_admin_translate_text(krc_admin *source, krc_admin *target, const char *text,
-                                     size_t len, const krc_options *options,
-                                     krc_translation **translation, krc_error *error) KRC_MUST_USE;
-
-/*
- * These functions split krc_admin_translate_file into two steps, so that a program can choose
- * topics after it has seen the input.  The input's partitions are listed under the group "".
- * `from` must outlive the second step.  Free the translation even if the second step fails.
- * Repeating the second step returns KRC_E_STATE.
+ * Reads the input of a translation.  Together with krc_admin_translate, it splits
+ * krc_admin_translate_file into two steps, so that a program can choose topics after it has seen
+ * the input.  `from` must outlive the second step.  Free the translation even if the second step
+ * fails.
  */
 KRC_API int krc_translation_read(krc_translation **translation, const char *from,
                                  krc_error *error) KRC_MUST_USE;
+
+/* Returns the partitions of the input, listed under the group "". */
 KRC_API const krc_committed_list *krc_translation_partitions(const krc_translation *translation);
+
+/* Returns whether the input is a directory. */
 KRC_API bool krc_translation_is_directory(const krc_translation *translation);
+
+/* Translates what krc_translation_read has read.  Repeating the call returns KRC_E_STATE. */
 KRC_API int krc_admin_translate(krc_admin *source, krc_admin *target, krc_translation *translation,
                                 const char *to, const krc_options *options,
                                 krc_error *error) KRC_MUST_USE;
 
-/* ---- Comparing a copy ---------------------------------------------------------------------- */
+/* ---- Comparing a copy ----------------------------------------------------------------------- */
 
-/* The comparison of a partition with its copy; docs/migrate/verdicts.md explains the counts.  An
- * offset is -1 if there is no such record. */
+/* Compare topics with their copies, record by record. */
+
+/*
+ * The comparison of a partition with its copy; docs/migrate/verdicts.md explains the counts.  An
+ * offset is -1 if there is no such record.  Only the option "allow-cleanup" sets the fields after
+ * `is_sound`; the other counts include the records that it has excused.
+ */
 struct krc_comparison {
     const char *topic;    /* the topic's name in the source */
     const char *to_topic; /* the topic's name in the target */
     int32_t partition;
     bool is_equal; /* all records are equal, and neither `doubt` nor `error` is set */
-    bool is_in_source, is_in_target; /* a partition that a side lacks counts as empty */
+    bool is_in_source, is_in_target; /* a missing partition counts as empty */
 
     /* Each record of the source is counted in exactly one of the next five fields. */
     int64_t equal, changed, missing;
@@ -785,12 +914,11 @@ struct krc_comparison {
 
     /* The number of source offsets beyond the last stable offset, which are not compared. */
     int64_t undecided;
-    const char *doubt; /* why a side may lack records, such as a missing file; or NULL */
+    const char *doubt; /* why a side may be missing records, such as a missing file; or NULL */
     krc_error error;   /* why the comparison has ended early, unless the code is KRC_OK */
 
     /* `is_equal`, or the option "allow-cleanup" has excused every difference. */
     bool is_sound;
-    /* Only that option sets the following fields.  The counts above include the excused records. */
     bool is_behind;          /* the copier has not reached the end of the source */
     int64_t expired;         /* excused: the copy's first records, which the source has deleted */
     int64_t overdue;         /* excused: the source's first records, which it is due to delete */
@@ -803,8 +931,13 @@ struct krc_comparison {
 /* A list of comparisons, sorted by topic and partition. */
 typedef struct krc_comparison_list krc_comparison_list;
 
+/* Returns the number of comparisons. */
 KRC_API size_t krc_comparison_count(const krc_comparison_list *list);
+
+/* Returns the i-th comparison, or NULL after the last one. */
 KRC_API const struct krc_comparison *krc_comparison_at(const krc_comparison_list *list, size_t i);
+
+/* Frees the list, with all its rows and strings. */
 KRC_API void krc_comparison_list_free(krc_comparison_list *list);
 
 /*
@@ -822,13 +955,16 @@ KRC_API void krc_comparison_list_free(krc_comparison_list *list);
  *                    (docs/reference/migration.md).  Check `is_sound` instead of `is_equal`.  Each
  *                    partition is compared up to the end offsets seen when its turn comes
  *
- * KRC_E_STATE: a handle has no logs.  KRC_E_NOT_FOUND: the source lacks a selected topic, or has no
- * topics.  KRC_E_INVALID: two topics would have the same name in the target.
+ *   - KRC_E_STATE: a handle has no logs.
+ *   - KRC_E_NOT_FOUND: the source has no topics, or does not have a selected topic.
+ *   - KRC_E_INVALID: two topics would have the same name in the target.
  */
 KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_options *options,
                               krc_comparison_list **list, krc_error *error) KRC_MUST_USE;
 
-/* ---- Backup and restore -------------------------------------------------------------------- */
+/* ---- Backups -------------------------------------------------------------------------------- */
+
+/* Back up a cluster, check the backup, and repair it. */
 
 /*
  * Backs up a cluster, as krc backup does.  It saves the topics with their settings and group
@@ -891,11 +1027,15 @@ struct krc_backup_status {
  *
  *     max-age-ms  also require that a run has confirmed the newest restore point within this time
  *
- * KRC_E_NOT_FOUND: the location has no backup.  All other problems are reported in `*status`.
+ *   - KRC_E_NOT_FOUND: the location has no backup.
+ *
+ * All other problems are reported in `*status`.
  */
 KRC_API int krc_check_backup(const krc_config *config, const char *archive,
                              const krc_options *options, struct krc_backup_status **status,
                              krc_error *error) KRC_MUST_USE;
+
+/* Frees the result of krc_check_backup. */
 KRC_API void krc_backup_status_free(struct krc_backup_status *status);
 
 /*
@@ -928,9 +1068,9 @@ KRC_API int krc_repair(const krc_config *config, const char *archive, const krc_
  * why.  With `join`, the members of a group share one bucket, and each member saves the groups and
  * restore points of all `topics`.
  *
- * Returns the same count as krc_admin_save_groups.  A result above 0 means that the backup may lack
- * groups or settings or, with the property "strict", a proven restore point.  Lost offsets are
- * reported in the accounts that `result` gets.
+ * Returns the same count as krc_admin_save_groups.  A result above 0 means that the backup may be
+ * missing groups or settings or, with the property "strict", a proven restore point.  Lost offsets
+ * are reported in the accounts that `result` gets.
  *
  * The call can fail like krc_replay and krc_admin_save_groups.  KRC_E_INVALID: the format is not
  * KRC_REPLAY_SEGMENT, `join` is set without a bucket, `recover` is set, the source is not a
@@ -947,12 +1087,16 @@ KRC_API int krc_back_up(const krc_config *config, const krc_replay_options *opti
  * Returns the number of groups and topic configurations that the cluster refused to describe, and
  * names each in a note.  Without Describe on the cluster, brokers may hide groups, which adds one
  * to the count.
- *
- * KRC_E_STATE: the handle's groups are not in a cluster.  KRC_E_NOT_FOUND: a topic or the directory
- * does not exist.  KRC_E_BUSY: another process is saving to the directory.
+ *   - KRC_E_STATE: the handle's groups are not in a cluster.
+ *   - KRC_E_NOT_FOUND: a topic or the directory does not exist.
+ *   - KRC_E_BUSY: another process is saving to the directory.
  */
 KRC_API int krc_admin_save_groups(krc_admin *admin, const char *directory,
                                   const krc_options *options, krc_error *error) KRC_MUST_USE;
+
+/* ---- Restores ------------------------------------------------------------------------------- */
+
+/* Write a backup into a cluster, exactly once. */
 
 /* A partition of a restore. */
 struct krc_restored {
@@ -971,10 +1115,12 @@ struct krc_restored {
     /* may grow: later versions can add fields here */
 };
 
+/* The severity of a problem in a restore or an archive. */
 enum krc_severity {
     KRC_SEVERITY_WARNING,
-    KRC_SEVERITY_INCOMPLETE, /* the target will differ from the original; the command exits with 3 */
-    KRC_SEVERITY_OBSTACLE,   /* krc_admin_restore will not begin */
+    /* The target will differ from the original; the command exits with 3. */
+    KRC_SEVERITY_INCOMPLETE,
+    KRC_SEVERITY_OBSTACLE, /* krc_admin_restore will not begin */
 };
 
 /* A problem that has occurred, or that a plan predicts. */
@@ -988,21 +1134,14 @@ struct krc_restore_finding {
 /* The plan of a restore, and then its result; sorted by topic and partition. */
 typedef struct krc_restore krc_restore;
 
+/* Returns the number of partitions. */
 KRC_API size_t krc_restore_count(const krc_restore *restore);
+
+/* Returns the i-th partition, or NULL after the last one. */
 KRC_API const struct krc_restored *krc_restore_at(const krc_restore *restore, size_t i);
+
+/* Frees the restore, with all its rows and strings. */
 KRC_API void krc_restore_free(krc_restore *restore);
-
-/* These functions return the id and the time of the restore point that the option "point" has
- * chosen, or -1 if no restore point is used. */
-KRC_API int64_t krc_restore_point_id(const krc_restore *restore);
-KRC_API int64_t krc_restore_point_time_ms(const krc_restore *restore);
-
-/* The i-th finding, and the i-th saved offset of a group; NULL: there are no more.
- * krc_admin_restore appends findings, and sets the new offsets.  The changes of a group that is
- * left out have the reason in `warning`. */
-KRC_API const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *restore,
-                                                                 size_t i);
-KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restore, size_t i);
 
 /*
  * Plans to restore the committed records of a backup into the handle's cluster.  The plan covers
@@ -1035,7 +1174,7 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     history             which history of a truncated or recreated log to restore, counted from 1
  *                         (default: the newest)
  *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
- *     no-groups           restore no group's offsets
+ *     no-groups           do not restore group offsets
  *     allow-members       write a topic although members of a service on krc.sql would read it, and
  *                         save its records again; otherwise krc_admin_restore fails with KRC_E_BUSY
  *     drop-metadata       commit the groups' offsets without their metadata
@@ -1045,10 +1184,11 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     topic-prefix        a prefix for the names of all other topics in the target
  *     store               a SQLite file that records the progress, so that the next plan has fewer
  *                         records to compare
- *     standby             needs "store".  What the store has restored follows added partitions,
- *                         changed settings that delete no more, new full copies, and rewound groups
- *                         that nobody has moved in the target.  A topic that cannot follow gets the
- *                         finding "not-consistent", and the plan omits it and its groups' offsets
+ *     standby             keep a standby up to date, which needs "store".  For the topics that the
+ *                         store has restored, apply added partitions, changed settings that delete
+ *                         no more records, new full copies, and rewinds of groups that nobody has
+ *                         moved in the target.  A topic that cannot be updated gets the finding
+ *                         "not-consistent", and the plan omits it and its groups' offsets
  *     force               accept settings that delete records or replace timestamps, and rewind
  *                         groups that are ahead
  *     transactional-id-prefix  each topic's transactional id is this prefix and the topic's name
@@ -1058,10 +1198,11 @@ KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restor
  *     stay-connected      keep the plan's connections open for krc_admin_restore.  You must then
  *                         run the restore, or free the plan, before you close the handle
  *
- * KRC_E_CORRUPT: the backup is damaged; the message names the file, and the byte or line.
- * KRC_E_UNSUPPORTED: the backup does not have the records' original bytes.  KRC_E_NOT_FOUND: the
- * input does not exist, or lacks a named topic.  KRC_E_STATE: the handle's groups are not in a
- * cluster.  KRC_E_MISMATCH: the store was not written by a restore.
+ *   - KRC_E_CORRUPT: the backup is damaged; the message names the file, and the byte or line.
+ *   - KRC_E_UNSUPPORTED: the backup does not have the records' original bytes.
+ *   - KRC_E_NOT_FOUND: the input does not exist, or does not contain a named topic.
+ *   - KRC_E_STATE: the handle's groups are not in a cluster.
+ *   - KRC_E_MISMATCH: the store was not written by a restore.
  */
 KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options,
                                    krc_restore **restore, krc_error *error) KRC_MUST_USE;
@@ -1073,31 +1214,51 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
  * The progress function gets the partitions between transactions.
  *
  * A standby is a cluster that is restored again after each backup.  If the plan finishes a
- * standby's interrupted restore, the call goes on to restore the newest restore point, whose
+ * standby's interrupted restore, the call then also restores the newest restore point, whose
  * partitions, changes and id then replace the plan's.  If the plan was made with a filter, pass the
  * filter to this call too; otherwise a finding says that the restore is incomplete.
- *
- * KRC_E_STATE: the plan has a finding of KRC_SEVERITY_OBSTACLE.  KRC_E_MISMATCH, KRC_E_BUSY:
- * somebody else has written to a partition.  KRC_E_FENCED: another restore has taken over.
- * KRC_E_TOO_LARGE, KRC_E_REFUSED: a broker rejects a record.  KRC_E_TRUNCATED, KRC_E_RECREATED: the
- * target has lost records.
+ *   - KRC_E_STATE: the plan has a finding of KRC_SEVERITY_OBSTACLE.
+ *   - KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a partition.
+ *   - KRC_E_FENCED: another restore has taken over.
+ *   - KRC_E_TOO_LARGE, KRC_E_REFUSED: a broker rejects a record.
+ *   - KRC_E_TRUNCATED, KRC_E_RECREATED: the target has lost records.
  */
 KRC_API int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,
                               krc_error *error) KRC_MUST_USE;
 
-/* ---- Archives ------------------------------------------------------------------------------ */
+/*
+ * Returns the id of the restore point that the option "point" has chosen, or -1 if no restore point
+ * is used.
+ */
+KRC_API int64_t krc_restore_point_id(const krc_restore *restore);
+
+/* Returns the time of the chosen restore point, or -1 if no restore point is used. */
+KRC_API int64_t krc_restore_point_time_ms(const krc_restore *restore);
+
+/* Returns the i-th finding, or NULL after the last one.  krc_admin_restore appends further
+ * findings. */
+KRC_API const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *restore,
+                                                                 size_t i);
+
+/* Returns the i-th saved group offset, or NULL after the last one.  krc_admin_restore sets the new
+ * offsets.  If a group is left out, the `warning` of its changes gives the reason. */
+KRC_API const struct krc_change *krc_restore_change_at(const krc_restore *restore, size_t i);
+
+/* ---- Archives ------------------------------------------------------------------------------- */
 
 /*
- * These calls work on an archive.  They need no handle and no cluster, and the replay may be
- * running.  Only krc_prune and the option "save-result" change the archive.
- * `archive` is a replay's directory or "s3://BUCKET/PREFIX", in any format.  The configuration has
- * the interrupt function, the "s3.*" properties, and "archive.store.file" if the replay kept its
- * store elsewhere.  The calls work on the selected partitions, or on all partitions.
+ * List, verify and prune the files of an archive.  These calls need no handle and no cluster, and
+ * the replay may be running.  Only krc_prune and the option "save-result" change the archive.
  *
- * KRC_E_NOT_FOUND: no replay has written files there, or the archive lacks a selected topic or
- * partition.  KRC_E_CORRUPT, KRC_E_STORE: the manifest itself is damaged.
+ * `archive` is a replay's directory or "s3://BUCKET/PREFIX", in any format.  The configuration
+ * supplies the interrupt function, the "s3.*" properties, and "archive.store.file" if the replay
+ * kept its store elsewhere.  The calls work on the selected partitions, or on all partitions.
+ *   - KRC_E_NOT_FOUND: no replay has written files to this location, or the archive does not
+ *     contain a selected topic or partition.
+ *   - KRC_E_CORRUPT, KRC_E_STORE: the manifest itself is damaged.
  */
 
+/* Whether a committed file exists. */
 enum krc_presence {
     KRC_PRESENCE_PRESENT, /* the file exists, and may be longer than its committed size */
     /* The file is committed, and this run or the next will give it its final name. */
@@ -1105,7 +1266,9 @@ enum krc_presence {
     KRC_PRESENCE_MISSING, /* the file was moved or deleted */
     KRC_PRESENCE_SHORT,   /* the file has fewer bytes than were committed */
 };
-KRC_API const char *krc_presence_name(enum krc_presence presence); /* "present", "staged", ... */
+
+/* Returns the name of a value, such as "present" or "staged". */
+KRC_API const char *krc_presence_name(enum krc_presence presence);
 
 /* A file that a replay has committed. */
 struct krc_archive_file {
@@ -1127,15 +1290,15 @@ struct krc_archive_file {
 /* A list of files, sorted by topic, partition, history and first offset. */
 typedef struct krc_archive_file_list krc_archive_file_list;
 
+/* Returns the number of files. */
 KRC_API size_t krc_archive_file_count(const krc_archive_file_list *files);
+
+/* Returns the i-th file, or NULL after the last one. */
 KRC_API const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *files,
                                                            size_t i);
-KRC_API void krc_archive_file_list_free(krc_archive_file_list *files);
 
-/* Returns the i-th reason why the list is incomplete, or NULL after the last reason.  A warning
- * means that files may be missing from the list; a higher severity means that they are missing. */
-KRC_API const struct krc_restore_finding *
-krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
+/* Frees the list, with all its rows and strings. */
+KRC_API void krc_archive_file_list_free(krc_archive_file_list *files);
 
 /*
  * Lists the files of an archive without reading them, as krc files does.  Check the result's
@@ -1147,6 +1310,11 @@ krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
 KRC_API int krc_list_files(const krc_config *config, const char *archive,
                            const krc_options *options, krc_archive_file_list **files,
                            krc_error *error) KRC_MUST_USE;
+
+/* Returns the i-th reason why the list is incomplete, or NULL after the last reason.  A warning
+ * means that files may be missing from the list; a higher severity means that they are missing. */
+KRC_API const struct krc_restore_finding *
+krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
 
 /* A state of the saved topics and their groups, as krc_back_up has recorded it. */
 struct krc_restore_point {
@@ -1165,9 +1333,14 @@ struct krc_restore_point {
 /* A list of restore points, oldest first. */
 typedef struct krc_restore_point_list krc_restore_point_list;
 
+/* Returns the number of restore points. */
 KRC_API size_t krc_restore_point_count(const krc_restore_point_list *points);
+
+/* Returns the i-th restore point, or NULL after the last one. */
 KRC_API const struct krc_restore_point *krc_restore_point_at(const krc_restore_point_list *points,
                                                              size_t i);
+
+/* Frees the list, with all its rows and strings. */
 KRC_API void krc_restore_point_list_free(krc_restore_point_list *points);
 
 /* Lists the restore points that cover all selected partitions, as krc points does. */
@@ -1193,19 +1366,15 @@ struct krc_verified {
 /* The results of a verification, sorted by topic, partition and history. */
 typedef struct krc_verification krc_verification;
 
+/* Returns the number of verified histories. */
 KRC_API size_t krc_verification_count(const krc_verification *verification);
+
+/* Returns the i-th verified history, or NULL after the last one. */
 KRC_API const struct krc_verified *krc_verification_at(const krc_verification *verification,
                                                        size_t i);
+
+/* Frees the verification, with all its rows and strings. */
 KRC_API void krc_verification_free(krc_verification *verification);
-
-/* Returns the i-th finding, or NULL after the last one.  KRC_SEVERITY_OBSTACLE means that a file is
- * damaged, and KRC_SEVERITY_INCOMPLETE that something is or may be missing. */
-KRC_API const struct krc_restore_finding *
-krc_verification_finding_at(const krc_verification *verification, size_t i);
-
-/* Returns whether the verification has found nothing worse than warnings.  Returns false for
- * NULL. */
-KRC_API bool krc_verification_is_sound(const krc_verification *verification);
 
 /*
  * Verifies an archive, as krc verify does.  It reads all files, and checks them and the saved
@@ -1221,6 +1390,17 @@ KRC_API int krc_verify_archive(const krc_config *config, const char *archive,
                                const krc_options *options, krc_verification **verification,
                                krc_error *error) KRC_MUST_USE;
 
+/*
+ * Returns the i-th finding, or NULL after the last one.  KRC_SEVERITY_OBSTACLE means that a file is
+ * damaged, and KRC_SEVERITY_INCOMPLETE that something is or may be missing.
+ */
+KRC_API const struct krc_restore_finding *
+krc_verification_finding_at(const krc_verification *verification, size_t i);
+
+/* Returns whether the verification has found nothing worse than warnings.  Returns false for
+ * NULL. */
+KRC_API bool krc_verification_is_sound(const krc_verification *verification);
+
 /* What a prune expires in one history of a partition. */
 struct krc_pruned {
     const char *topic;
@@ -1234,16 +1414,14 @@ struct krc_pruned {
 /* A list of the histories in which files expire, sorted by topic, partition and history. */
 typedef struct krc_pruning krc_pruning;
 
+/* Returns the number of rows. */
 KRC_API size_t krc_pruning_count(const krc_pruning *pruning);
-KRC_API const struct krc_pruned *krc_pruning_at(const krc_pruning *pruning, size_t i);
-/* Returns the number of restore points that expire. */
-KRC_API size_t krc_pruning_points(const krc_pruning *pruning);
-KRC_API void krc_pruning_free(krc_pruning *pruning);
 
-/* Returns the i-th warning, or NULL after the last one.  The warnings say what is kept despite its
- * age, and which groups have not read the records that expire. */
-KRC_API const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruning *pruning,
-                                                                 size_t i);
+/* Returns the i-th row, or NULL after the last one. */
+KRC_API const struct krc_pruned *krc_pruning_at(const krc_pruning *pruning, size_t i);
+
+/* Frees the list, with all its rows and strings. */
+KRC_API void krc_pruning_free(krc_pruning *pruning);
 
 /*
  * Deletes the finished files whose records are all older than `before_ms`, as krc prune --execute
@@ -1262,14 +1440,25 @@ KRC_API const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruni
  *                    proven point before them.  A file expires only if it is below the log start
  *                    offsets of all points that are kept
  *
- * KRC_E_BUSY: another prune has changed the archive during this call.
+ *   - KRC_E_BUSY: another prune has changed the archive during this call.
  */
 KRC_API int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,
                       const krc_options *options, krc_pruning **pruning,
                       krc_error *error) KRC_MUST_USE;
 
-/* ---- Transactions -------------------------------------------------------------------------- */
+/* Returns the number of restore points that expire. */
+KRC_API size_t krc_pruning_points(const krc_pruning *pruning);
 
+/* Returns the i-th warning, or NULL after the last one.  The warnings say what is kept despite its
+ * age, and which groups have not read the records that expire. */
+KRC_API const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruning *pruning,
+                                                                 size_t i);
+
+/* ---- Transactions --------------------------------------------------------------------------- */
+
+/* Find open transactions, and abort hanging ones. */
+
+/* The state of a transaction in a partition. */
 enum krc_transaction_state {
     KRC_TRANSACTION_OPEN,
     KRC_TRANSACTION_COMMITTED,
@@ -1279,12 +1468,15 @@ enum krc_transaction_state {
      * if krc is not authorized to describe its transactional id. */
     KRC_TRANSACTION_HANGING,
 };
+
+/* Returns the name of a state, such as "open". */
 KRC_API const char *krc_transaction_state_name(enum krc_transaction_state state);
 
+/* A transactional id, as its coordinator describes it. */
 struct krc_transactional_id {
     const char *name;
     int32_t coordinator; /* the id of the coordinating broker */
-    const char *state;   /* Kafka's name: "Ongoing", "CompleteCommit", ...; NULL: not known */
+    const char *state;   /* Kafka's name: "Ongoing", "CompleteCommit", ...; NULL if unknown */
     int32_t timeout_ms;
     int64_t start_time_ms; /* when the id's open transaction began */
     /* may grow: later versions can add fields here */
@@ -1295,7 +1487,7 @@ struct krc_transaction {
     const char *topic;
     int32_t partition;
     enum krc_transaction_state state;
-    const struct krc_transactional_id *id; /* NULL: not known */
+    const struct krc_transactional_id *id; /* NULL if unknown */
     int64_t producer_id;
     int16_t producer_epoch;    /* the producer epoch of the transaction's newest batch */
     int32_t coordinator_epoch; /* from the producer's last marker; known only in a cluster */
@@ -1331,41 +1523,51 @@ struct krc_transaction_summary {
 /* Transactions that have not ended, partition by partition. */
 typedef struct krc_transaction_list krc_transaction_list;
 
+/* Returns the number of transactions. */
 KRC_API size_t krc_transaction_count(const krc_transaction_list *list);
+
+/* Returns the i-th transaction, or NULL after the last one. */
 KRC_API const struct krc_transaction *krc_transaction_at(const krc_transaction_list *list,
                                                          size_t i);
+
+/* Frees the list, with all its rows and strings. */
 KRC_API void krc_transaction_list_free(krc_transaction_list *list);
 
-/* These functions return the summary of the i-th examined partition, and the i-th error that kept
- * krc from finding a log directory's transactional ids.  They return NULL after the last entry. */
-KRC_API const struct krc_transaction_summary *
-krc_transaction_summary_at(const krc_transaction_list *list, size_t i);
-KRC_API const krc_error *krc_transaction_id_error_at(const krc_transaction_list *list, size_t i);
-
 /*
- * Lists the open transactions of the selected partitions, or of all.  A partition that cannot be
- * read does not fail the call: check the summaries.  The progress function also gets the ended
- * transactions of a log directory, in the order of their markers.  Option:
+ * Lists the open transactions of the selected partitions, or of all partitions.  A partition that
+ * cannot be read does not fail the call: check the summaries.  The progress function also gets the
+ * ended transactions of a log directory, in the order of their markers.  Option:
  *
  *     coordinators   for a log directory: HOST:PORT of its cluster, to ask for transactional ids
  *
- * KRC_E_STATE: the handle has no logs.  KRC_E_NOT_FOUND: no such topic.  KRC_E_UNSUPPORTED: a
- * broker is older than Kafka 3.0.
+ *   - KRC_E_STATE: the handle has no logs.
+ *   - KRC_E_NOT_FOUND: the topic does not exist.
+ *   - KRC_E_UNSUPPORTED: a broker is older than Kafka 3.0.
  */
 KRC_API int krc_admin_list_transactions(krc_admin *admin, const krc_options *options,
                                         krc_transaction_list **list, krc_error *error) KRC_MUST_USE;
 
+/* Returns the summary of the i-th examined partition, or NULL after the last one. */
+KRC_API const struct krc_transaction_summary *
+krc_transaction_summary_at(const krc_transaction_list *list, size_t i);
+
+/* Returns the i-th error that kept krc from finding a log directory's transactional ids, or NULL
+ * after the last one. */
+KRC_API const krc_error *krc_transaction_id_error_at(const krc_transaction_list *list, size_t i);
+
 /*
  * Aborts the hanging transaction that begins at `first_offset` in a cluster's partition, by writing
- * an abort marker.  The client needs the right to ALTER the cluster.  Options:
+ * an abort marker.  The client needs the Alter permission on the cluster.  Options:
  *
  *     dry-run       only check whether the transaction can be aborted
  *     include-open  abort the transaction even if it may still be active; its producer then loses
  *                   records without notice
  *
- * KRC_E_BUSY: the transaction may still be active; the message says why.  KRC_E_NOT_FOUND: no such
- * transaction is open.  KRC_E_STATE: the logs are not in a cluster.  After KRC_E_TIMEOUT and
- * KRC_E_IO, the transaction may or may not have been aborted.
+ *   - KRC_E_BUSY: the transaction may still be active; the message says why.
+ *   - KRC_E_NOT_FOUND: no such transaction is open.
+ *   - KRC_E_STATE: the logs are not in a cluster.
+ *
+ * After KRC_E_TIMEOUT and KRC_E_IO, the transaction may or may not have been aborted.
  */
 KRC_API int krc_admin_abort_transaction(krc_admin *admin, const char *topic, int32_t partition,
                                         int64_t first_offset, const krc_options *options,
