@@ -1,5 +1,5 @@
 /*
- * Members of a group count each record exactly once in PostgreSQL, also across its restarts.  totals.h
+ * Members of a group count each record exactly once in PostgreSQL, even across its restarts.  totals.h
  * has the handler, and saver/saver.h the loop.
  *
  *     member_postgres TOPIC postgresql://HOST/DB bootstrap.servers=HOST:PORT group.id=GROUP [NAME=VALUE]...

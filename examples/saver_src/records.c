@@ -270,7 +270,7 @@ void save_pending(saver *s)
         else if (s->failure == NO_FAILURE)
             record_loss(s, it->loss);
     }
-    if (first < s->pending_count)
+    if (first < s->pending_count) /* `pending` may be NULL */
         save_records(s, s->pending + first, s->pending_count - first);
     s->tried_count = s->pending_count;
     s->untried_bytes = 0;

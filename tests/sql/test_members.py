@@ -42,7 +42,7 @@ def members(count, properties, server, how, topics, handler, records=500):
 
 
 @pytest.mark.parametrize("how", ["subscribe", "classic", "consumer"])
-def test_only_a_deleted_topic_with_unread_records_is_a_loss(broker, empty, caplog, monkeypatch, how):
+def test_only_a_deleted_topic_with_unread_records_is_lost(broker, empty, caplog, monkeypatch, how):
     def handler(db, batches):
         db.execute("INSERT INTO saved VALUES (1)")
         if any(batch.topic == unread for batch in batches):

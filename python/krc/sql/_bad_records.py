@@ -65,7 +65,7 @@ class Outcome:
     bad: list[tuple[Position, str]] = field(default_factory=list)
     has_good: bool = False
     in_a_row: list[Position] = field(default_factory=list)  # since its last good record
-    suspects: int = 0  # if there are any, this is a rehearsal
+    is_rehearsal: bool = False
     suspects_in_a_row: int = 0
     last_straw: tuple[Exception, str] | None = None  # the error that has reached a limit, and why
 
@@ -130,7 +130,7 @@ class BadRecords:
                 index = self._try(calls, search, search.part_at(index), outcome)
             if outcome.suspects_in_a_row >= FIRST_SUSPECTS_MAX and not is_repetition:
                 break
-        if outcome.suspects:
+        if outcome.is_rehearsal:
             raise BeginAgain
         if outcome.in_a_row and not outcome.has_good and self._must_wait(search.count):
             raise Postponed
@@ -145,7 +145,7 @@ class BadRecords:
         has_failed_before = part.start in search.bad
         search.note_failure(part, error)
         # In a rehearsal, a record may fail only because a suspect before it is missing.
-        is_proven = len(part) == 1 and not outcome.suspects
+        is_proven = len(part) == 1 and not outcome.is_rehearsal
         is_proven = is_proven and (has_failed_before or not is_refusal(error))
         if calls.savepoint is Savepoint.LOST:
             if is_proven:
@@ -156,7 +156,7 @@ class BadRecords:
         if is_proven:
             self._set_aside(calls, search.record_at(part.start), error, outcome)
         else:
-            outcome.suspects += 1
+            outcome.is_rehearsal = True
             outcome.suspects_in_a_row += 1
         return part.stop
 
@@ -168,7 +168,7 @@ class BadRecords:
         self._check_share(outcome, len(part))
 
     def _set_aside(self, calls: Calls, record: Record, error: Exception, outcome: Outcome) -> None:
-        if outcome.suspects:
+        if outcome.is_rehearsal:
             return
         if has_run_out_of_ids(calls.database, error):
             end_run(outcome, error, "the AUTO_INCREMENT column is exhausted: give it a larger type")
@@ -184,7 +184,7 @@ class BadRecords:
             self._check_share(outcome, 1)
 
     def _check_share(self, outcome: Outcome, added: int) -> None:
-        if self.share_max is None or self._last_error is None or outcome.suspects:
+        if self.share_max is None or self._last_error is None or outcome.is_rehearsal:
             return
         if excess := outcome.window.excess(self.share_max, added):
             why = (

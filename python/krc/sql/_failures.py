@@ -96,9 +96,9 @@ def driver_of(error: BaseException) -> Library | None:
 
 def cause_of(error: BaseException) -> Cause | None:
     """Returns None unless a driver has raised this exception."""
-    if not (driver := driver_of(error)) or not driver.cause_of:
-        return None
-    if (cause := driver.cause_of(error)) is Cause.EXHAUSTED:
+    driver = driver_of(error)
+    cause = driver.cause_of(error) if driver and driver.cause_of else None
+    if cause in (None, Cause.EXHAUSTED):
         return cause
     if is_named(error, "IntegrityError"):
         return Cause.DUPLICATE

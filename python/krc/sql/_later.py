@@ -27,9 +27,6 @@ class Waits:
     def is_paused(self, place: Place) -> bool:
         return place in self._waits and self._waits[place].resume_at is not None
 
-    def has_paused(self) -> bool:
-        return any(map(self.is_paused, self._waits))
-
     def begin(self, record: Record, row: Row, request: Exception, now: float) -> None:
         """Each record has `retry_seconds` of its own.  After those, this raises StoreError."""
         place = record.topic, record.partition

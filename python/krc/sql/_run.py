@@ -141,7 +141,7 @@ class Run:
         with progress.fetching:
             failure = self._gather()
         is_stopped = self.is_stopped()
-        has_ended = not progress.batches and self.consumer.ended and not self._waits.has_paused()
+        has_ended = not progress.batches and self.consumer.ended
         is_due = is_stopped or has_ended or time.monotonic() >= self._review_at
         self._save(is_due, failure)
         if is_due or progress.must_place:

@@ -22,7 +22,7 @@ class Window(NamedTuple):
         """Describes a share above the limit after the first of the `added` records that counts.
         Further good records can only lower it."""
         seen = max(self.seen - added + 1, SEEN_MIN)
-        count, size = sum(it > seen - WINDOW for it in self.bad), min(seen, WINDOW)
+        count, size = len(self.bad), min(seen, WINDOW)
         if seen <= self.seen and count / size > share_max:
             return f"{count} of the last {size} records have failed"
         return None

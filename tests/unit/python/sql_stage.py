@@ -160,8 +160,7 @@ class Reader(Client):
     def commit_exactly(self, offsets):
         self.stage.moment("copy")
         for place, offset in offsets.items():
-            if place in self.stage.ends:
-                self.stage.commit(place, *offset)
+            self.stage.commit(place, *offset)
 
     def unread(self):
         places = sorted((self.at.keys() & self.stage.ends) - self.failed - self.stage.leaderless)

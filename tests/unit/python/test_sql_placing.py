@@ -303,13 +303,17 @@ def test_another_clients_offsets_in_a_copy_are_never_taken_silently(stage, caplo
 
 @pytest.mark.parametrize(
     ("story", "warns"),
-    [("deleted", True), ("unsubscribed", True), ("still read", False), ("reset", False)],
+    [("deleted", True), ("unsubscribed", True), ("still read", False), ("reset", False)]
+    + [("grown", False)],
 )
 def test_a_look_at_a_topic_that_was_restored_under_a_new_name(stage, caplog, story, warns):
     stage.set_rows({A: 2, B: 2})
-    stage.create("u", 2)
+    stage.create("u", 2, 0)
     stage.commit(U, 1, "krc-reset" if story == "reset" else "")
-    if story in ("deleted", "reset"):
+    stage.commit(("u", 1), 0, "krc-reset")
+    if story == "grown":
+        stage.set_rows({U: 1})
+    if story in ("deleted", "reset", "grown"):
         stage.delete("t")
     stage.open(topics="u" if story == "unsubscribed" else ("t", "u")).run()
     assert stage.saved() == {U: [1]} and ('no longer reads, such as "t"' in caplog.text) == warns
@@ -538,10 +542,15 @@ def test_a_fetch_must_have_followed_a_slow_handler(stage, busy, last_fetch, is_l
         for place in (A, B) if is_revoked else ():
             stage.announce("REVOKED", place)
 
+    def wait():
+        stage.offsets.clear()  # unlike Kafka, the stage accepts offsets for a deleted topic
+        stage.later(2.5)
+
     fetched_at = []
     with_fetch_ages(stage, lambda _: stage.now - fetched_at[0]).at("handler", None, work)
-    review = lambda: (stage.produce(), stage.later(busy // 3 * 3))  # noqa: E731
-    stage.run(None, review, revoke, lambda: stage.later(2.5), *[stage.later] * 3)
+    stage.produce(B, -2)
+    stage.at("batch", None, None, stage.later if busy == 3 else None)  # a review follows `work`
+    stage.run(None, stage.produce, revoke, wait, *[stage.later] * 3)
     assert len(stage.losses()) == 2 * is_lost
 
 

@@ -10,11 +10,14 @@ from sql_stage import A, B, Batch, Connection, deadlock
 from test_sql_bad_records import Sorting, group
 from test_sql_transaction import ENDED, Server, of_driver, state
 
-from krc import errors
+from krc import Checkpoint, errors
 from krc.sql import TryLater
 from krc.sql._dialects import MYSQL
+from krc.sql._handler import Calls, Savepoint
+from krc.sql._later import Waits
 from krc.sql._progress import part_before
 from krc.sql._sequences import has_run_out_of_ids
+from krc.sql._tables import Row
 
 
 class Proving(Sorting):
@@ -93,10 +96,19 @@ def test_a_refusal_that_the_handler_hides_gets_its_second_attempt_too(stage):
     assert stage.sort().is_complete() and stage.count("forget") == 1
 
 
-def test_a_refusal_that_ends_the_transaction_is_tried_twice(stage):
+@pytest.mark.parametrize(("letters", "calls"), [("b", 2), ("bg", 4), ("bbg", None), ("rbg", None)])
+def test_a_refusal_that_ends_the_transaction_is_tried_twice(stage, letters, calls):
     stage.query("CREATE TABLE harsh (n NOT NULL ON CONFLICT ROLLBACK)")
-    stage.add("b").fail = lambda _: stage.db.execute("INSERT INTO harsh VALUES (NULL)")
-    assert stage.sort().is_complete() and stage.sizes == [1, 1]
+    stage.add(letters).fail = lambda _: stage.db.execute("INSERT INTO harsh VALUES (NULL)")
+    assert stage.sort().is_complete() and calls in (len(stage.sizes), None)
+
+
+def test_no_failure_in_a_rehearsal_is_final_even_if_it_ends_the_transaction(stage, monkeypatch):
+    def undo(calls, error, plain=Calls._undo):
+        return Savepoint.LOST if isinstance(error, KeyError) else plain(calls, error)
+
+    monkeypatch.setattr(Calls, "_undo", undo)
+    assert stage.add("rc").sort().is_complete()
 
 
 @pytest.mark.parametrize("limit", [20, None])
@@ -164,6 +176,7 @@ def small_window(monkeypatch):
         ("xgggggggggxx", None),
         ("tttttbT", "2 of the last 7"),
         ("rrrrrrx", None),
+        ("bbrgg", "2 of the last 5"),
     ],
 )
 def test_too_large_a_share_ends_the_run(stage, caplog, letters, excess, records):
@@ -182,8 +195,14 @@ def test_good_records_between_bad_ones_do_not_hide_their_share(stage, count, sha
     assert len(stage.aside()) == (0 if ends else count // 2)
 
 
+@pytest.mark.usefixtures("small_window")
+def test_a_rehearsal_does_not_count_for_the_share(stage):
+    assert stage.add("bggrrrrgb").sort(max_bad_share=0.25).is_complete()
+    assert stage.add("ggggggb").sort(max_bad_share=None).is_complete()
+
+
 def test_a_wrong_share(stage):
-    for share, kind in ("0.2", TypeError), (20, errors.InvalidError), (-0.1, errors.InvalidError):
+    for share, kind in ("0.2", TypeError), (1.1, errors.InvalidError), (-0.1, errors.InvalidError):
         with pytest.raises(kind, match="max_bad_share"):
             stage.sort(max_bad_share=share)
     assert stage.add("g").sort(max_bad_share=0).sort(max_bad_share=1).is_complete()
@@ -283,6 +302,46 @@ def test_a_record_may_wait_at_an_offset_that_recurs(stage):
     assert stage.saved() == {A: [1, 2], B: [0]} and len(stage.losses()) == 1
 
 
+@pytest.mark.parametrize("has_loss", [False, True])
+def test_the_records_and_losses_of_other_partitions_are_saved_meanwhile(stage, has_loss):
+    def lose():
+        stage.announce("LOST", B, 0, 1)
+        if has_loss:
+            stage.announce("LOST", A, 0, 1)
+
+    def check():
+        assert stage.saved() == ({B: [1, 2, 3]} | ({} if has_loss else {A: [0]}))
+        assert stage.losses() == [(*B, 0, 1, "lost")] and stage.commits == [True]
+
+    stage.add("gw").ends[B] = 4
+    stage.at("seek", None, lose)
+    stage.sort(check)
+
+
+def test_a_waiting_partition_is_no_backlog_for_a_first_bad_record(stage):
+    def handler(_db, batches):
+        for batch in batches:
+            raise ValueError if batch.partition else TryLater(batch[0])
+
+    stage.add("g").ends[B], stage.handler = 1, handler
+    assert stage.sort(None).aside() == [0] and stage.count("on_bad") == 1
+
+
+def test_a_wait_is_no_failed_commit_and_names_its_reason(stage, caplog):
+    def wait(record):
+        try:
+            raise KeyError("customer")
+        except KeyError:
+            raise TryLater(record)  # noqa: B904
+
+    caplog.set_level(logging.INFO, "krc")
+    stage.add("w").wait = wait
+    stage.at("idle", errors.RefusedError())
+    with pytest.raises(errors.RefusedError):
+        stage.open(stats=stage.stats).service.run(stage.handler)
+    assert not stage.commits and caplog.messages[0].endswith("after 'customer'")
+
+
 @pytest.mark.parametrize("event", ["REVOKED", "a deadlock"])
 def test_a_waiting_partition_may_be_lost(stage, event):
     def wait(record):
@@ -294,10 +353,11 @@ def test_a_waiting_partition_may_be_lost(stage, event):
     assert stage.sort(None, None).saved() == {A: [0] if event == "REVOKED" else [0, 1]}
 
 
-@pytest.mark.parametrize("change", [None, {"offset": 7}, {"partition": 1}])
+@pytest.mark.parametrize("change", [None, "text", {"offset": 7}, {"partition": 1}])
 def test_try_later_needs_a_record_of_the_transaction(stage, change):
     def wait(record):
-        raise TryLater(SimpleNamespace(**vars(record) | change)) if change else TryLater
+        other = SimpleNamespace(**vars(record) | change) if isinstance(change, dict) else change
+        raise TryLater(other) if other else TryLater
 
     stage.add("w").wait = wait
     with pytest.raises(TypeError, match="one of the handler's records"):
@@ -317,6 +377,20 @@ def test_a_failure_of_the_database_outranks_try_later():
 
     with pytest.raises(Exception, match="40P01"):
         Server().save(work)
+
+
+def test_the_pause_of_a_partition(caplog):
+    caplog.set_level(logging.INFO, "krc")
+    waits, row = Waits(9), Row(Checkpoint(0), "old")
+    record = SimpleNamespace(topic="t", partition=0, offset=5)
+    assert repr(TryLater("record")) == "TryLater('record')" and not waits.is_paused(A)
+    waits.begin(record, row, TryLater(), now=0)
+    assert waits.is_paused(A) and not waits.take_due(0.04, {A: row})
+    assert waits.take_due(0.05, {}) == [A] and not waits.is_paused(A) and not waits.take_due(1, {})
+    waits.begin(record, row, TryLater(), now=3)
+    assert waits.take_due(3, {A: Row(Checkpoint(6), "new")}) == [A] and not waits.is_paused(A)
+    assert [it.levelname for it in caplog.records] == ["INFO", "WARNING"]
+    assert caplog.messages[0].endswith("waits: TryLater")
 
 
 def test_a_batch_is_cut_before_the_record():

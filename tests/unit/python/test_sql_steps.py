@@ -289,6 +289,13 @@ def test_a_row_gets_three_chances_in_smaller_transactions(stage):
     assert stage.sizes == [2] * 4
 
 
+def test_a_single_record_gets_no_further_chance(stage):
+    stage.at("handler", *[lambda: (stage.later(), collision())] * 2)
+    with pytest.raises(errors.StoreError, match="retry_seconds"):
+        stage.run(records=1, retry_seconds=1)
+    assert stage.sizes == [1] * 2
+
+
 def test_a_message_names_six_partitions():
     none, six, seven = (names_of([("t", n) for n in range(count)]) for count in (0, 6, 7))
     assert not none and six.endswith("t-5: ") and seven.endswith("t-5 and 1 more: ")

@@ -23,7 +23,7 @@ static struct saver_options options;
 static atomic_bool stop;
 static int64_t now_ms = START_MS;
 static int polls, poll_max = 1000, batch_size = 1000, batches_out, commits, attempts, decoders;
-static int rollbacks;
+static int rollbacks, calls;
 static bool is_live; /* the logs do not end */
 static int stop_at_poll = 2000;
 static const char *epochs = "a"; /* the text of checkpoints */
@@ -276,6 +276,7 @@ static enum saver_result handle_letter(saver *s, const struct krc_batch_info *in
 {
     ck_assert_int_eq(insert(s, saver_text(record->key)), SAVER_QUEUED);
     (void)info, (void)unused;
+    calls++;
     switch (record->key.data[0]) {
     case 'B':
         return SAVER_BAD;
@@ -437,6 +438,7 @@ static const struct {
     {{"aEb"}, 0, 0, 1, "", "the handler has ended the transaction"},
     {{"x1"}, 0, 2, 0, "!1", "(at offset 1 of t-0); trying again\nset aside the bad record"},
     {{"a2bC2"}, 0, 0, 0, "a2bC2", ""},
+    {{"xxN"}, 1, 2, 1, "", "(at offset 1 of t-0); 2 records"},
     {{"222"}, 0, 2, 0, "222", ""},
     {{"a3b"}, 0, 0, 0, "a!b", "set aside the bad record at offset 1"},
     {{"Wbcd"}, 3, 0, 0, "W bc d", "wait; trying again"},
@@ -480,10 +482,11 @@ START_TEST(one_new_transaction_tries_all_refused_records_again)
 {
     static const struct {
         const char *log;
-        int rollbacks;
-    } cases[] = {{"abc", 0}, {"aBc", 0}, {"axbxxc", 1}, {"xBa", 1}};
+        int rollbacks, calls;
+    } cases[] = {{"abc", 0, 3}, {"aBc", 0, 6}, {"axbxxc", 1, 19}, {"xBa", 1, 8}};
     run(cases[_i].log, 0);
     ck_assert_int_eq(rollbacks, cases[_i].rollbacks);
+    ck_assert_int_eq(calls, cases[_i].calls);
 }
 END_TEST
 
@@ -504,6 +507,7 @@ static const struct {
     {{{500, "a"}, {101, "_"}}, "101 of the last 500 records"},
     {{{500, "aaaaB"}, {5, "aaaBa"}}, "the last one is at offset 503 of t-0"},
     {{{100, "a2"}}, NULL},
+    {{{25, "aB"}, {100, "2"}, {1, "x"}}, NULL},
 };
 
 START_TEST(too_large_a_share_of_bad_records_ends_the_run)
@@ -520,6 +524,14 @@ START_TEST(too_large_a_share_of_bad_records_ends_the_run)
     SAYS(said, shares[_i].said != NULL ? shares[_i].said : "");
     if (shares[_i].said != NULL && strlen(log) <= 500)
         SAVED("");
+}
+END_TEST
+
+START_TEST(a_share_of_0_or_1_sets_no_limit)
+{
+    static char log[101];
+    options.max_bad_share = _i;
+    run(memset(log, '_', 100), 0);
 }
 END_TEST
 
@@ -1127,7 +1139,7 @@ START_TEST(invalid_options_are_named)
     REFUSES(options.handle = handle_batch_of_letters, "set either `save` or `handle`");
     REFUSES((options.handle = handle_batch_of_letters, options.save = NULL), "`bad` needs `save`");
     REFUSES((options.db = NULL, options.database = ""), "path of the database is empty");
-    REFUSES(options.max_bad_share = 20, "between 0 and 1");
+    REFUSES(options.max_bad_share = 1.5, "between 0 and 1");
     REFUSES(options.max_bad_share = -1, "between 0 and 1");
     REFUSES(options.connected = use_many_values, "too many values");
     set("bootstrap.servers", "127.0.0.1:1");
@@ -1162,6 +1174,7 @@ int main(void)
     tcase_add_loop_test(tc, too_large_a_share_of_bad_records_ends_the_run, 0, COUNT(shares));
     tcase_add_loop_test(tc, a_repeated_transaction_records_its_loss_once, 0, 2);
     tcase_add_test(tc, other_temporary_failures_do_not_shrink_transactions);
+    tcase_add_loop_test(tc, a_share_of_0_or_1_sets_no_limit, 0, 2);
     tcase_add_test(tc, the_count_of_bad_records_spans_transactions);
     tcase_add_loop_test(tc, the_wait_for_a_good_record_outlasts_only_a_short_pause, 0, 5);
     tcase_add_loop_test(tc, a_changed_row_stops_the_transaction_and_is_followed, 0, COUNT(changes));
