@@ -36,7 +36,8 @@ NUMBERS = {"qty": 1, "cents": 2, "note": 3}
 
 
 def proto_schema(**fields):
-    lines = [f"optional {t.replace('long', 'sint64')} {n} = {NUMBERS[n]};" for n, t in fields.items()]
+    types = {name: kind.replace("long", "sint64") for name, kind in fields.items()}
+    lines = [f"optional {kind} {name} = {NUMBERS[name]};" for name, kind in types.items()]
     return f'syntax = "proto3"; message R {{ {" ".join(lines)} }}'
 
 
@@ -84,7 +85,8 @@ class Replay:
 
     def select(self, what, source=None):
         source = source or f"FROM read_parquet('{self.out}/t/*.parquet', union_by_name = true)"
-        return [row[0] for row in connect().sql(f'SELECT {what} {source} ORDER BY "offset"').fetchall()]
+        rows = connect().sql(f'SELECT {what} {source} ORDER BY "offset"').fetchall()
+        return [row[0] for row in rows]
 
 
 @pytest.mark.parametrize("change", CHANGES)
@@ -144,7 +146,8 @@ def test_a_key_file_beside_a_stored_layout(tmp_path):
         records = [Record(framed(1) + b"\0", it) for it in keys]
         logs = write_log(tmp_path / "logs", records, per_batch=1)
         decode = "--decode", f"key=bare-avro:{key}", "--decode", f"value=protobuf:{value}"
-        krc("replay", "-d", logs, "--to", tmp_path / "out", "--format=parquet", *decode, "--new-schema")
+        output = "--to", tmp_path / "out", "--format=parquet"
+        krc("replay", "-d", logs, *output, *decode, "--new-schema")
     assert Replay(tmp_path, "").select("key") == [{"a": 7, "b": None}, {"a": 7, "b": 7}]
 
 

@@ -25,6 +25,7 @@ COPIER = "new.producer.batch.size=4096\nsync.topic.configs.enabled=false\n"
 # Where each group is in each log, as a share of its offsets.
 GROUPS = {"billing": 1, "search": 0.97, "reports": 0.7, "audit": 0.4}
 BUSY = [name for name in TOPICS if name not in ("purged", "idle")]
+OVERTAKEN = "missing in the target|were deleted in the source"
 
 
 def for_all_topics(command):
@@ -112,13 +113,13 @@ class Operator:
             elif row["verdict"] == "not found":
                 self.reset(guide.TO_LOG_START, row)
             elif row["verdict"] != "exact":
-                is_covered = re.search("missing in the target|were deleted in the source|has read everything", row["evidence"])
+                is_covered = re.search(f"{OVERTAKEN}|has read everything", row["evidence"])
                 check("the guide covers the verdict", None if is_covered else repr(row))
         self.check_unread(self.old, self.new, may_lack=status == 3)
 
     def catch_up(self):
         for row in self.rows(guide.PLAN, 3):
-            if re.search("missing in the target|were deleted in the source|none of the records around", row["evidence"]):
+            if re.search(f"{OVERTAKEN}|none of the records around", row["evidence"]):
                 self.old.commit(row["group"], row["topic"], self.old.ends(row["topic"])[1])
 
     def check_lag(self):

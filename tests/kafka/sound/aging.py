@@ -36,10 +36,11 @@ class OldCluster:
         self.shop.init_transactions(PATIENCE)
 
     def send(self, topic, partition, keys, days=0, producer=None):
-        """Each letter is a key, and each value is unique."""
+        """Each letter is a key, and each value is unique.  Each record gets a batch of its own."""
         producer = self.plain if producer is None else producer
         for key in keys:
-            value = f"{topic}-{next(self.numbers)}".ljust(1000 * (topic == "clicks"), ".")
+            name = f"{topic}-{next(self.numbers)}".ljust(1000 * (topic == "clicks"), ".")
+            value = f'{{"id":"{name}","amount":1}}' if topic == "prices" else name
             stamp = int(time.time() * 1000 - days * DAY_MS)
             producer.produce(topic, value, key, partition, timestamp=stamp)
             assert producer.flush(PATIENCE) == 0
@@ -107,6 +108,11 @@ class OldCluster:
         for commits in True, False:
             self.begin_transaction()
             self.end_transaction(commits=commits)
+        for end in self.shop.commit_transaction, self.shop.abort_transaction:
+            for key in "aab":
+                self.shop.begin_transaction()
+                self.send("prices", 1, key, producer=self.shop)
+                end(PATIENCE)
         self.send("prices", 0, "abcabc", days=30)
         self.compact_prices()
         self.move("prices", 2)

@@ -1,4 +1,4 @@
-"""Prints values until SIGTERM, and logs warnings: consumer.py KIND ADDRESS PATTERN DATABASE."""
+"""Prints values until SIGTERM, and logs warnings: consumer.py KIND PROPERTIES PATTERN DATABASE."""
 
 import contextlib
 import logging
@@ -6,12 +6,14 @@ import signal
 import sqlite3
 import sys
 import threading
+from pathlib import Path
 
 import krc.confluent
 import krc.sql
 
-kind, address, pattern, database = sys.argv[1:]
-properties = {"bootstrap.servers": address, "group.id": kind, "auto.offset.reset": "earliest"}
+kind, file, pattern, database = sys.argv[1:]
+properties = dict(line.split("=", 1) for line in Path(file).read_text().splitlines())
+properties["group.id"] = kind
 
 
 def show(values):

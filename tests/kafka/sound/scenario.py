@@ -1,6 +1,8 @@
 """On an old but sound cluster, each kind of consumer and each guide's routine command succeeds
 without a warning.  Every new warning has to pass here.
 
+As in production, krc uses SASL_SSL, and has only a consumer's ACLs unless a job needs more.
+
 check.py runs this with the judges' Python.
 """
 
@@ -18,6 +20,8 @@ from common import KRC, attempt, check, run, same, summary
 from kafka import Broker, Helper, Node, free_ports
 from processes import PATIENCE, end_all, start, wait_until
 from ranges import export_ranges
+from security import LOG_DENIALS, Security, denials
+from taught import run_taught_programs
 
 ALL = f"^({'|'.join(TOPICS)})$"
 EXAMPLES = Path(KRC).parent / "examples"
@@ -28,9 +32,9 @@ NOTES = "^daemon: reading |: (assigned|revoked) by the group|an open transaction
 
 ALWAYS = """\
 topics {old}
-txns {old}
-watch {old} --once
-report {old} --html {dir}/report.html
+txns {operator}
+watch {operator} --once
+report {operator} --html {dir}/report.html
 offsets groups {old}
 offsets lag {old} -g billing --exact
 offsets lag {old} --all-groups
@@ -48,11 +52,11 @@ replay {old} -t {all} --to {dir}/lake --format parquet --portable --partition-by
 replay {old} -t {all} --to {dir}/archive --strict
 verify -d {dir}/archive --strict
 files {dir}/lake
-backup {old} --to {dir}/backup --keep 30d --full-every 7d
+backup {operator} --to {dir}/backup --keep 30d --full-every 7d
 status {dir}/backup --max-age 7h
 points {dir}/backup
 verify -d {dir}/backup --save-result --strict
-repair {dir}/backup {old} --strict
+repair {dir}/backup {operator} --strict
 prune {dir}/backup --keep 30d --execute --strict
 read -d {dir}/backup -o @-1h --count --strict
 restore -d {dir}/backup {new} --exclude wide --standby --store {dir}/standby.db --as-it-was \
@@ -60,8 +64,8 @@ restore -d {dir}/backup {new} --exclude wide --standby --store {dir}/standby.db 
 """
 WITHOUT_OPEN_TRANSACTIONS = """\
 replay {old} -t {all} --to {dir}/hour-{night} -o @-1h --until @now --strict
-compare {old} -t {all} --to-log-dir {dir}/archive --allow-cleanup
-compare {old} {narrow} {new} --allow-cleanup
+compare {operator} -t {all} --to-log-dir {dir}/archive --allow-cleanup
+compare {operator} {narrow} {new} --allow-cleanup
 offsets migrate {old} -g billing {new} --strict
 """
 
@@ -105,31 +109,50 @@ class Service:
         check(f"{self.name}, warnings", "\n".join(warnings[:5]) or None)
 
 
-def list_services(folder, address):
+def list_services(folder, address, security):
     properties = f"bootstrap.servers={address}", "auto.offset.reset=earliest"
+    properties += security.properties("app")
     (file := folder / "daemon.properties").write_text("\n".join(properties))
+    file.chmod(0o600)
     script = sys.executable, "-B", Path(__file__).with_name("consumer.py")
-    read = KRC, "read", "-qb", address, "-t", ALL, "--strict", "-gcommand", "--join"
+    read = KRC, "read", "-qF", file, "-t", ALL, "--strict", "-gcommand", "--join"
     daemon = EXAMPLES / "daemon", folder / "daemon.db", file, ALL
     return [
         Service(folder, "c", EXAMPLES / "member", ALL, *properties, "group.id=c", notes=NOTES),
         Service(folder, "daemon", *daemon, notes=NOTES),
         Service(folder, "command", *read),
         *(
-            Service(folder, kind, *script, kind, address, ALL, folder / "sql.db")
+            Service(folder, kind, *script, kind, file, ALL, folder / "sql.db")
             for kind in ("python", "confluent", "sql")
         ),
     ]
 
 
 class Story:
-    def __init__(self, folder, cluster, standby):
+    def __init__(self, folder, cluster, standby, security, address):
         self.folder, self.cluster, self.standby = folder, cluster, standby
-        self.services = list_services(folder, cluster.address)
+        self.security, self.address = security, address
+        self.services = list_services(folder, address, security)
+
+    def flags(self, user):
+        return f"-b {self.address} -F {self.security.file(user)}"
+
+    def read_plainly(self, nodes):
+        """Each denied request is a line in the brokers' audit log.  Small fetches hide evidence."""
+        for more in "", "-Xmax.partition.fetch.bytes=1":
+            before = len(denials(nodes, "reader"))
+            self.run_commands(f"read {self.flags('reader')} -t {ALL} -e --strict {more}", "plain")
+            lines = denials(nodes, "reader")[before:]
+            counts = {topic: sum(f":{topic} " in line for line in lines) for topic in TOPICS}
+            is_modest = max(counts.values()) == counts["prices"] == 1
+            is_modest &= len(lines) == sum(counts.values())
+            complaint = None if is_modest else "\n".join(["", *lines])
+            check(f"denied requests of a read {more}", complaint)
 
     def run_commands(self, lines, night):
         words = {
-            "old": f"-b {self.cluster.address}",
+            "old": self.flags("app"),
+            "operator": self.flags("operator"),
             "new": f"--to-bootstrap-server {self.standby.bootstrap}",
             "narrow": " ".join(f"-t {topic}" for topic in TOPICS if topic != "wide"),
         }
@@ -158,8 +181,10 @@ class Story:
         for service in self.services:
             attempt(f"sound: {service.name}", service.stop_after, values)
 
-    def tell(self):
+    def tell(self, nodes):
         self.cluster.grow_old()
+        self.read_plainly(nodes)
+        run_taught_programs(self.folder, self.cluster, self.address, self.security.file("app"))
         with self.running_services():
             self.run_commands(ALWAYS + WITHOUT_OPEN_TRANSACTIONS, 1)
         self.cluster.pass_a_night()
@@ -178,15 +203,23 @@ class Story:
 
 
 def main(folder):
-    first, standby = (Broker(f"{folder}/{name}", more=SETTINGS) for name in ("1", "standby"))
+    security = Security(folder)
+    settings = SETTINGS + security.broker_settings()
+    first = Broker(f"{folder}/1", more=settings, listeners=["SECURE"])
+    standby = Broker(f"{folder}/standby", more=SETTINGS)
     standby.node.format[standby.node.format.index("-t") + 1] = "c3RhbmRieS1vZi1zb3VuZA"
-    voters, listeners = f"1@127.0.0.1:{first.controller}", {"PLAINTEXT": free_ports(1)[0]}
-    second = Node(f"{folder}/2", 2, "broker", voters, listeners, 1, more=SETTINGS)
+    listeners = dict(zip(("PLAINTEXT", "SECURE"), free_ports(2), strict=True))
+    voters = f"1@127.0.0.1:{first.controller}"
+    second = Node(f"{folder}/2", 2, "broker", voters, listeners, 1, more=settings)
+    for node in first.node, second:
+        node.command.insert(1, LOG_DENIALS)
     for step in Node.begin, Node.ready:
         for node in first.node, second, standby.node:
             step(node)
     with Helper(first.bootstrap, folder) as helper:
-        Story(folder, OldCluster(first.bootstrap, helper), standby).tell()
+        security.grant(helper)
+        cluster, address = OldCluster(first.bootstrap, helper), f"127.0.0.1:{first.ports['SECURE']}"
+        Story(folder, cluster, standby, security, address).tell([first.node, second])
     return summary()
 
 

@@ -38,8 +38,10 @@ int syncfs(int fd) { return flush(fd, SYS_syncfs); }
 
 def test_a_stop_waits_for_the_files_of_a_slow_disk(tmp_path):
     shim, out = tmp_path / "slow.so", tmp_path / "out"
-    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", shim], input=SLOW_DISK.encode(), check=True)
-    logs = write_log(tmp_path / "logs", [Record(b"v", None, TIME + i * 3_600_000) for i in range(70)])
+    build = "cc", "-shared", "-fPIC", "-xc", "-", "-o", shim
+    subprocess.run(build, input=SLOW_DISK.encode(), check=True)
+    records = [Record(b"v", None, TIME + hour * 3_600_000) for hour in range(70)]
+    logs = write_log(tmp_path / "logs", records)
     slow = os.environ | {"LD_PRELOAD": str(shim), "ASAN_OPTIONS": "verify_asan_link_order=0"}
     words = "-qd", logs, "--to", out, "--format=parquet", "--partition-by=hour"
     said = command("replay", *words, env=slow, status=1, text=True).stderr
