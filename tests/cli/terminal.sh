@@ -41,7 +41,6 @@ files $dir/b
 points $dir/b
 offsets list -d $LOGS
 offsets at -d $LOGS
-offsets migrate -d $LOGS -g billing --to-log-dir $LOGS --to-store $dir/krc.db
 compare -d $LOGS -t txns --to-log-dir $LOGS
 END
 

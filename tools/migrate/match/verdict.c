@@ -48,10 +48,10 @@ static int take_exact(struct migrating *g, const struct krc_search *s)
     g->copied_to = s->committed;
     return krc_conclude(
         g, KRC_VERDICT_EXACT, match->found,
-        "found the %s in the target%s; %d records before it and %d after it also match%s",
+        "found the %s in the target%s; %d record%s before it and %d after it also match%s",
         krc_window_has_record(&s->window) ? "next record" : "last processed record",
         match->is_unique ? "" : ", and told it from equal records by its neighbours", match->before,
-        match->after, timing(s));
+        match->before == 1 ? "" : "s", match->after, timing(s));
 }
 
 /* The copy begins after the next record. */
