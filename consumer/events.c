@@ -99,7 +99,7 @@ void krc_tell_urgent(krc *handle)
             krc_print_event(event);
     }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        a->untold_loss = -1;
+        a->has_untold_loss = false;
     handle->urgency = KRC_NOTHING_URGENT;
 }
 

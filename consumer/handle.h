@@ -88,8 +88,9 @@ struct krc_assigned_partition {
         int64_t offset, since_ms;
         int64_t noted;
     } held;
-    /* While the application may not know of a loss, timed commits stop at this offset.  It is 0 if
-     * they must not commit at all, and -1 if there is no such loss. */
+    /* While the application may not know of a loss, timed commits stop at its first offset.  That
+     * offset is 0 if the history has changed, so that they commit nothing. */
+    bool has_untold_loss;
     int64_t untold_loss;
     struct krc_partition_reading reading;
 

@@ -53,8 +53,9 @@ KRC_COLD static void hold_commits(struct krc_assigned_partition *assigned,
         return;
     if (loss->type == KRC_EVENT_TRUNCATED || loss->type == KRC_EVENT_RECREATED)
         assigned->untold_loss = 0;
-    else if (assigned->untold_loss < 0)
+    else if (!assigned->has_untold_loss)
         assigned->untold_loss = loss->from;
+    assigned->has_untold_loss = true;
 }
 
 static void on_event(void *arg, const struct krc_event *event,

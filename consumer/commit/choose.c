@@ -40,8 +40,8 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
     if (!rules.is_asked && assigned->krc->reader.hooks != NULL && !assigned->resumes)
         return nothing; /* krc_read does not let a look at a topic move the group */
     struct krc_choice choice = krc_work_choose(&assigned->work, rules);
-    return rules.is_asked || assigned->untold_loss < 0 ? choice
-                                                       : stop_before_loss(assigned, choice);
+    return assigned->has_untold_loss && !rules.is_asked ? stop_before_loss(assigned, choice)
+                                                        : choice;
 }
 
 /*

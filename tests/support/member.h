@@ -148,6 +148,9 @@ static inline krc_batch *next_batch(int32_t partition, int64_t first)
     ck_assert_int_eq(info.partition, partition);
     ck_assert_int_eq(krc_next(batch, &record), 1);
     ck_assert_int_eq(record.offset, first);
+    struct krc_record_spans *rest = calloc((size_t)info.records, sizeof *rest);
+    krc_batch_spans(batch, rest); /* or krc_done would warn of records that nobody has read */
+    free(rest);
     return batch;
 }
 
