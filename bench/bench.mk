@@ -55,7 +55,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
-BENCH_PARTS := headlines programs size sql bad-records decoding habits latency distance tiered connect archives restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -96,6 +96,10 @@ bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root
 bench-programs: $(BENCH_NEEDS) $(EXAMPLES) $(PEERS)/usual-loop judges ## the manual's programs on single records, beside the usual loop
 	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=tests/kafka:tests/formats \
 	    $(JUDGES)/bin/python -B bench/programs.py $(BENCH_OUT)
+
+.PHONY: bench-workers
+bench-workers: $(EXAMPLES) $(PACKAGE)/_lists.abi3.so brokers ## the manual's pools with slow records: the time to stop, and repeats
+	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/workers.py $(BENCH_OUT)
 
 .PHONY: bench-tiered
 bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that takes 100 ms for each read

@@ -32,6 +32,7 @@ from offsets import check_offsets
 from pool import check_pool
 from processes import end_all, start
 from python import check_python, check_registry, check_sql
+from reading import check_reading
 from refused import check_refused
 from restore import check_restore
 from restore_kills import check_restore_kills
@@ -89,6 +90,7 @@ SCENARIOS = {
     "groups": check_groups,
     "service": check_service,
     "pool": check_pool,
+    "reading": check_reading,
     "daemon": check_daemon,
     "advice": check_advice,
     "confluent": check_confluent,

@@ -1,6 +1,6 @@
 # Mutation testing: see README.md.  Only the library has AddressSanitizer's checks, to save time.
 
-WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit
+WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit consumer/read
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
 NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
 # Of the other modules, only the files below.  FILE chooses any other one.
