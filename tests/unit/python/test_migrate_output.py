@@ -23,8 +23,9 @@ def in_terminal(*words):
 
 def test_partitions_that_need_attention_come_last(tmp_path):
     for p in range(10):
-        write_log(tmp_path / "old", RECORDS, f"orders-{p}")
-        copied = {3: RECORDS[:70] + RECORDS[80:], 6: RECORDS[:20]}.get(p, RECORDS)
+        records = [Record(b"%d-%d" % (p, i), None, TIME + 1000 * i) for i in range(100)]
+        write_log(tmp_path / "old", records, f"orders-{p}")
+        copied = {3: records[:70] + records[80:], 6: records[:20]}.get(p, records)
         write_log(tmp_path / "new", copied, f"orders-{p}")
     source = "-d", tmp_path / "old", "--store", tmp_path / "old.db"
     krc("offsets", "import", *source, input="".join(f"orders,{p},50\n" for p in range(10)).encode())
