@@ -2,15 +2,15 @@
 
 B := $(BUILD)/bench
 PEERS := $(BUILD)/peers
-BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay wire krc_reader commits assign)
+BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay wire krc_reader krc_records commits assign)
 WHEEL := confluent-kafka==2.16.1
 JARS  := $(BROKERS)/$(NEWEST)/libs
 
 $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 $B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
-$B/krc_reader $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS) $(if $(filter wall,$*),-lssl -lcrypto)
+$B/krc_reader $B/krc_records $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc_reader-core: $B/krc_reader.o $(BUILD)/libkrc-core.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CORE_LIBS)
@@ -73,20 +73,22 @@ bench: $(BUILD)/krc $B/measure ## measures bench/RESULTS.md anew, as root; BENCH
 # What the headlines need is built once, so that the machine has to be quiet only while they are measured.
 READERS_NEED := $(BENCH_NEEDS) $(BEFORE_READER) $(PEERS)/rdkafka-wheel $(PEERS)/franz
 LOGS_MADE    := $B/logs.made$(BENCH_RECORDS)
-$(LOGS_MADE): $(addprefix bench/,headlines.py builds.py traffic.py generate.c) | $(READERS_NEED)
+$(LOGS_MADE): $(addprefix bench/,headlines.py builds.py production.py traffic.py generate.c) | $(READERS_NEED)
 	@rm -rf $B/logs* && mkdir $B/logs && $(BENCH_PYTHON) bench/headlines.py prepare && touch $@
 $B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
 	+@$(MAKE) -s wheel >&2
 	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
 
-.PHONY: $(addprefix bench-,prepare headlines quick traffic distance readers first latency folders regressions)
-bench-prepare bench-quick: $(READERS_NEED) $B/krc_reader-core $(LOGS_MADE)
+.PHONY: $(addprefix bench-,prepare headlines quick production traffic distance readers first latency folders regressions)
+bench-prepare bench-quick bench-production: $(READERS_NEED) $B/krc_reader-core $(LOGS_MADE)
 bench-prepare: $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
 	+@$(MAKE) -s static BUILD=build/static >&2
 bench-headlines: bench-prepare ## the README's tables, the core, the wheel and the static command
 	@$(BENCH_PYTHON) bench/headlines.py all $(BENCH_OUT)
 bench-quick: ## the same without Java, the wheel and the commands; BENCH_BEFORE=DIR compares two builds
 	@$(BENCH_PYTHON) bench/headlines.py quick
+bench-production: ## only its production traffic, and krc_read
+	@$(BENCH_PYTHON) bench/headlines.py production
 bench-traffic: $(READERS_NEED) ## more kinds of small batches, in C and Python
 	@$(BENCH_PYTHON) bench/traffic.py
 bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root

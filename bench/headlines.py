@@ -1,6 +1,7 @@
 """Measures the first sections of RESULTS.md and the tables of the README, in one run on one broker.
 
     headlines.py prepare    writes the broker's logs, which all later runs reuse
+    headlines.py production prints only the section on production traffic
     headlines.py quick      prints Markdown, without Java, kcat, the wheel and the static command
     headlines.py all        prints Markdown
 
@@ -15,6 +16,7 @@ from statistics import median
 sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka")
 
 import builds  # noqa: E402
+import production  # noqa: E402
 import traffic  # noqa: E402
 from certificates import Certificates  # noqa: E402
 from loaded import Broker  # noqa: E402
@@ -44,13 +46,11 @@ def prepare(work: str) -> None:
     os.symlink(LOGS, broker.logs)
     with broker:
         traffic.fill(broker)
-        broker.stop()  # so that the next start recovers no log
+        production.fill(broker)
 
 
 def measure_full_batches(broker: Broker, work: str, has_java: bool) -> Full:
     taken = {}
-    for _ in range(3):  # a new broker is slow until its compiler has finished
-        warm_up(readers(broker.bootstrap, FULL_BATCHES[PLAIN], [KRC]), work)
     for what, topic in FULL_BATCHES.items():
         names = [*RIVALS, *[JAVA] * (has_java and what == PLAIN)]
         commands = readers(broker.secure if what == TLS else broker.bootstrap, topic, names)
@@ -83,13 +83,14 @@ The peers are {", ".join(versions)}, and Kafka's own Java consumer.
 {table(["topic", "client", "CPU s", "its range", "wall s", "peak MB"], rows)}"""
 
 
-def readme_tables(full: Full, small: traffic.Costs) -> str:
+def readme_tables(served: production.Taken, full: Full, small: traffic.Costs) -> str:
     names = {JAVA: "Java client, with the start of its JVM"}
     first = [[names.get(name, name), f"{median(runs.cpu):.2f} s", f"{median(runs.peak):.0f} MB"]
              for name, runs in full[PLAIN].items() if name not in BEFORE]
     second = [[title, *(traffic.cell(small, key, name) for name in IN_README)]
               for key, title in SMALL_BATCHES.items()]
-    return (f"## Speed\n\n{table(['', 'CPU', 'memory'], first)}\n"
+    lead = [production.READ, production.BEST, production.USUAL, "franz-go"]
+    return (f"## Speed\n\n{production.seconds_table(served, lead)}\n{table(['', 'CPU', 'memory'], first)}\n"
             f"{table(['records in a batch', *IN_README.values()], second)}")
 
 
@@ -103,11 +104,20 @@ def changes(full: Full, small: traffic.Costs) -> str:
     return table(["job", "before", "now", "change"], rows)
 
 
-def measure(work: str, is_whole: bool) -> None:
+def measure(work: str, scope: str) -> None:
+    is_whole = scope == "all"
     broker = Broker(f"{work}/broker", {}, Certificates(f"{work}/certificates").path("server.pem"))
     os.symlink(LOGS, broker.logs)
     broker.begin()
     broker.ready()
+    for _ in range(3):  # a new broker is slow until its compiler has finished
+        warm_up(readers(broker.bootstrap, FULL_BATCHES[PLAIN], [KRC]), work)
+    served = production.measure(broker, work, ROUNDS)
+    print(production.section(served, ROUNDS), flush=True)
+    if scope == "production":
+        if BEFORE:
+            print(changes(served, {}), file=sys.stderr)
+        return
     full = measure_full_batches(broker, work, is_whole)
     print(full_batch_section(full), flush=True)
     others = [traffic.WHEEL] * is_whole + [it for it in traffic.READERS if it.endswith("before")]
@@ -116,15 +126,15 @@ def measure(work: str, is_whole: bool) -> None:
     print(builds.core_section(broker.bootstrap, work, 2 * ROUNDS + 1), flush=True)
     if is_whole:
         print(builds.command_section(broker.bootstrap, work, ROUNDS))
-        print(readme_tables(full, small))
+        print(readme_tables(served, full, small))
     if BEFORE:
-        print(changes(full, small), file=sys.stderr)
+        print(changes(served | full, small), file=sys.stderr)
     broker.stop()
 
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(dir=IN_MEMORY) as folder:
         try:
-            prepare(folder) if sys.argv[1] == "prepare" else measure(folder, sys.argv[1] == "all")
+            prepare(folder) if sys.argv[1] == "prepare" else measure(folder, sys.argv[1])
         finally:
             end_all()

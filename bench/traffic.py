@@ -52,10 +52,10 @@ if before := os.environ.get("BENCH_BEFORE"):
                 "krc.Consumer before": in_python(f"{before}/python", "unmerged")}
 
 
-def send(producer: Producer, topic: str, partition: int) -> None:
-    value = b"".join(b'"field_%d":"%08x",' % (i, random.getrandbits(32)) for i in range(10))
+def send(producer: Producer, topic: str, partition: int, size: int = 200) -> None:
+    value = b"".join(b'"field_%d":"%08x",' % (i, random.getrandbits(32)) for i in range(size // 20))
     headers = [("traceparent", random.randbytes(27).hex()), ("type", "order"), ("source", "shop")]
-    producer.produce(topic, value[:200], random.randbytes(8).hex(), partition, headers=headers)
+    producer.produce(topic, value[:size], random.randbytes(8).hex(), partition, headers=headers)
 
 
 def produce(servers: str, topic: str, size: int, codec: str, records: int = SAMPLE) -> None:

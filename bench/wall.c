@@ -4,11 +4,14 @@
  * the minimal loop.  Only the receiving process is measured.
  *
  *     wall SEGMENT...
- *     wall -b PORT TOPIC     gets the pieces from a broker on loopback instead, with Fetch requests
- *     wall -f PORT TOPIC     and follows the topic until it is killed
+ *     wall -b PORT TOPIC [PARTITIONS]   gets the pieces from a broker on loopback, with Fetch requests
+ *     wall -f PORT TOPIC                and follows the topic until it is killed
+ *
+ * With BENCH_CA in the environment, it uses TLS with the broker, and trusts that CA.
  */
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <openssl/ssl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +26,7 @@
 #include "bench/decode.h"
 #include "kafka/records/codec.h"
 
-enum { READ_BYTES = 1 << 20, BATCH_MAX = 1 << 20 };
+enum { READ_BYTES = 1 << 20, BATCH_MAX = 1 << 20, TLS_READ_BYTES = 256 << 10 };
 
 static uint8_t buffer[BATCH_MAX + READ_BYTES];
 
@@ -101,38 +104,88 @@ static uint8_t *put(uint8_t *to, int bytes, int64_t value)
     return to;
 }
 
-/* Fetch, version 4, of partition 0 with read_uncommitted. */
-static void send_fetch(int to, struct krc_bytes topic, int64_t offset)
+struct broker {
+    int fd, low_water;
+    SSL *tls; /* or NULL */
+    /* The socket will deliver at least so many bytes of TLS in all. */
+    uint64_t promised;
+};
+
+static SSL *start_tls(int fd, const char *authority)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+    if (context == NULL || SSL_CTX_load_verify_locations(context, authority, NULL) != 1)
+        die(authority);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+    SSL_CTX_set_read_ahead(context, 1);
+    SSL_CTX_set_default_read_buffer_len(context, TLS_READ_BYTES);
+    SSL *tls = SSL_new(context);
+    if (tls == NULL || SSL_set_fd(tls, fd) != 1 || SSL_connect(tls) != 1)
+        die("TLS");
+    return tls;
+}
+
+static struct broker connect_broker(const char *port)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET,
+                                  .sin_port = htons((uint16_t)strtol(port, NULL, 10)),
+                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    const char *authority = getenv("BENCH_CA");
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0)
+        die("connect");
+    return (struct broker){fd, 1, .tls = authority != NULL ? start_tls(fd, authority) : NULL};
+}
+
+/* Fetch, version 4, of one partition with read_uncommitted. */
+static void send_fetch(struct broker *to, struct krc_bytes topic, int partition, int64_t offset)
 {
     uint8_t *p = put(put(buffer + 4, 2, 1), 2, 4);                /* API, version */
     p = put(put(put(p, 4, 0), 2, -1), 4, -1);                     /* correlation, client, replica */
     p = put(put(put(put(p, 4, 500), 4, 1), 4, READ_BYTES), 1, 0); /* wait, min, max, isolation */
     p = put(put(p, 4, 1), 2, (int64_t)topic.len);                 /* one topic */
     p = mempcpy(p, topic.data, topic.len);
-    p = put(put(put(put(p, 4, 1), 4, 0), 8, offset), 4, READ_BYTES); /* one partition */
-    put(buffer, 4, p - buffer - 4);
-    if (send(to, buffer, (size_t)(p - buffer), 0) != p - buffer)
+    p = put(put(put(put(p, 4, 1), 4, partition), 8, offset), 4, READ_BYTES); /* one partition */
+    int len = (int)(p - buffer);
+    put(buffer, 4, len - 4);
+    if (to->tls != NULL)
+        to->promised = BIO_number_read(SSL_get_rbio(to->tls));
+    if ((to->tls != NULL ? SSL_write(to->tls, buffer, len)
+                         : send(to->fd, buffer, (size_t)len, 0)) != len)
         die("send");
 }
 
-static void receive(int from, size_t len)
+/* Like MSG_WAITALL, a low-water mark spares the process from waking for each TLS record. */
+static void decrypt(struct broker *from, size_t len)
 {
-    if (len > sizeof buffer || recv(from, buffer, len, MSG_WAITALL) != (ssize_t)len)
+    from->promised += len;
+    for (size_t at = 0, n; at < len; at += n) {
+        int64_t owed = (int64_t)(from->promised - BIO_number_read(SSL_get_rbio(from->tls)));
+        int low_water = (int)krc_greatest(1, krc_least(owed, TLS_READ_BYTES / 2));
+        if (low_water != from->low_water)
+            setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
+        from->low_water = low_water;
+        if (SSL_read_ex(from->tls, buffer + at, len - at, &n) != 1)
+            die("SSL_read");
+    }
+}
+
+static void receive(struct broker *from, size_t len)
+{
+    if (len > sizeof buffer)
+        abort();
+    if (from->tls != NULL)
+        decrypt(from, len);
+    else if (recv(from->fd, buffer, len, MSG_WAITALL) != (ssize_t)len)
         die("recv");
 }
 
-static void read_broker(struct decoder *decoder, const char *port, struct krc_bytes topic,
-                        bool follows)
+static void read_partition(struct decoder *decoder, struct broker *from, struct krc_bytes topic,
+                           int partition, bool follows)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons((uint16_t)strtol(port, NULL, 10)),
-                                  .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const uint8_t *error = buffer + 26 + topic.len; /* then the high watermark; last, the size */
-    int from = socket(AF_INET, SOCK_STREAM, 0);
-    if (connect(from, (struct sockaddr *)&address, sizeof address) != 0)
-        die("connect");
     for (int64_t offset = 0, end = 1; follows || offset < end;) {
-        send_fetch(from, topic, offset);
+        send_fetch(from, topic, partition, offset);
         receive(from, (size_t)(error - buffer) + 26);
         size_t len = krc_be32(error + 22);
         if (krc_be16(error) != 0 || (len == 0 && !follows))
@@ -151,10 +204,13 @@ int main(int argc, char **argv)
     if (argc < 2)
         return 2;
     struct decoder decoder = {.codecs = krc_codecs_new()};
-    if (argc == 4 && argv[1][0] == '-')
-        read_broker(&decoder, argv[2], krc_bytes_of(argv[3]), argv[1][1] == 'f');
-    else
+    if (argc >= 4 && argv[1][0] == '-') {
+        struct broker broker = connect_broker(argv[2]);
+        for (int i = 0; i < (argc > 4 ? strtol(argv[4], NULL, 10) : 1); i++)
+            read_partition(&decoder, &broker, krc_bytes_of(argv[3]), i, argv[1][1] == 'f');
+    } else {
         read_files(&decoder, argv + 1);
+    }
     checksum_print(&decoder.checksum, 1);
     krc_buffer_free(&decoder.scratch);
     krc_codecs_free(decoder.codecs);

@@ -1,6 +1,6 @@
 /*
- * The same with librdkafka, its defaults, and what it has for the least time a message (of its
- * callback, batch and poll interfaces the callback's takes the least, poll's twice that):
+ * The same with librdkafka and its defaults.  It uses the callback interface, which usually takes the
+ * least time, unless BENCH_INTERFACE is "poll", "batch" or "event".
  *
  *     rdkafka                                         says which librdkafka it is
  *     rdkafka HOST:PORT TOPIC PARTITIONS [SECONDS]    as krc_reader
@@ -136,13 +136,53 @@ static void take_digest(rd_kafka_message_t *m, void *arg)
     reading->partitions->count++;
 }
 
+static void poll_one(rd_kafka_t *consumer, struct reading *reading)
+{
+    rd_kafka_message_t *m = rd_kafka_consumer_poll(consumer, 1000);
+    if (m != NULL) {
+        take(m, reading);
+        rd_kafka_message_destroy(m);
+    }
+}
+
+static void poll_batch(rd_kafka_queue_t *queue, struct reading *reading)
+{
+    rd_kafka_message_t *messages[1000];
+    ssize_t count = rd_kafka_consume_batch_queue(queue, 10, messages, 1000);
+    for (ssize_t i = 0; i < count; i++) {
+        take(messages[i], reading);
+        rd_kafka_message_destroy(messages[i]);
+    }
+}
+
+static void poll_event(rd_kafka_queue_t *queue, struct reading *reading)
+{
+    rd_kafka_event_t *event = rd_kafka_queue_poll(queue, 1000);
+    if (rd_kafka_event_type(event) == RD_KAFKA_EVENT_FETCH)
+        for (const rd_kafka_message_t *m; (m = rd_kafka_event_message_next(event)) != NULL;)
+            take((rd_kafka_message_t *)(uintptr_t)m, reading);
+    else if (event != NULL && rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__PARTITION_EOF)
+        reading->ended++;
+    else if (event != NULL)
+        die(rd_kafka_event_error_string(event));
+    rd_kafka_event_destroy(event);
+}
+
 static void read_all(rd_kafka_t *consumer, struct checksum *partitions, int count, bool digests)
 {
     struct reading reading = {.partitions = partitions};
     rd_kafka_queue_t *queue = rd_kafka_queue_get_consumer(consumer);
+    const char *chosen = getenv("BENCH_INTERFACE");
+    char interface = chosen != NULL ? chosen[0] : 'c';
     while (reading.ended < count)
-        if (rd_kafka_consume_callback_queue(queue, 1000, digests ? take_digest : take, &reading) <
-            0)
+        if (interface == 'p')
+            poll_one(consumer, &reading);
+        else if (interface == 'b')
+            poll_batch(queue, &reading);
+        else if (interface == 'e')
+            poll_event(queue, &reading);
+        else if (rd_kafka_consume_callback_queue(queue, 1000, digests ? take_digest : take,
+                                                 &reading) < 0)
             die("consume");
     rd_kafka_queue_destroy(queue);
     if (digests)

@@ -1,0 +1,129 @@
+"""Measures what services read: TLS, 12 partitions and records of 1 KB, in small batches."""
+import os
+import random
+from pathlib import Path
+from statistics import median
+from typing import NamedTuple
+
+import traffic
+from confluent_kafka import Producer
+from kafka import Helper
+from loaded import Broker
+from measure import BUILD, Runs, table
+from readers import BEFORE, KRC, READERS, Commands, Topic, in_turns, same_records, warm_up
+
+PARTITIONS, SAMPLE, VALUE_BYTES = 12, 1200, 1000
+READ, BARE, USUAL, BEST = "`krc_read`", "bare loop", "poll", "best"
+INTERFACES = USUAL, "batch", "callback", "event"
+PINNED = ", pinned"
+TITLES = {KRC: "krc, batches", READ: READ, BEST: "librdkafka's best", USUAL: "its usual poll loop",
+          "franz-go": "franz-go", BARE: BARE}
+
+
+class Job(NamedTuple):
+    topic: str
+    partitions: int
+    has_tls: bool
+
+
+class Sample(NamedTuple):
+    batch_records: int
+    codec: str
+    records: int
+
+
+TOPICS = {"kilo": Sample(1, "none", 120_000), "kilo-lz4": Sample(5, "lz4", 240_000)}
+JOBS = {"1 KB, 5 in a batch, lz4, TLS": Job("kilo-lz4", PARTITIONS, True),
+        "1 KB, 1 in a batch, TLS": Job("kilo", PARTITIONS, True),
+        "107 bytes, full batches, TLS": Job(Topic().name, 1, True),
+        "200 bytes, 1 in a batch": Job("one", traffic.PARTITIONS, False),
+        "107 bytes, full batches": Job(Topic().name, 1, False)}
+
+Taken = dict[str, dict[str, Runs]]
+
+
+def produce(servers: str, topic: str, sample: Sample) -> None:
+    producer = Producer({"bootstrap.servers": servers, "compression.type": sample.codec,
+                         "linger.ms": 1000})
+    producer.list_topics(topic)
+    for number in range(SAMPLE // sample.batch_records):
+        for _ in range(sample.batch_records):
+            traffic.send(producer, topic, number % PARTITIONS, VALUE_BYTES)
+        producer.flush()
+
+
+def fill(broker: Broker) -> None:
+    """Leaves the broker stopped."""
+    random.seed(0)
+    with Helper(broker.bootstrap, broker.folder) as helper:
+        for topic, sample in TOPICS.items():
+            helper("create", topic, PARTITIONS)
+            produce(broker.bootstrap, topic, sample)
+    broker.stop()
+    for topic, sample in TOPICS.items():
+        for partition in range(PARTITIONS):
+            traffic.repeat_log(Path(broker.logs, f"{topic}-{partition}"), sample.records // SAMPLE)
+
+
+def commands_for(broker: Broker, job: Job, work: str) -> Commands:
+    server = broker.secure if job.has_tls else broker.bootstrap
+    pin = ["taskset", "-c", str(max(os.sched_getaffinity(0)))]
+    readers = {KRC: READERS[KRC], **BEFORE, READ: [f"{BUILD}/bench/krc_records"],
+               "franz-go": READERS["franz-go"]}
+    for name in INTERFACES:
+        readers[name] = [f"BENCH_INTERFACE={name}", *READERS["librdkafka"]]
+        readers[name + PINNED] = [f"BENCH_INTERFACE={name}", *pin, *READERS["librdkafka"]]
+    commands = {name: [*reader, server] for name, reader in readers.items()}
+    commands[BARE] = [traffic.WALL, "-b", server.split(":")[1]]
+    trust = [f"BENCH_CA={work}/certificates/authority.crt"] * job.has_tls
+    return {name: ["env", *trust, *command, job.topic, str(job.partitions)]
+            for name, command in commands.items()}
+
+
+def measure_job(broker: Broker, job: Job, work: str, rounds: int) -> dict[str, Runs]:
+    commands = commands_for(broker, job, work)
+    warm_up({KRC: commands[KRC]}, work)
+    taken = in_turns(commands, work, rounds)
+    records = same_records({name: runs for name, runs in taken.items() if name != BARE})
+    if int(taken[BARE].said[0].split()[0]) != records:
+        raise SystemExit(f"the bare loop has not read all of {job.topic}: {taken[BARE].said[0]}")
+    return taken
+
+
+def measure(broker: Broker, work: str, rounds: int) -> Taken:
+    return {title: measure_job(broker, job, work, rounds) for title, job in JOBS.items()}
+
+
+def best_setup(taken: dict[str, Runs]) -> str:
+    setups = [name for name in taken if name.removesuffix(PINNED) in INTERFACES]
+    return min(setups, key=lambda name: median(taken[name].cpu))
+
+
+def seconds(taken: dict[str, Runs], name: str) -> float:
+    return median(taken[best_setup(taken) if name == BEST else name].cpu)
+
+
+def seconds_table(taken: Taken, names: list[str]) -> str:
+    rows = [[title, *(f"{seconds(it, name):.2f}" for name in names)] for title, it in taken.items()]
+    return table(["records", *(TITLES[name] for name in names)], rows)
+
+
+def section(taken: Taken, rounds: int) -> str:
+    shares = [[title, best_setup(it), *(f"{seconds(it, one) / seconds(it, other):.2f}"
+                                        for one, other in ((KRC, BEST), (KRC, BARE), (READ, KRC)))]
+              for title, it in taken.items()]
+    counts = [f"{sample.records:,}" for sample in TOPICS.values()]
+    return f"""## Production traffic
+
+These are the CPU seconds of whole processes, as medians of {rounds} runs (`make bench-headlines`).
+The first two topics have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
+JSON-like text, each with a key and three headers.
+The others are described in the next two sections.
+librdkafka reads with each of its four interfaces (poll, batch, callback and event), both free and
+pinned to one core, and its best is the fastest of these eight setups. It checks no CRC, which is
+its default. The bare loop only fetches, decrypts with OpenSSL, checks the CRC, decompresses and
+walks through the records.
+
+{seconds_table(taken, list(TITLES))}
+{table(["records", "librdkafka's best setup", "krc ÷ that", "krc ÷ bare loop", f"{READ} ÷ batches"],
+       shares)}"""
