@@ -8,7 +8,7 @@
 enum { VIEW_SIZE = sizeof(struct krc_record), VIEW_ALIGNMENT = _Alignof(struct krc_record) };
 
 struct merging {
-    struct krc_sequel sequel; /* must be the first member, because try_batch casts it */
+    struct krc_taker taker; /* must be the first member */
     struct krc_merger *merger;
     const struct krc_item *first;
     int64_t records_max;
@@ -107,23 +107,35 @@ static bool admit(struct merging *m, const struct krc_item *item)
            item->records.timestamp_type == m->first->records.timestamp_type && make_room(m, item);
 }
 
-/* Classifies a batch on trial.  Unless it is admitted, it stays with its source, also after an error. */
-static int try_batch(struct krc_filter *filter, struct krc_source *source,
-                     const struct krc_batch_view *batch, int64_t until, struct krc_buffer *scratch,
-                     struct krc_item *item, bool *taken, krc_error *error)
+/* Decompresses no more than can fit. */
+static int open_part(struct krc_taker *taker, struct krc_source *source, struct krc_buffer *scratch,
+                     struct krc_item *item, krc_error *error)
 {
-    struct merging *m = (struct merging *)filter->sequel;
-    struct krc_filter trial = *filter;
-    /* Do not open records that are known to be too many, and decompress no more than can fit. */
-    trial.only_passes = m->first->count + (int64_t)batch->header.count > m->records_max;
-    trial.max_decompressed_bytes = (size_t)krc_least((int64_t)filter->max_decompressed_bytes,
-                                                     KRC_MERGED_BYTES_MAX - (int64_t)m->size);
-    if (batch->header.leader_epoch == m->first->epoch &&
-        krc_classify_batch(&trial, source, batch, until, scratch, item, taken, error) ==
-            KRC_ANSWERED &&
-        admit(m, item))
-        return KRC_ANSWERED;
-    return krc_leave_batch(item, taken);
+    int64_t room = KRC_MERGED_BYTES_MAX - (int64_t)((struct merging *)taker)->size;
+    return krc_records_open(&item->records, item->batch.bytes, &item->batch.header, source->codecs,
+                            (size_t)krc_least(source->config->max_decompressed_bytes, room),
+                            scratch, error);
+}
+
+/* Takes the next batch if it is at hand and fits.  Otherwise it stays with its source, also after an error. */
+static int fetch_part(struct krc_taker *taker, struct krc_source *source, int64_t position,
+                      bool settled, struct krc_buffer *scratch, struct krc_item *item,
+                      krc_error *error)
+{
+    struct merging *m = (struct merging *)taker;
+    const struct krc_batch_header *header = &item->batch.header;
+    (void)settled;
+    item->from = position;
+    if (!source->ops->show_at_hand(source, position, item) ||
+        header->leader_epoch != m->first->epoch)
+        return krc_leave_batch(item);
+    int rc = krc_judge_shown(taker, source, scratch, item, error);
+    if (item->type == KRC_ITEM_RECORDS) /* records that are known to be too many are not opened */
+        rc = has_room_for(m, header->count, 0)
+                 ? krc_open_judged(taker, source, scratch, item, error)
+                 : KRC_NOT_YET;
+    return rc > 0 && admit(m, item) ? source->ops->take(source, item, rc, error)
+                                    : krc_leave_batch(item);
 }
 
 /* The next stored batch is likely as large as the last one.  If that size does not fit, a trial
@@ -141,10 +153,11 @@ const struct krc_chunk *krc_merge(struct krc_merger *merger, krc_batch *batch)
     /* In Kafka 0.7, offsets are positions in a file, and several records may share one. */
     if (first->batch.header.magic == KRC_MAGIC_07)
         return chunk;
-    struct merging m = {{try_batch}, merger, first, .records_max = batch->krc->pace.records_max};
+    struct merging m = {
+        {fetch_part, open_part}, merger, first, .records_max = batch->krc->pace.records_max};
     m.size = m.last_size = merged_size(first);
     while (wants_more(&m) &&
-           krc_assigned_next_part(batch->assigned, &m.sequel, &merger->scratch, &next, last)) {
+           krc_assigned_next_part(batch->assigned, &m.taker, &merger->scratch, &next, last)) {
         if (last == batch->delivery)
             copy_records(merger, first);
         copy_records(merger, &next);

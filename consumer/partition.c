@@ -242,14 +242,14 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
     return (int)item->type;
 }
 
-bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_sequel *sequel,
+bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_taker *taker,
                             struct krc_buffer *scratch, struct krc_item *item,
                             struct krc_delivery *last)
 {
     krc *handle = assigned->krc;
     if (handle->spare_deliveries == NULL && reserve_delivery(handle, &assigned->work, NULL) < 0)
         return false;
-    if (!krc_tracker_next_sequel(&assigned->tracker, sequel, scratch, item))
+    if (!krc_tracker_next_by(&assigned->tracker, taker, scratch, item))
         return false;
     const struct krc_work_mark before = mark_before_item(&assigned->tracker);
     krc_work_deliver_part(&assigned->work, &before, last);

@@ -259,9 +259,9 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
                       krc_error *error) KRC_MUST_USE;
 
-/* Reads the next stored batch if it is at hand and fits `sequel`, and records it as the part after
+/* Reads the next stored batch if `taker` takes it, and records it as the part after
  * `last`.  The item's records are valid until the partition is read again. */
-bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_sequel *sequel,
+bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_taker *taker,
                             struct krc_buffer *scratch, struct krc_item *item,
                             struct krc_delivery *last);
 

@@ -38,10 +38,9 @@ static void examine_hidden_batch(struct krc_hidden_search *h, const struct krc_b
     const struct krc_source *base = &h->source->base;
     struct krc_time_scan scan = {krc_until_time(base->until), .next = h->next};
     if (!batch->header.control && batch->header.base_offset < h->source->unstable.high)
-        h->has_older =
-            krc_batch_check_crc(batch->bytes, &batch->header, NULL) < 0 ||
-            krc_time_scan_records(&scan, batch, base->config, base->filter.codecs, NULL) < 0 ||
-            scan.has_passed_records;
+        h->has_older = krc_batch_check_crc(batch->bytes, &batch->header, NULL) < 0 ||
+                       krc_time_scan_records(&scan, batch, base->config, base->codecs, NULL) < 0 ||
+                       scan.has_passed_records;
     bool is_end = scan.state == KRC_TIME_FOUND && !batch->header.transactional;
     h->next = is_end ? KRC_NO_END : batch->header.last_offset + 1;
 }

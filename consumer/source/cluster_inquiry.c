@@ -34,14 +34,13 @@ void krc_source_find_traces(struct krc_cluster_source *s, struct krc_bytes recor
 static bool has_keyless_record(const struct krc_cluster_source *s,
                                const struct krc_batch_view *batch)
 {
-    const struct krc_filter *f = &s->base.filter;
     struct krc_buffer scratch = {0};
     struct krc_records records;
     krc_error ignored;
     bool is_keyless = false;
     if (krc_batch_check_crc(batch->bytes, &batch->header, NULL) >= 0 &&
-        krc_records_open(&records, batch->bytes, &batch->header, f->codecs,
-                         f->max_decompressed_bytes, &scratch, &ignored) >= 0)
+        krc_records_open(&records, batch->bytes, &batch->header, s->base.codecs,
+                         (size_t)s->base.config->max_decompressed_bytes, &scratch, &ignored) >= 0)
         for (struct krc_record record; !is_keyless && krc_records_next(&records, &record);)
             is_keyless = record.key.data == NULL;
     krc_buffer_free(&scratch);

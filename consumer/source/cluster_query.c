@@ -1,8 +1,6 @@
 /*
  * Sends a partition's queries to brokers, one at a time.  A later call collects the result.
  */
-#include <stdlib.h>
-
 #include "consumer/source/cluster_source.h"
 
 /* Whether the query was sent already. */
@@ -13,7 +11,7 @@ static bool is_same(const struct krc_partition_query *q, const struct krc_partit
            q->position == wanted->position && q->epoch == wanted->epoch;
 }
 
-static void begin_query(struct krc_cluster_source *s, const struct krc_partition_query *wanted)
+void krc_source_begin_query(struct krc_cluster_source *s, const struct krc_partition_query *wanted)
 {
     struct krc_partition_query *q = &s->fetch->query;
     krc_query_drop(q);
@@ -32,7 +30,7 @@ int krc_source_ask(struct krc_cluster_source *s, struct krc_partition_query want
 {
     struct krc_partition_query *q = &s->fetch->query;
     if (!is_same(q, &wanted))
-        begin_query(s, &wanted);
+        krc_source_begin_query(s, &wanted);
     if (q->state != KRC_QUERY_DONE)
         return KRC_NOT_YET;
     q->state = KRC_QUERY_IDLE;
@@ -62,7 +60,7 @@ static bool awaits_both_ends(struct krc_cluster_source *s)
         return false;
     end.read_committed = true;
     if (!is_same(&r->query, &end)) {
-        begin_query(s, &end);
+        krc_source_begin_query(s, &end);
         krc_fetch_ask_high_watermark(r);
     }
     if (r->query.state != KRC_QUERY_DONE)
@@ -76,7 +74,7 @@ static bool awaits_both_ends(struct krc_cluster_source *s)
  * offsets are in open transactions.  The high watermark is requested first, or a record that
  * arrives between the two responses would look like part of an open transaction.
  */
-static int find_present_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
+int krc_source_find_present_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
     if (awaits_both_ends(s))
@@ -96,149 +94,14 @@ static int find_present_end(struct krc_cluster_source *s, int64_t *end, krc_erro
     return KRC_ANSWERED;
 }
 
-/* ---- Times ----------------------------------------------------------------------------------- */
-
-void krc_source_cancel_search(struct krc_cluster_source *s)
-{
-    if (s->search != NULL)
-        krc_query_drop(&s->fetch->query);
-    free(s->search);
-    s->search = NULL;
-}
-
-static int continue_search(struct krc_cluster_source *s, krc_error *error)
-{
-    struct krc_partition_query *q = &s->fetch->query, next = {0};
-    if (q->state == KRC_QUERY_DONE) {
-        q->state = KRC_QUERY_IDLE;
-        if (krc_time_search_take(s->search, q) < 0)
-            return krc_query_explain(q, error);
-    }
-    if (s->search->step == KRC_SEARCH_DONE)
-        return KRC_ANSWERED;
-    if (q->state == KRC_QUERY_IDLE) {
-        krc_time_search_ask(s->search, &next);
-        begin_query(s, &next);
-    }
-    return KRC_NOT_YET;
-}
-
-/*
- * Starts or continues a search by time.  `scan` says what to search for, and receives the result.
- */
-static int run_search(struct krc_cluster_source *s, struct krc_time_scan *scan, int64_t position,
-                      krc_error *error)
-{
-    if (s->search == NULL) {
-        if ((s->search = malloc(sizeof *s->search)) == NULL)
-            return krc_fail_nomem(error, sizeof *s->search);
-        *s->search = (struct krc_time_search){.queries = s->fetch->fetching->queries,
-                                              .config = s->base.config,
-                                              .codecs = s->base.filter.codecs,
-                                              .scan = *scan,
-                                              .reader_position = position};
-        krc_query_drop(&s->fetch->query);
-    }
-    int rc = continue_search(s, error);
-    *scan = s->search->scan;
-    if (rc != KRC_NOT_YET)
-        krc_source_cancel_search(s);
-    return rc;
-}
-
-int krc_source_find_start(struct krc_cluster_source *s, int64_t time_ms, int64_t *offset,
-                          krc_error *error)
-{
-    struct krc_time_scan scan = {time_ms, .is_start = true};
-    int rc = run_search(s, &scan, -1, error);
-    *offset = krc_time_scan_result(&scan);
-    return rc;
-}
-
-int64_t krc_source_ms_to_end(const struct krc_cluster_source *s)
-{
-    const struct krc_link *link = s->fetch->fetching->link;
-    return krc_until_time(s->base.until) - link->now_ms - link->utc_offset_ms;
-}
-
-static void note_unstable_end(struct krc_cluster_source *s)
-{
-    struct krc_unstable_end *u = &s->unstable;
-    u->high = s->fetch->high_watermark;
-    u->seen_ms = s->fetch->fetching->link->now_ms;
-    if (u->deadline_ms == 0)
-        u->deadline_ms = u->seen_ms + s->base.config->window_wait_ms;
-}
-
-/*
- * Finds the end offset for a timestamp.  Once the time has passed, it requests the present end
- * first, so that no record of that time can arrive unseen between the two responses.
- */
-static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_error *error)
-{
-    struct krc_time_scan scan = {.time_ms = krc_until_time(s->base.until)};
-    if (s->search == NULL && s->present_end < 0 && krc_source_ms_to_end(s) <= 0) {
-        int rc = find_present_end(s, &s->present_end, error);
-        if (rc <= 0)
-            return rc;
-        note_unstable_end(s);
-    }
-    int rc = run_search(s, &scan, position, error);
-    if (rc <= 0)
-        return rc;
-    bool ends_records = s->present_end >= 0 && scan.candidate >= 0 && scan.next >= scan.end &&
-                        !scan.has_passed_records && s->unstable.high <= s->present_end;
-    s->watches_time = scan.state != KRC_TIME_FOUND && !ends_records;
-    if (s->watches_time) {
-        s->end = s->present_end >= 0 ? s->present_end : KRC_NO_END;
-    } else {
-        s->end = krc_time_scan_result(&scan);
-        s->present_end = -1;
-    }
-    return KRC_ANSWERED;
-}
-
-/*
- * A batch that cannot be opened is ignored here, because the reader reports it.  A gap before a
- * transactional batch must be passed before the transaction's fate is decided.
- */
-int krc_source_watch_time(struct krc_cluster_source *s, const struct krc_batch_view *batch,
-                          int64_t position, krc_error *error)
-{
-    const struct krc_batch_header *h = &batch->header;
-    struct krc_time_scan scan = {krc_until_time(s->base.until), .next = position};
-    enum krc_txn_fate fate = KRC_TXN_COMMITTED;
-    /* Save the counter, because this batch is counted when it is read. */
-    uint64_t unlisted = s->fates.unlisted;
-    if (h->control || h->max_timestamp < scan.time_ms ||
-        (h->transactional && h->base_offset > position))
-        return KRC_OK;
-    if (h->transactional && krc_reads_committed(&s->base))
-        KRC_TRY(krc_txn_fates_of(&s->fates, s->fetch, h, &fate, error));
-    s->fates.unlisted = unlisted;
-    if (fate != KRC_TXN_COMMITTED)
-        return KRC_OK;
-    int rc = krc_time_scan_records(&scan, batch, s->base.config, s->base.filter.codecs, error);
-    if (scan.state == KRC_TIME_FOUND) {
-        s->fetch->until = s->end = krc_least(s->end, scan.next);
-        s->fetch->end_kind = KRC_END_REPORTED;
-        s->present_end = -1;
-        s->watches_time = false;
-        krc_query_drop(&s->fetch->query); /* a query may be scheduled for the end time */
-    }
-    return rc == KRC_E_NOMEM ? rc : KRC_OK;
-}
-
-/* ---- The end --------------------------------------------------------------------------------- */
-
 int krc_source_find_end(struct krc_cluster_source *s, int64_t position, krc_error *error)
 {
     int rc = KRC_ANSWERED;
     s->watches_time = false;
     if (s->base.until == KRC_PRESENT_END)
-        rc = find_present_end(s, &s->end, error);
+        rc = krc_source_find_present_end(s, &s->end, error);
     else if (krc_until_is_time(s->base.until))
-        rc = find_end_by_time(s, position, error);
+        rc = krc_source_find_end_by_time(s, position, error);
     else
         s->end = s->base.until;
     if (rc == KRC_ANSWERED)

@@ -2,7 +2,10 @@
  * A partition of a cluster as a source.
  *
  *   cluster_source.c  the operations, and the answers to the state machine
- *   cluster_fetch.c   the item at a position, from completed fetches
+ *   cluster_fetch.c   shows and takes the batches of completed fetches
+ *   cluster_wait.c    what to do if there is no batch to show
+ *   cluster_damage.c  corrupt batches
+ *   cluster_time.c    starts and ends by time
  *   cluster_gaps.c    offsets that the broker does not return
  *   cluster_inquiry.c what the log itself shows about those offsets
  *   cluster_hidden.c  records that an open transaction hides from an end time
@@ -155,6 +158,10 @@ void krc_cluster_source_continue(struct krc_source *source);
 
 /* ---- Between these files -------------------------------------------------------------------- */
 
+/* Sends a query in place of the one that is under way. */
+void krc_source_begin_query(struct krc_cluster_source *source,
+                            const struct krc_partition_query *wanted);
+
 /*
  * Sends a query, or collects its result.  Returns KRC_ANSWERED with the result in fetch->query,
  * KRC_NOT_YET, or an error.
@@ -165,6 +172,46 @@ int krc_source_ask(struct krc_cluster_source *source, struct krc_partition_query
 /* Like krc_source_ask, for a ListOffsets query. */
 int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, bool read_committed,
                           int64_t *offset, krc_error *error) KRC_MUST_USE;
+
+/* Finds the end offset that the isolation level shows now. */
+int krc_source_find_present_end(struct krc_cluster_source *source, int64_t *end,
+                                krc_error *error) KRC_MUST_USE;
+
+/* Moves on in the first completed fetch. */
+static inline void krc_source_pass_bytes(struct krc_cluster_source *s, size_t size)
+{
+    struct krc_bytes *records = &s->fetch->completed[0].records;
+    s->completed = records->data += size;
+    records->len -= size;
+}
+
+/* Whether a gap before the batch would reach the high watermark, which may be inside a batch. */
+static inline bool krc_source_skips_to_the_end(const struct krc_cluster_source *s, int64_t position)
+{
+    int64_t end = s->fetch->completed[0].high_watermark;
+    return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
+}
+
+/* Handles the lack of a batch at item->from. */
+int krc_source_await_batch(struct krc_cluster_source *source, struct krc_item *item,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Handles a batch that is beyond its own response's last stable offset or high watermark. */
+int krc_source_fetch_again(struct krc_cluster_source *source, struct krc_item *item,
+                           krc_error *error) KRC_MUST_USE;
+
+/* If the current batch overlaps one neighbour and leaves a gap to the other, its base offset is
+ * damaged.  Returns the base offset of the next batch in that case, and otherwise -1. */
+int64_t krc_source_contradicting_offset(const struct krc_cluster_source *source, int64_t position);
+
+/* Reports that the offsets of the current batch are wrong, because `what` is at `offset`. */
+int krc_source_refuse_offsets(const struct krc_cluster_source *source, const char *what,
+                              int64_t offset, krc_error *error) KRC_MUST_USE;
+
+/* Skips the current batch, which has failed with `rc`, if corruption may be skipped.  `last_offset`
+ * is where it ends, or -1 if that is unknown. */
+int krc_source_skip_broken(struct krc_cluster_source *source, int64_t last_offset, int rc,
+                           struct krc_item *item, krc_error *error) KRC_MUST_USE;
 
 /* Discards what is known about offsets at the log's end for which the broker returned no records.
  * These facts are stale after new records or a new leader. */
@@ -197,6 +244,16 @@ void krc_source_cancel_search(struct krc_cluster_source *source);
 /* Sets `end` to the offset of `until`, for a reader at `position`. */
 int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
                         krc_error *error) KRC_MUST_USE;
+int krc_source_find_end_by_time(struct krc_cluster_source *source, int64_t position,
+                                krc_error *error) KRC_MUST_USE;
+
+/* Returns whether reading ends at a timestamp that no record has reached yet. */
+static inline bool krc_source_awaits_time(const struct krc_cluster_source *s)
+{
+    return s->end == KRC_NO_END && krc_until_is_time(s->base.until);
+}
+
+int krc_source_wait_for_time(struct krc_cluster_source *source, krc_error *error) KRC_MUST_USE;
 
 /*
  * Sets `end` if the batch has a visible record at or after the end time.  Call it for each batch
@@ -221,11 +278,13 @@ void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
 /* These functions implement struct krc_source_ops (source.h). */
-bool krc_cluster_source_has_next(struct krc_source *source, int64_t position);
+bool krc_cluster_source_show_at_hand(struct krc_source *source, int64_t position,
+                                     struct krc_item *item);
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position);
-int krc_cluster_source_fetch(struct krc_source *source, int64_t position, bool settled,
-                             struct krc_buffer *scratch, struct krc_item *item,
-                             krc_error *error) KRC_MUST_USE;
+int krc_cluster_source_show(struct krc_source *source, int64_t position, bool settled,
+                            struct krc_item *item, krc_error *error) KRC_MUST_USE;
+int krc_cluster_source_take(struct krc_source *source, struct krc_item *item, int rc,
+                            krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_next_batch(struct krc_source *source, int64_t from, int64_t *base_offset,
                                   krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int64_t to,

@@ -216,25 +216,31 @@ static int64_t known_end(const struct krc_folder_source *s)
     return to >= 0 ? to : s->log_end;
 }
 
-/* Fills `item` from the current batch. */
-static int take_batch(struct krc_folder_source *s, int64_t until, struct krc_buffer *scratch,
-                      struct krc_item *item, krc_error *error)
+static void show_current(const struct krc_folder_source *s, struct krc_item *item)
 {
     struct krc_chunk *chunk = s->batch.chunk;
-    struct krc_batch_view view = {s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
-    bool taken = false;
-    int rc =
-        krc_item_of_batch(&s->base.filter, &s->base, &view, until, scratch, item, &taken, error);
-    if (taken)
-        s->has_batch = false;
-    count_beyond_high_watermark(s, item);
-    return rc;
+    item->batch =
+        (struct krc_batch_view){s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
+    krc_item_show(item, until_of(&s->base));
 }
 
-static int fetch_item(struct krc_folder_source *source, int64_t position, int64_t until,
-                      bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                      krc_error *error)
+static int take_from_folder(struct krc_source *source, struct krc_item *item, int rc,
+                            krc_error *error)
 {
+    struct krc_folder_source *s = (struct krc_folder_source *)source;
+    (void)error;
+    s->expected = rc < 0 ? -1 : item->to;
+    KRC_TRY(rc);
+    if (item->batch.bytes != NULL)
+        s->has_batch = false;
+    count_beyond_high_watermark(s, item);
+    return KRC_ANSWERED;
+}
+
+static int find_item(struct krc_folder_source *source, int64_t position, bool settled,
+                     struct krc_item *item, krc_error *error)
+{
+    int64_t until = until_of(&source->base);
     krc_item_begin(item, position);
     source->ahead.checkpointed_end = missing_to(source);
     if (position != source->expected) {
@@ -244,13 +250,13 @@ static int fetch_item(struct krc_folder_source *source, int64_t position, int64_
         }
         KRC_TRY(move(source, position, settled, error));
     }
-    if (position >= until || position >= source->stable || source->base.filter.records_left <= 0)
+    if (position >= until || position >= source->stable || source->base.is_sated)
         return KRC_OK;
     int rc = have_batch(source, position, error);
     if (rc < 0)
         rc = corrupt(source, item, until, rc, error);
     else if (rc > 0)
-        rc = take_batch(source, until, scratch, item, error);
+        show_current(source, item);
     else
         rc = pass_to_end(source, item, until, error);
     source->expected = rc < 0 ? -1 : item->to;
@@ -289,7 +295,7 @@ static int scan_folder_for_time(const struct krc_folder_source *s, struct krc_ti
 {
     const struct krc_log_place *place = s->log->place;
     struct krc_folder_source own;
-    KRC_TRY(krc_folder_source_open(&own, place, s->base.config, s->base.filter.codecs, error));
+    KRC_TRY(krc_folder_source_open(&own, place, s->base.config, s->base.codecs, error));
     int rc = krc_time_scan_files(scan, &own.base, place->topic, place->partition, error);
     krc_folder_source_close(&own);
     return rc;
@@ -298,13 +304,13 @@ static int scan_folder_for_time(const struct krc_folder_source *s, struct krc_ti
 KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_time_scan scan,
                                      int64_t *offset, krc_error *error)
 {
-    const struct krc_filter *filter = &s->base.filter;
+    const krc_config *config = s->base.config;
     const struct krc_log_lookup lookup = {s->log,
                                           s->reader,
                                           s->batch_end,
-                                          filter->codecs,
-                                          filter->max_decompressed_bytes,
-                                          filter->skip_corrupt};
+                                          s->base.codecs,
+                                          (size_t)config->max_decompressed_bytes,
+                                          config->skip_corrupt};
     struct krc_log_match match;
     KRC_TRY(krc_folder_source_end(s, &scan.end, error));
     s->expected = -1; /* the reader has moved */
@@ -381,15 +387,14 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t t
     return KRC_ANSWERED;
 }
 
-static int fetch(struct krc_source *source, int64_t position, bool settled,
-                 struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+static int show_in_folder(struct krc_source *source, int64_t position, bool settled,
+                          struct krc_item *item, krc_error *error)
 {
     if (krc_until_is_time(source->until))
         KRC_TRY(find_folder_time(krc_folder_source_of(source),
                                  (struct krc_time_scan){.time_ms = krc_until_time(source->until)},
                                  &source->until, error));
-    KRC_TRY(fetch_item(krc_folder_source_of(source), position, until_of(source), settled, scratch,
-                       item, error));
+    KRC_TRY(find_item(krc_folder_source_of(source), position, settled, item, error));
     return KRC_ANSWERED;
 }
 
@@ -399,11 +404,16 @@ static bool is_before_end(const struct krc_folder_source *s, int64_t position)
            position < s->stable;
 }
 
-static bool has_next_in_folder(struct krc_source *source, int64_t position)
+static bool show_at_hand_in_folder(struct krc_source *source, int64_t position,
+                                   struct krc_item *item)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
     krc_error ignored; /* the reader has not moved, so the next fetch reports the error */
-    return is_before_end(s, position) && have_batch(s, position, &ignored) > 0;
+    if (!is_before_end(s, position) || have_batch(s, position, &ignored) <= 0)
+        return false;
+    krc_item_begin(item, position);
+    show_current(s, item);
+    return true;
 }
 
 static const struct krc_batch_header *peek(struct krc_source *source, int64_t position)
@@ -542,9 +552,10 @@ static const struct krc_source_ops ops = {
     .next_batch = find_next_batch,
     .range = range,
     .where = where,
-    .fetch = fetch,
+    .show = show_in_folder,
+    .show_at_hand = show_at_hand_in_folder,
+    .take = take_from_folder,
     .peek = peek,
-    .has_next = has_next_in_folder,
     .log_offsets = log_offsets,
     .undecided = undecided,
     .settled = settled,

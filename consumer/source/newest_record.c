@@ -42,7 +42,7 @@ static int find_record(struct krc_folder_source *s, const struct krc_log_batch *
     struct krc_records records;
     struct krc_record record;
     int64_t newest_ms = -1;
-    KRC_TRY(krc_records_open(&records, batch->bytes, &batch->header, s->base.filter.codecs,
+    KRC_TRY(krc_records_open(&records, batch->bytes, &batch->header, s->base.codecs,
                              (size_t)s->base.config->max_decompressed_bytes, scratch, error));
     while (krc_records_next(&records, &record))
         if (record.timestamp_ms > newest_ms && record.offset >= s->log->log_start_offset) {

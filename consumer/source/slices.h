@@ -5,7 +5,7 @@
 #ifndef KRC_CONSUMER_SOURCE_SLICES_H
 #define KRC_CONSUMER_SOURCE_SLICES_H
 
-#include "txnfilter/batch_filter.h"
+#include "txnfilter/item.h"
 
 struct krc_slices {
     const int64_t *records_max; /* points to the owner's limit, which may change; NULL: no limit */

@@ -5,8 +5,8 @@
  * A source answers the questions of the offset-tracking state machine (offsets/offsets.h).  If it
  * has to ask a broker first, it returns KRC_NOT_YET, and is asked again.
  *
- * tracker.h drives the machine with a source; txnfilter/batch_filter.h decides for all sources what
- * a batch is.  Nothing here knows the application: the consumer and the replay read through the
+ * tracker.h drives the machine with a source, and taking.h describes the path of a batch from a
+ * source to its reader.  Nothing here knows the application: the consumer and the replay read through the
  * same tracker.
  */
 #ifndef KRC_CONSUMER_SOURCE_SOURCE_H
@@ -52,8 +52,10 @@ struct krc_source {
     const struct krc_source_ops *ops;
     struct krc_filter filter;
     const krc_config *config;
+    struct krc_codecs *codecs;
     struct krc_uuid topic_id; /* the topic's current id, or all zero if unknown */
     int64_t until;            /* where to stop reading, as passed to krc_assign */
+    bool is_sated;            /* the reader wants no more records, so it ends where it is */
     bool asks_group;          /* the committed offset is in the group, not in a store */
     struct krc_resumption {
         bool is_stored;         /* the reader continues at a committed offset of this log */
@@ -66,14 +68,13 @@ static inline struct krc_source krc_source_with(const struct krc_source_ops *ops
                                                 const krc_config *config, struct krc_codecs *codecs,
                                                 struct krc_uuid topic_id)
 {
-    struct krc_filter filter = {.ops = filter_ops,
-                                .codecs = codecs,
-                                .max_decompressed_bytes = (size_t)config->max_decompressed_bytes,
-                                .read_uncommitted = config->read_uncommitted,
-                                .skip_corrupt = config->skip_corrupt,
-                                .records_left = KRC_NO_END};
     return (struct krc_source){
-        .ops = ops, .filter = filter, .config = config, .topic_id = topic_id, .until = KRC_NO_END};
+        .ops = ops,
+        .filter = {filter_ops, config->read_uncommitted, config->skip_corrupt},
+        .config = config,
+        .codecs = codecs,
+        .topic_id = topic_id,
+        .until = KRC_NO_END};
 }
 
 static inline bool krc_reads_committed(const struct krc_source *source)
@@ -115,25 +116,32 @@ struct krc_source_ops {
     int (*where)(struct krc_source *source, enum krc_ask ask, int64_t timestamp_ms, int64_t *offset,
                  krc_error *error);
 
-    /* Gets the records, gap or end at `position`.  `settled` says that no transaction that began
-     * before the position is open; this matters only if the position is not the end of the last
-     * item.  Records are decompressed to `scratch`.  After KRC_E_CORRUPT, KRC_E_TOO_LARGE or
-     * KRC_E_IO the position stays. */
-    int (*fetch)(struct krc_source *source, int64_t position, bool settled,
-                 struct krc_buffer *scratch, struct krc_item *item, krc_error *error);
+    /*
+     * Shows the batch at `position` as a SHOWN item, or else answers with the gap or end that is
+     * there.  `settled` says that no transaction that began before the position is open; this
+     * matters only if the position is not the end of the last item.
+     */
+    int (*show)(struct krc_source *source, int64_t position, bool settled, struct krc_item *item,
+                krc_error *error);
 
     /*
-     * Returns the header of a valid batch at `position`, if `fetch` could reach the batch without
+     * Like `show`, but only if a valid batch is at hand and the source has nothing to report.
+     * Returns whether it has shown one.  `position` must be the end of the last item.
+     */
+    bool (*show_at_hand)(struct krc_source *source, int64_t position, struct krc_item *item);
+
+    /*
+     * Moves past the item that a shown batch has become.  The batch is used up if the item still
+     * has it.  `rc` is the result of judging and opening it, and is returned unless this fails.
+     */
+    int (*take)(struct krc_source *source, struct krc_item *item, int rc, krc_error *error);
+
+    /*
+     * Returns the header of a valid batch at `position`, if `show` could reach the batch without
      * waiting; otherwise NULL.  `position` must be the end of the last item.  This operation may be
      * NULL.
      */
     const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position);
-
-    /*
-     * Returns whether `fetch` would at once pass a valid batch to the filter, and has nothing to
-     * report itself.  `position` must be the end of the last item.
-     */
-    bool (*has_next)(struct krc_source *source, int64_t position);
 
     /* Gets the known offsets of the log.  Unknown offsets are -1. */
     void (*log_offsets)(const struct krc_source *source, struct krc_log_offsets *log);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "consumer/source/taking.h"
 
 static void scan_timestamps(struct krc_time_scan *scan, struct krc_records *records)
 {
@@ -72,10 +73,9 @@ static int scan_next_item(struct krc_time_scan *scan, struct krc_source *source,
     struct krc_item item;
     if (krc_is_interrupted(&source->config->interrupt))
         return krc_fail(error, KRC_E_INTERRUPTED, "interrupted while searching for a time");
-    KRC_TRY(source->ops->fetch(source, scan->next, true, scratch, &item, error));
+    KRC_TRY(krc_fetch_packed(NULL, source, scan->next, true, scratch, &item, error));
     if (item.type == KRC_ITEM_RECORDS)
-        return krc_time_scan_records(scan, &item.batch, source->config, source->filter.codecs,
-                                     error);
+        return krc_time_scan_records(scan, &item.batch, source->config, source->codecs, error);
     if (item.type == KRC_ITEM_PASSED)
         krc_time_scan_pass(scan, item.to, item.fate);
     else
@@ -89,7 +89,6 @@ int krc_time_scan_files(struct krc_time_scan *scan, struct krc_source *source, c
     struct krc_buffer scratch = {0};
     int64_t note_ms = krc_monotonic_ms() + KRC_SCAN_FIRST_NOTE_MS;
     int rc = KRC_OK;
-    source->filter.leaves_packed = !source->config->skip_corrupt;
     while (rc >= 0 && krc_time_scan_goes_on(scan)) {
         rc = scan_next_item(scan, source, &scratch, error);
         if (krc_monotonic_ms() < note_ms)

@@ -334,13 +334,15 @@ static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc
 }
 
 /* Fetches the next item.  Returns 1 if `item` is for the caller, or 0 to continue. */
-static int fetch(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_item *item,
-                 krc_error *error)
+static int fetch(struct krc_tracker *t, struct krc_taker *taker, struct krc_buffer *scratch,
+                 struct krc_item *item, krc_error *error)
 {
     bool is_slice = t->slices.batch != NULL && krc_slices_next(&t->slices, item);
     if (!is_slice) {
-        KRC_TRY(t->source->ops->fetch(t->source, t->todo.offset, knows_settled(t), scratch, item,
-                                      error));
+        int64_t at = t->todo.offset;
+        KRC_TRY(taker == NULL
+                    ? krc_fetch_item(t->source, at, knows_settled(t), scratch, item, error)
+                    : taker->fetch(taker, t->source, at, knows_settled(t), scratch, item, error));
         if (item->type == KRC_ITEM_RECORDS && item->count > 1)
             KRC_TRY(krc_slices_begin(&t->slices, scratch, item, error));
     }
@@ -392,7 +394,7 @@ static int answer(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_
     if (t->todo.ask == KRC_ASK_NOTHING)
         return ended(t, item);
     if (t->todo.ask == KRC_ASK_FETCH)
-        return fetch(t, scratch, item, error);
+        return fetch(t, t->taker, scratch, item, error);
     int rc = answers[t->todo.ask](t, error);
     item->type = KRC_ITEM_WAIT;
     return rc == KRC_NOT_YET ? 1 : rc < 0 ? rc : 0;
@@ -444,19 +446,27 @@ KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
     return rc < 0 ? rc : t->todo.ask == KRC_ASK_FETCH;
 }
 
-bool krc_tracker_next_sequel(struct krc_tracker *t, struct krc_sequel *sequel,
-                             struct krc_buffer *scratch, struct krc_item *item)
+bool krc_tracker_next_by(struct krc_tracker *t, struct krc_taker *taker, struct krc_buffer *scratch,
+                         struct krc_item *item)
 {
-    struct krc_source *source = t->source;
     krc_error ignored; /* the position stays, so krc_tracker_next reports the error */
-    bool has_item;
-    source->filter.sequel = sequel;
-    do
-        has_item = source->ops->has_next(source, t->offsets.position) &&
-                   fetch(t, scratch, item, &ignored) > 0;
-    while (has_item && item->type == KRC_ITEM_PASSED);
-    source->filter.sequel = NULL;
-    return has_item && item->type == KRC_ITEM_RECORDS;
+    while (fetch(t, taker, scratch, item, &ignored) > 0)
+        if (item->type != KRC_ITEM_PASSED)
+            return item->type == KRC_ITEM_RECORDS;
+    return false;
+}
+
+/* Takes a batch only if it has nothing to deliver. */
+static int fetch_passed(struct krc_taker *taker, struct krc_source *source, int64_t position,
+                        bool settled, struct krc_buffer *scratch, struct krc_item *item,
+                        krc_error *error)
+{
+    int rc = source->ops->show(source, position, settled, item, error);
+    if (rc <= 0 || item->type != KRC_ITEM_SHOWN)
+        return rc;
+    rc = krc_judge_shown(taker, source, scratch, item, error);
+    return rc > 0 && item->type == KRC_ITEM_PASSED ? source->ops->take(source, item, rc, error)
+                                                   : krc_leave_batch(item);
 }
 
 static bool pass_one(struct krc_tracker *t, bool or_aborted)
@@ -469,9 +479,7 @@ static bool pass_one(struct krc_tracker *t, bool or_aborted)
     if (h == NULL || h->base_offset != position ||
         !(h->control || (or_aborted && h->transactional)))
         return false;
-    source->filter.only_passes = true;
-    int rc = fetch(t, NULL, &item, &ignored);
-    source->filter.only_passes = false;
+    int rc = fetch(t, &(struct krc_taker){.fetch = fetch_passed}, NULL, &item, &ignored);
     return rc > 0 && item.type == KRC_ITEM_PASSED;
 }
 

@@ -6,7 +6,7 @@
 #define KRC_CONSUMER_SOURCE_TRACKER_H
 
 #include "consumer/source/slices.h"
-#include "consumer/source/source.h"
+#include "consumer/source/taking.h"
 #include "base/metrics/stats.h"
 
 /* Called for each event.  For RESET, TRUNCATED and RECREATED, `reset` is the state machine's
@@ -53,6 +53,7 @@ struct krc_tracker {
      * from the durable offset
      */
     bool commits_later;
+    struct krc_taker *taker; /* the reader's own way to take batches, or NULL */
     struct krc_start stored;
     struct krc_chosen_reset earlier_reset; /* resets that may recur after a rollback */
     struct krc_slices slices;
@@ -105,12 +106,11 @@ int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, st
                      krc_error *error) KRC_MUST_USE;
 
 /*
- * Right after an item with records: gets the next records if the source has them at hand, and if they
- * fit `sequel`.  It passes markers, aborted batches and compacted offsets, but leaves every event and
- * error to krc_tracker_next.
+ * Right after an item with records: gets the next records that `taker` takes.  It goes on after
+ * offsets that the taker passes.  An error is left to krc_tracker_next.
  */
-bool krc_tracker_next_sequel(struct krc_tracker *tracker, struct krc_sequel *sequel,
-                             struct krc_buffer *scratch, struct krc_item *item);
+bool krc_tracker_next_by(struct krc_tracker *tracker, struct krc_taker *taker,
+                         struct krc_buffer *scratch, struct krc_item *item);
 
 /* Looks up the position if it is unknown, without reading records.  Returns 1 if the position is
  * known, and 0 if the lookup continues.  After an error, krc_tracker_next repeats the lookup. */

@@ -44,10 +44,9 @@ void krc_unpacker_free(struct krc_unpacker *unpacker);
 
 /* Opens a batch.  It may exchange `scratch` for another buffer, and may keep a reference to the
  * batch's chunk after it returns. */
-typedef int krc_unpack_fn(struct krc_unpacker *unpacker, struct krc_records *records,
-                          const struct krc_batch_view *batch, struct krc_buffer *scratch,
-                          krc_error *error);
-KRC_MUST_USE krc_unpack_fn krc_unpacker_open;
+int krc_unpacker_open(struct krc_unpacker *unpacker, struct krc_records *records,
+                      const struct krc_batch_view *batch, struct krc_buffer *scratch,
+                      krc_error *error) KRC_MUST_USE;
 
 /* Drops the batches that were opened in advance, and their chunk. */
 void krc_unpacker_clear(struct krc_unpacker *unpacker);

@@ -291,13 +291,14 @@ static void check_next_batch(struct krc_anchor_check *c, const struct krc_item *
 }
 
 /* A rewrite of missing files has checksums of its own. */
-static int fetch_anchored(struct krc_source *source, int64_t position, bool settled,
-                          struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+int krc_fetch_anchored(struct krc_taker *taker, struct krc_source *source, int64_t position,
+                       bool settled, struct krc_buffer *scratch, struct krc_item *item,
+                       krc_error *error)
 {
     struct krc_partition_writer *w = krc_writer_of(source);
     struct krc_anchor_check *c = w->anchor;
     if (w->rewrite != NULL)
-        return c->plain->fetch(source, position, settled, scratch, item, error);
+        return krc_fetch_within_limits(taker, source, position, settled, scratch, item, error);
     if (has_reconnected(w)) {
         krc_fetch_discard(krc_writer_fetch(w)); /* it may have responses of both logs */
         doubt_anchor(source);
@@ -309,7 +310,7 @@ static int fetch_anchored(struct krc_source *source, int64_t position, bool sett
     if (c->state == KRC_ANCHOR_ADOPTING)
         KRC_TRY(adopt_anchor(w, position, error));
     if (has_passed_anchor(c))
-        KRC_TRY(c->plain->fetch(source, position, settled, scratch, item, error));
+        KRC_TRY(krc_fetch_within_limits(taker, source, position, settled, scratch, item, error));
     if (c->state == KRC_ANCHOR_CHECKED)
         check_next_batch(c, item);
     if (!has_passed_anchor(c))
@@ -357,7 +358,6 @@ void krc_source_check_anchors(struct krc_source *source)
                                    .own = *source->ops};
     c->own.notice = notice_anchored;
     c->own.epoch_end = end_anchored_epoch;
-    c->own.fetch = fetch_anchored;
     c->own.moved = move_anchored;
     c->own.reset = reset_anchored;
     source->ops = &c->own;

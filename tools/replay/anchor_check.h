@@ -15,6 +15,9 @@
 int krc_writer_keep_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 void krc_source_check_anchors(struct krc_source *source);
 
+/* Like krc_fetch_within_limits, but it waits until the log is known to be the saved one. */
+KRC_MUST_USE krc_fetch_fn krc_fetch_anchored;
+
 /*
  * Loads the anchors, along with the writer's last commit.  This and the next three functions do
  * nothing for a writer without anchors.

@@ -187,7 +187,7 @@ static int add_from_cluster(struct krc_partition_writer *writer, krc_error *erro
         return KRC_OK;
     int rc = find_open(writer, &open, error);
     if (rc >= 0 && open.count > 0)
-        rc = find_markers(writer, writer->tracker.source->filter.codecs, &open, error);
+        rc = find_markers(writer, writer->tracker.source->codecs, &open, error);
     if (rc >= 0 && open.count > 0)
         report_unfound(writer, open.count);
     krc_index_free(&open);

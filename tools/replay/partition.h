@@ -4,6 +4,7 @@
 
 #include "kafka/cluster/cluster.h"
 #include "replay/health.h"
+#include "replay/limits.h"
 
 struct krc_commit_entry;
 
@@ -53,6 +54,7 @@ struct krc_partition_writer {
     char doubted_start[80]; /* the metadata that keeps a doubt (replay/window_start.h), or "" */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
+    struct krc_writer_taker taker;
     struct krc_sink sink;
     struct krc_history history;
     struct krc_incidents incidents;
@@ -195,6 +197,7 @@ static inline bool krc_durability_waits(const struct krc_durability *d)
  * owner must be a writer with `health`.
  */
 void krc_source_pause_on_faults(struct krc_source *source);
+KRC_MUST_USE krc_fetch_fn krc_fetch_patiently;
 
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 

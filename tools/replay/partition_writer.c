@@ -362,17 +362,16 @@ static int rewrite_next(struct krc_partition_writer *writer, struct krc_buffer *
 int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scratch,
                     struct krc_item *item, krc_error *error)
 {
-    struct krc_source *source = writer->tracker.source;
     KRC_TRY(failed_before(writer, error));
     if (writer->rewrite != NULL)
         return rewrite_next(writer, scratch, item, error);
-    source->filter.records_left = writer->run->records_left;
+    writer->taker.records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     while (rc >= 0 && writer->anchor != NULL && krc_writer_has_replaced_log(writer) &&
            (rc = krc_writer_leave_replaced_log(writer, error)) >= 0)
         rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
-        writer->run->records_left = source->filter.records_left; /* a limit needs one job */
+        writer->run->records_left = writer->taker.records_left; /* a limit needs one job */
     if (writer->diverged != KRC_EVENT_NOTE)
         return refuse_divergence(writer, error);
     KRC_TRY(failed_before(writer, error));
@@ -507,13 +506,9 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     struct krc_replay_run *run = writer->run;
     struct krc_start start;
     source->until = writer->until;
-    source->filter.unpacker = writer->unpacker;
-    source->filter.unpack = krc_unpacker_open;
-    source->filter.whole_batches = run->output.kind.format->whole_batches;
-    source->filter.records_left = run->records_left;
-    source->filter.selection = run->output.selection;
-    source->filter.is_selected = krc_is_selected;
+    krc_writer_choose_taker(writer);
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
+    writer->tracker.taker = &writer->taker.base;
     writer->tracker.now_ms = krc_now_ms();
     int goes_on = take_and_load(writer, &start, error);
     KRC_TRY(goes_on);

@@ -2,6 +2,7 @@
  * A cluster's source in a following replay.  If a right or a schema is missing, it has no answer yet,
  * and pauses.  So the position stays before the fault, and the writer keeps all that it has read.
  */
+#include "replay/anchor_check.h"
 #include "replay/writer_fetch.h"
 
 static const struct krc_source_ops *plain_ops_of(struct krc_source *source)
@@ -65,17 +66,18 @@ static int prepare_schemas(const struct krc_partition_writer *w, const struct kr
     return KRC_OK;
 }
 
-static int await_item(struct krc_source *s, int64_t position, bool settled,
-                      struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+int krc_fetch_patiently(struct krc_taker *taker, struct krc_source *s, int64_t position,
+                        bool settled, struct krc_buffer *scratch, struct krc_item *item,
+                        krc_error *error)
 {
     struct krc_partition_writer *writer = krc_writer_of(s);
-    int64_t records_left = s->filter.records_left;
-    int rc =
-        unless_denied(s, plain_ops_of(s)->fetch(s, position, settled, scratch, item, error), error);
+    krc_fetch_fn *fetch = writer->anchor != NULL ? krc_fetch_anchored : krc_fetch_within_limits;
+    int64_t records_left = writer->taker.records_left;
+    int rc = unless_denied(s, fetch(taker, s, position, settled, scratch, item, error), error);
     if (rc >= 0 && prepare_schemas(writer, item, error) < 0)
         rc = pause_source(s, error);
     if (krc_health_is(writer->health, KRC_HEALTH_PAUSED)) {
-        s->filter.records_left = records_left;
+        writer->taker.records_left = records_left;
         item->type = KRC_ITEM_WAIT;
     }
     if (rc >= 0 && item->type == KRC_ITEM_RECORDS)
@@ -91,6 +93,5 @@ void krc_source_pause_on_faults(struct krc_source *source)
     p->own.next_batch = await_next_batch;
     p->own.range = await_range;
     p->own.where = await_offset;
-    p->own.fetch = await_item;
     source->ops = &p->own;
 }

@@ -81,7 +81,7 @@ static int open_files(struct archive_source *s, int64_t position, bool settled, 
     }
     KRC_TRY(look_up_files(s, range, error));
     KRC_TRY(krc_archived_plan(known_files(s), s->base.config, &range, &plan, error));
-    plan.codecs = s->base.filter.codecs;
+    plan.codecs = s->base.codecs;
     plan.codec = s->codec;
     s->limit = range.to;
     return plan.extents.count > 0 ? krc_batches_open(&s->batches, &plan, error) : KRC_OK;
@@ -160,24 +160,8 @@ static int skip_damaged(struct archive_source *s, struct krc_item *item, krc_err
     return KRC_OK;
 }
 
-static int take_archived(struct archive_source *s, struct krc_buffer *scratch,
-                         struct krc_item *item, krc_error *error)
-{
-    bool taken = false;
-    if (s->batch.header.magic == KRC_MAGIC_07 && s->base.filter.whole_batches)
-        return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "several records of Kafka 0.7 share offset %lld, which a log segment "
-                        "cannot represent: use another format",
-                        (long long)s->batch.header.base_offset);
-    int rc = krc_item_of_batch(&s->base.filter, &s->base, &s->batch, s->limit, scratch, item,
-                               &taken, error);
-    s->has_batch = !taken;
-    return rc;
-}
-
 /* A segment has whole batches, so it may have records that were deleted before the replay came. */
-static int read_item(struct archive_source *s, struct krc_buffer *scratch, struct krc_item *item,
-                     krc_error *error)
+static int read_item(struct archive_source *s, struct krc_item *item, krc_error *error)
 {
     int64_t change;
     int rc = s->batches != NULL && krc_archived_was_read(s->partition, item->from, &change);
@@ -191,8 +175,11 @@ static int read_item(struct archive_source *s, struct krc_buffer *scratch, struc
     if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
         return skip_damaged(s, item, error);
     KRC_TRY(rc);
-    return rc == 1 ? take_archived(s, scratch, item, error)
-                   : pass_archive_gap(&s->base, item, s->limit, error);
+    if (rc == 0)
+        return pass_archive_gap(&s->base, item, s->limit, error);
+    item->batch = s->batch;
+    krc_item_show(item, s->limit);
+    return KRC_OK;
 }
 
 /* The default history changes when one expires, and only a topic id tells of which an offset is. */
@@ -214,8 +201,8 @@ static int check_history_of(const struct krc_archived_partition *p, int64_t offs
     return KRC_OK;
 }
 
-static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *scratch,
-                     struct krc_item *item, krc_error *error)
+static int fill_item(struct archive_source *s, bool settled, struct krc_item *item,
+                     krc_error *error)
 {
     int64_t position = item->from;
     if (position != s->expected || s->limit > end_of_reading(s)) {
@@ -230,14 +217,14 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_buffer *
         s->stable = INT64_MAX;
         s->delivered = position == s->partition->start ? 0 : -1;
     }
-    if (position < s->start || position >= end_of_reading(s) || s->base.filter.records_left <= 0) {
+    if (position < s->start || position >= end_of_reading(s) || s->base.is_sated) {
         close_files(s); /* the source may stay open for long */
         s->limit = -1;
         return KRC_OK;
     }
     if (position >= s->limit)
         KRC_TRY(open_files(s, position, settled, error));
-    return position < s->stable ? read_item(s, scratch, item, error) : KRC_OK;
+    return position < s->stable ? read_item(s, item, error) : KRC_OK;
 }
 
 /* The look-up ignores markers, but not the aborted records that some archives have. */
@@ -264,7 +251,7 @@ static int find_archived_time(const struct krc_archive_search *search, int64_t t
 static int find_time_in_copies(const struct archive_source *s, size_t first, int64_t time_ms,
                                enum krc_range_edge edge, int64_t *offset, krc_error *error)
 {
-    struct krc_archive_search search = {NULL, s->base.config, s->base.filter.codecs};
+    struct krc_archive_search search = {NULL, s->base.config, s->base.codecs};
     *offset = 0;
     do {
         search.partition = krc_copy_at(&s->copies, first, *offset);
@@ -326,27 +313,21 @@ static int check_course(struct archive_source *s, const struct krc_item *item, k
         c->last_gap = item->to;
     if (item->type != KRC_ITEM_END || c->state == KRC_COURSE_CHECKED || c->first == s->copies.count)
         return KRC_OK;
-    const struct krc_tombstone_search search = {&s->copies,
-                                                c->first,
-                                                {c->from, c->last_gap},
-                                                s->base.filter.codecs,
-                                                krc_archive_source_new};
+    const struct krc_tombstone_search search = {
+        &s->copies, c->first, {c->from, c->last_gap}, s->base.codecs, krc_archive_source_new};
     KRC_TRY(krc_count_missed_tombstones(&search, &c->missed_tombstones, error));
     c->state = KRC_COURSE_CHECKED;
     return KRC_OK;
 }
 
-static int fetch_archived(struct krc_source *source, int64_t position, bool settled,
-                          struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+static int take_archived(struct krc_source *source, struct krc_item *item, int rc, krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    KRC_TRY(choose_course(s, error));
-    enter_copy_at(s, position);
-    krc_item_begin(item, position);
-    int rc = fill_item(s, settled, scratch, item, error);
     s->expected = rc < 0 ? -1 : item->to;
     KRC_TRY(rc);
-    if (position < s->start || position > s->partition->end)
+    if (item->batch.bytes != NULL)
+        s->has_batch = false;
+    if (item->from < s->start || item->from > s->partition->end)
         item->type = KRC_ITEM_OUT_OF_RANGE;
     else if (item->type == KRC_ITEM_RECORDS && s->delivered >= 0)
         s->delivered += item->delivered;
@@ -356,8 +337,20 @@ static int fetch_archived(struct krc_source *source, int64_t position, bool sett
     return KRC_ANSWERED;
 }
 
+static int show_archived(struct krc_source *source, int64_t position, bool settled,
+                         struct krc_item *item, krc_error *error)
+{
+    struct archive_source *s = archive_of(source);
+    KRC_TRY(choose_course(s, error));
+    enter_copy_at(s, position);
+    krc_item_begin(item, position);
+    int rc = fill_item(s, settled, item, error);
+    s->expected = position;
+    return item->type == KRC_ITEM_SHOWN ? KRC_ANSWERED : take_archived(source, item, rc, error);
+}
+
 /* It looks only at bytes that are loaded already, because the next ones may need a download. */
-static bool has_next_archived(struct krc_source *source, int64_t position)
+static bool show_loaded(struct krc_source *source, int64_t position, struct krc_item *item)
 {
     struct archive_source *s = archive_of(source);
     const struct krc_batch_view *last = &s->batch;
@@ -370,7 +363,12 @@ static bool has_next_archived(struct krc_source *source, int64_t position)
         s->postponed.code = rc < 0 ? rc : KRC_OK;
         s->has_batch = rc == 1;
     }
-    return s->has_batch && s->batch.header.last_offset >= position;
+    if (!s->has_batch || s->batch.header.last_offset < position)
+        return false;
+    krc_item_begin(item, position);
+    item->batch = s->batch;
+    krc_item_show(item, s->limit);
+    return true;
 }
 
 /* ---- Questions ------------------------------------------------------------------------------- */
@@ -431,8 +429,7 @@ static int where_in_archive(struct krc_source *source, enum krc_ask ask, int64_t
                             int64_t *offset, krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    const struct krc_archive_search search = {s->copies.newest, source->config,
-                                              source->filter.codecs};
+    const struct krc_archive_search search = {s->copies.newest, source->config, source->codecs};
     KRC_TRY(choose_course(s, error));
     if (ask == KRC_ASK_START)
         *offset = s->start;
@@ -536,8 +533,9 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
         .epoch_end = unknown_epoch_end,
         .range = range_of_archive,
         .where = where_in_archive,
-        .fetch = fetch_archived,
-        .has_next = has_next_archived,
+        .show = show_archived,
+        .show_at_hand = show_loaded,
+        .take = take_archived,
         .log_offsets = offsets_of_archive,
         .undecided = undecided_in_archive,
         .settled = is_settled_in_archive,

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/crc64.h"
 #include "base/index.h"
+#include "consumer/source/taking.h"
 
 /* Adds the keys of values before `suspect_to` to the suspects.  Any other record clears its key. */
 static int sift_batch_keys(struct krc_index *suspects, struct krc_item *item, int64_t suspect_to,
@@ -31,7 +32,7 @@ static int sift_copy_keys(const struct krc_tombstone_search *search,
     int rc = KRC_OK;
     KRC_TRY(search->new_source(&source, &p->place, p->config, search->codecs, error));
     while (rc >= 0 && (item.to < suspect_to || suspects->count > 0)) {
-        rc = source->ops->fetch(source, item.to, true, &scratch, &item, error);
+        rc = krc_fetch_item(source, item.to, true, &scratch, &item, error);
         if (rc >= 0 && item.type == KRC_ITEM_RECORDS)
             rc = sift_batch_keys(suspects, &item, suspect_to, error);
         else if (item.type != KRC_ITEM_PASSED)

@@ -171,7 +171,7 @@ struct spool_source {
     const struct krc_line_spool *spool;
     const struct krc_spooled *records;
     size_t next;
-    struct krc_buffer bytes;
+    struct krc_buffer packed, bytes;
 };
 
 static int read_batch(const struct krc_line_spool *s, const struct spooled_batch *batch,
@@ -189,9 +189,12 @@ static int read_batch(const struct krc_line_spool *s, const struct spooled_batch
     return KRC_OK;
 }
 
-/* Positions only ascend.  The first may be inside a batch, as an earlier run may have had others. */
-static int fetch_spooled(struct krc_source *source, int64_t position, bool settled,
-                         struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+/*
+ * Answers with RECORDS, because these batches need no filter.  Positions only ascend.  The first may
+ * be inside a batch, as an earlier run may have had others.
+ */
+static int show_spooled(struct krc_source *source, int64_t position, bool settled,
+                        struct krc_item *item, krc_error *error)
 {
     struct spool_source *s = (struct spool_source *)source;
     const struct krc_spooled *p = s->records;
@@ -202,9 +205,9 @@ static int fetch_spooled(struct krc_source *source, int64_t position, bool settl
         return KRC_ANSWERED;
     while (s->next + 1 < p->count && p->batches[s->next + 1].base_offset <= position)
         s->next++;
-    KRC_TRY(read_batch(s->spool, &p->batches[s->next], scratch, error));
-    int rc = krc_decompress(source->filter.codecs, KRC_ZSTD, 2,
-                            (struct krc_bytes){scratch->data, scratch->len}, INT32_MAX, &s->bytes,
+    KRC_TRY(read_batch(s->spool, &p->batches[s->next], &s->packed, error));
+    int rc = krc_decompress(source->codecs, KRC_ZSTD, 2,
+                            (struct krc_bytes){s->packed.data, s->packed.len}, INT32_MAX, &s->bytes,
                             NULL, error);
     if (rc == KRC_E_NOMEM)
         return rc;
@@ -248,6 +251,7 @@ static bool no_remark(const struct krc_source *source, int i, struct krc_event *
 
 static void close_spool_source(struct krc_source *source)
 {
+    krc_buffer_free(&((struct spool_source *)source)->packed);
     krc_buffer_free(&((struct spool_source *)source)->bytes);
     free(source);
 }
@@ -258,7 +262,7 @@ int krc_line_spool_source_new(struct krc_source **source, const struct krc_resto
 {
     static const struct krc_source_ops table = {.notice = krc_no_notice,
                                                 .where = start_of_spool,
-                                                .fetch = fetch_spooled,
+                                                .show = show_spooled,
                                                 .log_offsets = offsets_of_spool,
                                                 .undecided = nothing_undecided,
                                                 .remark = no_remark,

@@ -20,7 +20,7 @@
 #include "base/partition_map.h"
 #include "base/vec.h"
 #include "output/decode/catalog.h"
-#include "txnfilter/batch_filter.h"
+#include "txnfilter/item.h"
 
 enum { MISSES_MAX = 100, ASK_AGAIN_MS = 60 * 1000, SAVE_AGAIN_MS = 60 * 60 * 1000 };
 enum { SAVE_SCHEMAS_AUTO = 2 };
