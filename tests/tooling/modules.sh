@@ -10,6 +10,12 @@ untested() {
 same 'modules without tests, and stale entries of tests/modules.mk' '' "$(untested)"
 same 'both are noticed' 'cmd/metrics cmd/metrics:cli/gone' "$(untested TESTS_cmd/metrics=cli/gone)"
 same 'modules without quick tests' '' "$(untested PART=quick)"
+same 'directories of sources that are no module' '' "$(
+    modules=" $(make test MODULE=none 2>&1 | sed 's/.*one of: //; s/[.] *Stop.*//') "
+    find . -path ./build -prune -o -path ./tests -prune -o \( -name '*.c' -o -name '*.py' \) -print |
+        sed 's#^[.]/##; s#^tools/##; s#/[^/]*$##' | sort -u |
+        while read -r module; do case $modules in *" $module "*) ;; *) echo "$module" ;; esac; done
+)"
 same 'stale entries of tests/parts.mk' '' "$(make --no-print-directory stale-long-tests)"
 
 tests_in() {
