@@ -40,3 +40,16 @@ def test_before_the_partitions_are_known(silent, source, tmp_path):
     assert krc.replay(silent, "t", to=tmp_path, follow=True, stop=lambda: True) == []
     with pytest.raises(krc.errors.NotFoundError):
         krc.replay(source, "t", to=tmp_path)
+
+
+@pytest.mark.parametrize("format", ["jsonl", "segment"])
+def test_the_transactions_of_an_archive_are_merged(source, tmp_path, format):
+    def read(merged):
+        properties = {"log.dirs": str(tmp_path / "a"), "batch.merge.records": merged}
+        with krc.Consumer(properties) as consumer:
+            consumer.assign("txns", 0)
+            return [[(it.offset, it.key, it.value) for it in batch] for batch in consumer]
+
+    krc.replay(source, "txns", to=tmp_path / "a", format=format)
+    stored, merged = read(0), read(500)
+    assert sum(merged, []) == sum(stored, []) and len(merged) < len(stored) / 4

@@ -24,6 +24,7 @@ struct krc_batches_plan {
 
 struct krc_batches {
     const struct krc_batches_ops *ops;
+    bool has_more; /* the next batch begins in bytes that are loaded already */
 };
 
 struct krc_batches_ops {

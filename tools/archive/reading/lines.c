@@ -123,6 +123,7 @@ static int next_of_lines(struct krc_batches *batches, struct krc_batch_view *bat
     int rc = may_be_07 && b->next != NULL && b->next->record.offset == offset
                  ? finish_set_07(b, offset, batch, error)
                  : finish_batch(b, &origin, batch, error);
+    b->base.has_more = b->next != NULL;
     bool may_pass = b->failure.code < 0 && b->failure.code != KRC_E_CORRUPT;
     return may_pass ? krc_return(b->failure.code, &b->failure, error) : rc;
 }
@@ -161,6 +162,6 @@ int krc_line_batches_open(struct krc_batches **batches, const struct krc_batches
         free(plan->extents.list);
         return krc_fail_nomem(error, sizeof *b);
     }
-    *b = (struct line_batches){{&ops}, .plan = *plan};
+    *b = (struct line_batches){.base.ops = &ops, .plan = *plan};
     return krc_merge_open(&b->merge, plan, error);
 }

@@ -167,6 +167,7 @@ static int next_of_segments(struct krc_batches *batches, struct krc_batch_view *
     if (rc == 1)
         *batch = (struct krc_batch_view){b->last.header, b->last.bytes,
                                          b->last.chunk->data + b->last.chunk->len, b->last.chunk};
+    b->base.has_more = rc == 1 && batch->bytes + batch->header.size < batch->end;
     return rc;
 }
 
@@ -204,7 +205,7 @@ int krc_segment_batches_open(struct krc_batches **batches, const struct krc_batc
         free(plan->extents.list);
         return krc_fail_nomem(error, sizeof *b);
     }
-    *b = (struct segment_batches){{&ops}, .held = -1};
+    *b = (struct segment_batches){.base.ops = &ops, .held = -1};
     KRC_TRY(krc_segment_log_open(&b->log, plan, error));
     KRC_TRY(krc_reader_open(&b->reader, b->log, plan->config->max_message_bytes, error));
     return first.from > first.file->row.first_offset ? krc_reader_seek(b->reader, first.from, error)

@@ -353,12 +353,11 @@ static int show_archived(struct krc_source *source, int64_t position, bool settl
 static bool show_loaded(struct krc_source *source, int64_t position, struct krc_item *item)
 {
     struct archive_source *s = archive_of(source);
-    const struct krc_batch_view *last = &s->batch;
     int64_t change;
     if (position >= krc_least(s->limit, s->stable) ||
         !krc_archived_was_read(s->partition, position, &change))
         return false;
-    if (!s->has_batch && last->bytes + last->header.size < last->end) {
+    if (!s->has_batch && s->batches->has_more) {
         int rc = s->batches->ops->next(s->batches, &s->batch, &s->postponed);
         s->postponed.code = rc < 0 ? rc : KRC_OK;
         s->has_batch = rc == 1;
