@@ -117,6 +117,7 @@ def measure(work: str, scope: str) -> None:
     if scope == "production":
         if BEFORE:
             print(changes(served, {}), file=sys.stderr)
+        broker.stop()
         return
     full = measure_full_batches(broker, work, is_whole)
     print(full_batch_section(full), flush=True)

@@ -111,7 +111,22 @@ struct broker {
     uint64_t promised;
 };
 
-static SSL *start_tls(int fd, const char *authority)
+/* Like MSG_WAITALL, a low-water mark spares the process from waking for each TLS record. */
+static long before_read(BIO *socket, int call, const char *bytes, size_t len, int number,
+                        long other, int result, size_t *done)
+{
+    struct broker *from = (void *)BIO_get_callback_arg(socket);
+    int64_t owed = (int64_t)(from->promised - BIO_number_read(socket));
+    int low_water = (int)krc_greatest(1, krc_least(owed, TLS_READ_BYTES / 2));
+    (void)bytes, (void)len, (void)number, (void)other, (void)done;
+    if (call == BIO_CB_READ && low_water != from->low_water) {
+        from->low_water = low_water;
+        setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
+    }
+    return result;
+}
+
+static void start_tls(struct broker *to, const char *authority)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     if (context == NULL || SSL_CTX_load_verify_locations(context, authority, NULL) != 1)
@@ -119,22 +134,24 @@ static SSL *start_tls(int fd, const char *authority)
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_read_ahead(context, 1);
     SSL_CTX_set_default_read_buffer_len(context, TLS_READ_BYTES);
-    SSL *tls = SSL_new(context);
-    if (tls == NULL || SSL_set_fd(tls, fd) != 1 || SSL_connect(tls) != 1)
+    to->tls = SSL_new(context);
+    if (to->tls == NULL || SSL_set_fd(to->tls, to->fd) != 1 || SSL_connect(to->tls) != 1)
         die("TLS");
-    return tls;
+    BIO_set_callback_arg(SSL_get_rbio(to->tls), (char *)to);
+    BIO_set_callback_ex(SSL_get_rbio(to->tls), before_read);
 }
 
-static struct broker connect_broker(const char *port)
+static void connect_broker(struct broker *to, const char *port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)strtol(port, NULL, 10)),
                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     const char *authority = getenv("BENCH_CA");
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0)
+    *to = (struct broker){socket(AF_INET, SOCK_STREAM, 0), .low_water = 1};
+    if (connect(to->fd, (struct sockaddr *)&address, sizeof address) != 0)
         die("connect");
-    return (struct broker){fd, 1, .tls = authority != NULL ? start_tls(fd, authority) : NULL};
+    if (authority != NULL)
+        start_tls(to, authority);
 }
 
 /* Fetch, version 4, of one partition with read_uncommitted. */
@@ -155,19 +172,12 @@ static void send_fetch(struct broker *to, struct krc_bytes topic, int partition,
         die("send");
 }
 
-/* Like MSG_WAITALL, a low-water mark spares the process from waking for each TLS record. */
 static void decrypt(struct broker *from, size_t len)
 {
     from->promised += len;
-    for (size_t at = 0, n; at < len; at += n) {
-        int64_t owed = (int64_t)(from->promised - BIO_number_read(SSL_get_rbio(from->tls)));
-        int low_water = (int)krc_greatest(1, krc_least(owed, TLS_READ_BYTES / 2));
-        if (low_water != from->low_water)
-            setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
-        from->low_water = low_water;
+    for (size_t at = 0, n; at < len; at += n)
         if (SSL_read_ex(from->tls, buffer + at, len - at, &n) != 1)
             die("SSL_read");
-    }
 }
 
 static void receive(struct broker *from, size_t len)
@@ -205,7 +215,8 @@ int main(int argc, char **argv)
         return 2;
     struct decoder decoder = {.codecs = krc_codecs_new()};
     if (argc >= 4 && argv[1][0] == '-') {
-        struct broker broker = connect_broker(argv[2]);
+        struct broker broker;
+        connect_broker(&broker, argv[2]);
         for (int i = 0; i < (argc > 4 ? strtol(argv[4], NULL, 10) : 1); i++)
             read_partition(&decoder, &broker, krc_bytes_of(argv[3]), i, argv[1][1] == 'f');
     } else {
