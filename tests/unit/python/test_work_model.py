@@ -358,6 +358,8 @@ ONLY_LOOK = """krc_load_topics krc_load_eligible_leaders krc_source_partition kr
     partitions log_offsets offset_for_time group_metadata"""
 EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor any work") | {
     "krc_open": "tests/support/member.h calls it for the model",
+    "krc_open_with": "it only builds a configuration for krc_open",
+    "krc_read": "test_read_model.c calls it through read_within",
     "krc_begin_staging": "it replaces the timer of the model: test_between_polls.c",
     "krc_stage_offset": "its commits are those of krc_commit_exactly: test_between_polls.c",
     "krc_checkpoint_before": "it changes only what krc_checkpoint changes: test_checkpoint.c",
