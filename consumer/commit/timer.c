@@ -166,8 +166,10 @@ static void warn_of_dropped(krc *handle)
     size_t count = handle->config->auto_commit ? count_uncommitted(handle) : 0;
     snprintf(text, sizeof text,
              "closing commits nothing, so finished work of %zu partition%s will be delivered "
-             "again: commit or leave the group first",
-             count, count == 1 ? "" : "s");
+             "again: %s first",
+             count, count == 1 ? "" : "s",
+             handle->reader.hooks != NULL && krc_is_in_group(handle) ? "call krc_leave"
+                                                                     : "commit or leave the group");
     if (count > 0)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", text);
 }

@@ -95,7 +95,7 @@ static void note_if_idle(struct krc_membership *member)
 {
     enum { PATIENCE_MIN_MS = 5000 };
     int64_t now_ms = member->link->now_ms;
-    char text[400];
+    char text[480];
     if (member->idle_note_ms == INT64_MAX && member->owned_count == 0)
         return;
     if (member->owned_count > 0 || member->state != KRC_MEMBER_STABLE ||
@@ -107,8 +107,8 @@ static void note_if_idle(struct krc_membership *member)
         member->idle_note_ms = INT64_MAX;
         snprintf(text, sizeof text,
                  "group %.200s has assigned no partitions to this member, because other members "
-                 "have them all: it gets records only when one of them leaves; to read the same "
-                 "records, use another group.id",
+                 "have them all: it gets records only when one of them leaves, or when the "
+                 "session of a killed one expires; to read the same records, use another group.id",
                  member->settings.group);
         krc_note(member->link, KRC_KIND_IDLE, "", text);
     }
