@@ -12,6 +12,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,6 +124,9 @@ static long before_read(BIO *socket, int call, const char *bytes, size_t len, in
         from->low_water = low_water;
         setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
     }
+    if (call ==
+        BIO_CB_READ) /* a blocking read would take a part, and then wait for the whole mark */
+        poll(&(struct pollfd){from->fd, POLLIN, 0}, 1, -1);
     return result;
 }
 
