@@ -23,9 +23,16 @@ static bool failed_for(int why)
     return ERR_GET_REASON(openssl.ERR_peek_last_error()) == why;
 }
 
+/* Clearing walks through the whole queue even if it is empty, and this runs for each TLS record. */
+static void clear_errors(void)
+{
+    if (openssl.ERR_peek_last_error() != 0)
+        openssl.ERR_clear_error();
+}
+
 int krc_openssl_leave(int rc)
 {
-    openssl.ERR_clear_error();
+    clear_errors();
     return rc;
 }
 
@@ -448,7 +455,7 @@ static int explain(const struct krc_tls *tls, krc_error *error)
 
 static void prepare(struct krc_tls *tls, krc_error *error)
 {
-    openssl.ERR_clear_error();
+    clear_errors();
     tls->error = error;
 }
 
