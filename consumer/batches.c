@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "base/inline.h"
 #include "base/list.h"
 #include "consumer/private.h"
 
@@ -34,7 +35,7 @@ struct krc_batch *krc_batch_new(krc *handle)
     return batch;
 }
 
-void krc_batch_recycle(struct krc_batch *batch)
+KRC_INLINE void krc_batch_recycle(struct krc_batch *batch)
 {
     krc *handle = batch->krc;
     if (handle->reuse_count == BATCHES_KEPT) {
@@ -77,7 +78,7 @@ static void drop_copies(struct krc_batch *batch)
     krc_buffer_free(&batch->copies);
 }
 
-void krc_batch_drop_memory(struct krc_batch *batch)
+KRC_INLINE void krc_batch_drop_memory(struct krc_batch *batch)
 {
     if (batch->copies.data != NULL)
         drop_copies(batch);
@@ -88,7 +89,7 @@ void krc_batch_drop_memory(struct krc_batch *batch)
     batch->counted = 0;
 }
 
-void krc_batch_detach(struct krc_batch *batch)
+KRC_INLINE void krc_batch_detach(struct krc_batch *batch)
 {
     struct krc_assigned_partition *assigned = batch->assigned;
     /* Only an offset store needs the account of an offset inside a released batch. */
@@ -99,7 +100,7 @@ void krc_batch_detach(struct krc_batch *batch)
     batch->assigned = NULL;
 }
 
-void krc_batch_release(struct krc_batch *batch)
+KRC_INLINE void krc_batch_release(struct krc_batch *batch)
 {
     krc_batch_detach(batch);
     batch->krc->has_released = true;

@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <stdio.h>
 
+#include "base/inline.h"
 #include "consumer/merge.h"
 #include "consumer/private.h"
 
@@ -76,7 +77,7 @@ static bool may_read_store(krc *handle)
     return *retry_ms == 0;
 }
 
-int krc_follow_metadata(krc *handle, krc_error *error)
+KRC_INLINE int krc_follow_metadata(krc *handle, krc_error *error)
 {
     uint64_t generation = handle->client->cluster.metadata.generation;
     KRC_TRY(krc_client_check(handle->client, error));
@@ -133,7 +134,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
-bool krc_may_deliver(const krc *handle)
+KRC_INLINE bool krc_may_deliver(const krc *handle)
 {
     const struct krc_assigner *assigner = handle->assigner;
     return !krc_is_stopped(handle) &&
@@ -168,7 +169,7 @@ static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *erro
     return 0;
 }
 
-int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
+KRC_INLINE int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
 {
     struct krc_batch *batch = krc_batch_new(handle);
     *out = NULL;
@@ -223,7 +224,7 @@ static void wait_for_store(krc *handle, int timeout_ms)
     handle->store_backoff_ms = 0;
 }
 
-int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
+KRC_INLINE int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
 {
     if (handle->is_embedded)
         return krc_fail(
@@ -248,7 +249,7 @@ int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
     return KRC_OK;
 }
 
-int krc_poll_follow(krc *handle, krc_error *error)
+KRC_INLINE int krc_poll_follow(krc *handle, krc_error *error)
 {
     krc_advance_commits(handle);
     if (handle->client != NULL)

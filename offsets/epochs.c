@@ -23,7 +23,7 @@ static void remove_entry(struct krc_epochs *epochs, int32_t at)
 
 /* Merges the entry with the fewest offsets into the next one, because at most that many records may
  * be read again.  Never removes the last entry. */
-static void merge_smallest(struct krc_epochs *epochs)
+__attribute__((noinline)) static void merge_smallest(struct krc_epochs *epochs)
 {
     int32_t smallest = 0;
     for (int32_t i = 1; i + 1 < epochs->count; i++)

@@ -452,6 +452,10 @@ int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event 
         return refuse(offsets, event, why, error);
     offsets->state = row->to;
     row->action(offsets, event, update);
+#ifndef KRC_CHECKED
+    if (event->type == KRC_ON_BATCH) /* find_error has excluded all that a batch could violate */
+        return KRC_OK;
+#endif
     why = krc_offsets_invariant(offsets);
     return why == NULL ? KRC_OK : refuse(offsets, event, why, error);
 }

@@ -4,6 +4,7 @@
  */
 #include "offsets/work.h"
 
+#include "base/inline.h"
 #include "base/list.h"
 
 enum { MERGE_AT = 32 };
@@ -76,7 +77,7 @@ static void unlink_part(struct krc_delivery *d)
     d->next_part = NULL;
 }
 
-void krc_work_remove(struct krc_work *work, struct krc_delivery *d)
+KRC_INLINE void krc_work_remove(struct krc_work *work, struct krc_delivery *d)
 {
     unlink_delivery(work, d);
     if (d->holder != NULL)
@@ -139,8 +140,8 @@ bool krc_work_needs_memory(struct krc_work *work, size_t kept)
  * Applies an event to a delivered batch.  If a seek or a rewind overtakes the batch, its entry is
  * inserted at `place` in work->overtaken.
  */
-static void step_at(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event,
-                    struct krc_delivery **place)
+static KRC_INLINE void step_at(struct krc_work *work, struct krc_delivery *d,
+                               enum krc_delivery_event event, struct krc_delivery **place)
 {
     static const uint8_t table[][KRC_DELIVERY_EVENT_COUNT] = {
 #define ROW(in, finish, release, give_up, seek, rewind)                                           \

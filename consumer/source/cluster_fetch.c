@@ -2,6 +2,7 @@
  * Shows a partition's next batch from the fetch responses that have arrived, and moves past it when
  * the reader takes it.
  */
+#include "base/inline.h"
 #include "consumer/source/cluster_source.h"
 
 /* ---- Completed fetches ----------------------------------------------------------------------- */
@@ -74,8 +75,8 @@ static bool is_out_of_line(const struct krc_cluster_source *s, int64_t position)
  * has arrived.  Responses may begin with earlier batches.  After an error, `*broken_last` is the
  * last offset of the corrupt batch, as far as it is known.
  */
-static int have_batch(struct krc_cluster_source *s, int64_t position, int64_t *broken_last,
-                      krc_error *error)
+static KRC_INLINE int have_batch(struct krc_cluster_source *s, int64_t position,
+                                 int64_t *broken_last, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
     while (s->bytes == NULL && r->completed_count > 0) {
@@ -136,7 +137,8 @@ static bool is_unstable(const struct krc_cluster_source *s)
 }
 
 /* Shows the current batch, unless it has to be fetched again or its marker is about to arrive. */
-static inline int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
+static KRC_INLINE int show_batch(struct krc_cluster_source *s, struct krc_item *item,
+                                 krc_error *error)
 {
     const struct krc_completed_fetch *completed = &s->fetch->completed[0];
     s->fetched = true;

@@ -113,16 +113,13 @@ static void forget_end(struct krc_cluster_source *s)
     krc_source_cancel_hidden_search(s);
 }
 
-static enum krc_notice notice(struct krc_source *source)
+KRC_COLD __attribute__((noinline)) static enum krc_notice follow_change(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     struct krc_partition_fetch *r = s->fetch;
     const struct krc_uuid *id = &r->topic->id;
-    source->topic_id = *id;
     bool recreated = !krc_uuid_equal(id, &r->seen_topic_id);
     bool new_epoch = r->new_epoch;
-    if (!recreated && !new_epoch)
-        return KRC_NOTICE_NONE;
     bool was_known = !krc_uuid_is_zero(&r->seen_topic_id);
     r->new_epoch = false;
     r->seen_topic_id = *id;
@@ -143,6 +140,14 @@ static enum krc_notice notice(struct krc_source *source)
         return KRC_NOTICE_RECREATED;
     }
     return new_epoch ? KRC_NOTICE_NEW_EPOCH : KRC_NOTICE_NONE;
+}
+
+static enum krc_notice notice(struct krc_source *source)
+{
+    const struct krc_partition_fetch *r = krc_cluster_source_of(source)->fetch;
+    source->topic_id = r->topic->id;
+    bool is_same = krc_uuid_equal(&r->topic->id, &r->seen_topic_id) && !r->new_epoch;
+    return is_same ? KRC_NOTICE_NONE : follow_change(source);
 }
 
 static void log_offsets(const struct krc_source *source, struct krc_log_offsets *log)

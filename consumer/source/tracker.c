@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/inline.h"
 #include "base/clock.h"
 
 KRC_COLD void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,
@@ -334,8 +335,8 @@ static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc
 }
 
 /* Fetches the next item.  Returns 1 if `item` is for the caller, or 0 to continue. */
-static int fetch(struct krc_tracker *t, struct krc_taker *taker, struct krc_buffer *scratch,
-                 struct krc_item *item, krc_error *error)
+static KRC_INLINE int fetch(struct krc_tracker *t, struct krc_taker *taker,
+                            struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     bool is_slice = t->slices.batch != NULL && krc_slices_next(&t->slices, item);
     if (!is_slice) {

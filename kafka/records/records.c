@@ -95,14 +95,16 @@ static const uint8_t *skip_any_headers(const uint8_t *p, const uint8_t *end, uin
 __attribute__((noinline)) static const uint8_t *skip_headers(const uint8_t *p, const uint8_t *end,
                                                              uint64_t count)
 {
-    for (; count > 0 && p < end; count--) {
-        ptrdiff_t value_at = 1 + (p[0] >> 1);
-        if (value_at >= end - p || ((p[0] | p[value_at]) & 0x81) != 0 ||
-            p[value_at] >> 1 >= end - p - value_at)
+    size_t at = 0, len = (size_t)(end - p);
+    for (uint64_t left = count; at < len;) {
+        size_t key = p[at], value_at = at + 1 + (key >> 1);
+        if (value_at >= len || ((key | p[value_at]) & 0x81) != 0)
             break;
-        p += value_at + 1 + (p[value_at] >> 1);
+        at = value_at + 1 + (p[value_at] >> 1);
+        if (--left == 0 && at == len)
+            return end;
     }
-    return count == 0 ? p : skip_any_headers(p, end, count);
+    return skip_any_headers(p, end, count);
 }
 
 /* The fields of the batch header that its records are relative to. */
@@ -227,8 +229,8 @@ static inline uint64_t unless_null(struct number len)
 
 /* Parses a small record.  Returns where the next record begins, or NULL if this record is not small
  * or not valid. */
-static inline const uint8_t *read_small(const struct base *base, const uint8_t *p,
-                                        const uint8_t *end, struct krc_record *record)
+__attribute__((always_inline)) static inline const uint8_t *
+read_small(const struct base *base, const uint8_t *p, const uint8_t *end, struct krc_record *record)
 {
     if (end - p < SMALL_PREFIX)
         return NULL;
@@ -363,7 +365,7 @@ void krc_records_rewind(struct krc_records *records)
 
 /* Initializes the fields one by one, because GCC clears a struct of this size with an instruction
  * that is slow to start. */
-static void begin_records(struct krc_records *records, const struct krc_batch_header *header)
+static inline void begin_records(struct krc_records *records, const struct krc_batch_header *header)
 {
     records->first_offset = records->last_offset = records->offset_shift = 0;
     records->max_timestamp = -1;
@@ -375,9 +377,11 @@ static void begin_records(struct krc_records *records, const struct krc_batch_he
     records->start = records->p = records->end = NULL;
 }
 
-int krc_records_open(struct krc_records *records, const uint8_t *bytes,
-                     const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
-                     struct krc_buffer *scratch, krc_error *error)
+/* Not inline, so that krc_records_open saves few registers for a single record. */
+__attribute__((noinline)) static int open_any(struct krc_records *records, const uint8_t *bytes,
+                                              const struct krc_batch_header *header,
+                                              struct krc_codecs *codecs, size_t limit,
+                                              struct krc_buffer *scratch, krc_error *error)
 {
     struct krc_unpack to = {codecs, limit, scratch};
     begin_records(records, header);
@@ -389,6 +393,40 @@ int krc_records_open(struct krc_records *records, const uint8_t *bytes,
         KRC_TRY(krc_legacy_open(records, bytes, &to, error));
     krc_records_rewind(records);
     return KRC_OK;
+}
+
+/*
+ * Services often write each record in a batch of its own.  Like read_small, this fast path never
+ * rejects a batch; it leaves whatever it cannot accept to open_any.
+ */
+static inline bool open_single(struct krc_records *records, const uint8_t *bytes,
+                               const struct krc_batch_header *header, struct krc_buffer *scratch)
+{
+    const struct base base = base_of(header);
+    struct krc_record *view = (void *)scratch->data;
+    if (header->count != 1 || header->magic != 2 || header->codec != KRC_NONE ||
+        base.is_append_time || scratch->capacity < sizeof *view)
+        return false;
+    const uint8_t *end = bytes + header->size;
+    if (read_small(&base, bytes + KRC_BATCH_HEADER_V2, end, view) != end ||
+        view->offset != base.offset)
+        return false;
+    begin_records(records, header);
+    records->views = view;
+    records->count = records->viewed = records->left = 1;
+    records->start = records->p = records->end = end;
+    records->first_offset = records->last_offset = view->offset;
+    records->max_timestamp = krc_greatest(view->timestamp_ms, -1);
+    return true;
+}
+
+int krc_records_open(struct krc_records *records, const uint8_t *bytes,
+                     const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
+                     struct krc_buffer *scratch, krc_error *error)
+{
+    if (open_single(records, bytes, header, scratch))
+        return KRC_OK;
+    return open_any(records, bytes, header, codecs, limit, scratch, error);
 }
 
 static void next_v2(struct krc_records *records, struct krc_record *record)
