@@ -93,21 +93,3 @@ int krc_source_find_present_end(struct krc_cluster_source *s, int64_t *end, krc_
     *end = krc_reads_committed(&s->base) ? r->last_stable_offset : r->high_watermark;
     return KRC_ANSWERED;
 }
-
-int krc_source_find_end(struct krc_cluster_source *s, int64_t position, krc_error *error)
-{
-    int rc = KRC_ANSWERED;
-    s->watches_time = false;
-    if (s->base.until == KRC_PRESENT_END)
-        rc = krc_source_find_present_end(s, &s->end, error);
-    else if (krc_until_is_time(s->base.until))
-        rc = krc_source_find_end_by_time(s, position, error);
-    else
-        s->end = s->base.until;
-    if (rc == KRC_ANSWERED)
-        s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
-    s->fetch->end_kind = s->end < 0 || s->end == KRC_NO_END ? KRC_END_NONE
-                         : s->end == s->base.until          ? KRC_END_GIVEN
-                                                            : KRC_END_REPORTED;
-    return rc;
-}

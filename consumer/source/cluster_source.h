@@ -244,8 +244,6 @@ void krc_source_cancel_search(struct krc_cluster_source *source);
 /* Sets `end` to the offset of `until`, for a reader at `position`. */
 int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
                         krc_error *error) KRC_MUST_USE;
-int krc_source_find_end_by_time(struct krc_cluster_source *source, int64_t position,
-                                krc_error *error) KRC_MUST_USE;
 
 /* Returns whether reading ends at a timestamp that no record has reached yet. */
 static inline bool krc_source_awaits_time(const struct krc_cluster_source *s)

@@ -1,4 +1,4 @@
-/* Turns a start time or an end time into an offset, for a partition of a cluster. */
+/* Finds the offsets at which a cluster's reader starts and ends, above all by time. */
 #include <stdlib.h>
 
 #include "base/bytes.h"
@@ -80,7 +80,7 @@ static void note_unstable_end(struct krc_cluster_source *s)
  * Finds the end offset for a timestamp.  Once the time has passed, it requests the present end
  * first, so that no record of that time can arrive unseen between the two responses.
  */
-int krc_source_find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_error *error)
+static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_error *error)
 {
     struct krc_time_scan scan = {.time_ms = krc_until_time(s->base.until)};
     if (s->search == NULL && s->present_end < 0 && krc_source_ms_to_end(s) <= 0) {
@@ -150,5 +150,23 @@ int krc_source_wait_for_time(struct krc_cluster_source *s, krc_error *error)
     while (rc == KRC_ANSWERED);
     if (rc == KRC_NOT_YET)
         krc_query_put_off(&r->query, r->fetching->link->now_ms + wait_ms);
+    return rc;
+}
+
+int krc_source_find_end(struct krc_cluster_source *s, int64_t position, krc_error *error)
+{
+    int rc = KRC_ANSWERED;
+    s->watches_time = false;
+    if (s->base.until == KRC_PRESENT_END)
+        rc = krc_source_find_present_end(s, &s->end, error);
+    else if (krc_until_is_time(s->base.until))
+        rc = find_end_by_time(s, position, error);
+    else
+        s->end = s->base.until;
+    if (rc == KRC_ANSWERED)
+        s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
+    s->fetch->end_kind = s->end < 0 || s->end == KRC_NO_END ? KRC_END_NONE
+                         : s->end == s->base.until          ? KRC_END_GIVEN
+                                                            : KRC_END_REPORTED;
     return rc;
 }

@@ -1,12 +1,10 @@
 /* Takes a replay's batches, as far as --max-records and the output's format allow. */
-#include "replay/limits.h"
-
 #include "base/bytes.h"
-#include "replay/anchor_check.h"
+#include "replay/partition.h"
 #include "replay/run.h"
 
-static int open_in_parallel(struct krc_taker *taker, struct krc_source *source,
-                            struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+int krc_open_in_parallel(struct krc_taker *taker, struct krc_source *source,
+                         struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     const struct krc_writer_taker *t = (struct krc_writer_taker *)taker;
     (void)source;
@@ -77,13 +75,4 @@ int krc_fetch_within_limits(struct krc_taker *taker, struct krc_source *source, 
     if (rc > 0 && item->type == KRC_ITEM_RECORDS)
         apply_limit(t, item);
     return source->ops->take(source, item, rc, error);
-}
-
-void krc_writer_choose_taker(struct krc_partition_writer *writer)
-{
-    krc_fetch_fn *fetch = writer->health != NULL   ? krc_fetch_patiently
-                          : writer->anchor != NULL ? krc_fetch_anchored
-                                                   : krc_fetch_within_limits;
-    writer->taker =
-        (struct krc_writer_taker){{fetch, open_in_parallel}, writer, writer->run->records_left};
 }

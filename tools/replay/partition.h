@@ -4,7 +4,6 @@
 
 #include "kafka/cluster/cluster.h"
 #include "replay/health.h"
-#include "replay/limits.h"
 
 struct krc_commit_entry;
 
@@ -30,6 +29,12 @@ struct krc_durability {
         int64_t end, seen_ms;
     } goal; /* once the position reaches `end`, `seen_ms` becomes the next `read_ms` */
     bool has_reached_end; /* a commit was made while the writer was caught up */
+};
+
+struct krc_writer_taker {
+    struct krc_taker base; /* must be the first member */
+    struct krc_partition_writer *writer;
+    int64_t records_left; /* the reader ends after this many records; KRC_NO_END: no limit */
 };
 
 struct krc_patient_ops {
@@ -189,6 +194,14 @@ static inline bool krc_durability_waits(const struct krc_durability *d)
 {
     return d->submitted.commits > d->durable.commits;
 }
+
+/* ---- replay/limits.c ------------------------------------------------------------------------- */
+
+/* These are the functions of a writer's `taker`.  A backup and a following replay build on the first. */
+KRC_MUST_USE krc_fetch_fn krc_fetch_within_limits;
+int krc_open_in_parallel(struct krc_taker *taker, struct krc_source *source,
+                         struct krc_buffer *scratch, struct krc_item *item,
+                         krc_error *error) KRC_MUST_USE;
 
 /* ---- replay/patient_source.c ----------------------------------------------------------------- */
 

@@ -506,7 +506,11 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     struct krc_replay_run *run = writer->run;
     struct krc_start start;
     source->until = writer->until;
-    krc_writer_choose_taker(writer);
+    krc_fetch_fn *fetch = writer->health != NULL   ? krc_fetch_patiently
+                          : writer->anchor != NULL ? krc_fetch_anchored
+                                                   : krc_fetch_within_limits;
+    writer->taker =
+        (struct krc_writer_taker){{fetch, krc_open_in_parallel}, writer, run->records_left};
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.taker = &writer->taker.base;
     writer->tracker.now_ms = krc_now_ms();
