@@ -32,6 +32,8 @@
  * of 8; v has 30 gaps; w has a trace of compaction at 5 to 7, and lacks 9.  Their cleanup.policy is
  * refused, and "refused" is printed each time.
  *
+ * "hostile lost": t alone, which is not compacted, and lacks offsets 5 and 6 of 10.
+ *
  * "hostile corrupt": t alone, with a second batch whose checksum is wrong.
  *
  * "hostile grows": t alone, which gets a second partition of 5 records after the first Fetch.
@@ -282,6 +284,10 @@ START_TEST(serve_for_ever)
         put_abort(&world.topics[0].partitions[0], 7);
     } else if (strcmp(mode, "gaps") == 0) {
         add_gaps();
+    } else if (strcmp(mode, "lost") == 0) {
+        world.topics[0].cleanup = "delete";
+        put_hole(&world.topics[0].partitions[0], 2);
+        put_plain(&world.topics[0].partitions[0], 3);
     } else if (strcmp(mode, "corrupt") == 0) {
         struct world_partition *p = &world.topics[0].partitions[0];
         put_plain(p, 3);

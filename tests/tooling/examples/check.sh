@@ -54,7 +54,7 @@ output=$dir/out
 serve corrupt
 status 1 embedded "$b" t
 status 1 follow "$b" t "$dir/follow.db"
-serve gaps
+serve lost
 status 3 embedded "$b" t
 status 1 embedded "$b" 'not a name'
 output=/dev/full
