@@ -2,7 +2,7 @@
 
 WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit consumer/read
 # These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
-NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c
+NOT_MUTATED     := txnfilter/batch_filter.c txnfilter/lookahead.c txnfilter/txn_fates.c consumer/read/read.c
 # Of the other modules, only the files below.  FILE chooses any other one.
 MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch examples/saver_src \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune backup/restore migrate migrate/compare)
@@ -17,6 +17,7 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
+OWN_JUDGES_consumer/read := $(wildcard tests/unit/consumer/read/test_*_rules.c)
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)

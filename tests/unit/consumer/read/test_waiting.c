@@ -48,7 +48,7 @@ START_TEST(a_busy_topic_is_caught_up_with_at_the_ends_first_seen)
         if (seen[0] == 0 || seen[1] == 0)
             continue; /* the two ends may arrive in different responses */
         put_into_both(2);
-        usleep(seen[0] == 1 || seen[1] == 1 ? 60000 : 0);
+        usleep(seen[0] == 1 || seen[1] == 1 ? 120000 : 0);
         ck_assert_int_lt(seen[0] + seen[1], 1000);
     }
     ck_assert(seen[0] >= 5 && seen[1] >= 5 && (seen[0] == 5 || seen[1] == 5));

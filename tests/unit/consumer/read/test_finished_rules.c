@@ -1,0 +1,212 @@
+/* Which records are acknowledged, and when the flush comes.  These tests judge the mutants of finished.c. */
+#include "tests/unit/consumer/read/by_hand.h"
+
+static struct krc_reader *const reader = &handle.reader;
+static int64_t next_offsets[2];
+
+static int number_of(const krc_batch *batch)
+{
+    return (int)(batch - batches);
+}
+
+FAKE(int64_t, krc_batch_next_offset, const struct krc_batch *batch)
+{
+    return next_offsets[number_of(batch)];
+}
+
+FAKE(int, krc_work_ack, struct krc_work *work, int64_t offset, krc_count_fn *count, krc_error *why)
+{
+    return step(why, "ack %d@%d", work == &parts[1].work, (int)offset);
+}
+
+FAKE(void, krc_assigned_changed, struct krc_assigned_partition *assigned)
+{
+    strcat(steps, "!");
+}
+
+FAKE(void, krc_batch_detach, struct krc_batch *batch)
+{
+    step(NULL, "detach %d", number_of(batch));
+}
+
+FAKE(void, krc_batch_release, struct krc_batch *batch)
+{
+    step(NULL, "release %d", number_of(batch));
+}
+
+FAKE(void, krc_retry, krc_batch *batch)
+{
+    step(NULL, "retry %d", number_of(batch));
+}
+
+FAKE(int, krc_await_commits, krc *consumer, krc_error *why)
+{
+    return step(why, "await");
+}
+
+FAKE(int, krc_commit_now, krc *consumer, enum krc_commit_scope scope, krc_error *why)
+{
+    return step(why, "commit");
+}
+
+static bool flush_output(void *arg)
+{
+    (void)arg;
+    return step(NULL, "flush") == KRC_OK;
+}
+
+/* Opens a batch that ends at offset 10, and whose next record is at `next`. */
+static void open_batch(int i, int64_t next)
+{
+    parts[i].reading.batch = &batches[i];
+    batches[i].item.to = 10;
+    batches[i].next = handle.out;
+    handle.out = &batches[i];
+    next_offsets[i] = next;
+}
+
+/* The application holds the record at this offset of partition 0. */
+static void hold(int64_t offset)
+{
+    open_batch(0, offset + 1);
+    reader->batch = &batches[0];
+    reader->offset = offset;
+    reader->is_unfinished = reader->needs_flush = true;
+}
+
+static int acknowledge(enum krc_last_record last)
+{
+    return krc_acknowledge_finished(&handle, last, &error);
+}
+
+START_TEST(only_the_record_in_hand_is_unfinished)
+{
+    hold(0);
+    open_batch(1, 7);
+    DOES(acknowledge(KRC_WITHOUT_LAST_RECORD), "ack 0@0!; ack 1@7!");
+    fail_at("ack 1", KRC_E_STATE);
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_OK, "ack 0@1!; ack 1@7");
+}
+END_TEST
+
+START_TEST(a_finished_batch_is_acknowledged_once_and_not_beyond_a_truncation)
+{
+    parts[1].reading.finished_to = 10;
+    parts[1].tracker.offsets.position = 6;
+    DOES(acknowledge(KRC_WITHOUT_LAST_RECORD), "ack 1@6!");
+    DOES(acknowledge(KRC_WITHOUT_LAST_RECORD), "");
+}
+END_TEST
+
+START_TEST(a_flush_comes_first_if_a_record_needs_it)
+{
+    krc_set_flush(&handle, flush_output, NULL);
+    hold(3);
+    DOES(acknowledge(KRC_WITHOUT_LAST_RECORD), "flush; ack 0@3!");
+    DOES(acknowledge(KRC_WITH_LAST_RECORD), "flush; ack 0@4!");
+    DOES(acknowledge(KRC_WITH_LAST_RECORD), "ack 0@4!");
+    ck_assert(!krc_is_stopped(&handle) && !reader->has_ended);
+}
+END_TEST
+
+START_TEST(a_failed_flush_is_final)
+{
+    krc_set_flush(&handle, flush_output, NULL);
+    hold(3);
+    fail_at("flush", KRC_E_IO);
+    RETURNS(acknowledge(KRC_WITHOUT_LAST_RECORD), KRC_E_IO, "flush");
+    RETURNS(krc_commit_finished(&handle, &error), KRC_E_IO, "");
+    ck_assert(krc_is_stopped(&handle) && reader->has_ended);
+}
+END_TEST
+
+START_TEST(closing_does_not_flush)
+{
+    hold(3);
+    DOES(krc_acknowledge_at_close(&handle), "ack 0@3!");
+    krc_set_flush(&handle, flush_output, NULL);
+    DOES(krc_acknowledge_at_close(&handle), "");
+}
+END_TEST
+
+START_TEST(a_commit_needs_a_place_for_offsets)
+{
+    client.config = &config;
+    hold(3);
+    RETURNS(krc_commit_finished(&handle, &error), KRC_OK, "ack 0@3!; await; commit");
+    handle.client = NULL;
+    RETURNS(krc_commit_finished(&handle, &error), KRC_OK, "ack 0@3!");
+}
+END_TEST
+
+START_TEST(a_seek_acknowledges_and_drops_its_partition)
+{
+    hold(0);
+    DOES(krc_give_up_before_seek(&parts[1]), "");
+    DOES(krc_give_up_before_seek(&parts[0]), "ack 0@0!; detach 0");
+    DOES(acknowledge(KRC_WITH_LAST_RECORD), "");
+}
+END_TEST
+
+START_TEST(a_revocation_acknowledges_only_for_automatic_commits)
+{
+    config.auto_commit = _i == 0;
+    open_batch(0, 0);
+    parts[1].revocation = KRC_REVOKE_WILL_COMMIT;
+    RETURNS(krc_give_up_revoked(&handle, &error), KRC_OK, "");
+    open_batch(1, 0);
+    RETURNS(krc_give_up_revoked(&handle, &error), KRC_OK,
+            _i == 0 ? "ack 0@0!; ack 1@0!; detach 1" : "detach 1");
+}
+END_TEST
+
+static krc_batch *sort_out(void)
+{
+    krc_batch *open;
+    ck_assert_int_eq(krc_sort_out_batches(&handle, &open, &error), KRC_OK);
+    return open;
+}
+
+START_TEST(finished_and_dropped_batches_are_released)
+{
+    open_batch(0, 9);
+    open_batch(1, 10);
+    RETURNS(sort_out() == &batches[0], true, "ack 1@10!; release 1");
+    batches[0].assigned = NULL;
+    krc_set_flush(&handle, flush_output, NULL);
+    RETURNS(sort_out() == NULL, true, "release 1; release 0");
+    ck_assert(parts[1].reading.batch == NULL && parts[1].reading.finished_to == 10);
+}
+END_TEST
+
+START_TEST(a_paused_batch_is_fetched_again_if_memory_is_short)
+{
+    struct krc_frames frames = {.held = 50};
+    client.cluster.link.frames = &frames;
+    client.cluster.link.settings.buffered_max_bytes = 100;
+    open_batch(0, 4);
+    parts[0].paused = true;
+    RETURNS(sort_out() == NULL, true, "");
+    frames.held++;
+    handle.client = NULL;
+    DOES(sort_out(), "");
+    handle.client = &client;
+    DOES(sort_out(), "ack 0@4!; retry 0");
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tc = begin_tests("consumer/read/finished", build_consumer, build_consumer);
+    tcase_add_test(tc, only_the_record_in_hand_is_unfinished);
+    tcase_add_test(tc, a_finished_batch_is_acknowledged_once_and_not_beyond_a_truncation);
+    tcase_add_test(tc, a_flush_comes_first_if_a_record_needs_it);
+    tcase_add_test(tc, a_failed_flush_is_final);
+    tcase_add_test(tc, closing_does_not_flush);
+    tcase_add_test(tc, a_commit_needs_a_place_for_offsets);
+    tcase_add_test(tc, a_seek_acknowledges_and_drops_its_partition);
+    tcase_add_loop_test(tc, a_revocation_acknowledges_only_for_automatic_commits, 0, 2);
+    tcase_add_test(tc, finished_and_dropped_batches_are_released);
+    tcase_add_test(tc, a_paused_batch_is_fetched_again_if_memory_is_short);
+    return end_tests("consumer/read/finished", tc);
+}
