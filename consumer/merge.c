@@ -130,10 +130,10 @@ static int fetch_part(struct krc_taker *taker, struct krc_source *source, int64_
         header->leader_epoch != m->first->epoch)
         return krc_leave_batch(item);
     int rc = krc_judge_shown(taker, source, scratch, item, error);
-    if (item->type == KRC_ITEM_RECORDS) /* records that are known to be too many are not opened */
-        rc = has_room_for(m, header->count, 0)
-                 ? krc_open_judged(taker, source, scratch, item, error)
-                 : KRC_NOT_YET;
+    if (item->type == KRC_ITEM_RECORDS && m->first->count + (int64_t)header->count > m->records_max)
+        return krc_leave_batch(item); /* records that are known to be too many are not opened */
+    if (item->type == KRC_ITEM_RECORDS)
+        rc = krc_open_judged(taker, source, scratch, item, error);
     return rc > 0 && admit(m, item) ? source->ops->take(source, item, rc, error)
                                     : krc_leave_batch(item);
 }

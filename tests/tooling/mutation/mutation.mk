@@ -16,7 +16,8 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
                    $(patsubst %,examples/saver_src/%.c,batches decoding loop records rows statements) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
 # A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
-OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) tests/unit/consumer/test_merge.c
+OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) \
+                       $(patsubst %,tests/unit/consumer/test_%.c,merge merge_online)
 OWN_JUDGES_consumer/read := $(wildcard tests/unit/consumer/read/test_*_rules.c)
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c

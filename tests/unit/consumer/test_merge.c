@@ -158,6 +158,15 @@ START_TEST(it_passes_markers_aborted_records_and_compacted_offsets)
 }
 END_TEST
 
+START_TEST(aborted_records_do_not_count)
+{
+    add_transaction(1, COMMIT);
+    add_transaction(9, ABORT);
+    add_transaction(1, COMMIT);
+    EXPECT("max.poll.records", "5", "2");
+}
+END_TEST
+
 START_TEST(it_ends_before_another_epoch_or_type_of_timestamp)
 {
     add_plain(2, 1);
@@ -280,6 +289,7 @@ int main(void)
     tcase_add_test(tc, it_opens_no_batch_in_vain);
     tcase_add_loop_test(tc, it_decompresses_no_more_than_can_fit, KRC_NONE, KRC_ZSTD + 1);
     tcase_add_test(tc, it_passes_markers_aborted_records_and_compacted_offsets);
+    tcase_add_test(tc, aborted_records_do_not_count);
     tcase_add_test(tc, it_ends_before_another_epoch_or_type_of_timestamp);
     tcase_add_test(tc, it_ends_before_a_loss_or_an_error);
     tcase_add_test(tc, old_formats_say_late_how_many_records_they_have);
