@@ -305,4 +305,4 @@ for run in 1 2; do
     same "within a store with a report, run $run" 0 "$(migrate --store "$dir/y.db" -g g -b "$x" \
         --to-bootstrap-server "$y" --to-store "$dir/y.db" --same-offsets --report "$dir/y.jsonl" --execute)"
 done
-same 'the second run leaves it alone' 1 "$(grep -c 'an earlier run has committed this offset' "$dir/out")"
+same 'the second run leaves it alone' 1 "$(grep -c 'an earlier run has committed it' "$dir/out")"

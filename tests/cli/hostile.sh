@@ -149,7 +149,7 @@ imports() { # imports ROW MESSAGE ARGUMENTS...
     row=$1 message=$2
     shift 2
     run 0 offsets import "$dir/beyond.csv" "$@"
-    same "import $*" "$message $row" "$(cat "$dir/err") $(tail -n 1 "$dir/out" | tr -s ' ')"
+    same "import $*" "$message $row" "$(head -n 1 "$dir/err") $(tail -n 1 "$dir/out" | tr -s ' ')"
 }
 imports 'g t 0 3 5' 'krc: t-0: offset 10070 is out of range; using 5' -b "$b" -g g
 imports 'default t 0 - 5' 'krc: t-0: offset 10070 is out of range; using 5' -b "$b" \

@@ -97,7 +97,7 @@ txns exact false' "$(jq -r '"\(.topic) \(.verdict) \(.committed)"' "$dir/report"
 # ---- going on from a report: what it has not committed is searched again, the rest is left alone
 sed -i 's/"toOffset":58/"toOffset":51/' "$dir/report"
 printf '{"group":"billing","to' >>"$dir/report" # torn
-earlier='an earlier run has committed this offset, and this run has not checked the target again'
+earlier='an earlier run has committed it, and this run has not checked the target again'
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $found

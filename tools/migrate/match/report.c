@@ -351,8 +351,7 @@ int krc_report_read_move(struct krc_report *report, const struct krc_report_line
 /* Counts are limited, so that those of all partitions can be added. */
 static void recall_findings(const struct krc_json *line, struct krc_migration *m)
 {
-    m->evidence =
-        "an earlier run has committed this offset, and this run has not checked the target again";
+    m->evidence = "an earlier run has committed it, and this run has not checked the target again";
     m->record_offset = krc_json_natural_of(line, "recordOffset", INT64_MAX);
     m->neighbours_before = (int)krc_json_natural_of(line, "before", INT32_MAX);
     m->neighbours_after = (int)krc_json_natural_of(line, "after", INT32_MAX);
