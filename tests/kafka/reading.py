@@ -79,7 +79,7 @@ def kill(case):
         "only flushed records are committed", True, case.committed() <= len(members.records())
     )
     heir = members.start()
-    wait_until("the end", lambda: "caught up" in members.text("2.out"))
+    members.wait_for(300)
     heir.terminate()
     case.expect(
         "all records", (0, 300, 300), (heir.wait(), len(members.records()), case.committed())
