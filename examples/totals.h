@@ -4,8 +4,8 @@
  * Only count_batch is needed for that.  It reads no record, so it takes whole batches; a program that
  * saves records is simpler with `save`, as in docs/consume/saver.md.
  *
- * The rest keeps a copy of each checkpoint in `totals`, where older versions of these programs have
- * their positions, so that they can be replaced one by one.
+ * The rest keeps a copy of each position in `totals`, and adopts a position that another program has
+ * written there.  A new service needs none of that.
  */
 #ifndef EXAMPLES_TOTALS_H
 #define EXAMPLES_TOTALS_H
@@ -29,7 +29,7 @@ static void count_batch(saver *s, krc_batch *batch, void *unused)
 
 /* ---- The positions in `totals` ---------------------------------------------------------------- */
 
-/* An older version writes a random token instead. */
+/* Another program writes a random token instead. */
 #define IS_COPY "totals.token = -1 - totals.next_offset"
 
 static void adopt_positions(saver *s, void *topic)
