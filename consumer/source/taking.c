@@ -2,6 +2,7 @@
 #include "consumer/source/taking.h"
 
 #include "base/bytes.h"
+#include "base/inline.h"
 
 static inline int open_records(struct krc_taker *taker, struct krc_source *source,
                                struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
@@ -34,8 +35,8 @@ KRC_COLD static int judge_wrapper(struct krc_taker *taker, struct krc_source *so
     return krc_judge_batch(&source->filter, source, first, item, error);
 }
 
-inline int krc_judge_shown(struct krc_taker *taker, struct krc_source *source,
-                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+KRC_INLINE int krc_judge_shown(struct krc_taker *taker, struct krc_source *source,
+                               struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     const struct krc_batch_header *header = &item->batch.header;
     item->to = krc_least(header->last_offset + 1, item->until);
@@ -44,7 +45,7 @@ inline int krc_judge_shown(struct krc_taker *taker, struct krc_source *source,
                : krc_judge_batch(&source->filter, source, header->base_offset, item, error);
 }
 
-inline void krc_count_item(struct krc_item *item)
+KRC_INLINE void krc_count_item(struct krc_item *item)
 {
     const struct krc_records *records = &item->records;
     bool is_whole = item->from <= records->first_offset && item->to > records->last_offset;
@@ -55,8 +56,8 @@ inline void krc_count_item(struct krc_item *item)
         krc_set_passed(item, item->to, KRC_ABSENT);
 }
 
-inline int krc_open_judged(struct krc_taker *taker, struct krc_source *source,
-                           struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+KRC_INLINE int krc_open_judged(struct krc_taker *taker, struct krc_source *source,
+                               struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
 {
     int rc = is_wrapper(&item->batch.header) ? KRC_OK
                                              : open_records(taker, source, scratch, item, error);

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/inline.h"
 #include "base/clock.h"
+#include "base/inline.h"
 
 KRC_COLD void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_partition *place,
                                struct krc_source *source, krc_tracker_event_fn *on_event, void *arg)
