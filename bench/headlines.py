@@ -90,7 +90,8 @@ def readme_tables(served: production.Taken, full: Full, small: traffic.Costs) ->
     second = [[title, *(traffic.cell(small, key, name) for name in IN_README)]
               for key, title in SMALL_BATCHES.items()]
     lead = [production.READ, production.BEST, production.USUAL, "franz-go"]
-    return (f"## Speed\n\n{production.seconds_table(served, lead)}\n{table(['', 'CPU', 'memory'], first)}\n"
+    return (f"## Speed\n\n{production.seconds_table(served, lead)}\n"
+            f"{table(['', 'CPU', 'memory'], first)}\n"
             f"{table(['records in a batch', *IN_README.values()], second)}")
 
 
