@@ -86,8 +86,8 @@ NAMED_MODULE := $(patsubst tools/%,%,$(MODULE:%/=%))
 TESTED       := $(if $(call modules_in,$(NAMED_MODULE)),$(NAMED_MODULE),$(filter %/$(NAMED_MODULE),$(ALL_MODULES)))
 TESTED_PART  := $(or $(PART),quick)
 BOTH_PARTS   := $(sort $(foreach m,$(TESTED),$(call tests_of,$m)))
-SUITES       := $(patsubst make/%,%,$(filter make/%,$(BOTH_PARTS)))
-MODULE_TESTS := $(filter-out make/% $(if $(filter python,$(SUITES)),$(PYTHON_FILES)),$(BOTH_PARTS))
+OWN_SUITES   := $(patsubst make/%,%,$(filter make/%,$(BOTH_PARTS)))
+MODULE_TESTS := $(filter-out make/% $(if $(filter python,$(OWN_SUITES)),$(PYTHON_FILES)),$(BOTH_PARTS))
 MODULE_TESTS := $(if $(filter long,$(PART)),$(filter $(LONG),$(MODULE_TESTS)),$(filter-out $(LONG),$(MODULE_TESTS)))
 MORE_TESTS   := $(foreach m,$(foreach t,$(TESTED),$(call modules_in,$t)),$(if $(MORE_$m),"make $(MORE_$m)")) \
                 $(if $(PART),,$(if $(filter $(LONG),$(BOTH_PARTS)),"make test MODULE=$(MODULE) PART=long"))
@@ -102,7 +102,7 @@ test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the quick tests of one director
 	$(if $(MODULE_TESTS),@$(COMMAND_ENV) PYTHONPATH=$(abspath $(BUILD)/python) scripts/tally -j $(MODULE) \
 	    $(filter $(UNIT_BIN),$(MODULE_TESTS)) $(patsubst %,"sh %",$(filter %.sh,$(MODULE_TESTS))) \
 	    $(patsubst %,"pytest-3 %",$(filter %.py,$(MODULE_TESTS))))
-	$(if $(SUITES),+@$(MAKE) --no-print-directory $(SUITES) PART=$(TESTED_PART))
+	$(if $(OWN_SUITES),+@$(MAKE) --no-print-directory $(OWN_SUITES) PART=$(TESTED_PART))
 
 # For tests/tooling/modules.sh.
 .PHONY: untested-modules
