@@ -204,7 +204,7 @@ struct krc {
     atomic_bool is_stopped;              /* set by krc_stop, and by leaving the group */
     const struct krc_assigner *assigner; /* NULL without a subscription or a group */
     struct krc_commits commits;
-    struct krc_reader reader;
+    struct krc_record_reader reader;
     bool has_polled; /* krc_poll was called, so krc_read is refused */
     /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {

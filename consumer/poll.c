@@ -198,7 +198,7 @@ bool krc_has_read_all(const krc *handle)
 bool krc_ended(const krc *handle)
 {
     KRC_HOLD(handle);
-    const struct krc_reader *reader = &handle->reader;
+    const struct krc_record_reader *reader = &handle->reader;
     return krc_has_read_all(handle) &&
            (reader->hooks == NULL || reader->has_ended || handle->joining == KRC_LEFT);
 }

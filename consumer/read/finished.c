@@ -6,7 +6,7 @@
 /* Returns the offset below which the partition's records are finished, or -1 if that is no news. */
 static int64_t finished_to(const struct krc_assigned_partition *assigned)
 {
-    const struct krc_reader *reader = &assigned->krc->reader;
+    const struct krc_record_reader *reader = &assigned->krc->reader;
     const krc_batch *batch = assigned->reading.batch;
     if (batch == NULL) /* a truncation may have moved the position back */
         return krc_least(assigned->reading.finished_to, assigned->tracker.offsets.position);
@@ -33,7 +33,7 @@ static void acknowledge_all(krc *handle)
 /* The heartbeat thread may use the client meanwhile, because a flush can take long. */
 static void flush(krc *handle)
 {
-    struct krc_reader *reader = &handle->reader;
+    struct krc_record_reader *reader = &handle->reader;
     krc_client_let_go(handle->client);
     reader->has_flush_failed = !reader->flush(reader->flush_arg);
     krc_client_hold(handle->client);
@@ -46,7 +46,7 @@ static void flush(krc *handle)
 
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
 {
-    struct krc_reader *reader = &handle->reader;
+    struct krc_record_reader *reader = &handle->reader;
     if (last == KRC_WITH_LAST_RECORD)
         reader->is_unfinished = false;
     if (reader->flush != NULL && reader->needs_flush && !reader->has_flush_failed)

@@ -17,7 +17,7 @@ struct krc_pending_loss {
 
 static struct krc_pending_loss *append(krc *handle)
 {
-    struct krc_reader *reader = &handle->reader;
+    struct krc_record_reader *reader = &handle->reader;
     struct krc_pending_loss *loss = calloc(1, sizeof *loss);
     reader->poll_ms = 0;
     reader->has_ended = false;
@@ -29,7 +29,7 @@ static struct krc_pending_loss *append(krc *handle)
     return loss;
 }
 
-static void drop(struct krc_reader *reader, struct krc_pending_loss **link)
+static void drop(struct krc_record_reader *reader, struct krc_pending_loss **link)
 {
     struct krc_pending_loss *loss = *link;
     if (loss->next == NULL)

@@ -164,7 +164,7 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
 
 /* ---- Returning records ---------------------------------------------------------------------- */
 
-static inline bool deliver(struct krc_reader *reader, struct krc_message *message)
+static inline bool deliver(struct krc_record_reader *reader, struct krc_message *message)
 {
     struct krc_item *item = &reader->batch->item;
     const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
@@ -192,7 +192,7 @@ static int64_t next_poll_ms(const krc *handle)
 
 static void begin_batch(krc *handle, krc_batch *batch, struct krc_message *message)
 {
-    struct krc_reader *reader = &handle->reader;
+    struct krc_record_reader *reader = &handle->reader;
     reader->batch = batch;
     krc_batch_info(batch, &reader->info);
     deliver(reader, message);
@@ -204,7 +204,7 @@ static void begin_batch(krc *handle, krc_batch *batch, struct krc_message *messa
 /* Unread events about a loss stay until its error has been returned. */
 static void finish_last_call(krc *handle)
 {
-    struct krc_reader *reader = &handle->reader;
+    struct krc_record_reader *reader = &handle->reader;
     handle->pace.handed.offset = reader->offset;
     reader->batch = NULL;
     reader->is_unfinished = false;
@@ -236,7 +236,7 @@ __attribute__((noinline)) static int poll_and_deliver(krc *handle, int timeout_m
 /* Returns whether the last record's batch may continue without a poll. */
 static inline bool is_undisturbed(const krc *handle)
 {
-    const struct krc_reader *reader = &handle->reader;
+    const struct krc_record_reader *reader = &handle->reader;
     if (reader->poll_ms == 0 || handle->event_count > 0 || krc_is_stopped(handle))
         return false;
     const struct krc_assigned_partition *assigned = reader->batch->assigned;

@@ -26,7 +26,7 @@ struct krc_partition_reading {
     int64_t first_end; /* the offset at which the partition has caught up; -1: not known yet */
 };
 
-struct krc_reader {
+struct krc_record_reader {
     const struct krc_reader_hooks *hooks; /* NULL until the first krc_read */
 
     /* The last record. */
@@ -54,7 +54,7 @@ struct krc_reader {
     bool has_ended; /* the last call has seen the end of reading */
 };
 
-static inline int krc_check_flushed(const struct krc_reader *reader, krc_error *error)
+static inline int krc_check_flushed(const struct krc_record_reader *reader, krc_error *error)
 {
     if (!reader->has_flush_failed)
         return KRC_OK;

@@ -1,7 +1,7 @@
 /* Which records are acknowledged, and when the flush comes.  These tests judge the mutants of finished.c. */
 #include "tests/unit/consumer/read/by_hand.h"
 
-static struct krc_reader *const reader = &handle.reader;
+static struct krc_record_reader *const reader = &handle.reader;
 static int64_t next_offsets[2];
 
 static int number_of(const krc_batch *batch)

@@ -54,7 +54,7 @@ static int take(void)
 
 START_TEST(losses_and_errors_keep_their_order)
 {
-    handle.reader = (struct krc_reader){.poll_ms = 5, .has_ended = true};
+    handle.reader = (struct krc_record_reader){.poll_ms = 5, .has_ended = true};
     lose(2, 10);
     ck_assert(handle.reader.poll_ms == 0 && !handle.reader.has_ended);
     krc_queue_failure(&handle, &(krc_error){.code = KRC_E_CORRUPT, .topic = "t"});
