@@ -101,7 +101,7 @@ bench-programs: $(BENCH_NEEDS) $(EXAMPLES) $(PEERS)/usual-loop judges ## the man
 
 .PHONY: bench-workers
 bench-workers: $(EXAMPLES) $(PACKAGE)/_lists.abi3.so brokers ## the manual's pools with slow records: the time to stop, and repeats
-	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/workers.py $(BENCH_OUT)
+	@$(BENCH_PYTHON) bench/workers.py $(BENCH_OUT)
 
 .PHONY: bench-tiered
 bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that takes 100 ms for each read

@@ -1,7 +1,4 @@
-"""How the manual's pools of workers behave when each record takes 20 ms.  Prints Markdown.
-
-make bench-workers; BENCH_BEFORE=DIR adds the programs of the checkout that has this build folder.
-"""
+"""How the manual's pools of workers behave when each record takes 20 ms.  Prints Markdown."""
 
 import os
 import tempfile
@@ -15,11 +12,10 @@ from processes import NEWEST, end_all
 RECORDS, PARTITIONS = 6000, 4
 
 
-def measure(servers: str, folder: str, build: str, program: str) -> list[str]:
+def measure(servers: str, folder: str, program: str) -> list[str]:
     group = os.urandom(8).hex()
-    command = slow_workers(build, "work", {"bootstrap.servers": servers, "group.id": group})[
-        program
-    ]
+    properties = {"bootstrap.servers": servers, "group.id": group}
+    command = slow_workers(BUILD, "work", properties)[program]
     members = Members(f"{folder}/{group}", command)
     seconds, statuses = members.hand_over(RECORDS)
     if statuses != [0, 0]:
@@ -28,19 +24,12 @@ def measure(servers: str, folder: str, build: str, program: str) -> list[str]:
 
 
 def main() -> None:
-    builds = [BUILD, *filter(None, [os.environ.get("BENCH_BEFORE")])]
     with tempfile.TemporaryDirectory() as folder, Broker(folder) as broker:
         with Helper(broker.bootstrap, folder) as helper:
             helper("create", "work", PARTITIONS)
         produce(broker.bootstrap, "work", [(n % PARTITIONS, "sleep 0.02") for n in range(RECORDS)])
-        rows = [
-            [
-                f"`{program}`{' before' * (build != BUILD)}",
-                *measure(broker.bootstrap, folder, build, program),
-            ]
-            for program in ("worker_pool.c", "worker_service.py", "service.md")
-            for build in builds
-        ]
+        programs = "worker_pool.c", "worker_service.py", "service.md"
+        rows = [[f"`{name}`", *measure(broker.bootstrap, folder, name)] for name in programs]
     print(
         f"""## Workers whose records take time
 

@@ -16,7 +16,7 @@ static krc *consumer;
 static void stop(int number)
 {
     (void)number;
-    krc_stop(consumer);
+    krc_stop(consumer); /* NOLINT(bugprone-signal-handler): krc.h allows it in a signal handler */
 }
 
 static bool flush(void *file)

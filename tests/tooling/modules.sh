@@ -11,7 +11,7 @@ same 'modules without tests, and stale entries of tests/modules.mk' '' "$(untest
 same 'both are noticed' 'cmd/metrics cmd/metrics:cli/gone' "$(untested TESTS_cmd/metrics=cli/gone)"
 same 'modules without quick tests' '' "$(untested PART=quick)"
 same 'directories of sources that are no module' '' "$(
-    modules=" $(make test MODULE=none 2>&1 | sed 's/.*one of: //; s/[.] *Stop.*//') "
+    modules=" $(make test MODULE=none 2>&1 | sed 's/.*one of: //; s/[.] *Stop.*//' | tr '\n' ' ') "
     find . -path ./build -prune -o -path ./tests -prune -o \( -name '*.c' -o -name '*.py' \) -print |
         sed 's#^[.]/##; s#^tools/##; s#/[^/]*$##' | sort -u |
         while read -r module; do case $modules in *" $module "*) ;; *) echo "$module" ;; esac; done
