@@ -25,7 +25,7 @@ PRIVATE = {
 }
 # No release had these: their parameter comes from today's list of findings, and only today's tests
 # have a scene for it.
-UNRELEASED = {"test_strict_counts_a_doubt[target-weaker]"}
+UNRELEASED = {f"test_strict_counts_a_doubt[{name}]" for name in ("target-weaker", "gap-unproven")}
 test = capture = None
 
 
