@@ -257,6 +257,8 @@ void brokers_answer(struct broker_request *request, struct sender from, struct k
     const struct group_member *sender = group_find(sender_of(request));
     notice_members();
     for (int p = 0; p < PARTITIONS; p++) {
+        if (request->frame.api == KRC_API_OFFSET_FETCH && is_joined(run.plan))
+            judge_resumption(p, partition_at(p)->committed, partition_at(p)->committed_epoch);
         if (request->frame.api == KRC_API_OFFSET_FETCH && run.plan->reader == JOINED_REPLAY)
             judge_start(p);            /* it has no event for an assignment */
         if (truths[p].group_start < 0) /* until it commits, it begins anew at the log start */

@@ -121,12 +121,37 @@ void judge_commit(int partition, int64_t offset)
 
 /* ---- Records ---- */
 
+/* The leader epoch that a group had for each offset at which a member has resumed, or 0. */
+static int resumed_epochs[PARTITIONS][OFFSETS];
+
+void judge_resumption(int partition, int64_t offset, int epoch)
+{
+    if (offset > 0 && offset < OFFSETS)
+        resumed_epochs[partition][offset] = epoch;
+}
+
+/* A group's epoch may be one that has no record yet.  So if a log lacks that epoch, but its earlier
+ * epochs end exactly at the group's offset, the log looks sound. */
+static bool precedes_lookalike(int p, int offset)
+{
+    for (int at = offset + 1; at < OFFSETS; at++) {
+        int epoch = resumed_epochs[p][at];
+        if (epoch <= 0)
+            continue;
+        const struct batch *last = batch_at(p, at - 1), *next = batch_at(p, at);
+        if (last != NULL && last->epoch < epoch && (next == NULL || next->epoch > epoch))
+            return true;
+    }
+    return false;
+}
+
 /* A leader forgets the epochs below its log start offset, so no client can see a divergence there.
  * A group keeps only one epoch: its members see that two logs diverge, but not always where. */
 static bool is_unknowable(int p, int offset)
 {
     return offset >= truths[p].lowest_fork &&
-           (offset < truths[p].highest_start || offset < unsure_to[p]);
+           (offset < truths[p].highest_start || offset < unsure_to[p] ||
+            precedes_lookalike(p, offset));
 }
 
 /* Also for records that an election has since removed from the log. */

@@ -228,6 +228,7 @@ void grow_backup(void), move_target_leader(void), time_out_transaction(void),
 void judge_start(int partition); /* a reader begins it at some offset */
 void judge_event(void *unused, const struct krc_event *event);
 void judge_handed_out(int partition, int64_t from, int64_t to); /* to a worker */
+void judge_resumption(int partition, int64_t offset, int epoch);
 void judge_commit(int partition, int64_t offset);
 void judge_delivery(int partition, const struct krc_record *record);
 const char *judge(void); /* NULL: the law holds, and everything was read */
