@@ -118,31 +118,36 @@ static long before_read(BIO *socket, int call, const char *bytes, size_t len, in
 {
     struct broker *from = (void *)BIO_get_callback_arg(socket);
     int64_t owed = (int64_t)(from->promised - BIO_number_read(socket));
-    int low_water = (int)krc_greatest(1, krc_least(owed, TLS_READ_BYTES / 2));
+    int low_water = (int)krc_greatest(1, krc_least(owed, TLS_READ_BYTES));
     (void)bytes, (void)len, (void)number, (void)other, (void)done;
     if (call == BIO_CB_READ && low_water != from->low_water) {
         from->low_water = low_water;
         setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
     }
-    if (call ==
-        BIO_CB_READ) /* a blocking read would take a part, and then wait for the whole mark */
+    /* A blocking read would take a part, and then wait for the whole mark. */
+    if (call == BIO_CB_READ)
         poll(&(struct pollfd){from->fd, POLLIN, 0}, 1, -1);
     return result;
 }
 
+/* OpenSSL's own read-ahead would be slower than a buffering BIO: with a large buffer, version 3.0
+ * spends a quarter of the whole time on moving the unread bytes. */
 static void start_tls(struct broker *to, const char *authority)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
     if (context == NULL || SSL_CTX_load_verify_locations(context, authority, NULL) != 1)
         die(authority);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-    SSL_CTX_set_read_ahead(context, 1);
-    SSL_CTX_set_default_read_buffer_len(context, TLS_READ_BYTES);
     to->tls = SSL_new(context);
     if (to->tls == NULL || SSL_set_fd(to->tls, to->fd) != 1 || SSL_connect(to->tls) != 1)
         die("TLS");
-    BIO_set_callback_arg(SSL_get_rbio(to->tls), (char *)to);
-    BIO_set_callback_ex(SSL_get_rbio(to->tls), before_read);
+    BIO *socket = SSL_get_rbio(to->tls), *buffered = BIO_new(BIO_f_buffer());
+    if (buffered == NULL || BIO_set_read_buffer_size(buffered, TLS_READ_BYTES) != 1 ||
+        BIO_up_ref(socket) != 1)
+        die("BIO");
+    BIO_set_callback_arg(socket, (char *)to);
+    BIO_set_callback_ex(socket, before_read);
+    SSL_set0_rbio(to->tls, BIO_push(buffered, socket));
 }
 
 static void connect_broker(struct broker *to, const char *port)
@@ -170,7 +175,7 @@ static void send_fetch(struct broker *to, struct krc_bytes topic, int partition,
     int len = (int)(p - buffer);
     put(buffer, 4, len - 4);
     if (to->tls != NULL)
-        to->promised = BIO_number_read(SSL_get_rbio(to->tls));
+        to->promised = BIO_number_read(SSL_get_wbio(to->tls));
     if ((to->tls != NULL ? SSL_write(to->tls, buffer, len)
                          : send(to->fd, buffer, (size_t)len, 0)) != len)
         die("send");
