@@ -8,7 +8,6 @@
 enum { VIEW_SIZE = sizeof(struct krc_record), VIEW_ALIGNMENT = _Alignof(struct krc_record) };
 
 struct merging {
-    struct krc_taker taker; /* must be the first member */
     struct krc_merger *merger;
     const struct krc_item *first;
     int64_t records_max;
@@ -107,34 +106,36 @@ static bool admit(struct merging *m, const struct krc_item *item)
            item->records.timestamp_type == m->first->records.timestamp_type && make_room(m, item);
 }
 
-/* Decompresses no more than can fit. */
-static int open_part(struct krc_taker *taker, struct krc_source *source, struct krc_buffer *scratch,
-                     struct krc_item *item, krc_error *error)
+/* Shows the next batch only if it is at hand, and has the same leader epoch. */
+static int show_part(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    int64_t room = KRC_MERGED_BYTES_MAX - (int64_t)((struct merging *)taker)->size;
-    return krc_records_open(&item->records, item->batch.bytes, &item->batch.header, source->codecs,
-                            (size_t)krc_least(source->config->max_decompressed_bytes, room),
-                            scratch, error);
+    const struct merging *m = taker->reader;
+    struct krc_source *source = taker->source;
+    const struct krc_batch_header *header = source->ops->peek(source, item->from, KRC_PEEK_TO_READ);
+    if (header == NULL || header->leader_epoch != m->first->epoch)
+        return krc_leave_batch(item);
+    return source->ops->show(source, taker->settled, item, error);
 }
 
-/* Takes the next batch if it is at hand and fits.  Otherwise it stays with its source, also after an error. */
-static int fetch_part(struct krc_taker *taker, struct krc_source *source, int64_t position,
-                      bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                      krc_error *error)
+/* Decompresses no more than can fit. */
+static int open_part(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    struct merging *m = (struct merging *)taker;
-    const struct krc_batch_header *header = &item->batch.header;
-    (void)settled;
-    item->from = position;
-    if (!source->ops->show_at_hand(source, position, item) ||
-        header->leader_epoch != m->first->epoch)
-        return krc_leave_batch(item);
-    int rc = krc_judge_shown(taker, source, scratch, item, error);
-    if (item->type == KRC_ITEM_RECORDS && m->first->count + (int64_t)header->count > m->records_max)
+    int64_t room = KRC_MERGED_BYTES_MAX - (int64_t)((struct merging *)taker->reader)->size;
+    size_t limit = (size_t)krc_least(taker->source->config->max_decompressed_bytes, room);
+    return krc_records_open(&item->records, item->batch.bytes, &item->batch.header,
+                            taker->source->codecs, limit, taker->scratch, error);
+}
+
+/* Takes the batch if it fits.  Otherwise it stays with its source, also after an error. */
+static int take_part(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
+{
+    struct merging *m = taker->reader;
+    if (item->type == KRC_ITEM_RECORDS &&
+        item->batch.header.count > m->records_max - m->first->count)
         return krc_leave_batch(item); /* records that are known to be too many are not opened */
     if (item->type == KRC_ITEM_RECORDS)
-        rc = krc_open_judged(taker, source, scratch, item, error);
-    return rc > 0 && admit(m, item) ? source->ops->take(source, item, rc, error)
+        rc = krc_open_judged(taker, item, error);
+    return rc > 0 && admit(m, item) ? taker->source->ops->take(taker->source, item, rc, error)
                                     : krc_leave_batch(item);
 }
 
@@ -153,11 +154,11 @@ const struct krc_chunk *krc_merge(struct krc_merger *merger, krc_batch *batch)
     /* In Kafka 0.7, offsets are positions in a file, and several records may share one. */
     if (first->batch.header.magic == KRC_MAGIC_07)
         return chunk;
-    struct merging m = {
-        {fetch_part, open_part}, merger, first, .records_max = batch->krc->pace.records_max};
+    struct merging m = {merger, first, .records_max = batch->krc->pace.records_max};
+    struct krc_taker taker = {
+        .scratch = &merger->scratch, .show = show_part, take_part, open_part, &m};
     m.size = m.last_size = merged_size(first);
-    while (wants_more(&m) &&
-           krc_assigned_next_part(batch->assigned, &m.taker, &merger->scratch, &next, last)) {
+    while (wants_more(&m) && krc_assigned_next_part(batch->assigned, &taker, &next, last)) {
         if (last == batch->delivery)
             copy_records(merger, first);
         copy_records(merger, &next);

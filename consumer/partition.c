@@ -209,12 +209,6 @@ static inline int reserve_delivery(const krc *handle, struct krc_work *work, krc
     return KRC_OK;
 }
 
-static struct krc_work_mark mark_before_item(const struct krc_tracker *tracker)
-{
-    const struct krc_commit_position *before = &tracker->before;
-    return (struct krc_work_mark){before->offset, before->epoch, before->account};
-}
-
 int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch *batch,
                       krc_error *error)
 {
@@ -236,23 +230,20 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         batch->place = assigned->place;
         batch->seeks = assigned->seeks;
         krc_chunk_hold(item->batch.chunk);
-        const struct krc_work_mark before = mark_before_item(&assigned->tracker);
-        krc_work_deliver(&assigned->work, &before, batch, &batch->delivery);
+        krc_work_deliver(&assigned->work, &assigned->tracker.before, batch, &batch->delivery);
     }
     return (int)item->type;
 }
 
 bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_taker *taker,
-                            struct krc_buffer *scratch, struct krc_item *item,
-                            struct krc_delivery *last)
+                            struct krc_item *item, struct krc_delivery *last)
 {
     krc *handle = assigned->krc;
     if (handle->spare_deliveries == NULL && reserve_delivery(handle, &assigned->work, NULL) < 0)
         return false;
-    if (!krc_tracker_next_by(&assigned->tracker, taker, scratch, item))
+    if (!krc_tracker_next_by(&assigned->tracker, taker, item))
         return false;
-    const struct krc_work_mark before = mark_before_item(&assigned->tracker);
-    krc_work_deliver_part(&assigned->work, &before, last);
+    krc_work_deliver_part(&assigned->work, &assigned->tracker.before, last);
     return true;
 }
 

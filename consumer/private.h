@@ -262,8 +262,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
 /* Reads the next stored batch if `taker` takes it, and records it as the part after
  * `last`.  The item's records are valid until the partition is read again. */
 bool krc_assigned_next_part(struct krc_assigned_partition *assigned, struct krc_taker *taker,
-                            struct krc_buffer *scratch, struct krc_item *item,
-                            struct krc_delivery *last);
+                            struct krc_item *item, struct krc_delivery *last);
 
 void krc_assigned_pause(struct krc_assigned_partition *assigned, bool paused);
 

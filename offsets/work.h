@@ -42,6 +42,11 @@ struct krc_work_mark {
     struct krc_account account;
 };
 
+static inline struct krc_work_mark krc_position_mark(const struct krc_offsets *o)
+{
+    return (struct krc_work_mark){o->position, o->epoch, o->account};
+}
+
 struct krc_delivery {
     struct krc_delivery *next, **back;
     /* The address of the pointer to this struct, in the batch or in the previous part.  It is NULL

@@ -6,11 +6,6 @@
 
 #include "base/bytes.h"
 
-static struct krc_work_mark position_mark(const struct krc_offsets *o)
-{
-    return (struct krc_work_mark){o->position, o->epoch, o->account};
-}
-
 /* ---- Acknowledge ---------------------------------------------------------------------------- */
 
 static void finish_part(struct krc_delivery *d, int64_t offset, krc_count_fn *count)
@@ -41,7 +36,8 @@ static int advance(struct krc_work *work, krc_error *error)
         work->finished.ahead.from >= work->finished.in_order.from)
         work->finished.ahead = (struct krc_interval){0};
     work->progress = KRC_PROGRESS_SINCE_SEEK;
-    struct krc_work_mark mark = work->current != NULL ? work->current->marked : position_mark(o);
+    struct krc_work_mark mark =
+        work->current != NULL ? work->current->marked : krc_position_mark(o);
     struct krc_offset_event event = {.type = KRC_ON_ACK,
                                      .match = o->seek_generation,
                                      .offset = mark.offset,
@@ -167,7 +163,7 @@ static struct krc_work_mark whole_mark(const struct krc_work *work, const struct
 {
     if (d != NULL && krc_delivery_is_current(d) && d->unfinished > d->marked.offset)
         return krc_work_mark_at(work, d->unfinished, NULL);
-    struct krc_work_mark mark = d != NULL ? d->marked : position_mark(work->offsets);
+    struct krc_work_mark mark = d != NULL ? d->marked : krc_position_mark(work->offsets);
     if (d == NULL || krc_delivery_is_current(d))
         mark.account = krc_account_join(&work->base, &mark.account);
     return mark;

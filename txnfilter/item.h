@@ -3,7 +3,7 @@
 #define KRC_TXNFILTER_ITEM_H
 
 #include "base/kind.h"
-#include "kafka/records/unpacker.h"
+#include "kafka/records/records.h"
 #include "offsets/gaps.h"
 
 enum { KRC_NOT_YET = 0, KRC_ANSWERED = 1 };

@@ -8,7 +8,7 @@
 
 #include "consumer/config/config.h"
 #include "kafka/cluster/cluster.h"
-#include "kafka/records/unpacker.h"
+#include "kafka/records/records.h"
 #include "offsets/gaps.h"
 
 static inline unsigned krc_fact_of_vendor(const struct krc_metadata *metadata)

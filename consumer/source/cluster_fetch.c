@@ -126,19 +126,17 @@ static void note_discarded(struct krc_cluster_source *s)
 
 /* ---- Showing --------------------------------------------------------------------------------- */
 
-/*
- * Returns whether the batch is at or after the last stable offset.  Under read_committed, such a
- * batch is never delivered, even if a broker sends it.
- */
-static bool is_unstable(const struct krc_cluster_source *s)
+/* Returns whether the batch must be fetched again.  Under read_committed, a batch at or after the
+ * last stable offset is never delivered, even if a broker sends it. */
+static inline bool is_beyond_response(const struct krc_cluster_source *s, int64_t position)
 {
     int64_t stable = s->fetch->completed[0].last_stable_offset;
-    return krc_reads_committed(&s->base) && stable >= 0 && s->header.base_offset >= stable;
+    return (s->header.base_offset >= stable && stable >= 0 && krc_reads_committed(&s->base)) ||
+           krc_source_skips_to_the_end(s, position);
 }
 
 /* Shows the current batch, unless it has to be fetched again or its marker is about to arrive. */
-static KRC_INLINE int show_batch(struct krc_cluster_source *s, struct krc_item *item,
-                                 krc_error *error)
+static int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     const struct krc_completed_fetch *completed = &s->fetch->completed[0];
     s->fetched = true;
@@ -147,7 +145,7 @@ static KRC_INLINE int show_batch(struct krc_cluster_source *s, struct krc_item *
     item->type = KRC_ITEM_END;
     if (item->from >= s->end)
         return KRC_ANSWERED;
-    if (is_unstable(s) || krc_source_skips_to_the_end(s, item->from))
+    if (is_beyond_response(s, item->from))
         return krc_source_fetch_again(s, item, error);
     if (s->header.base_offset < completed->high_watermark &&
         s->header.last_offset >= completed->high_watermark)
@@ -183,11 +181,9 @@ static bool is_at_end(const struct krc_cluster_source *s, int64_t position)
     return position == s->end || (position > s->end && s->fetched) || s->base.is_sated;
 }
 
-static inline int show_item(struct krc_cluster_source *s, int64_t position, struct krc_item *item,
-                            krc_error *error)
+static int show_item(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
-    int64_t broken_last;
-    krc_item_begin(item, position);
+    int64_t position = item->from, broken_last;
     item->type = KRC_ITEM_WAIT;
     drop_frame(s);
     note_discarded(s);
@@ -209,55 +205,39 @@ static inline int show_item(struct krc_cluster_source *s, int64_t position, stru
     return rc == 0 ? krc_source_await_batch(s, item, error) : show_batch(s, item, error);
 }
 
-int krc_cluster_source_show(struct krc_source *source, int64_t position, bool settled,
-                            struct krc_item *item, krc_error *error)
+int krc_cluster_source_show(struct krc_source *source, bool settled, struct krc_item *item,
+                            krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     (void)settled; /* only log directories need this argument */
     for (;;) {
-        int rc = show_item(s, position, item, error);
+        int rc = show_item(s, item, error);
         if (item->type != KRC_ITEM_END || rc < 0 || !krc_source_ends_at_transaction(s) ||
-            position < s->end || source->is_sated)
+            item->from < s->end || source->is_sated)
             return rc;
         item->type = KRC_ITEM_WAIT;
-        if ((rc = krc_source_check_hidden(s, position, error)) <= 0)
+        if ((rc = krc_source_check_hidden(s, item->from, error)) <= 0)
             return rc;
     }
 }
 
-/* Returns whether a valid, stable batch before the reader's end has arrived. */
-static bool has_batch_at_hand(struct krc_cluster_source *s, int64_t position)
+const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position,
+                                                       enum krc_peek purpose)
 {
-    krc_error ignored; /* the next fetch reports the error */
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    const struct krc_batch_header *h = &s->header;
     int64_t broken_last;
+    if (purpose == KRC_PEEK_TO_COMMIT && krc_source_awaits_time(s))
+        return NULL;
     note_discarded(s);
-    bool has_one = s->end > position && !s->fetch->new_epoch &&
-                   krc_uuid_equal(&s->fetch->topic->id, &s->fetch->seen_topic_id) &&
-                   have_batch(s, position, &broken_last, &ignored) > 0 && !is_unstable(s);
-    bool may_end = has_one && s->watches_time && !s->header.control &&
-                   s->header.max_timestamp >= krc_until_time(s->base.until);
-    return has_one && !may_end;
-}
-
-const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position)
-{
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
-    return !krc_source_awaits_time(s) && has_batch_at_hand(s, position) ? &s->header : NULL;
-}
-
-bool krc_cluster_source_show_at_hand(struct krc_source *source, int64_t position,
-                                     struct krc_item *item)
-{
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
-    krc_error ignored; /* the next fetch reports the error */
-    if (!has_batch_at_hand(s, position) || krc_source_skips_to_the_end(s, position))
-        return false;
+    if (s->end <= position || krc_source_has_notice(s) ||
+        have_batch(s, position, &broken_last, NULL) <= 0 || is_beyond_response(s, position))
+        return NULL; /* `show` reports any error */
+    if (!h->control)
+        return s->watches_time && h->max_timestamp >= krc_until_time(source->until) ? NULL : h;
     /* The marker of a transaction that the broker's list has decided may raise an event. */
-    if (s->header.control && krc_index_number(&s->fates.unseen, s->header.producer_id) != NULL)
-        return false;
-    krc_item_begin(item, position);
-    drop_frame(s);
-    return show_batch(s, item, &ignored) > 0 && item->type == KRC_ITEM_SHOWN;
+    bool is_late = krc_index_number(&s->fates.unseen, h->producer_id) != NULL;
+    return is_late && purpose == KRC_PEEK_TO_READ ? NULL : h;
 }
 
 /* ---- Taking ---------------------------------------------------------------------------------- */

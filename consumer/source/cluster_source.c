@@ -10,8 +10,6 @@
 
 #include "base/bytes.h"
 
-static const struct krc_source_ops ops;
-
 static const struct krc_cluster_source *net_of(const struct krc_source *source)
 {
     return (const struct krc_cluster_source *)source;
@@ -144,10 +142,8 @@ KRC_COLD __attribute__((noinline)) static enum krc_notice follow_change(struct k
 
 static enum krc_notice notice(struct krc_source *source)
 {
-    const struct krc_partition_fetch *r = krc_cluster_source_of(source)->fetch;
-    source->topic_id = r->topic->id;
-    bool is_same = krc_uuid_equal(&r->topic->id, &r->seen_topic_id) && !r->new_epoch;
-    return is_same ? KRC_NOTICE_NONE : follow_change(source);
+    source->topic_id = net_of(source)->fetch->topic->id;
+    return krc_source_has_notice(net_of(source)) ? follow_change(source) : KRC_NOTICE_NONE;
 }
 
 static void log_offsets(const struct krc_source *source, struct krc_log_offsets *log)
@@ -256,7 +252,6 @@ static const struct krc_source_ops ops = {
     .range = range,
     .where = where,
     .show = krc_cluster_source_show,
-    .show_at_hand = krc_cluster_source_show_at_hand,
     .take = krc_cluster_source_take,
     .peek = krc_cluster_source_peek,
     .log_offsets = log_offsets,

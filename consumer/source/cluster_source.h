@@ -177,6 +177,12 @@ int krc_source_ask_offset(struct krc_cluster_source *source, int64_t timestamp, 
 int krc_source_find_present_end(struct krc_cluster_source *source, int64_t *end,
                                 krc_error *error) KRC_MUST_USE;
 
+/* Returns whether the leader epoch or the topic's id has changed since the last notice. */
+static inline bool krc_source_has_notice(const struct krc_cluster_source *s)
+{
+    return s->fetch->new_epoch || !krc_uuid_equal(&s->fetch->topic->id, &s->fetch->seen_topic_id);
+}
+
 /* Moves on in the first completed fetch. */
 static inline void krc_source_pass_bytes(struct krc_cluster_source *s, size_t size)
 {
@@ -189,7 +195,7 @@ static inline void krc_source_pass_bytes(struct krc_cluster_source *s, size_t si
 static inline bool krc_source_skips_to_the_end(const struct krc_cluster_source *s, int64_t position)
 {
     int64_t end = s->fetch->completed[0].high_watermark;
-    return end >= 0 && s->header.base_offset >= end && s->header.base_offset > position;
+    return s->header.base_offset > position && s->header.base_offset >= end && end >= 0;
 }
 
 /* Handles the lack of a batch at item->from. */
@@ -276,11 +282,10 @@ void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
 /* These functions implement struct krc_source_ops (source.h). */
-bool krc_cluster_source_show_at_hand(struct krc_source *source, int64_t position,
-                                     struct krc_item *item);
-const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position);
-int krc_cluster_source_show(struct krc_source *source, int64_t position, bool settled,
-                            struct krc_item *item, krc_error *error) KRC_MUST_USE;
+const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position,
+                                                       enum krc_peek purpose);
+int krc_cluster_source_show(struct krc_source *source, bool settled, struct krc_item *item,
+                            krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_take(struct krc_source *source, struct krc_item *item, int rc,
                             krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_next_batch(struct krc_source *source, int64_t from, int64_t *base_offset,

@@ -237,11 +237,10 @@ static int take_from_folder(struct krc_source *source, struct krc_item *item, in
     return KRC_ANSWERED;
 }
 
-static int find_item(struct krc_folder_source *source, int64_t position, bool settled,
-                     struct krc_item *item, krc_error *error)
+static int find_item(struct krc_folder_source *source, bool settled, struct krc_item *item,
+                     krc_error *error)
 {
-    int64_t until = until_of(&source->base);
-    krc_item_begin(item, position);
+    int64_t until = until_of(&source->base), position = item->from;
     source->ahead.checkpointed_end = missing_to(source);
     if (position != source->expected) {
         if (position < source->log->log_start_offset || position > known_end(source)) {
@@ -387,45 +386,27 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t t
     return KRC_ANSWERED;
 }
 
-static int show_in_folder(struct krc_source *source, int64_t position, bool settled,
-                          struct krc_item *item, krc_error *error)
+static int show_in_folder(struct krc_source *source, bool settled, struct krc_item *item,
+                          krc_error *error)
 {
     if (krc_until_is_time(source->until))
         KRC_TRY(find_folder_time(krc_folder_source_of(source),
                                  (struct krc_time_scan){.time_ms = krc_until_time(source->until)},
                                  &source->until, error));
-    KRC_TRY(find_item(krc_folder_source_of(source), position, settled, item, error));
+    KRC_TRY(find_item(krc_folder_source_of(source), settled, item, error));
     return KRC_ANSWERED;
 }
 
-static bool is_before_end(const struct krc_folder_source *s, int64_t position)
-{
-    return position == s->expected && position < krc_least(until_of(&s->base), s->log_end) &&
-           position < s->stable;
-}
-
-static bool show_at_hand_in_folder(struct krc_source *source, int64_t position,
-                                   struct krc_item *item)
+static const struct krc_batch_header *peek(struct krc_source *source, int64_t position,
+                                           enum krc_peek purpose)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
-    krc_error ignored; /* the reader has not moved, so the next fetch reports the error */
-    if (!is_before_end(s, position) || have_batch(s, position, &ignored) <= 0)
-        return false;
-    krc_item_begin(item, position);
-    show_current(s, item);
-    return true;
-}
-
-static const struct krc_batch_header *peek(struct krc_source *source, int64_t position)
-{
-    struct krc_folder_source *s = krc_folder_source_of(source);
-    krc_error ignored; /* the next fetch reports the error */
-    if (!is_before_end(s, position))
+    krc_error ignored; /* the reader has not moved, so `show` reports the error */
+    (void)purpose;
+    if (position != s->expected || position >= krc_least(until_of(source), s->log_end) ||
+        position >= s->stable)
         return NULL;
-    int rc = have_batch(s, position, &ignored);
-    if (rc <= 0)
-        s->expected = -1;
-    return rc > 0 ? &s->batch.header : NULL;
+    return have_batch(s, position, &ignored) > 0 ? &s->batch.header : NULL;
 }
 
 /* After reading to the end without an open transaction, the whole log is stable. */
@@ -553,7 +534,6 @@ static const struct krc_source_ops ops = {
     .range = range,
     .where = where,
     .show = show_in_folder,
-    .show_at_hand = show_at_hand_in_folder,
     .take = take_from_folder,
     .peek = peek,
     .log_offsets = log_offsets,

@@ -37,6 +37,9 @@ enum krc_notice {
     KRC_NOTICE_RECREATED, /* there is a new topic with the same name */
 };
 
+/* A reader looks ahead to get more records, or to pass markers before it commits. */
+enum krc_peek { KRC_PEEK_TO_READ, KRC_PEEK_TO_COMMIT };
+
 /* Whether `until` is a KRC_UNTIL_TIME, and which time that is. */
 static inline bool krc_until_is_time(int64_t until)
 {
@@ -117,18 +120,11 @@ struct krc_source_ops {
                  krc_error *error);
 
     /*
-     * Shows the batch at `position` as a SHOWN item, or else answers with the gap or end that is
-     * there.  `settled` says that no transaction that began before the position is open; this
-     * matters only if the position is not the end of the last item.
+     * Makes a new item (krc_item_begin) SHOWN, with the batch at item->from, or else the gap or end
+     * that is there.  `settled` says that no transaction that began before this offset is open; this
+     * matters only if the offset is not the end of the last item.
      */
-    int (*show)(struct krc_source *source, int64_t position, bool settled, struct krc_item *item,
-                krc_error *error);
-
-    /*
-     * Like `show`, but only if a valid batch is at hand and the source has nothing to report.
-     * Returns whether it has shown one.  `position` must be the end of the last item.
-     */
-    bool (*show_at_hand)(struct krc_source *source, int64_t position, struct krc_item *item);
+    int (*show)(struct krc_source *source, bool settled, struct krc_item *item, krc_error *error);
 
     /*
      * Moves past the item that a shown batch has become.  The batch is used up if the item still
@@ -138,10 +134,10 @@ struct krc_source_ops {
 
     /*
      * Returns the header of a valid batch at `position`, if `show` could reach the batch without
-     * waiting; otherwise NULL.  `position` must be the end of the last item.  This operation may be
-     * NULL.
+     * waiting; otherwise NULL.  `position` must be the end of the last item.
      */
-    const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position);
+    const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position,
+                                           enum krc_peek purpose);
 
     /* Gets the known offsets of the log.  Unknown offsets are -1. */
     void (*log_offsets)(const struct krc_source *source, struct krc_log_offsets *log);

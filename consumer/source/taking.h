@@ -1,55 +1,43 @@
 /*
- * The path of a batch from its source to a reader has four steps:
+ * The path of a batch from its source to a reader.  krc_fetch_item goes through its steps:
  *
  *   1. The source shows its next batch, and can show it again (`show` in source.h).
  *   2. The filter judges the batch (txnfilter/batch_filter.h).
  *   3. The reader decides whether it wants the batch, and opens its records.
  *   4. The reader takes the batch from the source (`take` in source.h), or leaves it there.
- *
- * krc_fetch_item is the plain way through these steps.  A reader with other wishes, such as a merge
- * or a replay, puts the steps together in a taker of its own.
  */
 #ifndef KRC_CONSUMER_SOURCE_TAKING_H
 #define KRC_CONSUMER_SOURCE_TAKING_H
 
 #include "consumer/source/source.h"
 
-/*
- * Gets the item at `position`, and takes every batch.  `settled` is as for `show`.  Records are
- * decompressed to `scratch`.  After KRC_E_CORRUPT, KRC_E_TOO_LARGE or KRC_E_IO the position stays.
- */
-int krc_fetch_item(struct krc_source *source, int64_t position, bool settled,
-                   struct krc_buffer *scratch, struct krc_item *item,
-                   krc_error *error) KRC_MUST_USE;
-
+/* Both return KRC_ANSWERED, KRC_NOT_YET or an error.  `rc` is the result of judging the item. */
 struct krc_taker;
-typedef int krc_fetch_fn(struct krc_taker *taker, struct krc_source *source, int64_t position,
-                         bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                         krc_error *error);
+typedef int krc_show_fn(struct krc_taker *taker, struct krc_item *item, krc_error *error);
+typedef int krc_take_fn(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error);
 
-/* A reader's own way to take batches.  It is the first member of a struct with the reader's state. */
+/* A reader of a source.  If its functions are NULL, it opens and takes every batch. */
 struct krc_taker {
-    krc_fetch_fn *fetch; /* stands in for krc_fetch_item */
-
-    /* Opens `item->records`.  If it is NULL, the calling thread decompresses them. */
-    int (*open)(struct krc_taker *taker, struct krc_source *source, struct krc_buffer *scratch,
-                struct krc_item *item, krc_error *error);
+    struct krc_source *source;
+    struct krc_buffer *scratch; /* receives decompressed records */
+    bool settled;               /* as for the source's `show` */
+    krc_show_fn *show;          /* replaces step 1 */
+    krc_take_fn *take;          /* replaces steps 3 and 4 */
+    /* Replaces krc_records_open, for example to decompress on another thread. */
+    int (*open)(struct krc_taker *taker, struct krc_item *item, krc_error *error);
+    void *reader; /* the state of these functions */
 };
 
-/*
- * Like krc_fetch_item, but it leaves the `records` of a full batch of magic 2 empty, so they are
- * neither decompressed nor validated.  With skip.corrupt.batches it opens them after all.  In this
- * function and the next two, `taker` may be NULL.
- */
-KRC_MUST_USE krc_fetch_fn krc_fetch_packed;
+/* Gets the item at `position`.  After an error, the source has not moved past it. */
+int krc_fetch_item(struct krc_taker *taker, int64_t position, struct krc_item *item,
+                   krc_error *error) KRC_MUST_USE;
 
-/* Lets the filter judge a SHOWN item. */
-int krc_judge_shown(struct krc_taker *taker, struct krc_source *source, struct krc_buffer *scratch,
-                    struct krc_item *item, krc_error *error) KRC_MUST_USE;
+/* Takes every batch, but leaves the `records` of a full batch of magic 2 empty, so they are neither
+ * decompressed nor validated.  With skip.corrupt.batches it opens them after all. */
+KRC_MUST_USE krc_take_fn krc_take_packed;
 
 /* Opens and counts the records of an item that was judged as RECORDS.  It may become PASSED. */
-int krc_open_judged(struct krc_taker *taker, struct krc_source *source, struct krc_buffer *scratch,
-                    struct krc_item *item, krc_error *error) KRC_MUST_USE;
+int krc_open_judged(struct krc_taker *taker, struct krc_item *item, krc_error *error) KRC_MUST_USE;
 
 /* Counts the open records in [from, to).  If there are none, the item becomes PASSED. */
 void krc_count_item(struct krc_item *item);

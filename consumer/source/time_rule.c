@@ -70,10 +70,11 @@ void krc_time_scan_describe(const struct krc_time_scan *scan, int32_t partition,
 static int scan_next_item(struct krc_time_scan *scan, struct krc_source *source,
                           struct krc_buffer *scratch, krc_error *error)
 {
+    struct krc_taker taker = {source, scratch, .settled = true, .take = krc_take_packed};
     struct krc_item item;
     if (krc_is_interrupted(&source->config->interrupt))
         return krc_fail(error, KRC_E_INTERRUPTED, "interrupted while searching for a time");
-    KRC_TRY(krc_fetch_packed(NULL, source, scan->next, true, scratch, &item, error));
+    KRC_TRY(krc_fetch_item(&taker, scan->next, &item, error));
     if (item.type == KRC_ITEM_RECORDS)
         return krc_time_scan_records(scan, &item.batch, source->config, source->codecs, error);
     if (item.type == KRC_ITEM_PASSED)

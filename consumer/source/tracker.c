@@ -31,22 +31,11 @@ KRC_COLD void krc_tracker_close(struct krc_tracker *tracker)
     krc_stats_end(tracker->stats);
 }
 
-/* Fills `point` with the current position.  It avoids a copy, because it runs for each batch. */
-static void take_point(const struct krc_tracker *tracker, struct krc_commit_position *point)
-{
-    const struct krc_offsets *o = &tracker->offsets;
-    point->topic_id = tracker->place->topic_id;
-    point->offset = o->position;
-    point->epoch = o->epoch;
-    point->epochs = o->epochs;
-    point->account = o->account;
-}
-
 struct krc_commit_position krc_tracker_point(const struct krc_tracker *tracker)
 {
-    struct krc_commit_position point = {0};
-    take_point(tracker, &point);
-    return point;
+    const struct krc_offsets *o = &tracker->offsets;
+    return (struct krc_commit_position){tracker->place->topic_id, o->position, o->epoch, o->epochs,
+                                        .account = o->account};
 }
 
 /* ---- Metrics ------------------------------------------------------------------------------- */
@@ -148,8 +137,8 @@ KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_commit
         t->source->ops->reset(t->source);
 }
 
-/* Applies an event to the state machine.  `before` is the current position. */
-static inline int step_from(struct krc_tracker *t, const struct krc_commit_position *before,
+/* Applies an event to the state machine.  `before` is a copy of the current account. */
+static inline int step_from(struct krc_tracker *t, const struct krc_account *before,
                             struct krc_offset_event *event, krc_error *error)
 {
     event->match = t->todo.generation;
@@ -161,9 +150,7 @@ static inline int step_from(struct krc_tracker *t, const struct krc_commit_posit
         return rc;
     }
     if (t->stats != NULL)
-        count_step(t, &before->account);
-    if (t->todo.reset)
-        follow_reset(t, before);
+        count_step(t, before);
     return KRC_OK;
 }
 
@@ -171,7 +158,9 @@ KRC_COLD static int step(struct krc_tracker *t, struct krc_offset_event event, k
 {
     struct krc_commit_position before = krc_tracker_point(t);
     enum krc_offset_state state = t->offsets.state;
-    KRC_TRY(step_from(t, &before, &event, error));
+    KRC_TRY(step_from(t, &before.account, &event, error));
+    if (t->todo.reset)
+        follow_reset(t, &before);
     if (t->offsets.state != state || t->offsets.position != before.offset)
         KRC_TRACE(&t->config->tracer, KRC_TRACE_FETCH, "[%s-%d] %s -> %s on %s, position %lld",
                   t->place->topic, (int)t->place->partition, krc_offset_state_name(state),
@@ -335,30 +324,29 @@ static struct krc_offset_event *event_of(struct krc_tracker *t, const struct krc
 }
 
 /* Fetches the next item.  Returns 1 if `item` is for the caller, or 0 to continue. */
-static KRC_INLINE int fetch(struct krc_tracker *t, struct krc_taker *taker,
-                            struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+static KRC_INLINE int fetch(struct krc_tracker *t, struct krc_taker *taker, struct krc_item *item,
+                            krc_error *error)
 {
     bool is_slice = t->slices.batch != NULL && krc_slices_next(&t->slices, item);
     if (!is_slice) {
-        int64_t at = t->todo.offset;
-        KRC_TRY(taker == NULL
-                    ? krc_fetch_item(t->source, at, knows_settled(t), scratch, item, error)
-                    : taker->fetch(taker, t->source, at, knows_settled(t), scratch, item, error));
+        taker->source = t->source;
+        taker->settled = knows_settled(t);
+        KRC_TRY(krc_fetch_item(taker, t->todo.offset, item, error));
         if (item->type == KRC_ITEM_RECORDS && item->count > 1)
-            KRC_TRY(krc_slices_begin(&t->slices, scratch, item, error));
+            KRC_TRY(krc_slices_begin(&t->slices, taker->scratch, item, error));
     }
     if (t->lost_from < t->lost_to)
         krc_tracker_report_returned(t);
     if (item->type == KRC_ITEM_WAIT)
         return 1;
-    take_point(t, &t->before);
+    t->before = krc_position_mark(&t->offsets);
     if (t->stats != NULL && !is_slice)
         count_item(t, item);
     if (item->type == KRC_ITEM_PASSED)
         krc_tracker_report_passed(t, item);
     if (item->type == KRC_ITEM_PASSED && item->to == item->from)
         return 0; /* a corrupt batch without offsets */
-    KRC_TRY(step_from(t, &t->before, event_of(t, item), error));
+    KRC_TRY(step_from(t, &t->before.account, event_of(t, item), error));
     if (item->type == KRC_ITEM_CAUGHT_UP)
         krc_tracker_report_end(t);
     return item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED ||
@@ -377,8 +365,7 @@ static int ended(struct krc_tracker *t, struct krc_item *item)
 /*
  * Does what the state machine asks for.  Returns 1 if `item` is for the caller, or 0 to continue.
  */
-static int answer(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_item *item,
-                  krc_error *error)
+static int answer(struct krc_tracker *t, struct krc_item *item, krc_error *error)
 {
     static int (*const answers[])(struct krc_tracker *, krc_error *) = {
         [KRC_ASK_STORED] = answer_stored,
@@ -395,7 +382,7 @@ static int answer(struct krc_tracker *t, struct krc_buffer *scratch, struct krc_
     if (t->todo.ask == KRC_ASK_NOTHING)
         return ended(t, item);
     if (t->todo.ask == KRC_ASK_FETCH)
-        return fetch(t, t->taker, scratch, item, error);
+        return fetch(t, &t->taker, item, error);
     int rc = answers[t->todo.ask](t, error);
     item->type = KRC_ITEM_WAIT;
     return rc == KRC_NOT_YET ? 1 : rc < 0 ? rc : 0;
@@ -405,8 +392,9 @@ int krc_tracker_next(struct krc_tracker *t, struct krc_buffer *scratch, struct k
                      krc_error *error)
 {
     int rc;
+    t->taker.scratch = scratch;
     do
-        rc = answer(t, scratch, item, error);
+        rc = answer(t, item, error);
     while (rc == 0);
     if (rc > 0 || rc == KRC_E_INTERRUPTED) /* the next call repeats the same lookup */
         return rc > 0 ? KRC_OK : rc;
@@ -447,47 +435,39 @@ KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
     return rc < 0 ? rc : t->todo.ask == KRC_ASK_FETCH;
 }
 
-bool krc_tracker_next_by(struct krc_tracker *t, struct krc_taker *taker, struct krc_buffer *scratch,
-                         struct krc_item *item)
+bool krc_tracker_next_by(struct krc_tracker *t, struct krc_taker *taker, struct krc_item *item)
 {
     krc_error ignored; /* the position stays, so krc_tracker_next reports the error */
-    while (fetch(t, taker, scratch, item, &ignored) > 0)
+    while (fetch(t, taker, item, &ignored) > 0)
         if (item->type != KRC_ITEM_PASSED)
             return item->type == KRC_ITEM_RECORDS;
     return false;
 }
 
 /* Takes a batch only if it has nothing to deliver. */
-static int fetch_passed(struct krc_taker *taker, struct krc_source *source, int64_t position,
-                        bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                        krc_error *error)
+static int take_passed(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
 {
-    int rc = source->ops->show(source, position, settled, item, error);
-    if (rc <= 0 || item->type != KRC_ITEM_SHOWN)
-        return rc;
-    rc = krc_judge_shown(taker, source, scratch, item, error);
-    return rc > 0 && item->type == KRC_ITEM_PASSED ? source->ops->take(source, item, rc, error)
-                                                   : krc_leave_batch(item);
+    return item->type == KRC_ITEM_PASSED ? taker->source->ops->take(taker->source, item, rc, error)
+                                         : krc_leave_batch(item);
 }
 
 static bool pass_one(struct krc_tracker *t, bool or_aborted)
 {
-    struct krc_source *source = t->source;
     struct krc_item item;
     krc_error ignored; /* the position stays, so krc_tracker_next reports the error */
     int64_t position = t->offsets.position;
-    const struct krc_batch_header *h = source->ops->peek(source, position);
+    const struct krc_batch_header *h =
+        t->source->ops->peek(t->source, position, KRC_PEEK_TO_COMMIT);
     if (h == NULL || h->base_offset != position ||
         !(h->control || (or_aborted && h->transactional)))
         return false;
-    int rc = fetch(t, &(struct krc_taker){.fetch = fetch_passed}, NULL, &item, &ignored);
+    int rc = fetch(t, &(struct krc_taker){.take = take_passed}, &item, &ignored);
     return rc > 0 && item.type == KRC_ITEM_PASSED;
 }
 
 void krc_tracker_pass_ahead(struct krc_tracker *t, bool tries_any)
 {
-    if (t->offsets.state != KRC_FETCHING || t->source->ops->peek == NULL ||
-        krc_slices_remain(&t->slices))
+    if (t->offsets.state != KRC_FETCHING || krc_slices_remain(&t->slices))
         return;
     while (pass_one(t, tries_any))
         tries_any = true;

@@ -8,6 +8,7 @@
 #include "consumer/source/slices.h"
 #include "consumer/source/taking.h"
 #include "base/metrics/stats.h"
+#include "offsets/work.h"
 
 /* Called for each event.  For RESET, TRUNCATED and RECREATED, `reset` is the state machine's
  * update, which must be stored with the new offset.  For other events it is NULL. */
@@ -53,14 +54,14 @@ struct krc_tracker {
      * from the durable offset
      */
     bool commits_later;
-    struct krc_taker *taker; /* the reader's own way to take batches, or NULL */
+    struct krc_taker taker; /* the owner may set its functions, and `reader` */
     struct krc_start stored;
     struct krc_chosen_reset earlier_reset; /* resets that may recur after a rollback */
     struct krc_slices slices;
     krc_tracker_event_fn *on_event;
     void *arg;
     /* The position at which the last item other than END began, after any offset reset. */
-    struct krc_commit_position before;
+    struct krc_work_mark before;
     /* Reused for each batch, because clearing a new event is slow. */
     struct krc_offset_event item_event;
     struct krc_commit_position left; /* the position before the last offset reset */
@@ -110,7 +111,7 @@ int krc_tracker_next(struct krc_tracker *tracker, struct krc_buffer *scratch, st
  * offsets that the taker passes.  An error is left to krc_tracker_next.
  */
 bool krc_tracker_next_by(struct krc_tracker *tracker, struct krc_taker *taker,
-                         struct krc_buffer *scratch, struct krc_item *item);
+                         struct krc_item *item);
 
 /* Looks up the position if it is unknown, without reading records.  Returns 1 if the position is
  * known, and 0 if the lookup continues.  After an error, krc_tracker_next repeats the lookup. */

@@ -10,6 +10,7 @@
 #ifndef KRC_KAFKA_RECORDS_BATCH_H
 #define KRC_KAFKA_RECORDS_BATCH_H
 
+#include "base/chunk.h"
 #include "kafka/records/codec.h"
 #include "kafka/records/outline.h"
 
@@ -58,6 +59,29 @@ struct krc_batch_header {
  */
 int krc_batch_parse(const uint8_t *bytes, size_t len, struct krc_batch_header *header,
                     krc_error *error) KRC_MUST_USE;
+
+/* A batch as it is stored. */
+struct krc_batch_view {
+    struct krc_batch_header header;
+    const uint8_t *bytes; /* belongs to `chunk` */
+    /* The end of this log's bytes in `chunk`, which may include later batches. */
+    const uint8_t *end;
+    /* The memory with the batch.  The source keeps a reference until its next fetch. */
+    struct krc_chunk *chunk;
+};
+
+/* Takes the first batch from `rest`, and sets the `header` and `bytes` of `batch`.  Returns false
+ * if `rest` does not begin with a whole batch. */
+static inline bool krc_split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
+{
+    if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
+        (size_t)batch->header.size > rest->len)
+        return false;
+    batch->bytes = rest->data;
+    rest->data += batch->header.size;
+    rest->len -= (size_t)batch->header.size;
+    return true;
+}
 
 /* Like krc_batch_parse, for a Kafka 0.7 message.  Its offset is its segment's base offset plus its
  * file position. */

@@ -8,32 +8,8 @@
 #ifndef KRC_KAFKA_RECORDS_UNPACKER_H
 #define KRC_KAFKA_RECORDS_UNPACKER_H
 
-#include "base/chunk.h"
 #include "kafka/records/records.h"
 #include "kafka/records/workers.h"
-
-/* A batch as it is stored. */
-struct krc_batch_view {
-    struct krc_batch_header header;
-    const uint8_t *bytes; /* belongs to `chunk` */
-    /* The end of this log's bytes in `chunk`, which may include later batches. */
-    const uint8_t *end;
-    /* The memory with the batch.  The source keeps a reference until its next fetch. */
-    struct krc_chunk *chunk;
-};
-
-/* Takes the first batch from `rest`, and sets the `header` and `bytes` of `batch`.  Returns false
- * if `rest` does not begin with a whole batch. */
-static inline bool krc_split_off_batch(struct krc_bytes *rest, struct krc_batch_view *batch)
-{
-    if (rest->len == 0 || krc_batch_parse(rest->data, rest->len, &batch->header, NULL) != 1 ||
-        (size_t)batch->header.size > rest->len)
-        return false;
-    batch->bytes = rest->data;
-    rest->data += batch->header.size;
-    rest->len -= (size_t)batch->header.size;
-    return true;
-}
 
 struct krc_unpacker;
 

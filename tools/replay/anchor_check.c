@@ -291,31 +291,36 @@ static void check_next_batch(struct krc_anchor_check *c, const struct krc_item *
 }
 
 /* A rewrite of missing files has checksums of its own. */
-int krc_fetch_anchored(struct krc_taker *taker, struct krc_source *source, int64_t position,
-                       bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                       krc_error *error)
+int krc_show_anchored(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    struct krc_partition_writer *w = krc_writer_of(source);
+    struct krc_partition_writer *w = taker->reader;
     struct krc_anchor_check *c = w->anchor;
     if (w->rewrite != NULL)
-        return krc_fetch_within_limits(taker, source, position, settled, scratch, item, error);
+        return krc_show_within_limits(taker, item, error);
     if (has_reconnected(w)) {
         krc_fetch_discard(krc_writer_fetch(w)); /* it may have responses of both logs */
-        doubt_anchor(source);
+        doubt_anchor(taker->source);
     }
     if (c->state == KRC_ANCHOR_UNCHECKED)
-        KRC_TRY(look_up_last_anchor(w, position, error));
+        KRC_TRY(look_up_last_anchor(w, item->from, error));
     if (c->state == KRC_ANCHOR_FETCHING)
-        KRC_TRY(fetch_last_anchor(w, position, error));
+        KRC_TRY(fetch_last_anchor(w, item->from, error));
     if (c->state == KRC_ANCHOR_ADOPTING)
-        KRC_TRY(adopt_anchor(w, position, error));
-    if (has_passed_anchor(c))
-        KRC_TRY(krc_fetch_within_limits(taker, source, position, settled, scratch, item, error));
-    if (c->state == KRC_ANCHOR_CHECKED)
-        check_next_batch(c, item);
-    if (!has_passed_anchor(c))
+        KRC_TRY(adopt_anchor(w, item->from, error));
+    return has_passed_anchor(c) ? krc_show_within_limits(taker, item, error)
+                                : krc_leave_batch(item);
+}
+
+int krc_take_anchored(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
+{
+    struct krc_partition_writer *w = taker->reader;
+    rc = krc_take_within_limits(taker, item, rc, error);
+    if (rc < 0 || w->rewrite != NULL || w->anchor->state != KRC_ANCHOR_CHECKED)
+        return rc;
+    check_next_batch(w->anchor, item);
+    if (!has_passed_anchor(w->anchor))
         *item = (struct krc_item){.type = KRC_ITEM_WAIT};
-    return KRC_OK;
+    return rc;
 }
 
 bool krc_writer_has_replaced_log(const struct krc_partition_writer *w)

@@ -15,8 +15,9 @@
 int krc_writer_keep_anchors(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 void krc_source_check_anchors(struct krc_source *source);
 
-/* Like krc_fetch_within_limits, but it waits until the log is known to be the saved one. */
-KRC_MUST_USE krc_fetch_fn krc_fetch_anchored;
+/* The functions of a backup's taker, which waits until the log is known to be the saved one. */
+KRC_MUST_USE krc_show_fn krc_show_anchored;
+KRC_MUST_USE krc_take_fn krc_take_anchored;
 
 /*
  * Loads the anchors, along with the writer's last commit.  This and the next three functions do

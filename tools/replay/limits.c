@@ -3,12 +3,10 @@
 #include "replay/partition.h"
 #include "replay/run.h"
 
-int krc_open_in_parallel(struct krc_taker *taker, struct krc_source *source,
-                         struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+int krc_open_in_parallel(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    const struct krc_writer_taker *t = (struct krc_writer_taker *)taker;
-    (void)source;
-    return krc_unpacker_open(t->writer->unpacker, &item->records, &item->batch, scratch, error);
+    const struct krc_partition_writer *w = taker->reader;
+    return krc_unpacker_open(w->unpacker, &item->records, &item->batch, taker->scratch, error);
 }
 
 /* Returns the offset after the next `count` selected records, or INT64_MAX if the item has fewer. */
@@ -24,55 +22,56 @@ static int64_t end_of_records(const struct krc_item *item, int64_t count,
 }
 
 /* Counts the item's records against the limit, and cuts the item where the limit is reached. */
-static void apply_limit(struct krc_writer_taker *t, struct krc_item *item)
+static void apply_limit(struct krc_partition_writer *w, struct krc_item *item)
 {
-    const struct krc_output *output = &t->writer->run->output;
-    if (item->count > t->records_left && output->kind.format->whole_batches) {
+    const struct krc_output *output = &w->run->output;
+    if (item->count > w->records_left && output->kind.format->whole_batches) {
         krc_item_begin(item, item->from);
-        t->records_left = 0;
+        w->records_left = 0;
         return;
     }
-    if (item->count > t->records_left) {
-        item->to = krc_least(item->to, end_of_records(item, t->records_left, output->selection));
+    if (item->count > w->records_left) {
+        item->to = krc_least(item->to, end_of_records(item, w->records_left, output->selection));
         krc_count_item(item);
     }
-    t->records_left -= item->count;
+    w->records_left -= item->count;
 }
 
 /* A reader of whole batches ends before a batch that has its end offset inside. */
-static int judge_whole(struct krc_taker *taker, struct krc_source *source,
-                       struct krc_buffer *scratch, struct krc_item *item, krc_error *error)
+static bool ends_before(const struct krc_partition_writer *w, const struct krc_item *item)
 {
-    const struct krc_batch_header *header = &item->batch.header;
-    bool is_cut = header->last_offset >= item->until;
-    int rc = KRC_ANSWERED;
-    if (header->magic == KRC_MAGIC_07)
-        return krc_fail(error, KRC_E_UNSUPPORTED,
-                        "several records of Kafka 0.7 share offset %lld, which a log segment "
-                        "cannot represent: use another format",
-                        (long long)header->base_offset);
-    if (!is_cut || header->base_offset > item->from) /* a gap may come first */
-        rc = krc_judge_shown(taker, source, scratch, item, error);
-    if (is_cut && rc > 0 && (item->type == KRC_ITEM_SHOWN || item->type == KRC_ITEM_RECORDS))
-        krc_item_begin(item, item->from);
-    return rc;
+    return w->run->output.kind.format->whole_batches &&
+           item->batch.header.last_offset >= item->until;
 }
 
-int krc_fetch_within_limits(struct krc_taker *taker, struct krc_source *source, int64_t position,
-                            bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                            krc_error *error)
+int krc_show_within_limits(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    struct krc_writer_taker *t = (struct krc_writer_taker *)taker;
-    source->is_sated = t->records_left <= 0;
-    int rc = source->ops->show(source, position, settled, item, error);
-    if (rc <= 0 || item->type != KRC_ITEM_SHOWN)
+    struct krc_partition_writer *w = taker->reader;
+    struct krc_source *source = taker->source;
+    const struct krc_batch_header *header = &item->batch.header;
+    w->before = krc_tracker_point(&w->tracker);
+    source->is_sated = w->records_left <= 0;
+    int rc = source->ops->show(source, taker->settled, item, error);
+    if (item->type != KRC_ITEM_SHOWN)
         return rc;
-    rc = t->writer->run->output.kind.format->whole_batches
-             ? judge_whole(taker, source, scratch, item, error)
-             : krc_judge_shown(taker, source, scratch, item, error);
-    if (item->type == KRC_ITEM_RECORDS)
-        rc = krc_open_judged(taker, source, scratch, item, error);
-    if (rc > 0 && item->type == KRC_ITEM_RECORDS)
-        apply_limit(t, item);
+    if (header->magic == KRC_MAGIC_07 && w->run->output.kind.format->whole_batches)
+        rc = krc_fail(error, KRC_E_UNSUPPORTED,
+                      "several records of Kafka 0.7 share offset %lld, which a log segment "
+                      "cannot represent: use another format",
+                      (long long)header->base_offset);
+    else if (!ends_before(w, item) || header->base_offset > item->from) /* a gap may come first */
+        return rc;
+    krc_item_begin(item, item->from);
     return source->ops->take(source, item, rc, error);
+}
+
+int krc_take_within_limits(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
+{
+    if (item->type == KRC_ITEM_RECORDS && ends_before(taker->reader, item))
+        krc_item_begin(item, item->from);
+    if (item->type == KRC_ITEM_RECORDS)
+        rc = krc_open_judged(taker, item, error);
+    if (rc > 0 && item->type == KRC_ITEM_RECORDS)
+        apply_limit(taker->reader, item);
+    return taker->source->ops->take(taker->source, item, rc, error);
 }

@@ -3,6 +3,7 @@
 #define KRC_REPLAY_PARTITION_H
 
 #include "kafka/cluster/cluster.h"
+#include "kafka/records/unpacker.h"
 #include "replay/health.h"
 
 struct krc_commit_entry;
@@ -31,12 +32,6 @@ struct krc_durability {
     bool has_reached_end; /* a commit was made while the writer was caught up */
 };
 
-struct krc_writer_taker {
-    struct krc_taker base; /* must be the first member */
-    struct krc_partition_writer *writer;
-    int64_t records_left; /* the reader ends after this many records; KRC_NO_END: no limit */
-};
-
 struct krc_patient_ops {
     const struct krc_source_ops *plain;
     struct krc_source_ops own;
@@ -59,7 +54,8 @@ struct krc_partition_writer {
     char doubted_start[80]; /* the metadata that keeps a doubt (replay/window_start.h), or "" */
     struct krc_topic_partition place;
     struct krc_tracker tracker;
-    struct krc_writer_taker taker;
+    struct krc_commit_position before; /* the position at which the last item began */
+    int64_t records_left; /* the reader ends after this many records; KRC_NO_END: no limit */
     struct krc_sink sink;
     struct krc_history history;
     struct krc_incidents incidents;
@@ -197,10 +193,10 @@ static inline bool krc_durability_waits(const struct krc_durability *d)
 
 /* ---- replay/limits.c ------------------------------------------------------------------------- */
 
-/* These are the functions of a writer's `taker`.  A backup and a following replay build on the first. */
-KRC_MUST_USE krc_fetch_fn krc_fetch_within_limits;
-int krc_open_in_parallel(struct krc_taker *taker, struct krc_source *source,
-                         struct krc_buffer *scratch, struct krc_item *item,
+/* These are the functions of a writer's taker.  A backup and a following replay build on them. */
+KRC_MUST_USE krc_show_fn krc_show_within_limits;
+KRC_MUST_USE krc_take_fn krc_take_within_limits;
+int krc_open_in_parallel(struct krc_taker *taker, struct krc_item *item,
                          krc_error *error) KRC_MUST_USE;
 
 /* ---- replay/patient_source.c ----------------------------------------------------------------- */
@@ -210,7 +206,8 @@ int krc_open_in_parallel(struct krc_taker *taker, struct krc_source *source,
  * owner must be a writer with `health`.
  */
 void krc_source_pause_on_faults(struct krc_source *source);
-KRC_MUST_USE krc_fetch_fn krc_fetch_patiently;
+KRC_MUST_USE krc_show_fn krc_show_patiently;
+KRC_MUST_USE krc_take_fn krc_take_patiently;
 
 /* ---- After its last commit: replay/end_markers.c --------------------------------------------- */
 

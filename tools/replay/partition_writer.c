@@ -58,16 +58,16 @@ static struct krc_full_result result_of(const struct krc_partition_writer *write
 
 /* ---- Committing ---------------------------------------------------------------------------- */
 
-static struct krc_commit_position point_of(const struct krc_tracker *tracker,
+static struct krc_commit_position point_of(const struct krc_partition_writer *writer,
                                            enum krc_commit_reason reason)
 {
     switch (reason) {
     case KRC_COMMIT_NEW_FILE:
-        return tracker->before;
+        return writer->before;
     case KRC_COMMIT_HISTORY_END: /* so the output ends where the next history's reset begins */
-        return tracker->left;
+        return writer->tracker.left;
     default:
-        return krc_tracker_point(tracker);
+        return krc_tracker_point(&writer->tracker);
     }
 }
 
@@ -157,7 +157,7 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
     for (size_t i = 0; commits != NULL && i < count; i++) {
         struct krc_partition_writer *w = writers[i];
         commits[i] = (struct krc_commit){&w->history,
-                                         point_of(&w->tracker, reason),
+                                         point_of(w, reason),
                                          &w->sink,
                                          w->incidents,
                                          .settled = krc_tracker_settled(&w->tracker),
@@ -213,7 +213,7 @@ static int commit(struct krc_partition_writer *writer, enum krc_commit_reason re
 {
     if (reason == KRC_COMMIT_NOT_DUE)
         return KRC_OK;
-    struct krc_commit_position point = point_of(&writer->tracker, reason);
+    struct krc_commit_position point = point_of(writer, reason);
     become_writer(writer);
     krc_writers_commit(&writer, 1, reason);
     if (writer->rc >= 0 && reason != KRC_COMMIT_HISTORY_END)
@@ -365,13 +365,13 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
     KRC_TRY(failed_before(writer, error));
     if (writer->rewrite != NULL)
         return rewrite_next(writer, scratch, item, error);
-    writer->taker.records_left = writer->run->records_left;
+    writer->records_left = writer->run->records_left;
     int rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     while (rc >= 0 && writer->anchor != NULL && krc_writer_has_replaced_log(writer) &&
            (rc = krc_writer_leave_replaced_log(writer, error)) >= 0)
         rc = krc_tracker_next(&writer->tracker, scratch, item, error);
     if (writer->run->options->max_records > 0)
-        writer->run->records_left = writer->taker.records_left; /* a limit needs one job */
+        writer->run->records_left = writer->records_left; /* a limit needs one job */
     if (writer->diverged != KRC_EVENT_NOTE)
         return refuse_divergence(writer, error);
     KRC_TRY(failed_before(writer, error));
@@ -500,19 +500,27 @@ static int take_and_load(struct krc_partition_writer *writer, struct krc_start *
                                             : run->protocol->take_over(writer, start, error);
 }
 
+static struct krc_taker taker_for(struct krc_partition_writer *w)
+{
+    if (w->health != NULL)
+        return (struct krc_taker){
+            .show = krc_show_patiently, krc_take_patiently, krc_open_in_parallel, w};
+    if (w->anchor != NULL)
+        return (struct krc_taker){
+            .show = krc_show_anchored, krc_take_anchored, krc_open_in_parallel, w};
+    return (struct krc_taker){
+        .show = krc_show_within_limits, krc_take_within_limits, krc_open_in_parallel, w};
+}
+
 int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *source,
                      krc_error *error)
 {
     struct krc_replay_run *run = writer->run;
     struct krc_start start;
     source->until = writer->until;
-    krc_fetch_fn *fetch = writer->health != NULL   ? krc_fetch_patiently
-                          : writer->anchor != NULL ? krc_fetch_anchored
-                                                   : krc_fetch_within_limits;
-    writer->taker =
-        (struct krc_writer_taker){{fetch, krc_open_in_parallel}, writer, run->records_left};
+    writer->records_left = run->records_left;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
-    writer->tracker.taker = &writer->taker.base;
+    writer->tracker.taker = taker_for(writer);
     writer->tracker.now_ms = krc_now_ms();
     int goes_on = take_and_load(writer, &start, error);
     KRC_TRY(goes_on);

@@ -66,18 +66,26 @@ static int prepare_schemas(const struct krc_partition_writer *w, const struct kr
     return KRC_OK;
 }
 
-int krc_fetch_patiently(struct krc_taker *taker, struct krc_source *s, int64_t position,
-                        bool settled, struct krc_buffer *scratch, struct krc_item *item,
-                        krc_error *error)
+int krc_show_patiently(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
-    struct krc_partition_writer *writer = krc_writer_of(s);
-    krc_fetch_fn *fetch = writer->anchor != NULL ? krc_fetch_anchored : krc_fetch_within_limits;
-    int64_t records_left = writer->taker.records_left;
-    int rc = unless_denied(s, fetch(taker, s, position, settled, scratch, item, error), error);
+    struct krc_partition_writer *writer = taker->reader;
+    krc_show_fn *show = writer->anchor != NULL ? krc_show_anchored : krc_show_within_limits;
+    int rc = unless_denied(taker->source, show(taker, item, error), error);
+    if (krc_health_is(writer->health, KRC_HEALTH_PAUSED))
+        item->type = KRC_ITEM_WAIT;
+    return rc;
+}
+
+int krc_take_patiently(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
+{
+    struct krc_partition_writer *writer = taker->reader;
+    krc_take_fn *take = writer->anchor != NULL ? krc_take_anchored : krc_take_within_limits;
+    int64_t records_left = writer->records_left;
+    rc = unless_denied(taker->source, take(taker, item, rc, error), error);
     if (rc >= 0 && prepare_schemas(writer, item, error) < 0)
-        rc = pause_source(s, error);
+        rc = pause_source(taker->source, error);
     if (krc_health_is(writer->health, KRC_HEALTH_PAUSED)) {
-        writer->taker.records_left = records_left;
+        writer->records_left = records_left;
         item->type = KRC_ITEM_WAIT;
     }
     if (rc >= 0 && item->type == KRC_ITEM_RECORDS)

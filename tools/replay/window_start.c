@@ -60,9 +60,10 @@ static bool has_nothing_before_start(const struct krc_partition_writer *w)
         krc_place_source_new(&source, place, w->run->config, w->tracker.source->codecs, &ignored) <
             0)
         return item.to >= w->start;
+    struct krc_taker taker = {source, &scratch, .settled = false};
     bool is_empty = true;
     while (is_empty && item.to < w->start)
-        is_empty = krc_fetch_item(source, item.to, false, &scratch, &item, &ignored) > 0 &&
+        is_empty = krc_fetch_item(&taker, item.to, &item, &ignored) > 0 &&
                    item.type == KRC_ITEM_PASSED && item.why[0] == '\0';
     source->ops->close(source);
     krc_buffer_free(&scratch);

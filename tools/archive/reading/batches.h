@@ -8,7 +8,7 @@
 #include "archive/reading/checked.h"
 #include "consumer/config/config.h"
 #include "kafka/logdir/log.h"
-#include "kafka/records/unpacker.h"
+#include "kafka/records/records.h"
 
 /* What to read.  Everything in it must outlive the reader, except the list of `extents`. */
 struct krc_batches_plan {

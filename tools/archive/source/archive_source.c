@@ -337,37 +337,32 @@ static int take_archived(struct krc_source *source, struct krc_item *item, int r
     return KRC_ANSWERED;
 }
 
-static int show_archived(struct krc_source *source, int64_t position, bool settled,
-                         struct krc_item *item, krc_error *error)
+static int show_archived(struct krc_source *source, bool settled, struct krc_item *item,
+                         krc_error *error)
 {
     struct archive_source *s = archive_of(source);
     KRC_TRY(choose_course(s, error));
-    enter_copy_at(s, position);
-    krc_item_begin(item, position);
+    enter_copy_at(s, item->from);
     int rc = fill_item(s, settled, item, error);
-    s->expected = position;
+    s->expected = item->from;
     return item->type == KRC_ITEM_SHOWN ? KRC_ANSWERED : take_archived(source, item, rc, error);
 }
 
 /* It looks only at bytes that are loaded already, because the next ones may need a download. */
-static bool show_loaded(struct krc_source *source, int64_t position, struct krc_item *item)
+static const struct krc_batch_header *peek_loaded(struct krc_source *source, int64_t position,
+                                                  enum krc_peek purpose)
 {
     struct archive_source *s = archive_of(source);
     int64_t change;
-    if (position >= krc_least(s->limit, s->stable) ||
+    if (purpose == KRC_PEEK_TO_COMMIT || position >= krc_least(s->limit, s->stable) ||
         !krc_archived_was_read(s->partition, position, &change))
-        return false;
+        return NULL;
     if (!s->has_batch && s->batches->has_more) {
         int rc = s->batches->ops->next(s->batches, &s->batch, &s->postponed);
         s->postponed.code = rc < 0 ? rc : KRC_OK;
         s->has_batch = rc == 1;
     }
-    if (!s->has_batch || s->batch.header.last_offset < position)
-        return false;
-    krc_item_begin(item, position);
-    item->batch = s->batch;
-    krc_item_show(item, s->limit);
-    return true;
+    return s->has_batch && s->batch.header.last_offset >= position ? &s->batch.header : NULL;
 }
 
 /* ---- Questions ------------------------------------------------------------------------------- */
@@ -533,7 +528,7 @@ int krc_archive_source_new(struct krc_source **source, const struct krc_log_plac
         .range = range_of_archive,
         .where = where_in_archive,
         .show = show_archived,
-        .show_at_hand = show_loaded,
+        .peek = peek_loaded,
         .take = take_archived,
         .log_offsets = offsets_of_archive,
         .undecided = undecided_in_archive,

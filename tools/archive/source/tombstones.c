@@ -31,8 +31,9 @@ static int sift_copy_keys(const struct krc_tombstone_search *search,
     struct krc_source *source;
     int rc = KRC_OK;
     KRC_TRY(search->new_source(&source, &p->place, p->config, search->codecs, error));
+    struct krc_taker taker = {source, &scratch, .settled = true};
     while (rc >= 0 && (item.to < suspect_to || suspects->count > 0)) {
-        rc = krc_fetch_item(source, item.to, true, &scratch, &item, error);
+        rc = krc_fetch_item(&taker, item.to, &item, error);
         if (rc >= 0 && item.type == KRC_ITEM_RECORDS)
             rc = sift_batch_keys(suspects, &item, suspect_to, error);
         else if (item.type != KRC_ITEM_PASSED)

@@ -214,8 +214,7 @@ int krc_input_seek(struct krc_input_cursor *c, struct krc_restore_input *b,
         return KRC_OK;
     source->until = until;
     krc_tracker_open(&c->tracker, &c->place, source, report_event, c);
-    c->taker.fetch = krc_fetch_packed;
-    c->tracker.taker = &c->taker;
+    c->tracker.taker.take = krc_take_packed;
     /* the survey has shown that no earlier transaction is open, so no round searches for one */
     const struct krc_start known = {.found = true, .offset = offset, .epoch = -1, .settled = true};
     return b->is_surveyed ? krc_tracker_assign(&c->tracker, KRC_STORED, &known, error)

@@ -16,7 +16,6 @@ struct krc_input_cursor {
     struct krc_buffer scratch;
     struct krc_topic_partition place;
     struct krc_tracker tracker;
-    struct krc_taker taker;
     /* Batches stored in the restore point, which are read after the tracker has ended. */
     const struct krc_buffer *tail;
     size_t tail_at;

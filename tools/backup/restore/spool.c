@@ -193,14 +193,14 @@ static int read_batch(const struct krc_line_spool *s, const struct spooled_batch
  * Answers with RECORDS, because these batches need no filter.  Positions only ascend.  The first may
  * be inside a batch, as an earlier run may have had others.
  */
-static int show_spooled(struct krc_source *source, int64_t position, bool settled,
-                        struct krc_item *item, krc_error *error)
+static int show_spooled(struct krc_source *source, bool settled, struct krc_item *item,
+                        krc_error *error)
 {
     struct spool_source *s = (struct spool_source *)source;
     const struct krc_spooled *p = s->records;
     struct krc_batch_view batch = {0};
+    int64_t position = item->from;
     (void)settled;
-    krc_item_begin(item, position);
     if (position > p->records)
         return KRC_ANSWERED;
     while (s->next + 1 < p->count && p->batches[s->next + 1].base_offset <= position)

@@ -180,8 +180,8 @@ int krc_rewrite_begin(struct krc_partition_writer *w, const struct krc_start *st
     r->config = *w->run->config;
     r->config.reset_policy = KRC_RESET_NEAREST;
     r->tracker.config = &r->config;
-    r->tracker.taker = &w->taker.base;
-    w->taker.records_left = KRC_NO_END;
+    r->tracker.taker = w->tracker.taker;
+    w->records_left = KRC_NO_END;
     int rc = check_position(r, error);
     w->tracker.stats = r->tracker.stats;
     return rc < 0 ? rc : 1;
