@@ -8,21 +8,17 @@
 #ifndef KRC_TXNFILTER_ABORTED_H
 #define KRC_TXNFILTER_ABORTED_H
 
-#include "base/error.h"
-
-struct krc_aborted {
-    int64_t producer_id;
-    int64_t first_offset;
-};
+#include "kafka/protocol/fetch.h"
 
 struct krc_aborted_list {
-    struct krc_aborted *list; /* owned by the caller */
+    struct krc_fetch_aborted *list; /* owned by the caller */
     size_t count;
 };
 
 /* Starts using a response's list of aborted transactions.  It sorts `list` in place, and keeps a
  * pointer to it. */
-void krc_aborted_begin(struct krc_aborted_list *aborted, struct krc_aborted *list, size_t count);
+void krc_aborted_begin(struct krc_aborted_list *aborted, struct krc_fetch_aborted *list,
+                       size_t count);
 
 /* Whether a transactional batch of this producer, which ends at `last_offset`, was aborted. */
 bool krc_aborted_drops(const struct krc_aborted_list *aborted, int64_t producer_id,

@@ -28,7 +28,8 @@ KRC_COLD int krc_pass_broken(const struct krc_filter *filter, struct krc_source 
 static int pass_marker(const struct krc_filter *filter, struct krc_source *source,
                        struct krc_item *item, krc_error *error)
 {
-    int type, rc = krc_batch_control_type(item->batch.bytes, &item->batch.header, &type, error);
+    int rc =
+        krc_batch_control_type(item->batch.bytes, &item->batch.header, &item->control_type, error);
     if (rc < 0)
         return krc_pass_broken(filter, source, item, rc, error);
     krc_set_passed(item, item->to, KRC_CONTROL);
@@ -49,7 +50,7 @@ int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, 
                     struct krc_item *item, krc_error *error)
 {
     const struct krc_batch_header *header = &item->batch.header;
-    enum krc_txn_fate fate = KRC_TXN_COMMITTED;
+    int fate = KRC_TXN_COMMITTED;
     if (first > item->from) {
         krc_item_begin(item, item->from);
         item->epoch = header->leader_epoch; /* a gap gets the epoch of the batch after it */
@@ -59,8 +60,8 @@ int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, 
     if (header->control)
         return pass_marker(filter, source, item, error);
     if (header->transactional && !filter->read_uncommitted)
-        KRC_TRY(filter->ops->fate(source, header, &fate, error));
-    switch (fate) {
+        KRC_TRY(fate = filter->ops->fate(source, header, error));
+    switch ((enum krc_txn_fate)fate) {
     case KRC_TXN_COMMITTED:
         item->type = KRC_ITEM_RECORDS;
         break;

@@ -16,9 +16,8 @@ struct krc_filter_ops {
     /* Offsets from item->from to `to` are missing: decides why, and makes the item PASSED. */
     int (*gap)(struct krc_source *source, struct krc_item *item, int64_t to, krc_error *error);
 
-    /* read_committed: whether the transaction of this batch is committed. */
-    int (*fate)(struct krc_source *source, const struct krc_batch_header *header,
-                enum krc_txn_fate *fate, krc_error *error);
+    /* Returns the enum krc_txn_fate of this batch's transaction, or an error. */
+    int (*fate)(struct krc_source *source, const struct krc_batch_header *header, krc_error *error);
 
     /* Adds the location of the current batch to an error. */
     void (*explain)(struct krc_source *source, krc_error *error);

@@ -22,6 +22,7 @@ struct krc_item {
     int64_t from, to;
     int64_t until;      /* for a batch that was shown, the offset at which the reader ends */
     enum krc_fate fate; /* for PASSED, why the offsets have no records to deliver */
+    int control_type;   /* if the fate is KRC_CONTROL, an enum krc_control_type */
     /* The batch of a RECORDS or PASSED item.  `batch.bytes` is NULL if the passed offsets have no
      * batch. */
     struct krc_batch_view batch;

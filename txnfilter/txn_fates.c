@@ -6,13 +6,8 @@
 
 #include <stdio.h>
 
-enum {
-    /* The limit on transactions that are remembered until their marker arrives.  Each takes 16
-     * bytes or more. */
-    UNSEEN_MAX = 1000000,
-    ABORT_MARKER = 0,
-    COMMIT_MARKER = 1,
-};
+/* The limit on transactions that are remembered until their marker arrives, in 16 bytes or more. */
+enum { UNSEEN_MAX = 1000000 };
 
 void krc_txn_fates_init(struct krc_txn_fates *f)
 {
@@ -54,9 +49,9 @@ static int note_marker(struct krc_txn_fates *f, const uint8_t *bytes,
         krc_batch_control_type(bytes, h, &type, NULL) < 0)
         return 1;
     f->last_marker = h->base_offset;
-    if (type != ABORT_MARKER && type != COMMIT_MARKER)
+    if (type != KRC_CONTROL_ABORT && type != KRC_CONTROL_COMMIT)
         return KRC_OK;
-    return krc_markers_add(&f->markers, h->producer_id, h->base_offset, type == COMMIT_MARKER,
+    return krc_markers_add(&f->markers, h->producer_id, h->base_offset, type == KRC_CONTROL_COMMIT,
                            error);
 }
 
@@ -75,10 +70,7 @@ static int scan_piece(struct krc_txn_fates *f, const struct krc_completed_fetch 
         int rc = krc_batch_parse(left.data, left.len, &h, NULL);
         if (rc == 0 || (rc > 0 && (size_t)h.size > left.len))
             break; /* incomplete: the next response has the whole batch */
-        if (rc > 0)
-            rc = note_marker(f, left.data, &h, error);
-        else
-            rc = 1;
+        rc = rc > 0 ? note_marker(f, left.data, &h, error) : 1;
         if (rc == 1)
             return krc_markers_add_gap(&f->markers, h.last_offset, h.last_offset + 1, error);
         KRC_TRY(rc);
@@ -111,9 +103,8 @@ static int64_t pack(int64_t first, bool dropped)
 }
 
 int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
-                        const struct krc_batch_header *h, bool *awaits, krc_error *error)
+                        const struct krc_batch_header *h, krc_error *error)
 {
-    *awaits = false;
     if (h->control || !h->transactional)
         return KRC_OK;
     KRC_TRY(scan(f, r, error));
@@ -127,11 +118,10 @@ int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     if (!krc_fetch_expects_more(r))
         return KRC_OK;
     int64_t next = r->completed[0].end;
-    *awaits = f->awaited != next || r->awaited;
     if (f->awaited != next)
         r->awaited = true;
     f->awaited = next;
-    return KRC_OK;
+    return r->awaited;
 }
 
 /* Remembers a decision that relied on the broker's list, so that the marker can confirm it. */
@@ -150,23 +140,23 @@ static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header 
 }
 
 int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
-                     const struct krc_batch_header *h, enum krc_txn_fate *fate, krc_error *error)
+                     const struct krc_batch_header *h, krc_error *error)
 {
     bool is_listed = krc_aborted_drops(&f->aborted, h->producer_id, h->last_offset);
     KRC_TRY(scan(f, r, error));
-    *fate = krc_markers_fate(&f->markers, h->producer_id, h->last_offset);
-    f->unlisted += *fate == KRC_TXN_ABORTED && !is_listed;
-    if (*fate == KRC_TXN_COMMITTED || *fate == KRC_TXN_ABORTED)
-        return KRC_OK;
+    enum krc_txn_fate fate = krc_markers_fate(&f->markers, h->producer_id, h->last_offset);
+    f->unlisted += fate == KRC_TXN_ABORTED && !is_listed;
+    if (fate == KRC_TXN_COMMITTED || fate == KRC_TXN_ABORTED)
+        return (int)fate;
     /* Keep an earlier decision, because the aborted list of a later response may omit a transaction
      * that an earlier list had. */
     const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
     bool drops = is_listed || (unseen != NULL && *unseen < 0 && ~*unseen >= f->gap_end);
-    *fate = drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
-    return decide_unseen(f, h, drops, error);
+    KRC_TRY(decide_unseen(f, h, drops, error));
+    return drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
 }
 
-void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item, bool commit)
+void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item)
 {
     const struct krc_batch_header *h = &item->batch.header;
     const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
@@ -174,7 +164,7 @@ void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item, bool c
     krc_markers_forget_below(&f->markers, h->base_offset + 1);
     if (unseen == NULL)
         return;
-    bool dropped = *unseen < 0;
+    bool dropped = *unseen < 0, commit = item->control_type == KRC_CONTROL_COMMIT;
     int64_t first = dropped ? ~*unseen : *unseen;
     krc_index_remove(&f->unseen, h->producer_id);
     if (dropped != commit)

@@ -37,19 +37,16 @@ void krc_txn_fates_discard(struct krc_txn_fates *fates);
 /* Drops the markers and all earlier decisions, after the position was changed. */
 void krc_txn_fates_forget(struct krc_txn_fates *fates);
 
-/* Sets `*awaits` if the caller should wait, because the next response may have the marker. */
+/* Returns 1 if the caller should wait, because the next response may have the marker. */
 int krc_txn_fates_await(struct krc_txn_fates *fates, struct krc_partition_fetch *fetch,
-                        const struct krc_batch_header *header, bool *awaits,
-                        krc_error *error) KRC_MUST_USE;
+                        const struct krc_batch_header *header, krc_error *error) KRC_MUST_USE;
 
-/* Finds out whether a transactional data batch was committed or aborted.  The result is never
- * UNDECIDED. */
+/* Returns KRC_TXN_COMMITTED or KRC_TXN_ABORTED for a transactional data batch, or an error. */
 int krc_txn_fates_of(struct krc_txn_fates *fates, struct krc_partition_fetch *fetch,
-                     const struct krc_batch_header *header, enum krc_txn_fate *fate,
-                     krc_error *error) KRC_MUST_USE;
+                     const struct krc_batch_header *header, krc_error *error) KRC_MUST_USE;
 
 /* Processes the marker in `item`.  Flags the item if the marker contradicts krc's earlier decision
  * to deliver or drop the transaction's records. */
-void krc_txn_fates_marker(struct krc_txn_fates *fates, struct krc_item *item, bool commit);
+void krc_txn_fates_marker(struct krc_txn_fates *fates, struct krc_item *item);
 
 #endif

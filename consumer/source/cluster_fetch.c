@@ -31,16 +31,11 @@ void krc_cluster_source_continue(struct krc_source *source)
 static void begin_completed(struct krc_cluster_source *s,
                             const struct krc_completed_fetch *completed)
 {
-    _Static_assert(sizeof(struct krc_aborted) == sizeof(struct krc_fetch_aborted) &&
-                       offsetof(struct krc_aborted, first_offset) ==
-                           offsetof(struct krc_fetch_aborted, first_offset),
-                   "the wire's list is the filter's");
     s->completed = completed->records.data;
     s->completed_len = completed->records.len;
     s->claimed = 0;
     s->previous_offset = -1;
-    krc_aborted_begin(&s->fates.aborted, (struct krc_aborted *)(void *)completed->aborted,
-                      (size_t)completed->aborted_count);
+    krc_aborted_begin(&s->fates.aborted, completed->aborted, (size_t)completed->aborted_count);
 }
 
 /* Moves past the current batch.  Its memory is kept until the next call. */
@@ -59,8 +54,7 @@ static void end_completed(struct krc_cluster_source *s, int64_t position)
     if (r->completed[0].end <= position && r->completed[0].end == r->completed[0].begin)
         krc_fetch_back_off(r);
     krc_fetch_drained(r);
-    s->completed = NULL;
-    s->bytes = NULL;
+    s->completed = s->bytes = NULL;
 }
 
 /* Whether the batch does not simply follow its predecessor, so its base offset may be damaged. */
@@ -142,9 +136,10 @@ static int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_e
     s->fetched = true;
     if (s->gaps.tail.step != KRC_TAIL_NONE || s->fetch->tail_advice != NULL)
         krc_source_forget_tail(s);
-    item->type = KRC_ITEM_END;
-    if (item->from >= s->end)
+    if (item->from >= s->end) {
+        item->type = KRC_ITEM_END;
         return KRC_ANSWERED;
+    }
     if (is_beyond_response(s, item->from))
         return krc_source_fetch_again(s, item, error);
     if (s->header.base_offset < completed->high_watermark &&
@@ -155,12 +150,10 @@ static int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_e
          * log that has diverged. */
         s->fates.gap_end = item->from;
     s->has_new_leader = false;
-    bool awaits = false;
-    if (s->header.transactional && krc_reads_committed(&s->base))
-        KRC_TRY(krc_txn_fates_await(&s->fates, s->fetch, &s->header, &awaits, error));
-    if (awaits) {
-        item->type = KRC_ITEM_WAIT;
-        return KRC_NOT_YET;
+    if (s->header.transactional && krc_reads_committed(&s->base)) {
+        int awaits = krc_txn_fates_await(&s->fates, s->fetch, &s->header, error);
+        if (awaits != 0)
+            return awaits < 0 ? awaits : KRC_NOT_YET;
     }
     item->batch = (struct krc_batch_view){.header = s->header,
                                           .bytes = s->bytes,
@@ -242,22 +235,6 @@ const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source
 
 /* ---- Taking ---------------------------------------------------------------------------------- */
 
-int krc_cluster_source_fate(struct krc_source *source, const struct krc_batch_header *header,
-                            enum krc_txn_fate *fate, krc_error *error)
-{
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
-    return krc_txn_fates_of(&s->fates, s->fetch, header, fate, error);
-}
-
-/* Passes a transaction marker to s->fates, which tracks the outcomes of transactions. */
-static void note_marker(struct krc_cluster_source *s, struct krc_item *item)
-{
-    int type;
-    if (item->type == KRC_ITEM_PASSED && item->fate == KRC_CONTROL && s->header.transactional &&
-        krc_batch_control_type(s->bytes, &s->header, &type, NULL) == KRC_OK && type <= 1)
-        krc_txn_fates_marker(&s->fates, item, type == 1);
-}
-
 int krc_cluster_source_take(struct krc_source *source, struct krc_item *item, int rc,
                             krc_error *error)
 {
@@ -268,8 +245,11 @@ int krc_cluster_source_take(struct krc_source *source, struct krc_item *item, in
         return rc;
     s->frame = completed->frame;
     krc_frame_hold(s->frame);
-    krc_source_note_compaction(s, &s->header);
-    note_marker(s, item);
+    if (krc_batch_shows_compaction(&s->header))
+        s->gaps.traces_to = krc_greatest(s->gaps.traces_to, s->header.last_offset + 1);
+    if (item->type == KRC_ITEM_PASSED && item->fate == KRC_CONTROL && s->header.transactional &&
+        item->control_type <= KRC_CONTROL_COMMIT)
+        krc_txn_fates_marker(&s->fates, item);
     finish_batch(s);
     if (completed->records.len == 0)
         end_completed(s, item->to);

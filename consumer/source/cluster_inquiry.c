@@ -13,12 +13,6 @@
 #include "consumer/source/cluster_facts.h"
 #include "consumer/source/cluster_source.h"
 
-void krc_source_note_compaction(struct krc_cluster_source *s, const struct krc_batch_header *h)
-{
-    if (krc_batch_shows_compaction(h) && s->gaps.traces_to <= h->last_offset)
-        s->gaps.traces_to = h->last_offset + 1;
-}
-
 void krc_source_find_traces(struct krc_cluster_source *s, struct krc_bytes records)
 {
     /* `trace` is the last batch that shows signs of compaction. */
@@ -27,7 +21,7 @@ void krc_source_find_traces(struct krc_cluster_source *s, struct krc_bytes recor
         if (krc_batch_shows_compaction(&batch.header))
             trace = batch;
     if (trace.bytes != NULL && krc_batch_check_crc(trace.bytes, &trace.header, NULL) >= 0)
-        krc_source_note_compaction(s, &trace.header);
+        s->gaps.traces_to = krc_greatest(s->gaps.traces_to, trace.header.last_offset + 1);
 }
 
 /* Returns whether a record of the batch has no key.  A damaged batch shows nothing. */

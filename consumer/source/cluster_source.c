@@ -86,7 +86,22 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask what, int64_t 
         krc_reads_committed(source), offset, error);
 }
 
+static int fate_in_cluster(struct krc_source *source, const struct krc_batch_header *header,
+                           krc_error *error)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    return krc_txn_fates_of(&s->fates, s->fetch, header, error);
+}
+
 /* ---- The rest ------------------------------------------------------------------------------- */
+
+static void forget_end(struct krc_cluster_source *s, int64_t earlier_end)
+{
+    s->earlier_end = earlier_end;
+    s->end = s->present_end = -1;
+    krc_source_cancel_search(s);
+    krc_source_cancel_hidden_search(s);
+}
 
 /*
  * Makes the source request its end offset again.  An unclean election may have removed offsets
@@ -95,20 +110,8 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask what, int64_t 
  */
 static void doubt_end(struct krc_cluster_source *s)
 {
-    if (s->end >= 0 && !krc_source_ends_at_transaction(s))
-        s->earlier_end = s->end;
     krc_query_drop(&s->fetch->side_query);
-    s->end = s->present_end = -1;
-    krc_source_cancel_search(s);
-    krc_source_cancel_hidden_search(s);
-}
-
-static void forget_end(struct krc_cluster_source *s)
-{
-    s->earlier_end = KRC_NO_END;
-    s->end = s->present_end = -1;
-    krc_source_cancel_search(s);
-    krc_source_cancel_hidden_search(s);
+    forget_end(s, s->end >= 0 && !krc_source_ends_at_transaction(s) ? s->end : s->earlier_end);
 }
 
 KRC_COLD __attribute__((noinline)) static enum krc_notice follow_change(struct krc_source *source)
@@ -196,6 +199,18 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
     return true;
 }
 
+/* Handles an offset reset.  The end offset may have changed, so it is requested again. */
+static void reset(struct krc_source *source)
+{
+    struct krc_cluster_source *s = krc_cluster_source_of(source);
+    if (source->until == KRC_PRESENT_END || krc_until_is_time(source->until))
+        forget_end(s, KRC_NO_END);
+    s->fetch->last_error = 0; /* the position is no longer out of range */
+    s->caught_up_at = -1;
+    s->fetched = false;
+    krc_txn_fates_forget(&s->fates);
+}
+
 static void moved(struct krc_source *source)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
@@ -203,29 +218,13 @@ static void moved(struct krc_source *source)
     krc_query_drop(&s->fetch->query);
     krc_fetch_discard(s->fetch);
     s->fetch->rc = KRC_OK;
-    s->fetch->last_error = 0;
     s->fetch->until = INT64_MAX;
     s->fetch->end_kind = KRC_END_NONE;
-    s->completed = NULL;
-    s->bytes = NULL;
-    forget_end(s);
+    s->completed = s->bytes = NULL;
     s->range_start = -1;
-    s->caught_up_at = -1;
-    s->fetched = false;
-    krc_txn_fates_forget(&s->fates);
+    forget_end(s, KRC_NO_END);
+    reset(source);
     krc_fetch_ready(s->fetch);
-}
-
-/* Handles an offset reset.  The end offset may have changed, so it is requested again. */
-static void reset(struct krc_source *source)
-{
-    struct krc_cluster_source *s = krc_cluster_source_of(source);
-    if (source->until == KRC_PRESENT_END || krc_until_is_time(source->until))
-        forget_end(s);
-    s->fetch->last_error = 0; /* the position is no longer out of range */
-    s->caught_up_at = -1;
-    s->fetched = false;
-    krc_txn_fates_forget(&s->fates);
 }
 
 static void close_source(struct krc_source *source)
@@ -240,9 +239,8 @@ static void close_source(struct krc_source *source)
     free(s);
 }
 
-static const struct krc_filter_ops filter_ops = {.gap = krc_cluster_source_gap,
-                                                 .fate = krc_cluster_source_fate,
-                                                 .explain = krc_cluster_source_explain};
+static const struct krc_filter_ops filter_ops = {
+    .gap = krc_cluster_source_gap, .fate = fate_in_cluster, .explain = krc_cluster_source_explain};
 
 static const struct krc_source_ops ops = {
     .notice = notice,

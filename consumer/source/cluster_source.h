@@ -198,7 +198,7 @@ static inline bool krc_source_skips_to_the_end(const struct krc_cluster_source *
     return s->header.base_offset > position && s->header.base_offset >= end && end >= 0;
 }
 
-/* Handles the lack of a batch at item->from. */
+/* Handles the lack of a batch at item->from.  The item must be a WAIT, and may stay one. */
 int krc_source_await_batch(struct krc_cluster_source *source, struct krc_item *item,
                            krc_error *error) KRC_MUST_USE;
 
@@ -223,11 +223,7 @@ int krc_source_skip_broken(struct krc_cluster_source *source, int64_t last_offse
  * These facts are stale after new records or a new leader. */
 void krc_source_forget_tail(struct krc_cluster_source *source);
 
-/* Records whether a batch shows compaction.  Its checksum must have been verified. */
-void krc_source_note_compaction(struct krc_cluster_source *source,
-                                const struct krc_batch_header *header);
-
-/* Like krc_source_note_compaction, for all batches of a response.  It verifies the checksum. */
+/* Records the last valid batch of a response that shows compaction, in `gaps.traces_to`. */
 void krc_source_find_traces(struct krc_cluster_source *source, struct krc_bytes records);
 
 /* Collects the evidence about the gap from `from` to the current batch, in `gaps.inquiry`. */
@@ -292,8 +288,6 @@ int krc_cluster_source_next_batch(struct krc_source *source, int64_t from, int64
                                   krc_error *error) KRC_MUST_USE;
 int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int64_t to,
                            krc_error *error) KRC_MUST_USE;
-int krc_cluster_source_fate(struct krc_source *source, const struct krc_batch_header *header,
-                            enum krc_txn_fate *fate, krc_error *error) KRC_MUST_USE;
 void krc_cluster_source_explain(struct krc_source *source, krc_error *error);
 
 #endif

@@ -113,14 +113,14 @@ int krc_source_watch_time(struct krc_cluster_source *s, const struct krc_batch_v
 {
     const struct krc_batch_header *h = &batch->header;
     struct krc_time_scan scan = {krc_until_time(s->base.until), .next = position};
-    enum krc_txn_fate fate = KRC_TXN_COMMITTED;
+    int fate = KRC_TXN_COMMITTED;
     /* Save the counter, because this batch is counted when it is read. */
     uint64_t unlisted = s->fates.unlisted;
     if (h->control || h->max_timestamp < scan.time_ms ||
         (h->transactional && h->base_offset > position))
         return KRC_OK;
     if (h->transactional && krc_reads_committed(&s->base))
-        KRC_TRY(krc_txn_fates_of(&s->fates, s->fetch, h, &fate, error));
+        KRC_TRY(fate = krc_txn_fates_of(&s->fates, s->fetch, h, error));
     s->fates.unlisted = unlisted;
     if (fate != KRC_TXN_COMMITTED)
         return KRC_OK;

@@ -24,7 +24,6 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
 {
     struct krc_partition_fetch *r = s->fetch;
     int64_t end;
-    item->type = KRC_ITEM_WAIT;
     krc_fetch_want(r, item->from);
     /* At or past the end offset, still allow one fetch, which shows whether the position is out of
      * range (is_at_end). */

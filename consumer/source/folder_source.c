@@ -115,20 +115,15 @@ static int64_t until_of(const struct krc_source *source)
 }
 
 /*
- * Returns whether the log ends before the offset in the broker's checkpoint files.  After a clean
- * shutdown, this means that records are missing.  Otherwise the directory may be a copy with newer
- * checkpoints, so the difference is reported only if the application has set an end offset.
+ * Returns the offset in the broker's checkpoint files if the log ends before it, and otherwise -1.
+ * After a clean shutdown, this means that records are missing.  Otherwise the directory may be a copy
+ * with newer checkpoints, so the difference counts only if the application has set an end offset.
  */
-static bool is_end_missing(const struct krc_folder_source *s, int64_t until)
-{
-    bool is_asked_for = until != KRC_NO_END && until > s->log_end;
-    return s->checkpointed_end > s->log_end && (is_asked_for || s->log->place->stopped_cleanly);
-}
-
-/* Returns the offset that the log should reach if its end is missing, and otherwise -1. */
 static int64_t missing_to(const struct krc_folder_source *s)
 {
-    return is_end_missing(s, until_of(&s->base)) ? s->checkpointed_end : -1;
+    int64_t until = until_of(&s->base);
+    bool counts = s->log->place->stopped_cleanly || (until != KRC_NO_END && until > s->log_end);
+    return s->checkpointed_end > s->log_end && counts ? s->checkpointed_end : -1;
 }
 
 static void pass_missing_end(struct krc_folder_source *s, struct krc_item *item, int64_t to)
@@ -155,44 +150,37 @@ KRC_COLD static int pass_to_end(struct krc_folder_source *s, struct krc_item *it
     s->log_end = base > item->from ? base : item->from;
     if (item->from < s->log_end)
         return pass_gap(&s->base, item, krc_least(s->log_end, until), error);
-    if (is_end_missing(s, until))
+    if (missing_to(s) >= 0)
         pass_missing_end(s, item, krc_least(s->checkpointed_end, until));
     return KRC_OK;
 }
 
-/* Continues after a corrupt batch ("skip.corrupt.batches").  The range is empty if the batches
+/* Continues after a corrupt batch, if that is allowed.  The skipped range is empty if the batches
  * after it do not show how many offsets it had. */
-static int skip_unreadable(struct krc_folder_source *s, struct krc_item *item, int64_t until,
-                           const krc_error *cause, krc_error *error)
-{
-    struct krc_damage damage;
-    KRC_TRY(krc_reader_resync(s->reader, &damage, error));
-    int64_t to = damage.skip_to > item->from ? damage.skip_to : damage.to;
-    krc_set_passed(item, krc_least(to, until), KRC_SKIPPED);
-    snprintf(item->why, sizeof item->why, "%.500s", cause->message);
-    return KRC_OK;
-}
-
 KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, int64_t until,
                             int rc, krc_error *error)
 {
+    struct krc_damage damage;
     krc_error_at(error, s->log->place->topic, s->log->place->partition, item->from, -1);
     if (rc != KRC_E_CORRUPT || !s->base.config->skip_corrupt)
         return rc;
-    krc_error cause = *error;
-    return skip_unreadable(s, item, until, &cause, error);
+    snprintf(item->why, sizeof item->why, "%.500s", error->message);
+    KRC_TRY(krc_reader_resync(s->reader, &damage, error));
+    int64_t to = damage.skip_to > item->from ? damage.skip_to : damage.to;
+    krc_set_passed(item, krc_least(to, until), KRC_SKIPPED);
+    return KRC_OK;
 }
 
 /* Finds out whether a batch's transaction was committed.  An open transaction sets the last stable
  * offset. */
-static int fate(struct krc_source *source, const struct krc_batch_header *header,
-                enum krc_txn_fate *fate, krc_error *error)
+static int fate(struct krc_source *source, const struct krc_batch_header *header, krc_error *error)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
-    KRC_TRY(krc_lookahead_fate(&s->ahead, header, fate, error));
-    if (*fate == KRC_TXN_UNDECIDED)
+    enum krc_txn_fate found;
+    KRC_TRY(krc_lookahead_fate(&s->ahead, header, &found, error));
+    if (found == KRC_TXN_UNDECIDED)
         s->stable = header->base_offset;
-    return KRC_OK;
+    return (int)found;
 }
 
 static void explain(struct krc_source *source, krc_error *error)
@@ -212,8 +200,7 @@ static void count_beyond_high_watermark(struct krc_folder_source *s, const struc
 /* Returns the end of the valid range, which includes a missing end that counts as lost. */
 static int64_t known_end(const struct krc_folder_source *s)
 {
-    int64_t to = missing_to(s);
-    return to >= 0 ? to : s->log_end;
+    return krc_greatest(missing_to(s), s->log_end);
 }
 
 static void show_current(const struct krc_folder_source *s, struct krc_item *item)
@@ -275,7 +262,9 @@ KRC_COLD int krc_folder_source_stable(struct krc_folder_source *source, int64_t 
                                   source->base.config->skip_corrupt, stable, error);
 }
 
-KRC_COLD int krc_folder_source_end(struct krc_folder_source *source, int64_t *end, krc_error *error)
+/* Finds the end that is visible at the isolation level. */
+KRC_COLD static int find_folder_end(struct krc_folder_source *source, int64_t *end,
+                                    krc_error *error)
 {
     *end = source->log_end;
     return source->base.config->read_uncommitted ? KRC_OK
@@ -311,7 +300,7 @@ KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_tim
                                           (size_t)config->max_decompressed_bytes,
                                           config->skip_corrupt};
     struct krc_log_match match;
-    KRC_TRY(krc_folder_source_end(s, &scan.end, error));
+    KRC_TRY(find_folder_end(s, &scan.end, error));
     s->expected = -1; /* the reader has moved */
     KRC_TRY(krc_log_look_up_time(&lookup, scan.time_ms, &match, error));
     s->lacks_times |= match.lacks_times;
@@ -380,7 +369,7 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t t
     if (ask == KRC_ASK_TIME)
         KRC_TRY(krc_folder_source_find_time(s, timestamp_ms, offset, error));
     else if (ask == KRC_ASK_END)
-        KRC_TRY(krc_folder_source_end(s, offset, error));
+        KRC_TRY(find_folder_end(s, offset, error));
     else
         *offset = s->log->log_start_offset;
     return KRC_ANSWERED;

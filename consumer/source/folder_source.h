@@ -43,10 +43,6 @@ struct krc_folder_source *krc_folder_source_of(struct krc_source *source);
 int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
                              krc_error *error) KRC_MUST_USE;
 
-/* The end that is visible at the isolation level. */
-int krc_folder_source_end(struct krc_folder_source *source, int64_t *end,
-                          krc_error *error) KRC_MUST_USE;
-
 /* The note for a lookup by time in a log whose records have no timestamps. */
 #define KRC_LACKS_TIMES                                                                           \
     "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \

@@ -140,8 +140,7 @@ static bool examine_for_time(const struct krc_partition_query *query,
                                                                       : p->high_watermark;
     if (end > scan->next)
         scan->end = krc_least(scan->end, end);
-    krc_aborted_begin(&r.aborted, (struct krc_aborted *)(void *)p->aborted,
-                      p->aborted_count > 0 ? (size_t)p->aborted_count : 0);
+    krc_aborted_begin(&r.aborted, p->aborted, p->aborted_count > 0 ? (size_t)p->aborted_count : 0);
     collect_gap_evidence(&r, query->topic);
     scan_response(&r);
     return scan->next > query->position || !krc_time_scan_goes_on(scan) ||

@@ -1,5 +1,5 @@
 /*
- * Reads a partition: each question of the state machine has a function that asks the source, and
+ * Reads a partition: passes each question of the state machine to the source, and
  * turns the answer into the next event.
  */
 #include "consumer/source/tracker.h"
@@ -172,26 +172,19 @@ KRC_COLD static int step(struct krc_tracker *t, struct krc_offset_event event, k
 /* Handles a new leader epoch or a recreated topic. */
 KRC_COLD static int act_on_notice(struct krc_tracker *t, enum krc_notice notice, krc_error *error)
 {
-    switch (notice) {
-    case KRC_NOTICE_NEW_EPOCH:
-        if (t->offsets.position < 0 || krc_offsets_last_epoch(&t->offsets) < 0 ||
-            t->todo.ask == KRC_ASK_STORED)
-            return KRC_OK;
-        return step(t, (struct krc_offset_event){.type = KRC_ON_NEW_EPOCH}, error);
-    case KRC_NOTICE_RECREATED:
-        if (t->offsets.position < 0 || t->todo.ask == KRC_ASK_STORED) {
-            t->place->topic_id = t->source->topic_id;
-            if (t->has_sought)
-                krc_tracker_report_recreated(t);
-            return KRC_OK;
-        }
+    const struct krc_offsets *o = &t->offsets;
+    bool has_position = o->position >= 0 && t->todo.ask != KRC_ASK_STORED;
+    if (notice == KRC_NOTICE_NEW_EPOCH)
+        return has_position && krc_offsets_last_epoch(o) >= 0
+                   ? step(t, (struct krc_offset_event){.type = KRC_ON_NEW_EPOCH}, error)
+                   : KRC_OK;
+    if (has_position)
         return step(t,
-                    krc_offset_event_for_stored(policy_of(t), true, false, t->offsets.position,
-                                                t->offsets.epoch),
+                    krc_offset_event_for_stored(policy_of(t), true, false, o->position, o->epoch),
                     error);
-    case KRC_NOTICE_NONE:
-        break;
-    }
+    t->place->topic_id = t->source->topic_id;
+    if (t->has_sought)
+        krc_tracker_report_recreated(t);
     return KRC_OK;
 }
 
@@ -201,11 +194,8 @@ static inline int handle_notice(struct krc_tracker *t, krc_error *error)
     return notice == KRC_NOTICE_NONE ? KRC_OK : act_on_notice(t, notice, error);
 }
 
-/*
- * Each answer_* function answers the state machine's open request.  It returns 1 if the source had
- * the result, and 0 if the source is still waiting for it.
- */
-KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
+KRC_COLD static int look_up_stored(struct krc_tracker *t, struct krc_offset_event *event,
+                                   krc_error *error)
 {
     struct krc_start *s = &t->stored;
     bool is_given = s->found;
@@ -222,50 +212,13 @@ KRC_COLD static int answer_stored(struct krc_tracker *t, krc_error *error)
     bool same = !s->is_of_other_log && !krc_uuid_differs(&s->topic_id, &t->place->topic_id);
     t->source->resumed = (struct krc_resumption){same && s->found, s->offset, same ? s->absent : 0};
     enum krc_reset_policy policy = t->is_new && !s->found ? KRC_RESET_EARLIEST : policy_of(t);
-    struct krc_offset_event event =
-        krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);
-    event.epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
-    if (event.type == KRC_ON_STORED_NO_EPOCH && event.epochs != NULL)
+    *event = krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);
+    event->epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
+    if (event->type == KRC_ON_STORED_NO_EPOCH && event->epochs != NULL)
         /* The offset follows lost records, but earlier epochs are known. */
-        event.type = KRC_ON_STORED;
+        event->type = KRC_ON_STORED;
     if (!same)
         t->place->topic_id = s->topic_id; /* until the reset, the position is in the old topic */
-    KRC_TRY(step(t, event, error));
-    return KRC_ANSWERED;
-}
-
-KRC_COLD static int answer_epoch_end(struct krc_tracker *t, krc_error *error)
-{
-    int32_t found = -1;
-    int64_t end = -1;
-    int rc = t->source->ops->epoch_end(t->source, t->todo.epoch, &found, &end, error);
-    if (rc <= 0)
-        return rc;
-    KRC_TRY(step(t,
-                 krc_offset_event_for_epoch_end(&t->offsets, truncation_policy_of(t), found, end),
-                 error));
-    return KRC_ANSWERED;
-}
-
-KRC_COLD static int answer_next_batch(struct krc_tracker *t, krc_error *error)
-{
-    int64_t base_offset;
-    int rc = t->source->ops->next_batch(t->source, t->todo.offset, &base_offset, error);
-    if (rc <= 0)
-        return rc;
-    KRC_TRY(step(t,
-                 krc_offset_event_for_next_batch(&t->offsets, truncation_policy_of(t), base_offset),
-                 error));
-    return KRC_ANSWERED;
-}
-
-KRC_COLD static int answer_range(struct krc_tracker *t, krc_error *error)
-{
-    int64_t start, end;
-    int rc = t->source->ops->range(t->source, t->offsets.position, &start, &end, error);
-    if (rc <= 0)
-        return rc;
-    KRC_TRY(step(t, krc_offset_event_for_range(&t->offsets, policy_of(t), start, end), error));
     return KRC_ANSWERED;
 }
 
@@ -286,17 +239,46 @@ static int64_t keep_earlier_target(struct krc_tracker *t, int64_t found)
                                                            : found;
 }
 
-/* Answers KRC_ASK_START, KRC_ASK_END and KRC_ASK_TIME. */
-KRC_COLD static int answer_where(struct krc_tracker *t, krc_error *error)
+/* Asks the source the state machine's open question.  Sets `*event` if it returns KRC_ANSWERED. */
+KRC_COLD static int ask_source(struct krc_tracker *t, struct krc_offset_event *event,
+                               krc_error *error)
 {
-    struct krc_offset_event event = {.type = KRC_ON_LOCATED};
-    int rc = t->source->ops->where(t->source, t->todo.ask, t->now_ms - t->config->reset_duration_ms,
-                                   &event.offset, error);
-    if (rc <= 0)
+    struct krc_source *s = t->source;
+    const struct krc_offsets *o = &t->offsets;
+    int64_t offset, end = -1, time_ms = t->now_ms - t->config->reset_duration_ms;
+    int32_t epoch = -1;
+    int rc;
+    switch (t->todo.ask) {
+    case KRC_ASK_STORED:
+        return look_up_stored(t, event, error);
+    case KRC_ASK_EPOCH_END:
+        if ((rc = s->ops->epoch_end(s, t->todo.epoch, &epoch, &end, error)) > 0)
+            *event = krc_offset_event_for_epoch_end(o, truncation_policy_of(t), epoch, end);
         return rc;
-    event.offset = keep_earlier_target(t, event.offset);
-    KRC_TRY(step(t, event, error));
-    return KRC_ANSWERED;
+    case KRC_ASK_NEXT_BATCH:
+        if ((rc = s->ops->next_batch(s, t->todo.offset, &offset, error)) > 0)
+            *event = krc_offset_event_for_next_batch(o, truncation_policy_of(t), offset);
+        return rc;
+    case KRC_ASK_RANGE:
+        if ((rc = s->ops->range(s, o->position, &offset, &end, error)) > 0)
+            *event = krc_offset_event_for_range(o, policy_of(t), offset, end);
+        return rc;
+    default: /* the log's start, its end, or a time */
+        if ((rc = s->ops->where(s, t->todo.ask, time_ms, &offset, error)) > 0)
+            *event =
+                (struct krc_offset_event){KRC_ON_LOCATED, .offset = keep_earlier_target(t, offset)};
+        return rc;
+    }
+}
+
+/* Answers any question but a fetch.  Returns KRC_NOT_YET while the source waits for a broker. */
+KRC_COLD static int answer_question(struct krc_tracker *t, krc_error *error)
+{
+    struct krc_offset_event event;
+    int rc = ask_source(t, &event, error);
+    if (rc > 0)
+        KRC_TRY(step(t, event, error));
+    return rc;
 }
 
 static bool knows_settled(const struct krc_tracker *t)
@@ -349,8 +331,7 @@ static KRC_INLINE int fetch(struct krc_tracker *t, struct krc_taker *taker, stru
     KRC_TRY(step_from(t, &t->before.account, event_of(t, item), error));
     if (item->type == KRC_ITEM_CAUGHT_UP)
         krc_tracker_report_end(t);
-    return item->type == KRC_ITEM_RECORDS || item->type == KRC_ITEM_PASSED ||
-           item->type == KRC_ITEM_CAUGHT_UP;
+    return item->type != KRC_ITEM_END && item->type != KRC_ITEM_OUT_OF_RANGE;
 }
 
 static int ended(struct krc_tracker *t, struct krc_item *item)
@@ -367,23 +348,13 @@ static int ended(struct krc_tracker *t, struct krc_item *item)
  */
 static int answer(struct krc_tracker *t, struct krc_item *item, krc_error *error)
 {
-    static int (*const answers[])(struct krc_tracker *, krc_error *) = {
-        [KRC_ASK_STORED] = answer_stored,
-        [KRC_ASK_EPOCH_END] = answer_epoch_end,
-        [KRC_ASK_RANGE] = answer_range,
-        [KRC_ASK_START] = answer_where,
-        [KRC_ASK_END] = answer_where,
-        [KRC_ASK_TIME] = answer_where,
-        [KRC_ASK_NEXT_BATCH] = answer_next_batch,
-    };
-    if (t->todo.ask == KRC_ASK_NOTHING)
-        return ended(t, item);
-    KRC_TRY(handle_notice(t, error));
-    if (t->todo.ask == KRC_ASK_NOTHING)
-        return ended(t, item);
+    if (t->todo.ask != KRC_ASK_NOTHING)
+        KRC_TRY(handle_notice(t, error));
     if (t->todo.ask == KRC_ASK_FETCH)
         return fetch(t, &t->taker, item, error);
-    int rc = answers[t->todo.ask](t, error);
+    if (t->todo.ask == KRC_ASK_NOTHING)
+        return ended(t, item);
+    int rc = answer_question(t, error);
     item->type = KRC_ITEM_WAIT;
     return rc == KRC_NOT_YET ? 1 : rc < 0 ? rc : 0;
 }
@@ -400,8 +371,9 @@ int krc_tracker_next(struct krc_tracker *t, struct krc_buffer *scratch, struct k
         return rc > 0 ? KRC_OK : rc;
     krc_error_at(error, t->place->topic, t->place->partition, t->offsets.position, -1);
     if (t->offsets.state != KRC_FAILED) {
-        struct krc_offset_event broken = {.type = KRC_ON_ERROR, .match = t->todo.generation};
-        if (krc_offsets_step(&t->offsets, &broken, &t->todo, NULL) < 0)
+        t->item_event.type = KRC_ON_ERROR;
+        t->item_event.match = t->todo.generation;
+        if (krc_offsets_step(&t->offsets, &t->item_event, &t->todo, NULL) < 0)
             return KRC_E_STATE;
     }
     t->todo.ask = KRC_ASK_NOTHING;
@@ -412,14 +384,14 @@ KRC_COLD int krc_tracker_locate(struct krc_tracker *t, krc_error *error)
 {
     if (t->todo.ask == KRC_ASK_STORED) {
         KRC_TRY(handle_notice(t, error));
-        int rc = answer_stored(t, error);
+        int rc = answer_question(t, error);
         if (rc <= 0)
             return rc;
     }
     if (t->offsets.position >= 0 || t->offsets.state != KRC_LOCATING)
         return KRC_ANSWERED;
     KRC_TRY(handle_notice(t, error));
-    return answer_where(t, error);
+    return answer_question(t, error);
 }
 
 KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
@@ -430,7 +402,7 @@ KRC_COLD int krc_tracker_prepare(struct krc_tracker *t, krc_error *error)
         if (rc == KRC_ANSWERED && t->todo.ask == KRC_ASK_EPOCH_END)
             KRC_TRY(handle_notice(t, error));
         if (rc == KRC_ANSWERED && t->todo.ask == KRC_ASK_EPOCH_END)
-            rc = answer_epoch_end(t, error);
+            rc = answer_question(t, error);
     }
     return rc < 0 ? rc : t->todo.ask == KRC_ASK_FETCH;
 }

@@ -7,7 +7,7 @@
 #include "tests/support/run.h"
 #include "txnfilter/aborted.h"
 
-static struct krc_aborted list[1024];
+static struct krc_fetch_aborted list[1024];
 static struct krc_aborted_list aborted;
 
 static void nothing(void)
@@ -26,7 +26,7 @@ static bool drops(int64_t producer, int64_t last_offset)
 
 START_TEST(commits_between) /* data of producer 1 at 1, 3, 5; COMMIT 2, ABORT 4, COMMIT 6 */
 {
-    list[0] = (struct krc_aborted){1, 3};
+    list[0] = (struct krc_fetch_aborted){1, 3};
     begin(1);
     ck_assert(!drops(1, 1));
     krc_aborted_marker(&aborted, 1, 2);
@@ -40,7 +40,7 @@ END_TEST
 
 START_TEST(an_abort_marker_without_an_entry) /* ABORT 5; data 10-11, ABORT 12; ABORT 13; data 14 */
 {
-    list[0] = (struct krc_aborted){1, 10};
+    list[0] = (struct krc_fetch_aborted){1, 10};
     begin(1);
     krc_aborted_marker(&aborted, 1, 5);
     ck_assert(drops(1, 11));
@@ -61,9 +61,9 @@ END_TEST
 /* A transaction that began before the fetch, and one whose records were compacted away. */
 START_TEST(entries_without_batches)
 {
-    list[0] = (struct krc_aborted){2, 50};
-    list[1] = (struct krc_aborted){1, 3};
-    list[2] = (struct krc_aborted){1, 120};
+    list[0] = (struct krc_fetch_aborted){2, 50};
+    list[1] = (struct krc_fetch_aborted){1, 3};
+    list[2] = (struct krc_fetch_aborted){1, 120};
     begin(3);
     ck_assert(drops(1, 100)); /* began at 3 */
     ck_assert(!drops(3, 100));
@@ -76,9 +76,9 @@ END_TEST
 
 START_TEST(two_entries_in_the_wrong_order)
 {
-    list[0] = (struct krc_aborted){1, 8};
-    list[1] = (struct krc_aborted){1, 3};
-    list[2] = (struct krc_aborted){1, 9}; /* not in the list */
+    list[0] = (struct krc_fetch_aborted){1, 8};
+    list[1] = (struct krc_fetch_aborted){1, 3};
+    list[2] = (struct krc_fetch_aborted){1, 9}; /* not in the list */
     begin(2);
     ck_assert(drops(1, 3));
     krc_aborted_marker(&aborted, 1, 8); /* a transaction without records begins at its marker */
@@ -122,7 +122,7 @@ static size_t build_log(void)
             if (log_at[j].producer == p)
                 log_at[j].dropped = log_at[i].aborts;
         if (first[p] >= 0 && log_at[i].aborts)
-            list[count++] = (struct krc_aborted){p, first[p]};
+            list[count++] = (struct krc_fetch_aborted){p, first[p]};
         first[p] = -1;
     }
     return count;
@@ -132,7 +132,7 @@ static void shuffle(size_t count)
 {
     for (size_t i = count; i > 1; i--) {
         size_t j = random_below((uint32_t)i);
-        struct krc_aborted swapped = list[i - 1];
+        struct krc_fetch_aborted swapped = list[i - 1];
         list[i - 1] = list[j];
         list[j] = swapped;
     }

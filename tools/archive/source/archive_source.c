@@ -137,13 +137,14 @@ static int pass_archive_gap(struct krc_source *source, struct krc_item *item, in
 }
 
 static int decide_by_marker(struct krc_source *source, const struct krc_batch_header *header,
-                            enum krc_txn_fate *fate, krc_error *error)
+                            krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    KRC_TRY(krc_lookahead_fate(&s->ahead, header, fate, error));
-    if (*fate == KRC_TXN_UNDECIDED)
+    enum krc_txn_fate found;
+    KRC_TRY(krc_lookahead_fate(&s->ahead, header, &found, error));
+    if (found == KRC_TXN_UNDECIDED)
         s->stable = header->base_offset;
-    return KRC_OK;
+    return (int)found;
 }
 
 static void explain_archived(struct krc_source *source, krc_error *error)
