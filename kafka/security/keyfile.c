@@ -132,7 +132,9 @@ int krc_keyfile_text(struct krc_keyfile *file, const char *property, const char 
     return append_lines(&file->bytes, second, error);
 }
 
+/* Nothing was ever written beyond `len`, and wiping those megabytes would make them resident. */
 void krc_keyfile_wipe(struct krc_keyfile *file)
 {
+    file->bytes.capacity = file->bytes.len;
     krc_buffer_wipe(&file->bytes);
 }
