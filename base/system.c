@@ -6,7 +6,9 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <search.h>
+#include <stdint.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 _Static_assert(sizeof(off_t) == 8, "files exceed 2 GiB: compile with -D_FILE_OFFSET_BITS=64");
@@ -75,6 +77,16 @@ void krc_wipe(void *secret, size_t len)
 }
 
 #endif
+
+/* The range includes the block's first page, because realloc cannot move a mapping that was split. */
+void krc_advise_huge_pages(void *block, size_t len)
+{
+#ifdef MADV_HUGEPAGE
+    size_t before = (uintptr_t)block % (size_t)sysconf(_SC_PAGESIZE);
+    (void)madvise((char *)block - before, before + len, MADV_HUGEPAGE);
+#endif
+    (void)block, (void)len;
+}
 
 static int match_root(const void *key, const void *root)
 {

@@ -13,6 +13,9 @@ int krc_sync_folder(int fd);
 /* Tells the kernel that the file will be read sequentially. */
 void krc_advise_sequential(int fd);
 
+/* Saves page faults in a block from malloc that is about to be filled, if the system can. */
+void krc_advise_huge_pages(void *block, size_t len);
+
 /* Creates a pipe whose ends are closed on exec.  Returns 0, or -1 with errno set. */
 int krc_pipe(int ends[2]);
 

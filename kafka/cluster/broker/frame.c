@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/system.h"
+
 enum {
     LEAST = 1024,
     IDLE_MAX = 2,         /* how many frames are kept for reuse */
@@ -129,6 +131,8 @@ static struct krc_frame *make(struct krc_frames *frames, size_t len)
         free_frame(frame);
         return NULL;
     }
+    if (capacity > LARGE)
+        krc_advise_huge_pages(data, capacity);
     frame->frames = frames;
     frame->chunk = (struct krc_chunk){.data = data, .capacity = capacity, .gone = frame_gone};
     return frame;
