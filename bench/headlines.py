@@ -114,7 +114,10 @@ def measure(work: str, scope: str) -> None:
     for _ in range(3):  # a new broker is slow until its compiler has finished
         warm_up(readers(broker.bootstrap, FULL_BATCHES[PLAIN], [KRC]), work)
     served = production.measure(broker, work, ROUNDS)
-    print(production.section(served, ROUNDS), flush=True)
+    counted = production.instructions(broker, work)
+    print(production.section(served, counted, ROUNDS), flush=True)
+    if BEFORE:
+        print(table(["reader", "instructions per batch"], counted.items()), file=sys.stderr)
     if scope == "production":
         if BEFORE:
             print(changes(served, {}), file=sys.stderr)

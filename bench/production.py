@@ -1,10 +1,13 @@
 """Measures what services read: TLS, 12 partitions and records of 1 KB, in small batches."""
 import os
 import random
+import re
+import subprocess
 from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
+import builds
 import traffic
 from confluent_kafka import Producer
 from kafka import Helper
@@ -16,6 +19,7 @@ PARTITIONS, SAMPLE, VALUE_BYTES = 12, 1200, 1000
 READ, BARE, USUAL, BEST = "`krc_read`", "bare loop", "poll", "best"
 INTERFACES = USUAL, "batch", "callback", "event"
 PINNED = ", pinned"
+MORE_ROUNDS = 5  # short runs vary most, so the two topics of this file get this many times as many
 TITLES = {KRC: "krc, batches", READ: READ, BEST: "librdkafka's best", USUAL: "its usual poll loop",
           "franz-go": "franz-go", BARE: BARE}
 
@@ -35,6 +39,8 @@ class Sample(NamedTuple):
 TOPICS = {"kilo": Sample(1, "none", 120_000), "kilo-lz4": Sample(5, "lz4", 240_000)}
 JOBS = {"1 KB, 5 in a batch, lz4, TLS": Job("kilo-lz4", PARTITIONS, True),
         "1 KB, 1 in a batch, TLS": Job("kilo", PARTITIONS, True),
+        "10 KB, full batches, TLS": Job(builds.TOPICS["10 KB", "none"].name, 1, True),
+        "10 KB, full batches": Job(builds.TOPICS["10 KB", "none"].name, 1, False),
         "107 bytes, full batches, TLS": Job(Topic().name, 1, True),
         "200 bytes, 1 in a batch": Job("one", traffic.PARTITIONS, False),
         "107 bytes, full batches": Job(Topic().name, 1, False)}
@@ -83,7 +89,7 @@ def commands_for(broker: Broker, job: Job, work: str) -> Commands:
 def measure_job(broker: Broker, job: Job, work: str, rounds: int) -> dict[str, Runs]:
     commands = commands_for(broker, job, work)
     warm_up({KRC: commands[KRC]}, work)
-    taken = in_turns(commands, work, rounds)
+    taken = in_turns(commands, work, rounds * (MORE_ROUNDS if job.topic in TOPICS else 1))
     records = same_records({name: runs for name, runs in taken.items() if name != BARE})
     if int(taken[BARE].said[0].split()[0]) != records:
         raise SystemExit(f"the bare loop has not read all of {job.topic}: {taken[BARE].said[0]}")
@@ -92,6 +98,19 @@ def measure_job(broker: Broker, job: Job, work: str, rounds: int) -> dict[str, R
 
 def measure(broker: Broker, work: str, rounds: int) -> Taken:
     return {title: measure_job(broker, job, work, rounds) for title, job in JOBS.items()}
+
+
+def instructions(broker: Broker, work: str) -> dict[str, int]:
+    """Counts the instructions of whole processes, per batch of one record."""
+    commands = commands_for(broker, Job("one", traffic.PARTITIONS, False), work)
+    counts, profile = {}, Path(work, "callgrind.out")
+    for name in KRC, READ, *BEFORE:
+        said = subprocess.check_output(
+            ["valgrind", "-q", "--tool=callgrind", "--trace-children=yes",
+             f"--callgrind-out-file={profile}", *commands[name]])
+        (total,) = re.findall(r"^summary: (\d+)", profile.read_text(), re.MULTILINE)
+        counts[name] = int(total) // int(said.split()[0])
+    return counts
 
 
 def best_setup(taken: dict[str, Runs]) -> str:
@@ -104,18 +123,19 @@ def seconds(taken: dict[str, Runs], name: str) -> float:
 
 
 def seconds_table(taken: Taken, names: list[str]) -> str:
-    rows = [[title, *(f"{seconds(it, name):.2f}" for name in names)] for title, it in taken.items()]
+    rows = [[title, *(f"{seconds(it, name):.3f}" for name in names)] for title, it in taken.items()]
     return table(["records", *(TITLES[name] for name in names)], rows)
 
 
-def section(taken: Taken, rounds: int) -> str:
+def section(taken: Taken, counted: dict[str, int], rounds: int) -> str:
     shares = [[title, best_setup(it), *(f"{seconds(it, one) / seconds(it, other):.2f}"
                                         for one, other in ((KRC, BEST), (KRC, BARE), (READ, KRC)))]
               for title, it in taken.items()]
     counts = [f"{sample.records:,}" for sample in TOPICS.values()]
     return f"""## Production traffic
 
-These are the CPU seconds of whole processes, as medians of {rounds} runs (`make bench-headlines`).
+These are the CPU seconds of whole processes, as medians of {rounds * MORE_ROUNDS} runs for the \
+first two topics, and of {rounds} for the others (`make bench-headlines`).
 The first two topics have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
 JSON-like text, each with a key and three headers.
 The others are described in the next two sections.
@@ -126,4 +146,7 @@ walks through the records.
 
 {seconds_table(taken, list(TITLES))}
 {table(["records", "librdkafka's best setup", "krc ÷ that", "krc ÷ bare loop", f"{READ} ÷ batches"],
-       shares)}"""
+       shares)}
+A batch with one record of 200 bytes takes {counted[KRC]:,} instructions, and {counted[READ]:,} \
+with {READ}. Callgrind counts them over the whole process, without TLS.
+"""
