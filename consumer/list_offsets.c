@@ -206,7 +206,8 @@ static int look_into(struct krc_folder_source *source, struct krc_offset_query *
         q->offset = source->log_end;
         break;
     case KRC_OFFSET_FOR_TIME:
-        return krc_folder_source_find_time(source, q->timestamp_ms, &q->offset, error);
+        return source->base.ops->where(&source->base, KRC_ASK_TIME, q->timestamp_ms, &q->offset,
+                                       error);
     case KRC_MAX_TIMESTAMP_OFFSET:
         return krc_folder_source_find_newest(source, &q->offset, error);
     case KRC_EARLIEST_LOCAL_OFFSET:
@@ -240,7 +241,7 @@ static void note_lack_of_times(krc *handle, const struct krc_log_place *place)
  */
 static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t count)
 {
-    struct krc_folder_source source = {0};
+    struct krc_source *source = NULL;
     const struct krc_log_place *place =
         krc_log_places_get(&handle->places, queries->topic, queries->partition);
     krc_error error;
@@ -252,17 +253,17 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
     int opened =
         place == NULL
             ? no_such("the log directories have", queries->topic, queries->partition, &error)
-            : krc_folder_source_open(&source, place, handle->config, handle->codecs, &error);
+            : krc_folder_source_new(&source, place, handle->config, handle->codecs, &error);
     size_t i = 0;
     for (; i < count && is_same_partition(&queries[i], queries); i++) {
-        int rc = opened < 0 ? opened : look_into(&source, &queries[i], &error);
+        int rc = opened < 0 ? opened : look_into(krc_folder_source_of(source), &queries[i], &error);
         if (rc < 0)
             queries[i].error = error;
     }
-    if (opened >= 0 && source.lacks_times)
+    if (opened >= 0 && krc_folder_source_of(source)->lacks_times)
         note_lack_of_times(handle, place);
     if (opened >= 0)
-        krc_folder_source_close(&source);
+        source->ops->close(source);
     return i;
 }
 

@@ -143,31 +143,28 @@ static int keep_marker(struct krc_lookahead *ahead, const struct step *step, krc
                            step->marker == KRC_CONTROL_COMMIT, error);
 }
 
-/* Reads the next batch header, and records the batch if it is a transaction marker. */
-static int learn(struct krc_lookahead *ahead, krc_error *error)
-{
-    struct step step;
-    int rc = walk(ahead, &step, error);
-    return rc == 1 ? keep_marker(ahead, &step, error) : rc;
-}
-
-/* Reads headers until the transaction of the producer at `offset` is decided, or the log ends. */
+/* Reads headers until the transaction of the producer at `offset` is decided, or the log ends.
+ * Returns its enum krc_txn_fate, or an error. */
 static int decide(struct krc_lookahead *ahead, int64_t producer_id, int64_t offset,
-                  enum krc_txn_fate *fate, krc_error *error)
+                  krc_error *error)
 {
-    while ((*fate = krc_markers_fate(&ahead->markers, producer_id, offset)) == KRC_TXN_UNDECIDED &&
-           !ahead->at_end)
-        KRC_TRY(learn(ahead, error));
-    return KRC_OK;
+    enum krc_txn_fate fate;
+    while ((fate = krc_markers_fate(&ahead->markers, producer_id, offset)) == KRC_TXN_UNDECIDED &&
+           !ahead->at_end) {
+        struct step step;
+        int rc = walk(ahead, &step, error);
+        KRC_TRY(rc == 1 ? keep_marker(ahead, &step, error) : rc);
+    }
+    return (int)fate;
 }
 
 int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_header *header,
-                       enum krc_txn_fate *fate, krc_error *error)
+                       krc_error *error)
 {
     int rc = ahead->scanner == NULL ? seek_scanner(ahead, header->base_offset, error) : KRC_OK;
     krc_markers_forget_below(&ahead->markers, header->base_offset);
     if (rc >= 0)
-        rc = decide(ahead, header->producer_id, header->base_offset, fate, error);
+        rc = decide(ahead, header->producer_id, header->base_offset, error);
     if (rc < 0) /* the scanner may have passed a marker, which a second attempt must not miss */
         close_scanner(ahead);
     return rc;
@@ -216,8 +213,8 @@ static int first_undecided(struct krc_lookahead *ahead, const struct krc_index *
     int64_t producer_id, first;
     *stable = INT64_MAX;
     for (size_t at = 0; krc_index_next(open, &at, &producer_id, &first);) {
-        enum krc_txn_fate fate;
-        KRC_TRY(decide(ahead, producer_id, offset, &fate, error));
+        int fate = decide(ahead, producer_id, offset, error);
+        KRC_TRY(fate);
         if (fate == KRC_TXN_UNDECIDED && first < *stable)
             *stable = first;
     }
@@ -250,9 +247,8 @@ static int removed_transaction(struct krc_log *log, bool skip_corrupt, int64_t c
         struct krc_producer_state state = krc_snapshot_producer(snapshot.file.data, i);
         if (state.transaction_start < 0 || state.transaction_start >= first)
             continue;
-        enum krc_txn_fate fate;
-        rc = decide(&ahead, state.producer_id, first, &fate, error);
-        *open = rc >= 0 && fate == KRC_TXN_UNDECIDED;
+        rc = decide(&ahead, state.producer_id, first, error);
+        *open = rc == KRC_TXN_UNDECIDED;
     }
     krc_lookahead_free(&ahead);
     krc_buffer_free(&snapshot.file);
@@ -311,8 +307,8 @@ static int collect_markers(struct krc_lookahead *ahead, const struct krc_index *
     if (*markers == NULL)
         return krc_fail_nomem(error, (open->count + 1) * sizeof **markers);
     for (size_t at = 0; krc_index_next(open, &at, &producer_id, &first);) {
-        enum krc_txn_fate fate;
-        KRC_TRY(decide(ahead, producer_id, offset, &fate, error));
+        int fate = decide(ahead, producer_id, offset, error);
+        KRC_TRY(fate);
         if (fate == KRC_TXN_COMMITTED)
             (*markers)[(*count)++] = krc_markers_offset(&ahead->markers, producer_id, offset);
     }

@@ -36,9 +36,9 @@ void krc_lookahead_free(struct krc_lookahead *ahead);
 int krc_lookahead_begin(struct krc_lookahead *ahead, int64_t offset, bool settled, int64_t *stable,
                         krc_error *error) KRC_MUST_USE;
 
-/* Finds the fate of a transactional data batch.  Call it for each such batch, in offset order. */
+/* Returns an enum krc_txn_fate, or an error.  Call it for each transactional data batch, in order. */
 int krc_lookahead_fate(struct krc_lookahead *ahead, const struct krc_batch_header *header,
-                       enum krc_txn_fate *fate, krc_error *error) KRC_MUST_USE;
+                       krc_error *error) KRC_MUST_USE;
 
 /*
  * Lists the offsets of the commit markers of the transactions that are open at `offset`, in order.

@@ -180,9 +180,7 @@ static int show_item(struct krc_cluster_source *s, struct krc_item *item, krc_er
     item->type = KRC_ITEM_WAIT;
     drop_frame(s);
     note_discarded(s);
-    if (krc_source_awaits_time(s) && krc_source_ms_to_end(s) <= 0)
-        s->end = s->fetch->high_watermark = -1; /* the last fetch may be older than the end time */
-    if (s->end < 0) {
+    if (s->end < 0 || krc_source_awaits_time(s)) {
         int rc = krc_source_find_end(s, position, error);
         if (rc <= 0)
             return rc;

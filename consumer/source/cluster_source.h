@@ -243,7 +243,7 @@ int krc_source_find_start(struct krc_cluster_source *source, int64_t time_ms, in
                           krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_search(struct krc_cluster_source *source);
 
-/* Sets `end` to the offset of `until`, for a reader at `position`. */
+/* Sets `end` to the offset of `until`, for a reader at `position`, as far as it is known yet. */
 int krc_source_find_end(struct krc_cluster_source *source, int64_t position,
                         krc_error *error) KRC_MUST_USE;
 
@@ -273,9 +273,6 @@ static inline bool krc_source_ends_at_transaction(const struct krc_cluster_sourc
 int krc_source_check_hidden(struct krc_cluster_source *source, int64_t position,
                             krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
-
-/* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
-int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
 
 /* These functions implement struct krc_source_ops (source.h). */
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position,

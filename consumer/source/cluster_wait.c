@@ -6,24 +6,17 @@
  * Finds the end offset that the isolation level shows.  It comes from the newest fetch response, or
  * else from ListOffsets, because Kafka 2.0.0 does not always report it.
  */
-static int find_visible_end(struct krc_cluster_source *s, int64_t *end, krc_error *error)
+static int find_visible_end(struct krc_cluster_source *s, krc_error *error)
 {
-    struct krc_partition_fetch *r = s->fetch;
-    int64_t *known = krc_reads_committed(&s->base) ? &r->last_stable_offset : &r->high_watermark;
-    if (*known < 0) {
-        int rc = krc_source_ask_offset(s, KRC_TIMESTAMP_LATEST, krc_reads_committed(&s->base),
-                                       known, error);
-        if (rc <= 0)
-            return rc;
-    }
-    *end = *known;
-    return KRC_ANSWERED;
+    bool is_stable = krc_reads_committed(&s->base);
+    int64_t *end = is_stable ? &s->fetch->last_stable_offset : &s->fetch->high_watermark;
+    return *end >= 0 ? KRC_ANSWERED
+                     : krc_source_ask_offset(s, KRC_TIMESTAMP_LATEST, is_stable, end, error);
 }
 
 int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
     struct krc_partition_fetch *r = s->fetch;
-    int64_t end;
     krc_fetch_want(r, item->from);
     /* At or past the end offset, still allow one fetch, which shows whether the position is out of
      * range (is_at_end). */
@@ -44,10 +37,10 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
         item->type = KRC_ITEM_END;
         return KRC_ANSWERED;
     }
-    int rc = find_visible_end(s, &end, error);
+    int rc = find_visible_end(s, error);
     if (rc <= 0)
         return rc;
-    if (item->from < end)
+    if (item->from < (krc_reads_committed(&s->base) ? r->last_stable_offset : r->high_watermark))
         return is_empty ? krc_cluster_source_tail(s, item, error) : KRC_NOT_YET;
     s->caught_up_at = item->from;
     item->type = KRC_ITEM_CAUGHT_UP;

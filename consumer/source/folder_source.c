@@ -26,36 +26,41 @@ static int64_t checkpointed_end(const struct krc_log_place *place, const krc_con
                                                          : place->recovery_point;
 }
 
-KRC_COLD int krc_folder_source_open(struct krc_folder_source *source,
-                                    const struct krc_log_place *place, const krc_config *config,
-                                    struct krc_codecs *codecs, krc_error *error)
+KRC_COLD static void close_source(struct krc_source *source)
 {
-    *source = (struct krc_folder_source){
+    struct krc_folder_source *s = krc_folder_source_of(source);
+    krc_lookahead_free(&s->ahead);
+    krc_reader_close(s->reader);
+    krc_log_close(s->log);
+    free(s);
+}
+
+KRC_COLD int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
+                                   const krc_config *config, struct krc_codecs *codecs,
+                                   krc_error *error)
+{
+    struct krc_folder_source *s = malloc(sizeof *s);
+    if (s == NULL)
+        return krc_fail_nomem(error, sizeof *s);
+    *s = (struct krc_folder_source){
         .base = krc_source_with(&ops, &filter_ops, config, codecs, place->topic_id),
+        .checkpointed_end = checkpointed_end(place, config),
         .expected = -1,
         .stable = INT64_MAX,
     };
-    KRC_TRY(krc_log_open(&source->log, place, config->format_07, error));
-    krc_log_set_gaps(source->log, (enum krc_gap_setting)config->log_gaps);
-    krc_lookahead_init(&source->ahead, source->log, config->skip_corrupt);
-    int rc = krc_reader_open(&source->reader, source->log, config->max_message_bytes, error);
-    if (rc >= 0)
-        rc = krc_log_find_batch_end(source->log, &source->batch_end, error);
-    source->log_end = rc >= 0 && source->batch_end > source->log->log_start_offset
-                          ? source->batch_end
-                          : source->log->log_start_offset;
-    source->checkpointed_end = checkpointed_end(place, config);
-    if (rc < 0)
-        krc_folder_source_close(source);
-    return rc;
-}
-
-KRC_COLD void krc_folder_source_close(struct krc_folder_source *source)
-{
-    krc_lookahead_free(&source->ahead);
-    krc_reader_close(source->reader);
-    krc_log_close(source->log);
-    *source = (struct krc_folder_source){0};
+    int rc = krc_log_open(&s->log, place, config->format_07, error);
+    if (rc >= 0) {
+        krc_log_set_gaps(s->log, (enum krc_gap_setting)config->log_gaps);
+        krc_lookahead_init(&s->ahead, s->log, config->skip_corrupt);
+        rc = krc_reader_open(&s->reader, s->log, config->max_message_bytes, error);
+    }
+    if (rc < 0 || (rc = krc_log_find_batch_end(s->log, &s->batch_end, error)) < 0) {
+        close_source(&s->base);
+        return rc;
+    }
+    s->log_end = krc_greatest(s->batch_end, s->log->log_start_offset);
+    *source = &s->base;
+    return KRC_OK;
 }
 
 /* ---- The pieces of a fetch ----------------------------------------------------------------- */
@@ -176,11 +181,10 @@ KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, 
 static int fate(struct krc_source *source, const struct krc_batch_header *header, krc_error *error)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
-    enum krc_txn_fate found;
-    KRC_TRY(krc_lookahead_fate(&s->ahead, header, &found, error));
+    int found = krc_lookahead_fate(&s->ahead, header, error);
     if (found == KRC_TXN_UNDECIDED)
         s->stable = header->base_offset;
-    return (int)found;
+    return found;
 }
 
 static void explain(struct krc_source *source, krc_error *error)
@@ -201,52 +205,6 @@ static void count_beyond_high_watermark(struct krc_folder_source *s, const struc
 static int64_t known_end(const struct krc_folder_source *s)
 {
     return krc_greatest(missing_to(s), s->log_end);
-}
-
-static void show_current(const struct krc_folder_source *s, struct krc_item *item)
-{
-    struct krc_chunk *chunk = s->batch.chunk;
-    item->batch =
-        (struct krc_batch_view){s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
-    krc_item_show(item, until_of(&s->base));
-}
-
-static int take_from_folder(struct krc_source *source, struct krc_item *item, int rc,
-                            krc_error *error)
-{
-    struct krc_folder_source *s = (struct krc_folder_source *)source;
-    (void)error;
-    s->expected = rc < 0 ? -1 : item->to;
-    KRC_TRY(rc);
-    if (item->batch.bytes != NULL)
-        s->has_batch = false;
-    count_beyond_high_watermark(s, item);
-    return KRC_ANSWERED;
-}
-
-static int find_item(struct krc_folder_source *source, bool settled, struct krc_item *item,
-                     krc_error *error)
-{
-    int64_t until = until_of(&source->base), position = item->from;
-    source->ahead.checkpointed_end = missing_to(source);
-    if (position != source->expected) {
-        if (position < source->log->log_start_offset || position > known_end(source)) {
-            item->type = KRC_ITEM_OUT_OF_RANGE;
-            return KRC_OK;
-        }
-        KRC_TRY(move(source, position, settled, error));
-    }
-    if (position >= until || position >= source->stable || source->base.is_sated)
-        return KRC_OK;
-    int rc = have_batch(source, position, error);
-    if (rc < 0)
-        rc = corrupt(source, item, until, rc, error);
-    else if (rc > 0)
-        show_current(source, item);
-    else
-        rc = pass_to_end(source, item, until, error);
-    source->expected = rc < 0 ? -1 : item->to;
-    return rc < 0 ? rc : KRC_OK;
 }
 
 /* ---- Questions ----------------------------------------------------------------------------- */
@@ -282,10 +240,10 @@ static int scan_folder_for_time(const struct krc_folder_source *s, struct krc_ti
                                 krc_error *error)
 {
     const struct krc_log_place *place = s->log->place;
-    struct krc_folder_source own;
-    KRC_TRY(krc_folder_source_open(&own, place, s->base.config, s->base.codecs, error));
-    int rc = krc_time_scan_files(scan, &own.base, place->topic, place->partition, error);
-    krc_folder_source_close(&own);
+    struct krc_source *own;
+    KRC_TRY(krc_folder_source_new(&own, place, s->base.config, s->base.codecs, error));
+    int rc = krc_time_scan_files(scan, own, place->topic, place->partition, error);
+    close_source(own);
     return rc;
 }
 
@@ -309,13 +267,6 @@ KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_tim
         KRC_TRY(scan_folder_for_time(s, &scan, error));
     *offset = krc_time_scan_result(&scan);
     return KRC_OK;
-}
-
-int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
-                                int64_t *offset, krc_error *error)
-{
-    return find_folder_time(source, (struct krc_time_scan){timestamp_ms, .is_start = true}, offset,
-                            error);
 }
 
 /* ---- As a source --------------------------------------------------------------------------- */
@@ -367,7 +318,8 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t t
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
     if (ask == KRC_ASK_TIME)
-        KRC_TRY(krc_folder_source_find_time(s, timestamp_ms, offset, error));
+        KRC_TRY(find_folder_time(s, (struct krc_time_scan){timestamp_ms, .is_start = true}, offset,
+                                 error));
     else if (ask == KRC_ASK_END)
         KRC_TRY(find_folder_end(s, offset, error));
     else
@@ -375,14 +327,47 @@ KRC_COLD static int where(struct krc_source *source, enum krc_ask ask, int64_t t
     return KRC_ANSWERED;
 }
 
+static int take_from_folder(struct krc_source *source, struct krc_item *item, int rc,
+                            krc_error *error)
+{
+    struct krc_folder_source *s = (struct krc_folder_source *)source;
+    (void)error;
+    s->expected = rc < 0 ? -1 : item->to;
+    KRC_TRY(rc);
+    if (item->batch.bytes != NULL)
+        s->has_batch = false;
+    count_beyond_high_watermark(s, item);
+    return KRC_ANSWERED;
+}
+
 static int show_in_folder(struct krc_source *source, bool settled, struct krc_item *item,
                           krc_error *error)
 {
+    struct krc_folder_source *s = krc_folder_source_of(source);
     if (krc_until_is_time(source->until))
-        KRC_TRY(find_folder_time(krc_folder_source_of(source),
+        KRC_TRY(find_folder_time(s,
                                  (struct krc_time_scan){.time_ms = krc_until_time(source->until)},
                                  &source->until, error));
-    KRC_TRY(find_item(krc_folder_source_of(source), settled, item, error));
+    int64_t until = until_of(source), position = item->from;
+    s->ahead.checkpointed_end = missing_to(s);
+    if (position != s->expected) {
+        if (position < s->log->log_start_offset || position > known_end(s)) {
+            item->type = KRC_ITEM_OUT_OF_RANGE;
+            return KRC_ANSWERED;
+        }
+        KRC_TRY(move(s, position, settled, error));
+    }
+    if (position >= until || position >= s->stable || source->is_sated)
+        return KRC_ANSWERED;
+    int rc = have_batch(s, position, error);
+    if (rc <= 0) {
+        rc = rc < 0 ? corrupt(s, item, until, rc, error) : pass_to_end(s, item, until, error);
+        return take_from_folder(source, item, rc, error);
+    }
+    struct krc_chunk *chunk = s->batch.chunk;
+    item->batch =
+        (struct krc_batch_view){s->batch.header, s->batch.bytes, chunk->data + chunk->len, chunk};
+    krc_item_show(item, until);
     return KRC_ANSWERED;
 }
 
@@ -508,12 +493,6 @@ KRC_COLD static bool remark(const struct krc_source *source, int i, struct krc_e
     return false;
 }
 
-static void close_source(struct krc_source *source)
-{
-    krc_folder_source_close(krc_folder_source_of(source));
-    free(source);
-}
-
 static const struct krc_filter_ops filter_ops = {.gap = pass_gap, .fate = fate, .explain = explain};
 
 static const struct krc_source_ops ops = {
@@ -531,19 +510,3 @@ static const struct krc_source_ops ops = {
     .remark = remark,
     .close = close_source,
 };
-
-KRC_COLD int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
-                                   const krc_config *config, struct krc_codecs *codecs,
-                                   krc_error *error)
-{
-    struct krc_folder_source *s = malloc(sizeof *s);
-    if (s == NULL)
-        return krc_fail_nomem(error, sizeof *s);
-    int rc = krc_folder_source_open(s, place, config, codecs, error);
-    if (rc < 0) {
-        free(s);
-        return rc;
-    }
-    *source = &s->base;
-    return KRC_OK;
-}

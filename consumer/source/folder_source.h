@@ -26,11 +26,6 @@ struct krc_folder_source {
     int64_t beyond_high_watermark;
 };
 
-int krc_folder_source_open(struct krc_folder_source *source, const struct krc_log_place *place,
-                           const krc_config *config, struct krc_codecs *codecs,
-                           krc_error *error) KRC_MUST_USE;
-void krc_folder_source_close(struct krc_folder_source *source);
-
 /* Allocates and opens a source.  Its `close` operation frees it. */
 int krc_folder_source_new(struct krc_source **source, const struct krc_log_place *place,
                           const krc_config *config, struct krc_codecs *codecs,
@@ -47,10 +42,6 @@ int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
 #define KRC_LACKS_TIMES                                                                           \
     "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \
     "by time: use offsets instead"
-
-/* Finds the start offset for a timestamp (time_rule.h). */
-int krc_folder_source_find_time(struct krc_folder_source *source, int64_t timestamp_ms,
-                                int64_t *offset, krc_error *error) KRC_MUST_USE;
 
 /* Reads the batch with `offset`; does not change the position of fetches. */
 int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,

@@ -4,34 +4,21 @@
  */
 #include "consumer/source/newest_record.h"
 
-/* Scans the rest of the log, and keeps the header with the largest timestamp in `newest`, whose
- * max_timestamp must be -1 at first. */
-static int scan(struct krc_scanner *scanner, bool skip_corrupt, struct krc_batch_header *newest,
-                krc_error *error)
-{
-    struct krc_log_batch batch;
-    struct krc_damage damage;
-    int rc;
-    while ((rc = krc_scanner_next(scanner, &batch, error)) != 0) {
-        if (rc == KRC_E_CORRUPT && skip_corrupt)
-            rc = krc_scanner_resync(scanner, &damage, error);
-        else if (rc > 0 && batch.header.count != 0 &&
-                 batch.header.max_timestamp > newest->max_timestamp)
-            *newest = batch.header;
-        if (rc < 0)
-            return rc;
-    }
-    return KRC_OK;
-}
-
+/* Keeps the header with the largest timestamp in `newest`, whose max_timestamp must be -1 at first. */
 static int find_batch(struct krc_folder_source *s, struct krc_batch_header *newest,
                       krc_error *error)
 {
     struct krc_scanner *scanner;
+    struct krc_log_batch batch;
+    struct krc_damage damage;
     KRC_TRY(krc_scanner_open(&scanner, s->log, error));
     int rc = krc_scanner_seek(scanner, s->log->log_start_offset, error);
-    if (rc >= 0)
-        rc = scan(scanner, s->base.config->skip_corrupt, newest, error);
+    while (rc >= 0 && (rc = krc_scanner_next(scanner, &batch, error)) != 0)
+        if (rc == KRC_E_CORRUPT && s->base.config->skip_corrupt)
+            rc = krc_scanner_resync(scanner, &damage, error);
+        else if (rc > 0 && batch.header.count != 0 &&
+                 batch.header.max_timestamp > newest->max_timestamp)
+            *newest = batch.header;
     krc_scanner_close(scanner);
     return rc;
 }

@@ -60,8 +60,8 @@ bool krc_slices_next(struct krc_slices *slices, struct krc_item *item)
 int krc_slices_begin(struct krc_slices *slices, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error)
 {
-    if (item->type != KRC_ITEM_RECORDS || slices->records_max == NULL ||
-        item->count <= *slices->records_max || item->delivered != item->count)
+    if (slices->records_max == NULL || item->count <= *slices->records_max ||
+        item->delivered != item->count)
         return KRC_OK;
     struct krc_sliced_batch *batch = malloc(sizeof *batch);
     if (batch == NULL)

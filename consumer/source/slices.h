@@ -13,7 +13,7 @@ struct krc_slices {
     struct krc_sliced_batch *batch; /* NULL: no batch is being sliced */
 };
 
-/* If the item has too many records, reduces it to its first max.poll.records records, and takes
+/* If a RECORDS item has too many records, reduces it to its first max.poll.records records, and takes
  * over `scratch`. */
 int krc_slices_begin(struct krc_slices *slices, struct krc_buffer *scratch, struct krc_item *item,
                      krc_error *error) KRC_MUST_USE;

@@ -111,37 +111,31 @@ void krc_tracker_report_returned(struct krc_tracker *t)
     t->lost_to = from;
 }
 
-KRC_COLD static void report_unproven(struct krc_tracker *t, const struct krc_item *item)
+/* Reports lost offsets, or else warns of an unproven gap. */
+KRC_COLD static void report_gap(struct krc_tracker *t, const struct krc_item *item)
 {
-    struct krc_event event = event_at(t, KRC_EVENT_NOTE, item->from, item->to);
-    memcpy(event.message, item->why, strlen(item->why) + 1);
-    krc_event_set_kind(KRC_KIND_GAP_UNPROVEN, &event);
-    *item->was_warned = true;
-    t->on_event(t->arg, &event, NULL);
-}
-
-KRC_COLD static void report_lost(struct krc_tracker *t, const struct krc_item *item)
-{
-    struct krc_event event = event_at(t, KRC_EVENT_LOST, item->from, item->to);
+    bool is_lost = item->fate == KRC_LOST;
+    struct krc_event event =
+        event_at(t, is_lost ? KRC_EVENT_LOST : KRC_EVENT_NOTE, item->from, item->to);
     memcpy(event.message, item->why, strlen(item->why) + 1);
     if (item->missing.length > 0)
         krc_event_misses_file(item->missing, &event);
     else
-        krc_event_set_kind(KRC_KIND_OTHER, &event);
+        krc_event_set_kind(is_lost ? KRC_KIND_OTHER : KRC_KIND_GAP_UNPROVEN, &event);
+    if (!is_lost)
+        *item->was_warned = true;
     t->on_event(t->arg, &event, NULL);
 }
 
 void krc_tracker_report_passed(struct krc_tracker *t, const struct krc_item *item)
 {
-    if (item->fate == KRC_LOST)
-        report_lost(t, item);
+    if (item->fate == KRC_LOST || (item->why[0] != '\0' && item->was_warned != NULL))
+        report_gap(t, item);
     else if (item->fate == KRC_SKIPPED)
         report(t, KRC_EVENT_SKIPPED, item->from, item->to, "skipped up to offset %lld: %s",
                (long long)item->to, item->why);
     else if (item->is_misjudged)
         report(t, KRC_EVENT_MISJUDGED, item->misjudged_from, item->from, "%s", item->why);
-    else if (item->why[0] != '\0' && item->was_warned != NULL)
-        report_unproven(t, item);
     else if (item->why[0] != '\0')
         report(t, KRC_EVENT_NOTE, item->from, item->to, "%s", item->why);
 }

@@ -59,11 +59,11 @@ static int read_records(struct reading *r, const struct krc_log_batch *batch,
 
 static int read_batch(struct reading *r, const struct krc_log_batch *batch)
 {
-    enum krc_txn_fate fate = KRC_TXN_COMMITTED;
+    int fate = KRC_TXN_COMMITTED;
     if (batch->header.control)
         return KRC_OK;
     if (batch->header.transactional)
-        KRC_TRY(krc_lookahead_fate(&r->ahead, &batch->header, &fate, r->error));
+        KRC_TRY(fate = krc_lookahead_fate(&r->ahead, &batch->header, r->error));
     krc_state_record_fn *each = fate == KRC_TXN_COMMITTED   ? r->record
                                 : fate == KRC_TXN_UNDECIDED ? r->pending
                                                             : NULL;

@@ -140,11 +140,10 @@ static int decide_by_marker(struct krc_source *source, const struct krc_batch_he
                             krc_error *error)
 {
     struct archive_source *s = archive_of(source);
-    enum krc_txn_fate found;
-    KRC_TRY(krc_lookahead_fate(&s->ahead, header, &found, error));
+    int found = krc_lookahead_fate(&s->ahead, header, error);
     if (found == KRC_TXN_UNDECIDED)
         s->stable = header->base_offset;
-    return (int)found;
+    return found;
 }
 
 static void explain_archived(struct krc_source *source, krc_error *error)
