@@ -53,15 +53,14 @@ static inline uint32_t krc_be32(const uint8_t *p)
 {
     uint32_t v;
     memcpy(&v, p, sizeof v);
-#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-    v = __builtin_bswap32(v);
-#endif
-    return v;
+    return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? __builtin_bswap32(v) : v;
 }
 
 static inline uint64_t krc_be64(const uint8_t *p)
 {
-    return (uint64_t)krc_be32(p) << 32 | krc_be32(p + 4);
+    uint64_t v;
+    memcpy(&v, p, sizeof v);
+    return __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? __builtin_bswap64(v) : v;
 }
 
 /*

@@ -31,15 +31,13 @@ void krc_leave_vectors(void)
 /* ISA-L's iSCSI CRC expects and returns the inverted value. */
 uint32_t krc_crc32c(uint32_t crc, const void *data, size_t len)
 {
+    enum { PIECE_MAX = 1 << 30 };
     unsigned char *p = (unsigned char *)(uintptr_t)data; /* not const in ISA-L's prototype */
-    while (len > 0) {
-        int n = len > (1u << 30) ? 1 << 30 : (int)len;
-        crc = ~crc32_iscsi(p, n, ~crc);
-        p += n;
-        len -= (size_t)n;
-    }
+    for (crc = ~crc; __builtin_expect(len > PIECE_MAX, 0); p += PIECE_MAX, len -= PIECE_MAX)
+        crc = crc32_iscsi(p, PIECE_MAX, crc);
+    crc = crc32_iscsi(p, (int)len, crc);
     krc_leave_vectors();
-    return crc;
+    return ~crc;
 }
 
 uint32_t krc_crc32(uint32_t crc, const void *data, size_t len)

@@ -29,7 +29,7 @@ struct krc_batch *krc_batch_new(krc *handle)
             batch->krc = handle;
         return batch;
     }
-    KRC_LIST_REMOVE(batch, next, back);
+    handle->reuse = batch->next;
     handle->reuse_count--;
     ASAN_UNPOISON_MEMORY_REGION(batch->scratch.data, batch->scratch.capacity);
     return batch;
@@ -46,7 +46,8 @@ KRC_INLINE void krc_batch_recycle(struct krc_batch *batch)
     handle->reuse_count++;
     krc_buffer_trim(&batch->scratch, SCRATCH_KEPT);
     ASAN_POISON_MEMORY_REGION(batch->scratch.data, batch->scratch.capacity);
-    KRC_LIST_INSERT(&handle->reuse, batch, next, back);
+    batch->next = handle->reuse;
+    handle->reuse = batch;
 }
 
 void krc_batch_hand_out(struct krc_batch *batch)
@@ -62,11 +63,6 @@ void krc_batch_hand_out(struct krc_batch *batch)
     if (handle->client != NULL)
         handle->client->cluster.link.frames->held += batch->counted =
             batch->scratch.capacity + batch->copies.capacity;
-}
-
-bool krc_batch_is_stale(const struct krc_batch *batch)
-{
-    return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
 }
 
 /* The next merge reuses the buffer, except with ASan, which then reports any use after a release. */
@@ -155,12 +151,12 @@ __attribute__((noinline)) static int next_without_view(struct krc_item *item,
 
 int krc_next(krc_batch *batch, struct krc_record *record)
 {
-    if (batch == NULL)
+    if (batch == NULL || batch->item.records.left == 0)
         return 0;
     struct krc_item *item = &batch->item;
     const struct krc_record *view = krc_records_next_view(&item->records, item->from, item->to);
     if (view == NULL)
-        return item->records.left == 0 ? 0 : next_without_view(item, record);
+        return next_without_view(item, record);
     *record = *view;
     return 1;
 }

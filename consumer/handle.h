@@ -125,7 +125,7 @@ struct krc_batch {
     /* The offsets of the records that krc_drop_records has freed.  It is NULL if the batch still
      * has its records, or if its offsets have no gaps. */
     struct krc_dropped *dropped;
-    struct krc_batch *next, **back; /* in handle->out, or handle->reuse */
+    struct krc_batch *next, **back; /* in handle->out; handle->reuse has no `back` */
 
     /* The following fields are used after krc_done or krc_retry has returned the batch. */
     struct krc_batch *next_returned;

@@ -141,7 +141,7 @@ KRC_INLINE bool krc_may_deliver(const krc *handle)
            (assigner == NULL || assigner->withholds == NULL || !assigner->withholds(handle));
 }
 
-static int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
+static KRC_INLINE int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
     if (!krc_may_deliver(handle))
@@ -239,7 +239,8 @@ KRC_INLINE int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
             wait_for_store(handle, timeout_ms);
         return KRC_OK;
     }
-    krc_arena_reset(&handle->client->copies);
+    if (handle->client->copies.total > 0)
+        krc_arena_reset(&handle->client->copies);
     krc_keeper_owner_polls(handle->client->keeper);
     if (handle->latest_since_ms != 0)
         krc_judge_first_poll(handle);

@@ -98,7 +98,10 @@ void krc_batch_recycle(struct krc_batch *batch);
 void krc_batch_hand_out(struct krc_batch *batch);
 
 /* Returns whether a callback has seeked or unassigned the partition since the batch was read. */
-bool krc_batch_is_stale(const struct krc_batch *batch);
+static inline bool krc_batch_is_stale(const struct krc_batch *batch)
+{
+    return batch->assigned == NULL || batch->seeks != batch->assigned->seeks;
+}
 
 /* Returns the offset of the record that krc_next would return, or else the batch's end. */
 int64_t krc_batch_next_offset(const struct krc_batch *batch);

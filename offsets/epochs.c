@@ -8,8 +8,7 @@
 struct krc_epochs krc_epochs_of_offset(int32_t epoch, int64_t offset)
 {
     struct krc_epochs epochs = {.incomplete = true};
-    if (epoch >= 0)
-        krc_epochs_add(&epochs, epoch, offset, offset);
+    krc_epochs_add(&epochs, epoch, offset, offset);
     return epochs;
 }
 
@@ -37,6 +36,8 @@ __attribute__((noinline)) static void merge_smallest(struct krc_epochs *epochs)
 void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int64_t to)
 {
     int32_t last = epochs->count - 1;
+    if (epoch < 0)
+        return;
     if (last < 0 || epoch > epochs->epoch[last]) {
         if (epochs->count == KRC_EPOCHS_MAX)
             merge_smallest(epochs);

@@ -35,7 +35,7 @@ struct krc_epochs {
 struct krc_epochs krc_epochs_of_offset(int32_t epoch, int64_t offset);
 
 /* Records that the offsets [from, to), which follow all earlier offsets, were read in `epoch`.
- * Ignores an epoch that is lower than the last epoch. */
+ * An epoch below the last one counts as the last one.  Does nothing if the epoch is unknown (-1). */
 void krc_epochs_add(struct krc_epochs *epochs, int32_t epoch, int64_t from, int64_t to);
 
 /* Removes everything at or after `offset`. */

@@ -5,6 +5,9 @@
 
 #include <stdio.h>
 
+#include "base/check.h"
+#include "base/inline.h"
+
 /* ---- The actions in the table's last column ------------------------------------------------ */
 
 typedef void action_fn(struct krc_offsets *o, const struct krc_offset_event *e,
@@ -56,12 +59,6 @@ static int64_t *fate_count(struct krc_account *account, enum krc_fate fate)
     return &account->skipped;
 }
 
-static void read_in_epoch(struct krc_offsets *o, int32_t epoch, int64_t to)
-{
-    if (epoch >= 0)
-        krc_epochs_add(&o->epochs, epoch, o->position, to);
-}
-
 static void pass_to(struct krc_offsets *o, int64_t offset, enum krc_fate fate)
 {
     bool idle = o->acknowledged == o->position;
@@ -109,6 +106,13 @@ static void fetch(struct krc_offsets *o, const struct krc_offset_event *e,
 {
     (void)e;
     ask(o, u, KRC_ASK_FETCH);
+}
+
+static void ask_range(struct krc_offsets *o, const struct krc_offset_event *e,
+                      struct krc_offset_update *u)
+{
+    (void)e;
+    ask(o, u, KRC_ASK_RANGE);
 }
 
 static void seek(struct krc_offsets *o, const struct krc_offset_event *e,
@@ -167,15 +171,16 @@ static void resume(struct krc_offsets *o, const struct krc_offset_event *e,
     ask(o, u, KRC_ASK_FETCH);
 }
 
-static void advance(struct krc_offsets *o, const struct krc_offset_event *e,
-                    struct krc_offset_update *u)
+static inline void advance(struct krc_offsets *o, const struct krc_offset_event *e,
+                           struct krc_offset_update *u)
 {
+    int64_t from = o->position;
     o->account.delivered += e->delivered;
-    o->account.absent += e->offset - o->position - e->delivered;
-    read_in_epoch(o, e->epoch, e->offset);
+    o->account.absent += e->offset - from - e->delivered;
     o->account.to = o->position = o->delivered_to = e->offset;
     o->epoch = e->epoch;
     ask(o, u, KRC_ASK_FETCH);
+    krc_epochs_add(&o->epochs, e->epoch, from, e->offset);
 }
 
 static void pass(struct krc_offsets *o, const struct krc_offset_event *e,
@@ -185,7 +190,7 @@ static void pass(struct krc_offsets *o, const struct krc_offset_event *e,
      * would look like a truncation. */
     if (e->epoch >= 0 || (e->fate != KRC_ABORTED && e->fate != KRC_CONTROL))
         o->epoch = e->epoch;
-    read_in_epoch(o, e->epoch, e->offset);
+    krc_epochs_add(&o->epochs, e->epoch, o->position, e->offset);
     pass_to(o, e->offset, e->fate);
     ask(o, u, KRC_ASK_FETCH);
 }
@@ -240,15 +245,8 @@ static void ignore(struct krc_offsets *o, const struct krc_offset_event *e,
     (void)u;
 }
 
-/* These macros define the actions that ask the driver for a lookup: a plain lookup, one after a
+/* These macros define the actions that ask the driver for a lookup: one after a
  * seek, one for a reset, and one at a committed offset. */
-#define ASKS(name, what)                                                      \
-    static void name(struct krc_offsets *o, const struct krc_offset_event *e, \
-                     struct krc_offset_update *u)                             \
-    {                                                                         \
-        (void)e;                                                              \
-        ask(o, u, what);                                                      \
-    }
 #define ASKS_AFRESH(name, what)                                               \
     static void name(struct krc_offsets *o, const struct krc_offset_event *e, \
                      struct krc_offset_update *u)                             \
@@ -276,7 +274,6 @@ static void ignore(struct krc_offsets *o, const struct krc_offset_event *e,
         ask(o, u, what);                                                      \
     }
 
-ASKS(ask_range, KRC_ASK_RANGE)
 ASKS_AFRESH(ask_stored, KRC_ASK_STORED)
 ASKS_AFRESH(ask_start, KRC_ASK_START)
 ASKS_AFRESH(ask_end, KRC_ASK_END)
@@ -392,7 +389,8 @@ static bool is_stale(const struct krc_offsets *o, const struct krc_offset_event 
 }
 
 /* Checks the event against the position.  Returns NULL, or what is wrong. */
-static const char *find_error(const struct krc_offsets *o, const struct krc_offset_event *e)
+static KRC_INLINE const char *find_error(const struct krc_offsets *o,
+                                         const struct krc_offset_event *e)
 {
     switch (e->type) {
     case KRC_ON_BATCH:
@@ -424,8 +422,8 @@ static const char *find_error(const struct krc_offsets *o, const struct krc_offs
     }
 }
 
-static int refuse(struct krc_offsets *o, const struct krc_offset_event *e, const char *why,
-                  krc_error *error)
+KRC_COLD static int refuse(struct krc_offsets *o, const struct krc_offset_event *e, const char *why,
+                           krc_error *error)
 {
     enum krc_offset_state was = o->state;
     o->state = KRC_FAILED;
@@ -435,8 +433,10 @@ static int refuse(struct krc_offsets *o, const struct krc_offset_event *e, const
                     (long long)o->position, why);
 }
 
-int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event *event,
-                     struct krc_offset_update *update, krc_error *error)
+__attribute__((noinline)) static int step_by_table(struct krc_offsets *offsets,
+                                                   const struct krc_offset_event *event,
+                                                   struct krc_offset_update *update,
+                                                   krc_error *error)
 {
     *update = (struct krc_offset_update){.ask = KRC_ASK_NOTHING};
     if (is_stale(offsets, event)) {
@@ -452,12 +452,24 @@ int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event 
         return refuse(offsets, event, why, error);
     offsets->state = row->to;
     row->action(offsets, event, update);
-#ifndef KRC_CHECKED
-    if (event->type == KRC_ON_BATCH) /* find_error has excluded all that a batch could violate */
-        return KRC_OK;
-#endif
     why = krc_offsets_invariant(offsets);
     return why == NULL ? KRC_OK : refuse(offsets, event, why, error);
+}
+
+/* Nearly all events are valid batches, so the compiler resolves their row. */
+int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event *event,
+                     struct krc_offset_update *update, krc_error *error)
+{
+    const struct row *row = &rows[KRC_FETCHING][KRC_ON_BATCH];
+    if (event->type != KRC_ON_BATCH || offsets->state != KRC_FETCHING || is_stale(offsets, event) ||
+        find_error(offsets, event) != NULL)
+        return step_by_table(offsets, event, update, error);
+    *update = (struct krc_offset_update){.ask = KRC_ASK_NOTHING};
+    offsets->state = row->to;
+    row->action(offsets, event, update);
+    KRC_CHECK(
+        krc_offsets_invariant(offsets)); /* find_error excludes all that a batch can violate */
+    return KRC_OK;
 }
 
 void krc_offsets_init(struct krc_offsets *offsets)

@@ -164,7 +164,8 @@ static KRC_INLINE void step_at(struct krc_work *work, struct krc_delivery *d,
     d->state = state;
 }
 
-void krc_work_step(struct krc_work *work, struct krc_delivery *d, enum krc_delivery_event event)
+KRC_INLINE void krc_work_step(struct krc_work *work, struct krc_delivery *d,
+                              enum krc_delivery_event event)
 {
     step_at(work, d, event, &work->overtaken);
 }

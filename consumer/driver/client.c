@@ -206,7 +206,7 @@ void krc_client_end_call(struct krc_client *const *client)
         (*client)->call_ends_ms = INT64_MAX;
 }
 
-int krc_client_check(struct krc_client *client, krc_error *error)
+int krc_client_explain(struct krc_client *client, krc_error *error)
 {
     const struct krc_conn *conn = krc_cluster_auth_failed(&client->cluster);
     if (client->cluster.metadata.is_other_cluster)

@@ -85,8 +85,17 @@ void krc_client_stop_keeper(struct krc_client *client);
 struct krc_client *krc_client_begin_call(struct krc_client *client);
 void krc_client_end_call(struct krc_client *const *client);
 
+/* The slow path of krc_client_check. */
+int krc_client_explain(struct krc_client *client, krc_error *error) KRC_MUST_USE;
+
 /* Returns KRC_E_REFUSED if authentication has failed.  Each failure is returned only once. */
-int krc_client_check(struct krc_client *client, krc_error *error) KRC_MUST_USE;
+KRC_MUST_USE static inline int krc_client_check(struct krc_client *client, krc_error *error)
+{
+    const struct krc_cluster *c = &client->cluster;
+    return c->link.has_auth_failure || c->metadata.is_other_cluster
+               ? krc_client_explain(client, error)
+               : KRC_OK;
+}
 
 /* Requests metadata of these topics (`count` 0: of all) and waits for it.  It is kept up to date
  * from then on.  Errors as krc_load_topics in krc.h. */

@@ -52,7 +52,7 @@ static int load_epochs(struct krc_history *history, struct krc_store *store, con
     KRC_TRY(count);
     for (int i = 0; i < count; i++) {
         int64_t end = i + 1 < count ? krc_least(rows[i + 1].first_offset, offset) : offset;
-        if (rows[i].epoch >= 0 && rows[i].first_offset < offset)
+        if (rows[i].first_offset < offset)
             krc_epochs_add(&epochs, rows[i].epoch, rows[i].first_offset, end);
     }
     epochs.incomplete = epochs.count > 0 && epochs.first[0] > history->base.from;

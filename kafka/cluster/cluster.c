@@ -128,6 +128,7 @@ const struct krc_conn *krc_cluster_auth_failed(struct krc_cluster *cluster)
         conn->auth_failure_reported = true;
         return conn;
     }
+    cluster->link.has_auth_failure = false;
     return NULL;
 }
 

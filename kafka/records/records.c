@@ -81,7 +81,8 @@ static inline struct bytes nullable_bytes(const uint8_t *p, const uint8_t *end)
     return (struct bytes){len.next + (len.raw >> 1), {len.next, len.raw >> 1}};
 }
 
-static const uint8_t *skip_any_headers(const uint8_t *p, const uint8_t *end, uint64_t count)
+__attribute__((noinline)) static const uint8_t *skip_any_headers(const uint8_t *p,
+                                                                 const uint8_t *end, uint64_t count)
 {
     for (uint64_t i = 0; i < count && p != NULL; i++) {
         struct bytes key = nullable_bytes(p, end);
@@ -286,6 +287,19 @@ static const uint8_t *end_of_view(const struct krc_record *view)
     return view->headers.data + view->headers.len;
 }
 
+/* Begins the walk over a batch whose records were all found valid. */
+static inline void keep_views(struct krc_records *records, const struct krc_record *views,
+                              int32_t kept, int64_t last_offset, int64_t max_timestamp)
+{
+    records->views = views;
+    records->viewed = kept;
+    records->start = records->p = end_of_view(&views[kept - 1]);
+    records->count = records->left = records->header.count;
+    records->first_offset = views[0].offset;
+    records->last_offset = last_offset;
+    records->max_timestamp = max_timestamp;
+}
+
 static int read_all(struct krc_records *records, struct krc_record *views, int32_t kept,
                     krc_error *error)
 {
@@ -310,13 +324,21 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
         return krc_batch_fail(header, error, KRC_E_CORRUPT,
                               "%zu extra bytes after its %" PRId32 " records", (size_t)(end - p),
                               header->count);
-    records->views = views;
-    records->viewed = kept;
-    records->start = end_of_view(&views[kept - 1]);
-    records->count = header->count;
-    records->first_offset = views[0].offset;
-    records->last_offset = at;
-    records->max_timestamp = latest;
+    keep_views(records, views, kept, at, latest);
+    return KRC_OK;
+}
+
+/* Services often write each record in a batch of its own.  Like read_small, this fast path never
+ * rejects a batch. */
+__attribute__((noinline)) static int read_one(struct krc_records *records, struct krc_record *view,
+                                              krc_error *error)
+{
+    const struct base base = base_of(&records->header);
+    if (base.is_append_time ||
+        read_small(&base, records->start, records->end, view) != records->end ||
+        view->offset != records->header.base_offset)
+        return read_all(records, view, 1, error);
+    keep_views(records, view, 1, view->offset, krc_greatest(view->timestamp_ms, -1));
     return KRC_OK;
 }
 
@@ -377,17 +399,15 @@ static inline void begin_records(struct krc_records *records, const struct krc_b
     records->start = records->p = records->end = NULL;
 }
 
-/* Not inline, so that krc_records_open saves few registers for a single record. */
+/* Not inline, so that krc_records_open saves no registers for a single record. */
 __attribute__((noinline)) static int open_any(struct krc_records *records, const uint8_t *bytes,
-                                              const struct krc_batch_header *header,
                                               struct krc_codecs *codecs, size_t limit,
                                               struct krc_buffer *scratch, krc_error *error)
 {
     struct krc_unpack to = {codecs, limit, scratch};
-    begin_records(records, header);
-    if (header->magic == 2)
-        KRC_TRY(open_v2(records, bytes, &to, error));
-    else if (header->magic == KRC_MAGIC_07)
+    if (records->header.magic == 2)
+        return open_v2(records, bytes, &to, error);
+    if (records->header.magic == KRC_MAGIC_07)
         KRC_TRY(krc_legacy_07_open(records, bytes, &to, error));
     else
         KRC_TRY(krc_legacy_open(records, bytes, &to, error));
@@ -395,38 +415,18 @@ __attribute__((noinline)) static int open_any(struct krc_records *records, const
     return KRC_OK;
 }
 
-/*
- * Services often write each record in a batch of its own.  Like read_small, this fast path never
- * rejects a batch; it leaves whatever it cannot accept to open_any.
- */
-static inline bool open_single(struct krc_records *records, const uint8_t *bytes,
-                               const struct krc_batch_header *header, struct krc_buffer *scratch)
-{
-    const struct base base = base_of(header);
-    struct krc_record *view = (void *)scratch->data;
-    if (header->count != 1 || header->magic != 2 || header->codec != KRC_NONE ||
-        base.is_append_time || scratch->capacity < sizeof *view)
-        return false;
-    const uint8_t *end = bytes + header->size;
-    if (read_small(&base, bytes + KRC_BATCH_HEADER_V2, end, view) != end ||
-        view->offset != base.offset)
-        return false;
-    begin_records(records, header);
-    records->views = view;
-    records->count = records->viewed = records->left = 1;
-    records->start = records->p = records->end = end;
-    records->first_offset = records->last_offset = view->offset;
-    records->max_timestamp = krc_greatest(view->timestamp_ms, -1);
-    return true;
-}
-
 int krc_records_open(struct krc_records *records, const uint8_t *bytes,
                      const struct krc_batch_header *header, struct krc_codecs *codecs, size_t limit,
                      struct krc_buffer *scratch, krc_error *error)
 {
-    if (open_single(records, bytes, header, scratch))
-        return KRC_OK;
-    return open_any(records, bytes, header, codecs, limit, scratch, error);
+    begin_records(records, header);
+    if (header->count == 1 && header->magic == 2 && header->codec == KRC_NONE &&
+        scratch->capacity >= sizeof *records->views) {
+        records->start = bytes + KRC_BATCH_HEADER_V2;
+        records->end = bytes + header->size;
+        return read_one(records, (void *)scratch->data, error);
+    }
+    return open_any(records, bytes, codecs, limit, scratch, error);
 }
 
 static void next_v2(struct krc_records *records, struct krc_record *record)
@@ -452,12 +452,10 @@ bool krc_records_next(struct krc_records *records, struct krc_record *record)
     return true;
 }
 
-int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to)
+int32_t krc_records_count_some(const struct krc_records *records, int64_t from, int64_t to)
 {
     if (records->count == 0 || to <= records->first_offset || from > records->last_offset)
         return 0;
-    if (from <= records->first_offset && to > records->last_offset)
-        return records->count;
     struct krc_records walk = *records;
     struct krc_record record;
     int32_t n = 0;

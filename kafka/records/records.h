@@ -35,8 +35,16 @@ static inline const struct krc_record *krc_records_next_view(struct krc_records 
     return view;
 }
 
+/* The slow path of krc_records_count_between. */
+int32_t krc_records_count_some(const struct krc_records *records, int64_t from, int64_t to);
+
 /* Returns how many records of the batch have offsets in [from, to).  Does not move the walk. */
-int32_t krc_records_count_between(const struct krc_records *records, int64_t from, int64_t to);
+static inline int32_t krc_records_count_between(const struct krc_records *records, int64_t from,
+                                                int64_t to)
+{
+    bool has_all = from <= records->first_offset && to > records->last_offset;
+    return has_all ? records->count : krc_records_count_some(records, from, to);
+}
 
 /* Makes krc_records_next start at the first record again. */
 void krc_records_rewind(struct krc_records *records);

@@ -160,7 +160,7 @@ void krc_conn_auth_failed(struct krc_conn *conn, int rc, const char *format, ...
     KRC_TRACE_CONN(conn, failure, KRC_E_REFUSED, why);
     keep_error(conn, why);
     back_off(conn, rc, true);
-    conn->auth_failed = true;
+    conn->auth_failed = conn->link->has_auth_failure = true;
     conn->auth_failure_reported = conn->is_extra;
 }
 

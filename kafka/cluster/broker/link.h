@@ -81,9 +81,10 @@ struct krc_link {
     struct krc_arena arena; /* the arrays of a request while it is built */
     struct krc_buffer out;  /* a request while it is written */
 
-    uint64_t answers;  /* counts responses to requests other than ApiVersions and SASL */
-    uint64_t attempts; /* counts connection attempts */
-    uint64_t failures; /* counts connections that failed */
+    uint64_t answers;      /* counts responses to requests other than ApiVersions and SASL */
+    uint64_t attempts;     /* counts connection attempts */
+    uint64_t failures;     /* counts connections that failed */
+    bool has_auth_failure; /* krc_cluster_auth_failed may have something to return */
     /* The total number of partitions that a group has assigned to this client, for the metrics. */
     uint64_t assignments;
     char lost[500]; /* the last errors of removed brokers; "" once a broker responds */
