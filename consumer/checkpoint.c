@@ -161,9 +161,9 @@ static struct krc_start describe_position(const struct krc_assigned_partition *a
                               .epochs = o->epochs,
                               .topic_id = assigned->place.topic_id,
                               .absent = has_seen_compaction(assigned)};
-    if (unsaved != NULL && unsaved->assigned == assigned && unsaved->item.from < o->position &&
+    if (unsaved != NULL && unsaved->assigned == assigned &&
         !krc_uuid_differs(&unsaved->place.topic_id, &start.topic_id))
-        start.offset = unsaved->item.from;
+        start.offset = krc_least(start.offset, unsaved->item.from);
     if (start.offset != o->position)
         start.epoch = start.offset == o->acknowledged ? o->acked_epoch : -1;
     krc_epochs_truncate(&start.epochs, start.offset);
@@ -171,7 +171,7 @@ static struct krc_start describe_position(const struct krc_assigned_partition *a
         return start;
     /* A group's offset comes with one epoch; checkpoint_text.h explains this form. */
     start.epochs = (struct krc_epochs){.incomplete = start.epoch >= 0};
-    if (start.epoch >= 0 && start.offset > 0)
+    if (start.offset > 0)
         krc_epochs_add(&start.epochs, start.epoch, start.offset - 1, start.offset);
     return start;
 }

@@ -101,7 +101,7 @@ static bool make_room(struct merging *m, const struct krc_item *item)
 static bool admit(struct merging *m, const struct krc_item *item)
 {
     if (item->type == KRC_ITEM_PASSED)
-        return item->why[0] == '\0';
+        return *item->why == '\0';
     return item->type == KRC_ITEM_RECORDS &&
            item->records.timestamp_type == m->first->records.timestamp_type && make_room(m, item);
 }

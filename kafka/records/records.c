@@ -454,7 +454,7 @@ bool krc_records_next(struct krc_records *records, struct krc_record *record)
 
 int32_t krc_records_count_some(const struct krc_records *records, int64_t from, int64_t to)
 {
-    if (records->count == 0 || to <= records->first_offset || from > records->last_offset)
+    if (to <= records->first_offset || from > records->last_offset)
         return 0;
     struct krc_records walk = *records;
     struct krc_record record;

@@ -281,6 +281,10 @@ START_TEST(it_stays_before_a_batch_of_its_own_log_that_is_not_saved)
     ck_assert(take() == 10);
     RETURNS(krc_checkpoint_before(&batch, &saved, &error), KRC_OK, "locate");
     ck_assert(saved.next_offset == 6);
+    batch.item.from = 11; /* the seek went back */
+    RETURNS(krc_checkpoint_before(&batch, &saved, &error), KRC_OK, "locate");
+    ck_assert(saved.next_offset == 10);
+    batch.item.from = 6;
     batch.place.topic_id.bytes[0] = 2;
     RETURNS(krc_checkpoint_before(&batch, &saved, &error), KRC_OK, "locate");
     ck_assert(saved.next_offset == 10);

@@ -304,6 +304,7 @@ START_TEST(answers_after_the_end)
     must(ON(UNASSIGN), KRC_UNASSIGNED, KRC_ASK_NOTHING);
     must_be_stale(fetched);
     start_at(5);
+    must_be_stale(fetched); /* although the batch would fit the position */
     fetched.match = update.generation;
     must(ON(ERROR), KRC_FAILED, KRC_ASK_NOTHING);
     must_be_stale(fetched);
