@@ -38,6 +38,11 @@ FAKE(void, krc_note_mistake, struct krc_assigned_partition *assigned)
     step(NULL, "check holds");
 }
 
+FAKE(void, krc_tell_urgent, krc *h)
+{
+    step(NULL, "tell losses");
+}
+
 FAKE(int, krc_assigned_open_or_end, struct krc_assigned_partition *assigned, krc_error *why)
 {
     return step(why, "open");
@@ -90,10 +95,62 @@ START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
     ck_assert(!rules.is_asked && !rules.needs_account && !rules.keeps_passed);
     config.auto_commit = true;
     use_store();
-    RETURNS(choose(KRC_COMMIT_ALL), 0, "check holds");
+    RETURNS(choose(KRC_COMMIT_ALL), 0, "check holds; tell losses");
     ck_assert(rules.is_asked && rules.needs_account && rules.keeps_passed);
     a->start = KRC_LATEST;
     ck_assert(!rules_with(KRC_RESET_LATEST).keeps_start && !rules.keeps_passed);
+}
+END_TEST
+
+/* Returns the offset to commit when all below `offset` is finished, or -1. */
+static int64_t offset_after(int64_t offset, enum krc_commit_scope scope)
+{
+    finished = offset;
+    return krc_committable(a, scope).mark.offset;
+}
+
+START_TEST(reading_records_commits_unasked_only_where_it_resumes)
+{
+    static const struct krc_reader_hooks hooks;
+    handle.reader.hooks = &hooks;
+    ck_assert_int_eq(offset_after(5, KRC_COMMIT_ACKNOWLEDGED), -1);
+    ck_assert_int_eq(offset_after(5, KRC_COMMIT_ALL), 5);
+    a->resumes = true;
+    ck_assert_int_eq(offset_after(5, KRC_COMMIT_ACKNOWLEDGED), 5);
+}
+END_TEST
+
+START_TEST(a_timed_commit_stops_before_an_untold_loss)
+{
+    int64_t loss = _i == 0 ? 1 : 5;
+    a->has_untold_loss = true;
+    a->untold_loss = loss;
+    ck_assert_int_eq(offset_after(loss - 1, KRC_COMMIT_ACKNOWLEDGED), loss - 1);
+    ck_assert_int_eq(offset_after(9, KRC_COMMIT_ACKNOWLEDGED), loss);
+    a->tracker.offsets.committed = loss;
+    ck_assert_int_eq(offset_after(9, KRC_COMMIT_ACKNOWLEDGED), -1);
+    ck_assert_int_eq(offset_after(9, KRC_COMMIT_ALL), 9);
+    a->has_untold_loss = false;
+    ck_assert_int_eq(offset_after(9, KRC_COMMIT_ACKNOWLEDGED), 9);
+}
+END_TEST
+
+START_TEST(a_store_gets_no_timed_commit_once_work_has_passed_an_untold_loss)
+{
+    use_store();
+    a->has_untold_loss = true;
+    a->untold_loss = 5;
+    ck_assert_int_eq(offset_after(5, KRC_COMMIT_ACKNOWLEDGED), 5);
+    ck_assert_int_eq(offset_after(6, KRC_COMMIT_ACKNOWLEDGED), -1);
+}
+END_TEST
+
+START_TEST(an_untold_change_of_history_stops_all_timed_commits)
+{
+    a->has_untold_loss = true;
+    a->untold_loss = 0;
+    ck_assert_int_eq(offset_after(0, KRC_COMMIT_ACKNOWLEDGED), -1);
+    ck_assert_int_eq(offset_after(9, KRC_COMMIT_ACKNOWLEDGED), -1);
 }
 END_TEST
 
@@ -195,6 +252,10 @@ int main(void)
 {
     TCase *tc = begin_tests("commit: choosing", begin, end);
     tcase_add_test(tc, only_a_reader_that_resumes_commits_more_than_its_work);
+    tcase_add_test(tc, reading_records_commits_unasked_only_where_it_resumes);
+    tcase_add_loop_test(tc, a_timed_commit_stops_before_an_untold_loss, 0, 2);
+    tcase_add_test(tc, a_store_gets_no_timed_commit_once_work_has_passed_an_untold_loss);
+    tcase_add_test(tc, an_untold_change_of_history_stops_all_timed_commits);
     tcase_add_test(tc, a_partition_is_considered_until_all_is_committed);
     tcase_add_test(tc, markers_are_passed_only_right_after_finished_work);
     tcase_add_test(tc, a_group_gets_no_offset_of_a_topic_that_is_gone);

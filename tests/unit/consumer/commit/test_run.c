@@ -271,6 +271,19 @@ START_TEST(a_fence_names_the_limit_that_a_batch_has_exceeded)
 }
 END_TEST
 
+START_TEST(a_fence_names_the_cure_for_a_slow_record)
+{
+    static const struct krc_reader_hooks hooks;
+    handle.reader.hooks = &hooks;
+    config.session_timeout_ms = 100;
+    config.max_poll_interval_ms = 200;
+    handle.pace.handed.records = 1;
+    join_group();
+    SAYS(refusal_after(KRC_E_FENCED, 199), "a record took 199 ms: set heartbeat.thread=true");
+    SAYS(refusal_after(KRC_E_FENCED, 200), "a record took 200 ms: raise max.poll.interval.ms");
+}
+END_TEST
+
 START_TEST(a_poll_ends_a_commit_that_has_a_result)
 {
     if (_i == 1)
@@ -513,6 +526,7 @@ int main(void)
     tcase_add_test(tc, a_commit_needs_memory_and_a_destination_that_it_can_use);
     tcase_add_test(tc, a_failed_seek_prevents_only_a_commit_to_an_attached_database);
     tcase_add_test(tc, a_fence_names_the_limit_that_a_batch_has_exceeded);
+    tcase_add_test(tc, a_fence_names_the_cure_for_a_slow_record);
     tcase_add_loop_test(tc, a_poll_ends_a_commit_that_has_a_result, 0, 2);
     tcase_add_test(tc, a_silent_coordinator_has_a_deadline);
     tcase_add_test(tc, a_failed_write_is_reported_once);

@@ -3,7 +3,7 @@
  */
 #include "tests/unit/consumer/bare.h"
 
-enum { INTERVAL_MS = 3000 };
+enum { INTERVAL_MS = 3000, MAX_POLL_MS = 10000 };
 
 static struct krc_commit_machine *const m = &handle.commits.machine;
 static struct krc_commit_job timed = {.scope = KRC_COMMIT_ACKNOWLEDGED}, asked;
@@ -59,6 +59,19 @@ static void advance(krc *h)
     step(NULL, "advance");
 }
 
+static int acknowledge(krc *h, enum krc_last_record last, krc_error *why)
+{
+    ck_assert(h == &handle && last == KRC_WITHOUT_LAST_RECORD);
+    return step(why, "acknowledge");
+}
+
+/* Makes the consumer one that uses krc_read. */
+static void use_reader(void)
+{
+    static const struct krc_reader_hooks hooks = {.acknowledge = acknowledge};
+    handle.reader.hooks = &hooks;
+}
+
 static void begin(void)
 {
     static const struct krc_commit_hooks ops = {.advance = advance};
@@ -112,6 +125,7 @@ START_TEST(without_timed_commits_it_only_watches_unfinished_work)
     choice.mark.offset = 5;
     DOES(krc_note_unfinished(&handle), "");
     DOES(handle.commits.timer.close(&handle), "");
+    ck_assert(collections == 0);
 }
 END_TEST
 
@@ -145,6 +159,126 @@ START_TEST(closing_warns_of_finished_work_that_is_not_committed)
     SAYS(note.message, "2 partitions will");
     choice.is_tentative = true;
     DOES(handle.commits.timer.close(&handle), "");
+}
+END_TEST
+
+static const char *closing_note(void)
+{
+    DOES(handle.commits.timer.close(&handle), "note");
+    return note.message;
+}
+
+START_TEST(closing_names_the_call_that_would_have_committed)
+{
+    krc_commits_expect_work(&handle);
+    choice.mark.offset = 5;
+    join_group();
+    SAYS(closing_note(), "commit or leave the group first");
+    use_reader();
+    SAYS(closing_note(), "call krc_leave first");
+    handle.joining = KRC_NOT_JOINED;
+    SAYS(closing_note(), "commit or leave the group first");
+}
+END_TEST
+
+/* Makes the consumer a member that has work to commit, but has never committed. */
+static void never_commit(void)
+{
+    config.auto_commit = false;
+    config.max_poll_interval_ms = MAX_POLL_MS;
+    handle.commits.ops = NULL;
+    choice.mark.offset = 5;
+    join_group();
+}
+
+START_TEST(a_member_that_never_commits_is_warned_a_poll_interval_after_its_first_work)
+{
+    never_commit();
+    DOES(poll_after(0), "");
+    DOES(poll_after(MAX_POLL_MS), "");
+    krc_commits_expect_work(&handle);
+    DOES(poll_after(1000), "");
+    DOES(poll_after(MAX_POLL_MS - 1000), "");
+    DOES(poll_after(1000), "note");
+    SAYS(note.message, "has never committed");
+    DOES(poll_after(MAX_POLL_MS), "");
+}
+END_TEST
+
+START_TEST(closing_warns_a_member_that_has_work_and_has_never_committed)
+{
+    never_commit();
+    krc_commits_expect_work(&handle);
+    choice.mark.offset = -1;
+    DOES(handle.commits.timer.close(&handle), "");
+    choice.mark.offset = 5;
+    SAYS(closing_note(), "has never committed");
+}
+END_TEST
+
+START_TEST(only_a_member_with_no_other_way_to_commit_is_warned)
+{
+    static char member_id[] = "m";
+    const struct krc_commit_hooks *ops = handle.commits.ops;
+    never_commit();
+    krc_commits_expect_work(&handle);
+    DOES(poll_after(0), "");
+    config.auto_commit = true;
+    DOES(poll_after(MAX_POLL_MS), "");
+    config.auto_commit = false;
+    handle.commits.ops = ops; /* it has committed */
+    DOES(poll_after(MAX_POLL_MS), "");
+    handle.commits.ops = NULL;
+    handle.member_id = member_id; /* a transactional producer commits */
+    DOES(poll_after(MAX_POLL_MS), "");
+    handle.member_id = NULL;
+    handle.commits.staging = (void *)&handle;
+    DOES(poll_after(MAX_POLL_MS), "");
+    handle.commits.staging = NULL;
+    use_reader();
+    DOES(poll_after(MAX_POLL_MS), "");
+    handle.reader.hooks = NULL;
+    handle.joining = KRC_NOT_JOINED;
+    DOES(poll_after(MAX_POLL_MS), "");
+    join_group();
+    DOES(poll_after(MAX_POLL_MS), "note");
+}
+END_TEST
+
+START_TEST(reading_records_commits_only_in_polls_and_watches_no_holds)
+{
+    use_reader();
+    krc_commit_timer_start(&handle);
+    pass_time(INTERVAL_MS);
+    DOES(krc_commit_timer_catch_up(&handle), "");
+    DOES(krc_commit_between_polls(&handle), "");
+    RETURNS(poll_after(0), INTERVAL_MS, "acknowledge; begin");
+    ck_assert(watches == 0);
+}
+END_TEST
+
+START_TEST(a_failed_flush_prevents_a_timed_commit_without_a_note)
+{
+    use_reader();
+    fail_at("acknowledge", KRC_E_NOMEM);
+    DOES(poll_after(INTERVAL_MS), "acknowledge; note");
+    handle.reader.has_flush_failed = true;
+    fail_at("acknowledge", KRC_E_IO);
+    DOES(poll_after(INTERVAL_MS), "acknowledge");
+}
+END_TEST
+
+START_TEST(a_running_timer_can_be_switched_unless_offsets_are_staged)
+{
+    krc_commit_timer_start(&handle);
+    krc_commits_set_automatic(&handle, false);
+    RETURNS(poll_after(INTERVAL_MS), INT32_MAX, "");
+    krc_commits_set_automatic(&handle, true);
+    RETURNS(poll_after(INTERVAL_MS - 1), 1, "");
+    RETURNS(poll_after(1), INTERVAL_MS, "begin");
+    handle.commits.staging = (void *)&handle;
+    krc_commits_set_automatic(&handle, false);
+    RETURNS(poll_after(0), INTERVAL_MS, "");
 }
 END_TEST
 
@@ -195,6 +329,13 @@ int main(void)
     tcase_add_test(tc, without_timed_commits_it_only_watches_unfinished_work);
     tcase_add_test(tc, a_program_that_only_releases_gets_one_warning);
     tcase_add_test(tc, closing_warns_of_finished_work_that_is_not_committed);
+    tcase_add_test(tc, closing_names_the_call_that_would_have_committed);
+    tcase_add_test(tc, a_member_that_never_commits_is_warned_a_poll_interval_after_its_first_work);
+    tcase_add_test(tc, closing_warns_a_member_that_has_work_and_has_never_committed);
+    tcase_add_test(tc, only_a_member_with_no_other_way_to_commit_is_warned);
+    tcase_add_test(tc, reading_records_commits_only_in_polls_and_watches_no_holds);
+    tcase_add_test(tc, a_failed_flush_prevents_a_timed_commit_without_a_note);
+    tcase_add_test(tc, a_running_timer_can_be_switched_unless_offsets_are_staged);
     tcase_add_test(tc, an_acknowledgement_catches_up_where_no_callback_can_run);
     tcase_add_test(tc, a_commit_between_polls_is_no_poll);
     return end_tests("commit: the timer", tc);
