@@ -245,8 +245,8 @@ static void ignore(struct krc_offsets *o, const struct krc_offset_event *e,
     (void)u;
 }
 
-/* These macros define the actions that ask the driver for a lookup: one after a
- * seek, one for a reset, and one at a committed offset. */
+/* These macros define the actions that ask for a lookup after a seek, for a reset, or at a
+ * committed offset. */
 #define ASKS_AFRESH(name, what)                                               \
     static void name(struct krc_offsets *o, const struct krc_offset_event *e, \
                      struct krc_offset_update *u)                             \

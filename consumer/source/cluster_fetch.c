@@ -218,7 +218,8 @@ const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     const struct krc_batch_header *h = &s->header;
     int64_t broken_last;
-    if (purpose == KRC_PEEK_TO_COMMIT && krc_source_awaits_time(s))
+    if (krc_source_awaits_time(s) &&
+        (purpose == KRC_PEEK_TO_COMMIT || krc_source_ms_to_end(s) <= 0))
         return NULL;
     note_discarded(s);
     if (s->end <= position || krc_source_has_notice(s) ||

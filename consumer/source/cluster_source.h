@@ -274,6 +274,9 @@ int krc_source_check_hidden(struct krc_cluster_source *source, int64_t position,
                             krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 
+/* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
+int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);
+
 /* These functions implement struct krc_source_ops (source.h). */
 const struct krc_batch_header *krc_cluster_source_peek(struct krc_source *source, int64_t position,
                                                        enum krc_peek purpose);

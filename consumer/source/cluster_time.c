@@ -61,8 +61,7 @@ int krc_source_find_start(struct krc_cluster_source *s, int64_t time_ms, int64_t
     return rc;
 }
 
-/* Returns the milliseconds until the end time. */
-static int64_t ms_to_end(const struct krc_cluster_source *s)
+int64_t krc_source_ms_to_end(const struct krc_cluster_source *s)
 {
     const struct krc_link *link = s->fetch->fetching->link;
     return krc_until_time(s->base.until) - link->now_ms - link->utc_offset_ms;
@@ -84,7 +83,7 @@ static void note_unstable_end(struct krc_cluster_source *s)
 static int find_end_by_time(struct krc_cluster_source *s, int64_t position, krc_error *error)
 {
     struct krc_time_scan scan = {.time_ms = krc_until_time(s->base.until)};
-    if (s->search == NULL && s->present_end < 0 && ms_to_end(s) <= 0) {
+    if (s->search == NULL && s->present_end < 0 && krc_source_ms_to_end(s) <= 0) {
         int rc = krc_source_find_present_end(s, &s->present_end, error);
         if (rc <= 0)
             return rc;
@@ -143,7 +142,7 @@ int krc_source_wait_for_time(struct krc_cluster_source *s, krc_error *error)
 {
     enum { LONGEST_MS = 60000 }; /* the system clock may be changed meanwhile */
     struct krc_partition_fetch *r = s->fetch;
-    int64_t ignored, wait_ms = krc_least(ms_to_end(s), LONGEST_MS);
+    int64_t ignored, wait_ms = krc_least(krc_source_ms_to_end(s), LONGEST_MS);
     int rc;
     do
         rc = krc_source_ask_offset(s, krc_until_time(s->base.until), krc_reads_committed(&s->base),
@@ -158,7 +157,7 @@ int krc_source_find_end(struct krc_cluster_source *s, int64_t position, krc_erro
 {
     int rc = KRC_ANSWERED;
     if (krc_source_awaits_time(s)) {
-        if (ms_to_end(s) > 0)
+        if (krc_source_ms_to_end(s) > 0)
             return KRC_ANSWERED;
         s->end = s->fetch->high_watermark = -1; /* the last fetch may be older than the end time */
     }

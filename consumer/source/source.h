@@ -134,7 +134,8 @@ struct krc_source_ops {
 
     /*
      * Returns the header of a valid batch at `position`, if `show` could reach the batch without
-     * waiting; otherwise NULL.  `position` must be the end of the last item.
+     * waiting, and the source allows it for this purpose; otherwise NULL.  `position` must be the
+     * end of the last item.  Only the sources of a consumer need this operation.
      */
     const struct krc_batch_header *(*peek)(struct krc_source *source, int64_t position,
                                            enum krc_peek purpose);

@@ -328,8 +328,7 @@ static int read_all(struct krc_records *records, struct krc_record *views, int32
     return KRC_OK;
 }
 
-/* Services often write each record in a batch of its own.  Like read_small, this fast path never
- * rejects a batch. */
+/* Services often write each record in a batch of its own.  Only read_all rejects a batch. */
 __attribute__((noinline)) static int read_one(struct krc_records *records, struct krc_record *view,
                                               krc_error *error)
 {

@@ -203,6 +203,25 @@ START_TEST(old_formats_say_late_how_many_records_they_have)
 }
 END_TEST
 
+/* A checkpoint looks ahead as a merge does.  The wrapper's offset is damaged, which only the next
+ * batch shows. */
+START_TEST(looking_ahead_does_not_turn_corruption_into_a_loss)
+{
+    struct krc_buffer set = {0};
+    struct krc_checkpoint saved;
+    krc_batch *batch;
+    build_message(&set, 0, 0, 0, 0, build_text("k"), build_text("v"));
+    build_wrapper(&make_bytes, 0, 128, 0, KRC_GZIP, (struct krc_bytes){set.data, set.len});
+    krc_buffer_free(&set);
+    for (int offset = 1; offset < 200; offset++)
+        build_message(&make_bytes, 0, offset, 0, 0, build_text("k"), build_text("v"));
+    open_with(NULL, NULL);
+    ck_assert_int_eq(krc_poll(handle, 0, &batch), 1);
+    ck_assert_int_eq(krc_checkpoint(handle, "t", 0, &saved, NULL), KRC_OK);
+    ck_assert_str_eq(poll_all(), "KRC_E_CORRUPT");
+}
+END_TEST
+
 START_TEST(kafka_07_is_not_merged)
 {
     for (int i = 0; i < 2; i++)
@@ -293,6 +312,7 @@ int main(void)
     tcase_add_test(tc, it_ends_before_another_epoch_or_type_of_timestamp);
     tcase_add_test(tc, it_ends_before_a_loss_or_an_error);
     tcase_add_test(tc, old_formats_say_late_how_many_records_they_have);
+    tcase_add_test(tc, looking_ahead_does_not_turn_corruption_into_a_loss);
     tcase_add_test(tc, kafka_07_is_not_merged);
     tcase_add_loop_test(tc, records_keep_their_fields, KRC_NONE, KRC_ZSTD + 1);
     tcase_add_test(tc, a_lack_of_memory_only_ends_the_batch);

@@ -1,6 +1,8 @@
 /* What merging must respect when its batches come from a cluster. */
 #include <stdio.h>
+#include <unistd.h>
 
+#include "base/clock.h"
 #include "consumer/scan.h"
 #include "tests/support/online.h"
 
@@ -34,6 +36,26 @@ START_TEST(unreleased_merged_batches_stop_fetching)
     while (count > 0)
         krc_release(held[--count]);
     ck_assert_int_eq(krc_poll(handle, SOON_MS, held), 1);
+}
+END_TEST
+
+/* That search begins by forgetting the high watermark. */
+START_TEST(a_merge_does_not_begin_the_search_for_the_end_time)
+{
+    enum { LATER_MS = 300 };
+    struct krc_position position;
+    krc_batch *batch;
+    set("batch.merge.records", "4");
+    set("max.poll.records", "4");
+    put_plain(p0, 6);
+    put_plain(p0, 1);
+    open_consumer();
+    consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_UNTIL_TIME(krc_now_ms() + LATER_MS));
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), 1);
+    usleep(LATER_MS * 1000);
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), 1);
+    ck_assert_int_eq(krc_position(handle, "t", 0, &position), KRC_OK);
+    ck_assert_int_eq(position.high_watermark, 7);
 }
 END_TEST
 
@@ -104,6 +126,7 @@ int main(void)
 {
     TCase *tc = begin_tests("consumer/merge online", begin, end);
     tcase_add_test(tc, unreleased_merged_batches_stop_fetching);
+    tcase_add_test(tc, a_merge_does_not_begin_the_search_for_the_end_time);
     tcase_add_loop_test(tc, a_late_marker_ends_the_batch, 0, 3);
     tcase_add_test(tc, tools_get_batches_as_they_are_stored);
     return end_tests("consumer/merge online", tc);
