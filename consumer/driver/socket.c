@@ -16,7 +16,7 @@ enum {
     LEAST_MARK = 64 << 10, /* a smaller SO_RCVLOWAT would save no wake-up */
     MARK_MAX = 1 << 20,
     /* With TLS, SO_RCVLOWAT is smaller, so that krc decrypts while the broker encrypts. */
-    TLS_MARK_MAX = 256 << 10,
+    TLS_MARK_MAX = 512 << 10,
     /* OpenSSL may already have buffered this much of the remaining response. */
     TLS_RECORD = 17 << 10,
     /* After this time, krc reads whatever has arrived, so that a slow broker does not seem

@@ -12,7 +12,7 @@
 #include "consumer/driver/work.h"
 
 enum {
-    CIPHER_BYTES = 256 << 10,
+    CIPHER_BYTES = 128 << 10,
     HEAD_START_MS = 250, /* the time that an address gets before the next is tried in parallel */
     KEEPALIVE_S = 45,    /* NATs and load balancers forget idle connections, some after a minute */
 };
