@@ -49,7 +49,7 @@ READERS = {"krc": [f"{BUILD}/bench/krc_reader"], "librdkafka": [f"{BUILD}/peers/
            "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent_kafka")}
 if before := os.environ.get("BENCH_BEFORE"):
     READERS |= {"krc before": [f"{BUILD}/bench/krc_reader-before"],
-                "krc.Consumer before": in_python(f"{before}/python", "unmerged")}
+                "krc.Consumer before": in_python(f"{before}/python", "done")}
 
 
 def send(producer: Producer, topic: str, partition: int, size: int = 200) -> None:

@@ -27,7 +27,7 @@
 #include "bench/decode.h"
 #include "kafka/records/codec.h"
 
-enum { READ_BYTES = 1 << 20, BATCH_MAX = 1 << 20, TLS_READ_BYTES = 256 << 10 };
+enum { READ_BYTES = 1 << 20, BATCH_MAX = 1 << 20, TLS_READ_BYTES = 512 << 10 };
 
 static uint8_t buffer[BATCH_MAX + READ_BYTES];
 
@@ -124,7 +124,6 @@ static long before_read(BIO *socket, int call, const char *bytes, size_t len, in
         from->low_water = low_water;
         setsockopt(from->fd, SOL_SOCKET, SO_RCVLOWAT, &low_water, sizeof low_water);
     }
-    /* A blocking read would take a part, and then wait for the whole mark. */
     if (call == BIO_CB_READ)
         poll(&(struct pollfd){from->fd, POLLIN, 0}, 1, -1);
     return result;
@@ -145,6 +144,8 @@ static void start_tls(struct broker *to, const char *authority)
     if (buffered == NULL || BIO_set_read_buffer_size(buffered, TLS_READ_BYTES) != 1 ||
         BIO_up_ref(socket) != 1)
         die("BIO");
+    /* A blocking read could take a part, and then wait for ever for the whole mark. */
+    fcntl(to->fd, F_SETFL, O_NONBLOCK);
     BIO_set_callback_arg(socket, (char *)to);
     BIO_set_callback_ex(socket, before_read);
     SSL_set0_rbio(to->tls, BIO_push(buffered, socket));
