@@ -3,6 +3,10 @@
  */
 #include "consumer/driver/tls_link.h"
 
+#include "base/prefetch.h"
+
+enum { TLS_RECORD_MAX = 16 << 10 };
+
 /* Sends what OpenSSL has written. */
 static void flush(struct krc_tls_link *link)
 {
@@ -31,6 +35,8 @@ static int take(struct krc_tls_link *link, krc_error *error)
     uint8_t *bytes;
     size_t len;
     krc_conn_space(*link->conn, &bytes, &len);
+    /* A large response is not in the cache, and OpenSSL copies to it only after it has decrypted. */
+    krc_prefetch_lines(bytes, len < TLS_RECORD_MAX ? len : TLS_RECORD_MAX);
     int n = krc_tls_read(link->tls, bytes, len, error);
     flush(link);
     if (n > 0)

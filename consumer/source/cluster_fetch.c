@@ -100,6 +100,7 @@ static KRC_INLINE int have_batch(struct krc_cluster_source *s, int64_t position,
             continue;
         }
         KRC_TRY(krc_batch_check_crc(records.data, &s->header, error));
+        krc_batch_prefetch_records(records, (size_t)s->header.size);
         s->bytes = records.data;
     }
     return s->bytes != NULL;

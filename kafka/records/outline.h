@@ -6,6 +6,7 @@
 #define KRC_KAFKA_RECORDS_OUTLINE_H
 
 #include "base/bytes.h"
+#include "base/prefetch.h"
 #include "kafka/records/codec_ids.h"
 
 enum {
@@ -40,14 +41,23 @@ static inline struct krc_batch_outline krc_batch_outline(const uint8_t *bytes, s
 __attribute__((always_inline)) static inline void krc_batch_prefetch(struct krc_bytes left,
                                                                      size_t size)
 {
-    enum { AHEAD = 4096, CACHE_LINE = 64, SMALL_BATCH = 1024 };
+    enum { AHEAD = 4096, SMALL_BATCH = 1024 };
     if (left.len / 4 <= AHEAD / 4 + size)
         return;
-    if (size > SMALL_BATCH)
-        __builtin_prefetch(left.data + 4 * size); /* batches often have the same size */
+    if (size > SMALL_BATCH) /* batches often have the same size */
+        krc_prefetch_lines(left.data + 4 * size, 2 * KRC_CACHE_LINE);
     else
-        for (size_t at = 0; at < size; at += CACHE_LINE)
-            __builtin_prefetch(left.data + AHEAD + at);
+        krc_prefetch_lines(left.data + AHEAD, size);
+}
+
+/* Prefetches the whole of the next batch, if it is as large as the first one of `left`.  The CRC
+ * reads three places at once, and at these sizes it ends before the processor has seen a pattern. */
+__attribute__((always_inline)) static inline void krc_batch_prefetch_records(struct krc_bytes left,
+                                                                             size_t size)
+{
+    enum { LEAST = 512, MOST = 8192 };
+    if (size >= LEAST && size <= MOST && 2 * size <= left.len)
+        krc_prefetch_lines(left.data + size, size);
 }
 
 #endif

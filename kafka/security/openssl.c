@@ -317,7 +317,6 @@ int krc_openssl_start(struct krc_tls_context *context, krc_error *error)
     openssl.BIO_meth_set_write(memory, write_output);
     openssl.BIO_meth_set_ctrl(memory, control);
     openssl.SSL_CTX_set_options(ssl, SSL_OP_NO_RENEGOTIATION);
-    openssl.SSL_CTX_set_mode(ssl, SSL_MODE_RELEASE_BUFFERS);
     openssl.SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, verify);
     openssl.SSL_CTX_set_client_cert_cb(ssl, certificate_missing);
     openssl.SSL_CTX_set_session_cache_mode(ssl, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);

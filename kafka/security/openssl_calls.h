@@ -13,7 +13,7 @@
 
 #include "kafka/security/openssl_functions.h"
 
-/* Macros that expand to one call work, too: openssl.SSL_CTX_set_mode is openssl.SSL_CTX_ctrl. */
+/* Macros that expand to one call work, too: openssl.BIO_set_retry_read is openssl.BIO_set_flags. */
 extern struct krc_openssl_calls {
     KRC_TLS_FUNCTIONS(KRC_OPENSSL_POINTER)
 } krc_openssl_calls;
