@@ -467,8 +467,8 @@ int krc_offsets_step(struct krc_offsets *offsets, const struct krc_offset_event 
     *update = (struct krc_offset_update){.ask = KRC_ASK_NOTHING};
     offsets->state = row->to;
     row->action(offsets, event, update);
-    KRC_CHECK(
-        krc_offsets_invariant(offsets)); /* find_error excludes all that a batch can violate */
+    /* find_error has excluded all that a batch can violate, so a release build does not check. */
+    KRC_CHECK(krc_offsets_invariant(offsets));
     return KRC_OK;
 }
 

@@ -48,9 +48,9 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
 }
 
 /*
- * A broker takes the last stable offset and the high watermark before it reads the log, so new records may be beyond them, and the
- * next request has already asked for later offsets.  A batch that stays beyond the high watermark
- * is corrupt.
+ * A broker takes the last stable offset and the high watermark before it reads the log, so new
+ * records may be beyond them, and the next request has already asked for later offsets.  A batch
+ * that stays beyond the high watermark is corrupt.
  */
 int krc_source_fetch_again(struct krc_cluster_source *s, struct krc_item *item, krc_error *error)
 {
