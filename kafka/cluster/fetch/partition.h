@@ -206,7 +206,8 @@ void krc_fetch_not_ready(struct krc_partition_fetch *fetch);
 /* Lets ready partitions take turns: a reader takes all that one fetch returned before it moves to
  * another partition.  `chunk` holds the batch that the reader took last.  If the previous batch was
  * in another chunk, this function moves the partition to the end of the ready list and returns
- * true.  The caller should then run the event loop, which sends the next fetch. */
+ * true.  The caller should then run the event loop, which sends the next fetch.  A chunk that is
+ * used again counts as the same, which spares a reader that keeps up a system call per response. */
 bool krc_fetch_rotate(struct krc_partition_fetch *fetch, const struct krc_chunk *chunk);
 
 /* Explains why the partition cannot be fetched, and returns the error code. */
