@@ -9,7 +9,8 @@ enum { KRC_CACHE_LINE = 64 };
 
 /* Inlining is forced here and in functions that only call this one.  Otherwise GCC finds that such
  * a function has no effect, and removes its calls. */
-__attribute__((always_inline)) static inline void krc_prefetch_lines(const uint8_t *bytes, size_t len)
+__attribute__((always_inline)) static inline void krc_prefetch_lines(const uint8_t *bytes,
+                                                                     size_t len)
 {
     for (size_t at = 0; at < len; at += KRC_CACHE_LINE)
         __builtin_prefetch(bytes + at);

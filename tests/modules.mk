@@ -96,7 +96,7 @@ MORE_TESTS   := $(foreach m,$(foreach t,$(TESTED),$(call modules_in,$t)),$(if $(
 test: $(if $(filter %.sh,$(MODULE_TESTS)),$(COMMAND_BIN))
 test: $(if $(filter tests/backup/%,$(MODULE_TESTS)),$(BUILD)/krc $(BUILD)/tests/backup/cluster)
 test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the quick tests of one directory of sources: MODULE=kafka/cluster
-	$(if $(TESTED),,$(error test: which module? MODULE=..., one of: $(ALL_MODULES)))
+	$(if $(TESTED),,$(error test: $(if $(MODULE),there is no module $(MODULE); )set MODULE to one of: $(ALL_MODULES)))
 	$(if $(strip $(MORE_TESTS)),@printf 'test: more tests are in: %s\n' $(MORE_TESTS) | sort -u)
 	$(if $(filter $(PYTHON_FILES),$(MODULE_TESTS)),+@$(MAKE) -s $(BUILD)/krc $(PYTHON_NEEDS))
 	$(if $(MODULE_TESTS),@$(COMMAND_ENV) PYTHONPATH=$(abspath $(BUILD)/python) scripts/tally -j $(MODULE) \

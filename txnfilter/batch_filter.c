@@ -1,4 +1,4 @@
-/* Decides whether a batch is delivered.  This is the rule of read_committed. */
+/* Decides whether a batch is delivered: under read_committed, only if its transaction committed. */
 #include "txnfilter/batch_filter.h"
 
 #include <stdio.h>
@@ -52,7 +52,7 @@ int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, 
     const struct krc_batch_header *header = &item->batch.header;
     int fate = KRC_TXN_COMMITTED;
     if (first > item->from) {
-        krc_item_begin(item, item->from);
+        krc_item_begin(item, item->from);   /* the batch is shown again after the gap */
         item->epoch = header->leader_epoch; /* a gap gets the epoch of the batch after it */
         return filter->ops->gap(source, item, krc_least(first, item->until), error);
     }
@@ -69,7 +69,7 @@ int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, 
         krc_set_passed(item, item->to, KRC_ABORTED);
         break;
     case KRC_TXN_UNDECIDED:
-        krc_item_begin(item, item->from); /* the reader ends before an open transaction */
+        krc_item_end(item); /* the transaction is still open */
         break;
     case KRC_TXN_UNKNOWN:
         pass_unknown(item);

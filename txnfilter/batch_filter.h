@@ -1,7 +1,6 @@
 /*
- * Judges the batch that a source shows: a gap comes first, or the batch is a marker, aborted,
- * undecided or committed.  The code is the same for all sources; it gets the facts that differ
- * through krc_filter_ops.
+ * Judges the batch that a source shows, in the same way for all sources.  A transaction's fate comes
+ * through krc_filter_ops: from txn_fates.h for a cluster, and from lookahead.h for files.
  */
 #ifndef KRC_TXNFILTER_BATCH_FILTER_H
 #define KRC_TXNFILTER_BATCH_FILTER_H
@@ -30,9 +29,9 @@ struct krc_filter {
 
 /*
  * Judges a SHOWN item whose batch has the offsets [first, item->to).  The item becomes RECORDS if
- * the batch is committed, PASSED if it has nothing to deliver, and END if its transaction is still
- * open.  If a gap comes first, the item is that gap, and has no batch.  Returns KRC_ANSWERED,
- * KRC_NOT_YET or an error.  The same batch may be judged again.
+ * the batch is committed, and END if its transaction is still open.  It becomes PASSED if the batch is
+ * a marker or aborted, or if damage hides its fate.  If a gap comes first, the item is that gap, and has
+ * no batch.  Returns KRC_ANSWERED, KRC_NOT_YET or an error.  The same batch may be judged again.
  */
 int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, int64_t first,
                     struct krc_item *item, krc_error *error) KRC_MUST_USE;
@@ -41,7 +40,7 @@ int krc_judge_batch(const struct krc_filter *filter, struct krc_source *source, 
 int krc_pass_broken(const struct krc_filter *filter, struct krc_source *source,
                     struct krc_item *item, int rc, krc_error *error) KRC_MUST_USE;
 
-/* Makes `item` skip the missing offsets up to `to`, as the rule says.  The item's message has the
+/* Makes `item` pass the missing offsets up to `to`, as the rule says.  The item's message has the
  * form "offsets 5 to 9 `are` `where`: why". */
 void krc_pass_gap(struct krc_item *item, int64_t to, const struct krc_gap_rule *rule,
                   const char *are, const char *where);

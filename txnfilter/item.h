@@ -59,6 +59,12 @@ static inline void krc_item_begin(struct krc_item *item, int64_t position)
     item->why[0] = '\0';
 }
 
+/* Ends the reader before the item's batch, which stays with its source. */
+static inline void krc_item_end(struct krc_item *item)
+{
+    krc_item_begin(item, item->from);
+}
+
 /* Makes the item SHOWN, once its `batch` is set. */
 static inline void krc_item_show(struct krc_item *item, int64_t until)
 {

@@ -38,7 +38,7 @@ static void begin_completed(struct krc_cluster_source *s,
     krc_aborted_begin(&s->fates.aborted, completed->aborted, (size_t)completed->aborted_count);
 }
 
-/* Moves past the current batch.  Its memory is kept until the next call. */
+/* Moves past the current batch.  Its memory is kept until the next `show`. */
 static void finish_batch(struct krc_cluster_source *s)
 {
     s->previous = (struct krc_bytes){s->completed, (size_t)s->header.size};
@@ -145,7 +145,7 @@ static int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_e
         return krc_source_fetch_again(s, item, error);
     if (s->header.base_offset < completed->high_watermark &&
         s->header.last_offset >= completed->high_watermark)
-        s->crossed_to = s->header.last_offset + 1;
+        s->crossed_to = s->header.last_offset + 1; /* for a warning at the end */
     if (s->has_new_leader && item->from <= s->fetch->log_start_offset)
         /* Markers may be missing before this offset, because earlier batches may have come from a
          * log that has diverged. */
@@ -165,7 +165,7 @@ static int show_batch(struct krc_cluster_source *s, struct krc_item *item, krc_e
     if (item->from < s->end)
         krc_item_show(item, s->end);
     else
-        krc_item_begin(item, item->from);
+        krc_item_end(item);
     return KRC_ANSWERED;
 }
 
@@ -197,6 +197,7 @@ static int show_item(struct krc_cluster_source *s, struct krc_item *item, krc_er
     return rc == 0 ? krc_source_await_batch(s, item, error) : show_batch(s, item, error);
 }
 
+/* If an open transaction has set the end, the end may move once that transaction is decided. */
 int krc_cluster_source_show(struct krc_source *source, bool settled, struct krc_item *item,
                             krc_error *error)
 {

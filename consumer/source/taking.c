@@ -25,7 +25,7 @@ KRC_COLD static int judge_wrapper(struct krc_taker *taker, struct krc_item *item
     int rc = open_records(taker, item, error);
     if (rc < 0)
         return krc_pass_broken(&source->filter, source, item, rc, error);
-    if (item->records.last_offset < item->from) /* with magic 0, a gap may follow the records */
+    if (item->records.last_offset < item->from) /* magic 0: only a gap is left, up to item->to */
         return krc_judge_batch(&source->filter, source, item->to, item, error);
     item->to = krc_least(item->records.last_offset + 1, item->until);
     return krc_judge_batch(&source->filter, source, item->records.first_offset, item, error);

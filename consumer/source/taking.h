@@ -3,8 +3,7 @@
  *
  *   1. The source shows its next batch, and can show it again (`show` in source.h).
  *   2. The filter judges the batch (txnfilter/batch_filter.h).
- *   3. The reader decides whether it wants the batch, and opens its records.
- *   4. The reader takes the batch from the source (`take` in source.h), or leaves it there.
+ *   3. The reader opens the records and takes the batch (`take` in source.h), or leaves it there.
  */
 #ifndef KRC_CONSUMER_SOURCE_TAKING_H
 #define KRC_CONSUMER_SOURCE_TAKING_H
@@ -16,13 +15,15 @@ struct krc_taker;
 typedef int krc_show_fn(struct krc_taker *taker, struct krc_item *item, krc_error *error);
 typedef int krc_take_fn(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error);
 
-/* A reader of a source.  If its functions are NULL, it opens and takes every batch. */
+/* A reader of a source.  Each of its functions may be NULL; by default it takes every batch. */
 struct krc_taker {
     struct krc_source *source;
     struct krc_buffer *scratch; /* receives decompressed records */
     bool settled;               /* as for the source's `show` */
     krc_show_fn *show;          /* replaces step 1 */
-    krc_take_fn *take;          /* replaces steps 3 and 4 */
+    /* Replaces step 3, also for gaps, markers and errors.  It calls krc_open_judged if it needs the
+     * records, and then either the source's `take` or krc_leave_batch. */
+    krc_take_fn *take;
     /* Replaces krc_records_open, for example to decompress on another thread. */
     int (*open)(struct krc_taker *taker, struct krc_item *item, krc_error *error);
     void *reader; /* the state of these functions */

@@ -26,7 +26,7 @@ static void apply_limit(struct krc_partition_writer *w, struct krc_item *item)
 {
     const struct krc_output *output = &w->run->output;
     if (item->count > w->records_left && output->kind.format->whole_batches) {
-        krc_item_begin(item, item->from);
+        krc_item_end(item);
         w->records_left = 0;
         return;
     }
@@ -61,14 +61,14 @@ int krc_show_within_limits(struct krc_taker *taker, struct krc_item *item, krc_e
                       (long long)header->base_offset);
     else if (!ends_before(w, item) || header->base_offset > item->from) /* a gap may come first */
         return rc;
-    krc_item_begin(item, item->from);
+    krc_item_end(item);
     return source->ops->take(source, item, rc, error);
 }
 
 int krc_take_within_limits(struct krc_taker *taker, struct krc_item *item, int rc, krc_error *error)
 {
     if (item->type == KRC_ITEM_RECORDS && ends_before(taker->reader, item))
-        krc_item_begin(item, item->from);
+        krc_item_end(item);
     if (item->type == KRC_ITEM_RECORDS)
         rc = krc_open_judged(taker, item, error);
     if (rc > 0 && item->type == KRC_ITEM_RECORDS)
