@@ -3,9 +3,10 @@
 
 /*
  * A group may first give a new member nothing, while other members give partitions up or the coordinator
- * computes the assignment.  So an empty assignment counts only after one more heartbeat.
+ * computes the assignment.  So an empty assignment counts only after one more heartbeat, and only if the
+ * coordinator shows no partitions on their way.
  */
-static bool has_assignment(krc *handle, const struct krc_membership *member)
+static bool has_assignment(krc *handle, struct krc_membership *member)
 {
     int64_t *empty_since_ms = &handle->reader.empty_since_ms;
     bool is_stable = handle->joining == KRC_JOINED && member->state == KRC_MEMBER_STABLE &&
@@ -16,13 +17,13 @@ static bool has_assignment(krc *handle, const struct krc_membership *member)
     }
     if (*empty_since_ms == 0)
         *empty_since_ms = member->lease.renewed_ms;
-    return member->lease.renewed_ms != *empty_since_ms;
+    return member->lease.renewed_ms != *empty_since_ms && !krc_member_expects_partitions(member);
 }
 
 /* Without a group, krc waits for a topic that does not exist yet, as it does for any other end. */
 static bool knows_partitions(krc *handle)
 {
-    const struct krc_membership *member = krc_member_of(handle);
+    struct krc_membership *member = krc_member_of(handle);
     if (member != NULL)
         return has_assignment(handle, member);
     return handle->assigned_count > 0 && !krc_is_giving_up(handle) &&

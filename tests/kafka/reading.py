@@ -18,6 +18,8 @@ from secure import token
 
 BUILD = os.path.dirname(os.path.abspath(KRC))
 RECORD_MS = 20
+# A member that joins right after another one has left gets nothing for several heartbeats.
+LATE_ASSIGNMENTS = "group.consumer.assignment.interval.ms=3000\n"
 BEYOND_A_SESSION = (SESSION + 1) * 1000 // RECORD_MS  # so many records, all of one batch
 
 
@@ -101,6 +103,21 @@ def loss(case):
     case.expect("its records", [*lines, "caught up"], members.text("*.out").splitlines())
 
 
+def spare(case):
+    """A member catches up even if the group has no partition for it."""
+    case.fill(1, 10)
+    members = case.members(0)
+    started = []
+    for output in "1.out", "2.out":
+        started.append(members.start())
+        wait_until(f"the end in {output}", lambda it=output: "caught up" in members.text(it))
+    for member in started:
+        member.terminate()
+    statuses = [member.wait(PATIENCE) for member in started]
+    case.expect("exit statuses and warnings", ([0, 0], ""), (statuses, members.text("*.err")))
+    case.expect("each record once", 10, members.records().total())
+
+
 def workers(case, program):
     case.helper("create", case.name, 2)
     produce(case.addresses["PLAINTEXT"], case.name, [(0, "sleep 0.02"), (1, "sleep 0.02")] * 1000)
@@ -118,7 +135,8 @@ def run_all(folder, addresses, shared_helper):
         with lock:
             return shared_helper(*words)
 
-    jobs = [(part.__name__, it, part) for part in (hand_over, kill, loss) for it in PROTOCOLS]
+    parts = hand_over, kill, loss, spare
+    jobs = [(part.__name__, it, part) for part in parts for it in PROTOCOLS]
     programs = "worker_pool.c", "worker_service.py", "service.md"
     jobs += [(name, it, workers, name) for name, it in zip(programs, PROTOCOLS, strict=True)]
     cases = [Case(folder, addresses, helper, name, protocol) for name, protocol, *_ in jobs]
@@ -136,7 +154,7 @@ def check_reading():
         library = f"-L{BUILD}", "-lkrc", f"-Wl,-rpath,{BUILD}"
         source = "-Iinclude", "tests/kafka/slow_member.c"
         subprocess.run(["cc", *source, "-o", f"{folder}/slow_member", *library], check=True)
-        voters, settings = f"1@{addresses['CONTROLLER']}", SETTINGS + rights.SETTINGS
+        voters, settings = f"1@{addresses['CONTROLLER']}", SETTINGS + LATE_ASSIGNMENTS + rights.SETTINGS
         node = Node(f"{folder}/broker", 1, "broker,controller", voters, ports, 1, more=settings)
         node.begin()
         try:

@@ -25,8 +25,11 @@ static struct krc_consumer_group_member consumer_member(const struct group_membe
                                            .client_host = build_text("/127.0.0.1"),
                                            .member_type = -1};
     to.assignment.topics = group_take_memory(WORLD_TOPICS, sizeof *to.assignment.topics);
-    for (int t = 0; t < world.topic_count; t++)
+    to.target.topics = group_take_memory(WORLD_TOPICS, sizeof *to.target.topics);
+    for (int t = 0; t < world.topic_count; t++) {
         to.assignment.topics[to.assignment.topic_count++] = topic_of(&world.topics[t], from->has);
+        to.target.topics[to.target.topic_count++] = topic_of(&world.topics[t], from->target);
+    }
     return to;
 }
 
@@ -47,6 +50,7 @@ void group_tell_consumer(struct broker_request *r,
     for (int i = 0; i < GROUP_MEMBERS; i++)
         if (group.members[i].is_there)
             to->members[to->member_count++] = consumer_member(&group.members[i]);
+    to->group_epoch = to->assignment_epoch = group.epoch;
     to->assignor = build_text("uniform");
     to->state = build_text(to->member_count == 0 ? "Empty" : "Stable");
 }

@@ -64,6 +64,15 @@ struct krc_unassigned {
     struct krc_request request;
 };
 
+/* The state of the question whether a member without partitions will get any (target.h). */
+struct krc_target_check {
+    int32_t empty_in_epoch; /* the group's epoch when our target assignment was last seen empty */
+    int64_t heartbeat_ms;   /* the time of the heartbeat after which we last asked */
+    struct krc_bytes group;
+    struct krc_consumer_group_describe_request body;
+    struct krc_request request;
+};
+
 /* The cluster calls its member through this table, so that the membership code is linked only into
  * programs that join a group. */
 struct krc_membership;
@@ -134,6 +143,7 @@ struct krc_membership {
     bool skips_assignment;
     struct krc_buffer bytes; /* the subscriptions or assignments in the request */
     struct krc_unassigned unassigned;
+    struct krc_target_check target;
 
     int16_t last_error; /* the error code of the last response */
     struct krc_stall stall;

@@ -117,6 +117,8 @@ static void drop_all(struct krc_membership *member)
 {
     abandon_request(member);
     krc_request_drop(&member->unassigned.request);
+    krc_request_drop(&member->target.request);
+    member->target = (struct krc_target_check){0}; /* a new group may repeat the epoch */
     release_all(member, KRC_PARTITION_LOST);
     krc_member_forget_assignment(member);
     member->losses++;
@@ -465,6 +467,7 @@ void krc_member_close(struct krc_membership **place)
     krc_request_drop(&member->request);
     krc_request_drop(&member->leaving.request);
     krc_request_drop(&member->unassigned.request);
+    krc_request_drop(&member->target.request);
     krc_member_forget_assignment(member);
     krc_leader_plan_free(member->leader_plan);
     krc_member_unsubscribe(member);

@@ -12,6 +12,7 @@
  *   classic_protocol.c   the classic protocol; leader_plan.c assigns when we are the leader
  *   group_commit.c       OffsetCommit, with or without a membership
  *   lease.h              how long the session lasts at least
+ *   target.c             whether a member without partitions will get any
  *   trouble.c            errors and notes
  *   leave.c              leaving, also for a member that died
  *
@@ -24,6 +25,7 @@
 
 #include "kafka/cluster/membership/assigned.h"
 #include "kafka/cluster/membership/subscribed.h"
+#include "kafka/cluster/membership/target.h"
 #include "kafka/cluster/membership/trouble.h"
 #include "kafka/cluster/membership/unassigned.h"
 

@@ -157,6 +157,19 @@ START_TEST(an_empty_assignment_must_outlast_a_heartbeat)
 }
 END_TEST
 
+START_TEST(an_empty_assignment_needs_an_empty_target_in_the_same_epoch)
+{
+    join(0);
+    ck_assert(!has_caught_up_at(0));
+    member.target.heartbeat_ms = ++member.lease.renewed_ms;
+    member.epoch = 2;
+    for (int32_t epoch = 1; epoch <= 3; epoch++) {
+        member.target.empty_in_epoch = epoch;
+        ck_assert(has_caught_up_at(0) == (epoch == 2));
+    }
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/catch_up", set_up, build_consumer);
@@ -168,5 +181,6 @@ int main(void)
     tcase_add_test(tc, without_a_group_the_partitions_must_be_known);
     tcase_add_loop_test(tc, a_member_needs_a_stable_assignment, 0, 4);
     tcase_add_test(tc, an_empty_assignment_must_outlast_a_heartbeat);
+    tcase_add_test(tc, an_empty_assignment_needs_an_empty_target_in_the_same_epoch);
     return end_tests("consumer/read/catch_up", tc);
 }

@@ -151,6 +151,64 @@ START_TEST(an_empty_assignment_counts_after_another_heartbeat)
 }
 END_TEST
 
+static int descriptions;
+static void (*usual_edit)(enum krc_api_name api, void *response);
+
+/* The coordinator computes the new member's assignment only after several heartbeats. */
+static void assign_late(enum krc_api_name api, void *response)
+{
+    usual_edit(api, response);
+    if (api != KRC_API_CONSUMER_GROUP_DESCRIBE)
+        return;
+    ((struct krc_consumer_group_describe_response *)response)->groups->group_epoch++;
+    if (++descriptions == 3)
+        group_target(1, "t-0 t-1");
+}
+
+/* The member that holds the partitions releases them only after several heartbeats. */
+static void release_late(enum krc_api_name api, void *response)
+{
+    usual_edit(api, response);
+    if (api == KRC_API_CONSUMER_GROUP_DESCRIBE && ++descriptions == 3)
+        group_remove(1);
+}
+
+START_TEST(partitions_on_their_way_are_not_an_empty_assignment)
+{
+    put_into_both(5);
+    descriptions = 0;
+    serve_lock();
+    usual_edit = world.edit;
+    world.edit = _i == 0 ? assign_late : release_late;
+    if (_i == 1) {
+        group_target(group_join("t"), "t-0 t-1");
+        group_m(1)->is_stuck = true;
+        group.first_target = group_set("t-0 t-1");
+    }
+    serve_unlock();
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    ck_assert_int_eq(catch_up(), 10);
+    ck_assert_int_le(serve_requests(KRC_API_CONSUMER_GROUP_DESCRIBE),
+                     serve_requests(KRC_API_CONSUMER_GROUP_HEARTBEAT));
+}
+END_TEST
+
+START_TEST(an_empty_assignment_counts_if_the_coordinator_does_not_tell)
+{
+    if (_i == 0)
+        LOCKED(world_versions(KRC_API_CONSUMER_GROUP_DESCRIBE, -1, -1));
+    else
+        LOCKED(world_fail(KRC_API_CONSUMER_GROUP_DESCRIBE, -1, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED,
+                          9));
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    ck_assert_int_eq(catch_up(), 0);
+    ck_assert_int_eq(serve_requests(KRC_API_CONSUMER_GROUP_DESCRIBE), _i);
+    ck_assert_str_eq(stderr_text(), "");
+}
+END_TEST
+
 START_TEST(a_rebalance_is_not_an_empty_assignment)
 {
     put_into_both(5);
@@ -287,6 +345,8 @@ int main(void)
     tcase_add_test(tc, a_missing_topic_has_not_caught_up);
     tcase_add_test(tc, each_subscription_must_know_its_partitions);
     tcase_add_test(tc, an_empty_assignment_counts_after_another_heartbeat);
+    tcase_add_loop_test(tc, partitions_on_their_way_are_not_an_empty_assignment, 0, 2);
+    tcase_add_loop_test(tc, an_empty_assignment_counts_if_the_coordinator_does_not_tell, 0, 2);
     tcase_add_loop_test(tc, a_rebalance_is_not_an_empty_assignment, 0, 2);
     tcase_add_test(tc, a_wakeup_or_a_stop_ends_a_wait);
     tcase_add_test(tc, a_wakeup_or_a_stop_interrupts_catching_up);
