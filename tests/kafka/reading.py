@@ -154,7 +154,8 @@ def check_reading():
         library = f"-L{BUILD}", "-lkrc", f"-Wl,-rpath,{BUILD}"
         source = "-Iinclude", "tests/kafka/slow_member.c"
         subprocess.run(["cc", *source, "-o", f"{folder}/slow_member", *library], check=True)
-        voters, settings = f"1@{addresses['CONTROLLER']}", SETTINGS + LATE_ASSIGNMENTS + rights.SETTINGS
+        voters = f"1@{addresses['CONTROLLER']}"
+        settings = SETTINGS + LATE_ASSIGNMENTS + rights.SETTINGS
         node = Node(f"{folder}/broker", 1, "broker,controller", voters, ports, 1, more=settings)
         node.begin()
         try:
