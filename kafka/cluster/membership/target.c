@@ -49,11 +49,10 @@ static void ask_for_target(struct krc_membership *member)
 bool krc_member_expects_partitions(struct krc_membership *member)
 {
     const struct krc_target_check *t = &member->target;
-    bool is_asking = t->request.state == KRC_REQUEST_OPEN || t->request.state == KRC_REQUEST_SENT;
     bool was_refused = t->request.state == KRC_REQUEST_DONE && t->request.rc < 0;
     if (member->settings.is_classic || was_refused || t->empty_in_epoch == member->epoch)
         return false;
-    if (!is_asking && t->heartbeat_ms != member->lease.renewed_ms)
+    if (!krc_request_is_pending(&t->request) && t->heartbeat_ms != member->lease.renewed_ms)
         ask_for_target(member);
     return true;
 }

@@ -101,6 +101,5 @@ bool krc_member_finds_unassigned(struct krc_membership *member)
 bool krc_member_checks_unassigned(const struct krc_membership *member)
 {
     const struct krc_unassigned *u = &member->unassigned;
-    return u->is_found || u->request.state == KRC_REQUEST_OPEN ||
-           u->request.state == KRC_REQUEST_SENT;
+    return u->is_found || krc_request_is_pending(&u->request);
 }

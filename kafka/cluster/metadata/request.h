@@ -72,6 +72,12 @@ const char *krc_request_check(const struct krc_request *request);
  * use. */
 void krc_request_begin(struct krc_requests *requests, struct krc_request *request);
 
+/* Returns whether the request has begun, and has neither ended nor been dropped. */
+static inline bool krc_request_is_pending(const struct krc_request *request)
+{
+    return request->state == KRC_REQUEST_OPEN || request->state == KRC_REQUEST_SENT;
+}
+
 /* Cancels the request, whatever its state. */
 void krc_request_drop(struct krc_request *request);
 

@@ -112,7 +112,7 @@ int krc_restore_txn_await(struct krc_restore_txn *txn, krc_error *error)
     const struct krc_request *call = &txn->call;
     int64_t deadline_ms = krc_loop_now_ms() + txn->client->config->api_timeout_ms;
     int rc = KRC_OK;
-    while (rc >= 0 && (call->state == KRC_REQUEST_OPEN || call->state == KRC_REQUEST_SENT))
+    while (rc >= 0 && krc_request_is_pending(call))
         rc = krc_client_finish(txn->client, deadline_ms,
                                "the transaction coordinator did not respond", error);
     if (rc >= 0)
