@@ -14,6 +14,7 @@ FATES = ("delivered", "aborted", "control", "absent", "lost", "skipped")
 RUN_SECONDS = 120  # a run of krc that lasts longer has hung
 
 passed = failed = 0
+failures = []
 
 
 # ---- Counting
@@ -25,7 +26,8 @@ def check(what, problem):
         passed += 1
         return
     failed += 1
-    print(f"FAILED {what}: {problem}", file=sys.stderr, flush=True)
+    failures.append(f"FAILED {what}: {problem}")
+    print(failures[-1], file=sys.stderr, flush=True)
 
 
 def differ(want, got):
@@ -53,6 +55,9 @@ def attempt(what, part, *arguments):
 
 
 def summary():
+    """Repeats the first failures, which the output of later scenarios would hide."""
+    for failure in failures[:5]:
+        print(failure)
     print(f"check-brokers: {passed} passed, {failed} failed")
     return 1 if failed or not passed else 0
 

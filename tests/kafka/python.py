@@ -50,6 +50,7 @@ def check_registry():
 def run_pytest(folder, path, *command):
     environment = os.environ | {"PYTHONPATH": path}
     status = start(*command, f"--junitxml={folder}/results", env=environment).wait()
-    check("pytest's exit status", status or None)
     for case in ElementTree.parse(f"{folder}/results").iter("testcase"):
-        check(case.get("name"), case[0].get("message") if len(case) else None)
+        problem = (case[0].text or case[0].tag)[-1500:] if len(case) else None
+        check(f"{case.get('classname')}.{case.get('name')}", problem)
+    check("pytest's exit status", status or None)

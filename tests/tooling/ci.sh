@@ -11,6 +11,7 @@ cat >"$dir/bin/make" <<'END'
 echo "begin $*" >>calls
 case "$*" in *-programs* | *downloads) sleep 0.1 ;; esac
 echo "end $*" >>calls
+echo "said by $*" >&2
 case "$*" in
 *"$FAILS"*) exit 2 ;;
 *"$IS_KILLED"*) kill -9 $$ ;;
@@ -46,3 +47,5 @@ ci check-formats test-programs
 same 'the others still run' "$all" "$parts"
 same 'two fail' "1 ci: $((all - 2)) passed, 2 failed" "$status $(tail -n 1 "$dir/out")"
 same 'they end the table' 2 "$(tail -n 3 "$dir/out" | grep -cE 'FAILED.*(check-formats|test-programs)')"
+same 'their last lines precede the table' 'check-formats test-programs' \
+    "$(tail -n $((all + 6)) "$dir/out" | grep '^said by' | grep -oE 'check-formats|test-programs' | sort | xargs)"
