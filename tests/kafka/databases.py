@@ -154,7 +154,11 @@ class MariaDB(Server):
     dialect, user, fatal_signal = "mariadb", "mysql", signal.SIGKILL
 
     def options(self):
-        return "--no-defaults", f"--datadir={self.data}", "--innodb-log-file-size=8M"
+        return *self.places(), "--innodb-log-file-size=8M"
+
+    def places(self):
+        """A server that starts deletes all temporary tables in its tmpdir, also those of others."""
+        return "--no-defaults", f"--datadir={self.data}", f"--tmpdir={self.folder}"
 
     def installer(self):
         return "mariadb-install-db", *self.options(), "--auth-root-authentication-method=normal"
@@ -178,7 +182,7 @@ class MySQL(MariaDB):
 
     def options(self):
         lean = "--skip-log-bin", "--performance-schema=OFF", "--innodb-flush-log-at-trx-commit=2"
-        return "--no-defaults", f"--datadir={self.data}", "--user=root", *lean
+        return *self.places(), "--user=root", *lean
 
     def installer(self):
         with open(script := f"{self.folder}/init.sql", "w") as file:
