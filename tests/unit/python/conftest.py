@@ -8,10 +8,16 @@ import pytest
 from logs import BUILD
 from scripted import Scripted
 
+TEST_SECONDS = 600  # with its fixtures, one of which starts a broker and fills it
+STDERR = pytest.StashKey()
 
-@pytest.fixture(autouse=True)
-def must_end():
-    faulthandler.dump_traceback_later(180, exit=True, file=2)
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_protocol(item):
+    """A test that hangs ends the process, with the stack of each thread."""
+    faulthandler.dump_traceback_later(TEST_SECONDS, exit=True, file=item.config.stash[STDERR])
+    yield
+    faulthandler.cancel_dump_traceback_later()
 
 
 @pytest.fixture
@@ -50,4 +56,5 @@ def brokers():
 
 
 def pytest_configure(config):
+    config.stash[STDERR] = os.dup(2)  # during a test, pytest captures it
     config.addinivalue_line("filterwarnings", "error")
