@@ -168,10 +168,14 @@ public final class Helper {
         long first = number(words.get(2)), count = number(words.get(3)), offset = -1;
         String fill = ".".repeat(integer(words.get(4)));
         List<Future<RecordMetadata>> sent = new ArrayList<>();
-        for (long i = first; i < first + count; i++)
-            sent.add(plain().send(new ProducerRecord<>(
+        for (long i = first; i < first + count; i++) {
+            Future<RecordMetadata> one = plain().send(new ProducerRecord<>(
                 words.get(0), integer(words.get(1)), null,
-                bytes((i + fill).substring(0, fill.length())))));
+                bytes((i + fill).substring(0, fill.length()))));
+            if (one.isDone())
+                one.get(); // without the topic, each further record would block for a minute
+            sent.add(one);
+        }
         for (Future<RecordMetadata> each : sent)
             offset = each.get().offset();
         return Long.toString(offset);
