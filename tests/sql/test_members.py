@@ -77,21 +77,26 @@ def test_only_a_deleted_topic_with_unread_records_is_lost(broker, empty, caplog,
     assert "did not answer" not in caplog.text
 
 
-@pytest.mark.parametrize("how", ["subscribe", "join"])
-def test_records_that_come_and_go_while_the_handler_is_busy(broker, empty, how):
-    def handler(db, _batches):
-        time.sleep(1)  # the pending fetch returns empty
-        broker.helper("send", topic, 0, 5, 900, 8)
-        broker.helper("delete", topic)
+@pytest.mark.parametrize(("how", "seconds"), [("subscribe", 1), ("join", 1), ("join", 3)])
+def test_records_that_come_and_go_while_the_handler_is_busy(broker, empty, how, seconds):
+    """After a while, a member's heartbeat thread fetches again, and may get some of the records."""
 
-    server, topic = empty("postgresql"), f"busy-{how}"
+    def handler(db, batches):
+        if not seen:
+            time.sleep(seconds)  # the pending fetch returns empty
+            broker.helper("send", topic, 0, 5, 900, 8)
+            broker.helper("delete", topic)
+        seen.update(offset for batch in batches for offset in batch.offsets())
+
+    server, topic, seen = empty("postgresql"), f"busy-{how}-{seconds}", set()
     broker.helper("create", topic, 1)
     broker.helper("send", topic, 0, 0, 5, 8)
     properties = {"bootstrap.servers": broker.bootstrap, "group.id": topic}
     with members(1, properties, server, how, [topic], handler) as (until, _):
         marked = "SELECT 1 FROM krc_checkpoints WHERE token LIKE 'deleted-%'"
         until("the deletion", lambda: server.query(marked))
-    assert server.query("SELECT from_offset, reason FROM krc_losses") == [(5, "deleted")]
+    assert seen == set(range(len(seen)))
+    assert server.query("SELECT from_offset, reason FROM krc_losses") == [(len(seen), "deleted")]
 
 
 def test_no_call_waits_for_a_deleted_topic(broker):

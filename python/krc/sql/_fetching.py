@@ -1,7 +1,7 @@
 """Tells whether a partition's high watermark is recent enough to show that nothing is unread.
 
-The consumer fetches only while it is polled.  After a slow handler, it first reads a response that
-has waited in the socket, and that says nothing about the time since.
+Only polls keep the consumer fetching.  After a slow handler, it first reads responses that have
+waited, in the socket or from its heartbeat thread, and those say nothing about the time since.
 """
 
 import math
