@@ -1,5 +1,6 @@
 """What the offset tools tell a person: in a terminal, after an import, and about two clusters."""
 
+import contextlib
 import os
 import pty
 import subprocess
@@ -17,8 +18,12 @@ def in_terminal(*words):
     termios.tcsetwinsize(theirs, (24, 80))
     subprocess.run([KRC, *map(str, words)], stdout=theirs, stderr=subprocess.DEVNULL, check=False)
     os.close(theirs)
-    with open(ours, "rb", buffering=0) as screen:
-        return screen.read(4096).decode().splitlines()
+    shown = b""
+    # A terminal passes its output on in pieces, and reports an error after the last one.
+    with open(ours, "rb", buffering=0) as screen, contextlib.suppress(OSError):
+        while more := screen.read(4096):
+            shown += more
+    return shown.decode().splitlines()
 
 
 def test_partitions_that_need_attention_come_last(tmp_path):
