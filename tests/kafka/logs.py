@@ -1,9 +1,11 @@
 """Writes log directories, and runs krc.  Its checksums are not computed by krc's code."""
+import contextlib
 import functools
 import lzma
 import os
 import struct
 import subprocess
+import termios
 from collections import namedtuple
 from pathlib import Path
 
@@ -21,6 +23,22 @@ def krc(*arguments, status=0, timeout=600, **options):
     run = subprocess.run([KRC, *map(str, arguments)], timeout=timeout, **pipes | options)
     assert status in (None, run.returncode), f"{arguments}\n{os.fsdecode(run.stderr)}"
     return run
+
+
+def krc_on_terminal(*arguments, size=None, **options):
+    """Returns all that the terminal shows.  `size` is its number of rows and of columns."""
+    screen, terminal = os.openpty()
+    if size:
+        termios.tcsetwinsize(terminal, size)
+    options = {"stdout": terminal, "stderr": terminal} | options
+    with subprocess.Popen([KRC, *map(str, arguments)], **options), open(screen, "rb") as shown:
+        os.close(terminal)
+        text = b""
+        # A terminal passes its output on in pieces, and reports an error after the last one.
+        with contextlib.suppress(OSError):
+            while more := shown.read1():
+                text += more
+    return text.decode()
 
 
 try:

@@ -8,9 +8,7 @@ import functools
 import http.server
 import json
 import os
-import pty
 import re
-import subprocess
 import tarfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -19,7 +17,7 @@ from pathlib import Path
 import krc
 import pytest
 from findings_jobs import Job, by_c, by_command, by_python
-from logs import BUILD, KRC
+from logs import BUILD, krc_on_terminal
 from logs import krc as command
 from scripted import Scripted
 from written_logs import Log, Record, write_logs
@@ -570,17 +568,7 @@ def test_a_mistyped_finding():
 
 
 def on_terminal(*words):
-    screen, terminal = pty.openpty()
-    with (
-        subprocess.Popen([KRC, *words], stdout=terminal, stderr=terminal),
-        open(screen, "rb") as shown,
-    ):
-        os.close(terminal)
-        text = b""
-        with contextlib.suppress(OSError):
-            while more := shown.read1():
-                text += more
-    return [line.rpartition("\x1b[K")[2] for line in text.decode().split("\r\n")[:-1]]
+    return [line.rpartition("\x1b[K")[2] for line in krc_on_terminal(*words).split("\r\n")[:-1]]
 
 
 def test_a_summary_counts_one_record_in_the_singular(scene):

@@ -1,29 +1,12 @@
 """What the offset tools tell a person: in a terminal, after an import, and about two clusters."""
 
-import contextlib
-import os
-import pty
 import subprocess
-import termios
 
 import pytest
-from logs import BUILD, KRC, TIME, Record, krc, write_log
+from logs import BUILD, TIME, Record, krc, krc_on_terminal, write_log
 from scripted import Scripted
 
 RECORDS = [Record(b"r%d" % i, None, TIME + 1000 * i) for i in range(100)]
-
-
-def in_terminal(*words):
-    ours, theirs = pty.openpty()
-    termios.tcsetwinsize(theirs, (24, 80))
-    subprocess.run([KRC, *map(str, words)], stdout=theirs, stderr=subprocess.DEVNULL, check=False)
-    os.close(theirs)
-    shown = b""
-    # A terminal passes its output on in pieces, and reports an error after the last one.
-    with open(ours, "rb", buffering=0) as screen, contextlib.suppress(OSError):
-        while more := screen.read(4096):
-            shown += more
-    return shown.decode().splitlines()
 
 
 def test_partitions_that_need_attention_come_last(tmp_path):
@@ -37,7 +20,7 @@ def test_partitions_that_need_attention_come_last(tmp_path):
     migrate = "offsets", "migrate", *source, "--to-log-dir", tmp_path / "new"
     migrate += "--to-store", tmp_path / "new.db"
 
-    lines = in_terminal(*migrate)
+    lines = krc_on_terminal(*migrate, size=(24, 80), stderr=subprocess.DEVNULL).splitlines()
     assert [line.split()[1] for line in lines[1:11]] == list("0124578936")
     assert [line.split()[0] for line in lines[11:] if line[:1].strip()] == ["orders-3", "orders-6"]
     assert max(map(len, lines)) <= 80 and len(lines) <= 21
