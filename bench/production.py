@@ -139,10 +139,11 @@ first two topics, and of {rounds} for the others (`make bench-headlines`).
 The first two topics have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
 JSON-like text, each with a key and three headers.
 The others are described in the next two sections.
-librdkafka reads with each of its four interfaces (poll, batch, callback and event), both free and
-pinned to one core, and its best is the fastest of these eight setups. It checks no CRC, which is
+librdkafka reads with each of its four interfaces (poll, batch, callback and event), both unpinned
+and pinned to one core; its best is the fastest of these eight setups. It checks no CRC, which is
 its default. The bare loop only fetches, decrypts with OpenSSL, checks the CRC, decompresses and
-walks through the records.
+walks through the records. The column *krc, batches* is a program that calls `krc_poll`,
+which returns whole batches. In the second table, *krc* means that program.
 
 {seconds_table(taken, list(TITLES))}
 {table(["records", "librdkafka's best setup", "krc ÷ that", "krc ÷ bare loop", f"{READ} ÷ batches"],
