@@ -20,6 +20,10 @@ WRITE = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
+UNDONE_COMMIT = (
+    "a Session's rollback has also undone what a helper had committed in a scope of its own, "
+    "because both share krc's transaction: commit or roll back before you call that helper"
+)
 PROBABLY_ON_PURPOSE = (
     "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
     "saved: if that is intended, call its expunge_all() first"
@@ -57,8 +61,8 @@ def async_session_of(session: Any) -> Any:
     return extension and extension.async_session(session)
 
 
-def listen(target: object, name: str, listener: Callable[..., None]) -> None:
-    importlib.import_module("sqlalchemy.event").listen(target, name, listener)
+def listen(target: object, name: str, listener: Callable[..., object], **options: bool) -> None:
+    importlib.import_module("sqlalchemy.event").listen(target, name, listener, **options)
 
 
 def listen_once(target: object, name: str, listener: Callable[..., None]) -> None:
@@ -79,6 +83,13 @@ def expunge(session: Any, objects: Iterable[object]) -> None:
     for one in list(objects):
         if one in session:  # a cascade may have taken it already
             session.expunge(one)
+
+
+def drop_unflushed(session: Any) -> None:
+    if unflushed_objects(session):
+        expunge(session, session.new)
+        session.add_all(list(session.deleted))  # this takes the deletions back
+        session.expire_all()
 
 
 def line_that_may_skip_commit() -> str | None:
@@ -115,8 +126,12 @@ class Savepoint:
 
     name: str
     writes: int
+    own_writes: int
     sessions: int
     complaint: str
+    holds_commit: bool = False  # of an inner scope
+    has_early_writes: bool = False  # krc has flushed them for the sake of an inner scope
+    is_pinned: bool = False  # its own writes are among those that an inner scope has committed
 
 
 class Observer:
@@ -126,8 +141,10 @@ class Observer:
         self._connection = connection
         self.has_disconnected = False
         self.writes = 0  # the statements that have written, and are not rolled back
+        self.own_writes = 0  # the same, without those that were made for an outer scope
         self._session_count = 0
         self._sessions: weakref.WeakKeyDictionary[Any, Watch] = weakref.WeakKeyDictionary()
+        self._shared: dict[Any, Callable[[], bool]] = {}
         self.begin()
         listen_once(connection.engine, "handle_error", on_error)
         listen_once(session_class(), "after_transaction_create", on_session_transaction)
@@ -145,13 +162,15 @@ class Observer:
         self.errors: list[BaseException] = []
         self._complaint = ""
         self._savepoints: list[Savepoint] = []
+        self._undone_commits: list[Savepoint] = []
         self._kept_alive: set[object] = set()  # the collector must not take changes away
         for session in [it for it in self._sessions if not it.in_transaction()]:
             self._unwatch(session)
 
     def close(self) -> None:
         observers.pop(self._connection, None)
-        for session in list(self._sessions):
+        shared, self._shared = self._shared, {}
+        for session in [*self._sessions, *shared]:
             self._unwatch(session)
 
     # ---- Statements and savepoints
@@ -164,6 +183,7 @@ class Observer:
     ) -> None:
         if is_write(text, context):
             self.writes, self.has_written = self.writes + 1, True
+            self.own_writes += 1
         elif found := SAVEPOINT.match(text):
             self._note_savepoint(found[1].upper(), found[2])
         if sys.exc_info()[1] is not None:  # such as for a dead letter, before a `finally` closes
@@ -172,7 +192,8 @@ class Observer:
     def _note_savepoint(self, verb: str, name: str) -> None:
         savepoints = self._savepoints
         if verb == "SAVEPOINT":
-            savepoints.append(Savepoint(name, self.writes, self._session_count, self._complaint))
+            counts = self.writes, self.own_writes, self._session_count
+            savepoints.append(Savepoint(name, *counts, self._complaint))
         elif places := [i for i, it in enumerate(savepoints) if it.name == name]:
             savepoint = savepoints[places[-1]]
             del savepoints[places[-1] :]
@@ -180,8 +201,34 @@ class Observer:
                 self._return_to(savepoint)
 
     def _return_to(self, savepoint: Savepoint) -> None:
-        self.writes, self._complaint = savepoint.writes, savepoint.complaint
+        self.writes, self.own_writes = savepoint.writes, savepoint.own_writes
+        self._complaint = savepoint.complaint
         self._discard_changes(lambda watch: watch.number > savepoint.sessions)
+        if savepoint.holds_commit:
+            self._undone_commits.append(savepoint)
+
+    # ---- The savepoints of inner scopes
+
+    def count_savepoints(self) -> int:
+        return len(self._savepoints)
+
+    def writes_at_savepoint(self, index: int) -> int:
+        return self._savepoints[index].writes if index < len(self._savepoints) else self.writes
+
+    def note_early_writes(self) -> None:
+        for savepoint in self._savepoints:
+            savepoint.has_early_writes = True
+
+    def keep_writes(self, since: int, pinned: int) -> None:
+        """Moves the open savepoints past the writes that an inner scope has committed.  A savepoint
+        stays if it protects earlier writes, and so do the first `pinned` savepoints."""
+        for index, savepoint in enumerate(self._savepoints):
+            savepoint.holds_commit = True
+            savepoint.is_pinned |= index < pinned
+        if names := [it.name for it in self._savepoints if it.writes == since and not it.is_pinned]:
+            self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {names[0]}")
+            for name in names:
+                self._connection.exec_driver_sql(f"SAVEPOINT {name}")
 
     def has_writes_in_savepoints(self) -> bool:
         return any(it.writes < self.writes for it in self._savepoints)
@@ -193,6 +240,14 @@ class Observer:
         self._session_count += 1
         self._sessions[session] = Watch(self._session_count, sys.exc_info()[1])
         self._kept_alive.add(session)
+        self._wrap_close(session)
+
+    def share(self, session: Any, close_inner: Callable[[], bool]) -> None:
+        """In an inner scope, `close_inner` takes the place of close(), and returns True."""
+        self._shared[session] = close_inner
+        self._wrap_close(session)
+
+    def _wrap_close(self, session: Any) -> None:
         for name in "close", "reset":
             setattr(session, name, functools.partial(self._close_session, session, name))
         if outer := async_session_of(session):
@@ -200,6 +255,8 @@ class Observer:
 
     def _unwatch(self, session: Any) -> None:
         self._sessions.pop(session, None)
+        if session in self._shared:
+            return
         for name in "close", "reset":
             vars(session).pop(name, None)
         if outer := async_session_of(session):
@@ -213,10 +270,7 @@ class Observer:
     def forget_abandoned(self) -> None:
         """Drops the changes that a failed handler has left behind, before krc rolls back."""
         for session in list(self._sessions):
-            if unflushed_objects(session):
-                expunge(session, session.new)
-                session.add_all(list(session.deleted))  # this takes the deletions back
-                session.expire_all()
+            drop_unflushed(session)
 
     def _close_async_session(self, outer: Any) -> object:
         """The plain Session is closed in a greenlet, which cannot see the caller's exception."""
@@ -227,8 +281,9 @@ class Observer:
     def _close_session(self, session: Any, method: str) -> None:
         watch, writes = self._sessions.get(session), self.writes
         loses_changes = watch and watch.would_lose_changes(session)
-        self._unwatch(session)
-        getattr(session, method)()
+        if session not in self._shared or not self._shared[session]():
+            self._unwatch(session)
+            getattr(type(session), method)(session)
         if watch is None or watch.is_closed_by_exception or watch.has_new_exception():
             return
         if self.writes < writes:
@@ -247,3 +302,7 @@ class Observer:
                 "does not end krc's transaction, or expunge_all() to drop unflushed changes on "
                 f"purpose; nothing is committed, and {SAFE}"
             )
+        if any(it.has_early_writes for it in self._undone_commits):
+            raise errors.StateError(f"{UNDONE_COMMIT}; nothing is committed, and {SAFE}")
+        if self._undone_commits:  # a released behaviour, if the caller itself has flushed
+            self.warnings.give(UNDONE_COMMIT)

@@ -31,9 +31,10 @@ class Session(Connection):
         # Flask-SQLAlchemy ignores `bind`.
         self._change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
         self._change(session, "join_transaction_mode", "create_savepoint")
-        if scope is not None:
-            self._change(hooks_of(scope), "scopes", scopes := Scopes(scope, self._observer))
-            self._changes.callback(scopes.close)
+        self._scopes = None if scope is None else Scopes(scope, self._observer)
+        if self._scopes:
+            self._change(hooks_of(scope), "scopes", self._scopes)
+            self._changes.enter_context(self._scopes.installed(self._change))
         # The keys of the objects that the Session had at these moments.
         self._at_begin: set[object] = set()
         self._before_handler: set[object] = set()
@@ -63,6 +64,8 @@ class Session(Connection):
         super().before_handler()
 
     def after_handler(self) -> None:
+        if self._scopes:
+            self._scopes.hand_over()
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
@@ -77,6 +80,8 @@ class Session(Connection):
 
     def _return_to(self, keys: set[object]) -> None:
         session = self._session
+        if self._scopes:
+            self._scopes.abandon()
         with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
             session.rollback()
         if self._observer.has_written:  # newer objects that look committed may have no rows
