@@ -520,8 +520,8 @@ static int fill_transaction(saver *s)
     return rc;
 }
 
-/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait.  They do not
- * help against a timeout or a lost connection. */
+/* Smaller transactions meet fewer deadlocks, have shorter statements, and get up to a record that
+ * has to wait.  They do not help against a lasting lock or a lost connection. */
 static void end_transaction(saver *s, bool moves_all)
 {
     bool adapts = s->in_transaction && s->options.save != NULL;
@@ -1034,7 +1034,9 @@ static enum failure failure_of(saver *s, const PGresult *result)
     const char *state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
     if (PQstatus(s->options.db) != CONNECTION_OK)
         return TEMPORARY;
-    s->must_shrink |= state != NULL && strncmp(state, "40", 2) == 0; /* the first two */
+    /* after a serialization failure, a deadlock or statement_timeout */
+    s->must_shrink |=
+        state != NULL && (strncmp(state, "40", 2) == 0 || strcmp(state, "57014") == 0);
     for (size_t i = 0; state != NULL && i < sizeof states / sizeof *states; i++)
         if (strncmp(state, states[i].prefix, strlen(states[i].prefix)) == 0)
             return states[i].failure;

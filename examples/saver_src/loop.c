@@ -112,8 +112,8 @@ static int fill_transaction(saver *s)
     return rc;
 }
 
-/* Smaller transactions meet fewer deadlocks, and get up to a record that has to wait.  They do not
- * help against a timeout or a lost connection. */
+/* Smaller transactions meet fewer deadlocks, have shorter statements, and get up to a record that
+ * has to wait.  They do not help against a lasting lock or a lost connection. */
 static void end_transaction(saver *s, bool moves_all)
 {
     bool adapts = s->in_transaction && s->options.save != NULL;

@@ -132,6 +132,17 @@ def test_a_constraint_keeps_its_mode_after_a_bad_record(saver, mode, refused):
     assert saver.offsets("other") == refused
 
 
+@on("postgresql")
+def test_a_transaction_that_outlasts_the_statement_timeout_shrinks(saver):
+    saver.query(
+        "CREATE OR REPLACE FUNCTION time_out() RETURNS void LANGUAGE plpgsql AS $$ BEGIN "
+        "IF (SELECT count(*) FROM saved WHERE xmin::text::bigint >= txid_current()) > 30 "
+        "THEN RAISE query_canceled; END IF; END $$"
+    )
+    saver.run([record(INSERT, "SELECT time_out()")] * 40, RECORDS=40)
+    assert saver.offsets() == [*range(40)]
+
+
 @on("sqlite")
 def test_a_full_disk_is_not_blamed_on_the_handler(saver):
     insert = record("INSERT INTO other VALUES ($1, $2)", value=b"x" * 900_000)

@@ -19,7 +19,7 @@ class Doubt(Exception):
     def __init__(self, why: object, cause: Cause = Cause.OTHER) -> None:
         super().__init__(first_line(why))
         self.cause = cause
-        # Only these failures become rarer in smaller transactions.
+        # A deadlock or a serialization failure, as opposed to a timeout.
         self.is_collision = isinstance(why, BaseException) and is_collision(why)
 
 

@@ -306,8 +306,8 @@ class Run:
         if doubt.cause is Cause.CONNECTION:
             self._disconnect(is_reusable=False)
         self._save_at = 0
-        if shrinks := doubt.is_collision and self.progress.count_records() > 1:
-            self._sizes.note_conflict()
+        if shrinks := doubt.cause is Cause.CONFLICT and self.progress.count_records() > 1:
+            self._sizes.note_conflict(doubt.is_collision)
         pause = self._retries.fail(doubt, self.progress.drop_unsaved(), time.monotonic(), shrinks)
         self._sleep(pause)
         if pause and self._tables is None:

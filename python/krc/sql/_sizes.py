@@ -2,10 +2,13 @@
 
 Members that change the same rows deadlock less often in small transactions.  A deadlock can cost a
 second, so each further one makes the size grow back more slowly.
+
+A smaller transaction may also escape a timeout.  But a lock that lasts causes many timeouts in a
+row, whatever the size, so these do not add up.
 """
 
 SHRINK = 8
-PATIENCE_MAX = 1024
+PATIENCE_FACTOR, PATIENCE_MAX = 4, 1024
 
 
 class Sizes:
@@ -14,9 +17,10 @@ class Sizes:
         self._patience = 1  # the commits in a row after which the size doubles
         self._commits = 0
 
-    def note_conflict(self) -> None:
-        self.records = max(1, self.records // SHRINK)
-        self._patience, self._commits = min(4 * self._patience, PATIENCE_MAX), 0
+    def note_conflict(self, is_collision: bool = True) -> None:
+        self.records, self._commits = max(1, self.records // SHRINK), 0
+        if is_collision or self._patience < PATIENCE_FACTOR:
+            self._patience = min(PATIENCE_FACTOR * self._patience, PATIENCE_MAX)
 
     def note_commit(self) -> None:
         self._commits += 1

@@ -256,17 +256,24 @@ def test_all_connections_of_a_run_share_its_warnings(stage, monkeypatch, caplog)
     assert stage.run().run().count("connect") == 3 and caplog.text.count("take care") == 2
 
 
-def test_transactions_shrink_after_a_conflict_and_grow_back(stage):
+@pytest.mark.parametrize("fault", [collision, deadlock])
+def test_transactions_shrink_after_a_conflict_and_grow_back(stage, fault):
     limits = []
     stage.ends = {A: 56, B: 0}
-    stage.at("handler", collision, lambda: limits.append(stage.reader.max_poll_records))
+    stage.at("handler", fault, lambda: limits.append(stage.reader.max_poll_records))
     assert stage.run(records=16).sizes == [16, 2, 2, 2, 2, 4, 4, 8, 16, 16] and limits == [2]
 
 
-@pytest.mark.parametrize("is_lost", [False, True])
-def test_a_lost_connection_or_a_timeout_shrinks_nothing(stage, is_lost):
-    stage.at("handler", stage.cut if is_lost else deadlock)
+def test_a_lost_connection_shrinks_nothing(stage):
+    stage.at("handler", stage.cut)
     assert stage.run(records=4).sizes == [4, 4]
+
+
+@pytest.mark.parametrize(("fault", "singles"), [(deadlock, 4), (collision, 16)])
+def test_timeouts_in_a_row_do_not_slow_the_growth(stage, fault, singles):
+    stage.ends = {A: 64, B: 0}
+    stage.at("handler", fault, fault)
+    assert stage.run(records=64).sizes[: singles + 3] == [64, 8, *[1] * singles, 2]
 
 
 def test_each_conflict_slows_the_growth():
