@@ -17,6 +17,7 @@ from ._failures import (
     SAFE,
     Cause,
     Doubt,
+    TryLater,
     WrongFunction,
     driver_errors,
     has_cause,
@@ -139,6 +140,10 @@ def call_handler(database: Database, work: Work) -> None:
 
 
 def refuse_unfinished(result: object) -> None:
+    if isinstance(result, TryLater) or result is TryLater:
+        raise errors.StateError(
+            f"the handler or on_bad has returned TryLater: use `raise` instead of `return`; {SAFE}"
+        )
     if inspect.iscoroutine(result):
         result.close()
     if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):

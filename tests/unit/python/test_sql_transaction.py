@@ -7,6 +7,7 @@ import sqlite3
 import pytest
 
 from krc import Checkpoint, errors
+from krc.sql import TryLater
 from krc.sql._database import Action, Database
 from krc.sql._dialects import IF_LABELLED, MARIADB, MYSQL, SET_LABEL, TABLES
 from krc.sql._failures import Cause, Doubt, cause_of, driver_errors
@@ -171,6 +172,13 @@ def test_a_handler_that_has_not_run_is_refused():
         with pytest.raises(TypeError, match=cure):
             Server().save(lambda db, result=result: result)
     assert coroutine.cr_frame is None
+
+
+@pytest.mark.parametrize("result", [TryLater(), TryLater])
+def test_a_returned_try_later_commits_nothing(result):
+    with pytest.raises(errors.StateError, match="use `raise`"):
+        (server := Server()).save(lambda db: result)
+    assert "commit" not in server.words()
 
 
 def test_a_label_saves_a_round_trip_but_the_savepoint_decides():
