@@ -178,6 +178,32 @@ def test_an_exhausted_sequence_ends_the_run(app):
     assert not app.query("SELECT * FROM other")
 
 
+@on("mysql8: pymysql", "mysql8: MySQLdb in Session", "mariadb: pymysql")
+@pytest.mark.parametrize(
+    "keys", ["UNIQUE (id)", "PRIMARY KEY (id, day)", "PRIMARY KEY (day, id), KEY (id)"]
+)
+def test_exhausted_ids_in_any_key_end_the_run(app, keys):
+    app.redefine(f", id tinyint AUTO_INCREMENT, day DATE DEFAULT '2020-01-01', {keys}")
+    app.query("ALTER TABLE saved AUTO_INCREMENT = 125")
+    handler = app.stack.handler(
+        lambda batches: (f"INSERT INTO saved (n) VALUES ({n})" for n in numbers(batches))
+    )
+    with pytest.raises(Exception, match="Out of range|Duplicate entry"):
+        app.sets_aside([], handler, records=1, max_bad_in_a_row=None)
+    assert not app.query("SELECT * FROM other")
+
+
+@on("mysql8: pymysql")
+def test_the_largest_id_in_another_column_of_the_key_is_a_bad_record(app):
+    def statements(batches):
+        return [f"INSERT INTO saved VALUES ({n}, {n + 1}, 127)" for n in numbers(batches)] + [
+            "INSERT INTO saved VALUES (0, 1, 127)" for n in numbers(batches) if n == 12
+        ]
+
+    app.redefine(", id tinyint AUTO_INCREMENT, shop tinyint, PRIMARY KEY (id, shop)")
+    app.sets_aside([12], app.stack.handler(statements))
+
+
 @on("mysql8: pymysql")
 def test_a_duplicate_that_looks_like_the_largest_id_is_a_bad_record(app):
     def statements(batches):
@@ -201,6 +227,36 @@ def test_a_missing_table_partition_makes_records_bad_up_to_their_share(app):
     with pytest.raises(Exception, match="partition"):
         app.run(records=500, on_bad=app.stack.handler(lambda *_: ()), max_bad_share=0.2)
     assert app.position() == 30
+
+
+@on("sqlite: sqlite3", "postgresql: asyncpg", "postgresql: psycopg in Session")
+@pytest.mark.parametrize("where", ["handler", "on_bad"])
+def test_a_try_later_that_is_returned_loses_nothing(app, where):
+    def handler(_db, batches):
+        if where == "on_bad":
+            raise ValueError
+        return TryLater(batches[0][0])
+
+    def adapted(function):
+        async def awaitable(*given):
+            return function(*given)
+
+        return awaitable if app.stack.is_async else function
+
+    with pytest.raises(errors.StateError, match="returned TryLater"):
+        app.run(adapted(handler), on_bad=adapted(lambda _db, record, _error: TryLater(record)))
+    assert app.position() == 0
+    app.saves_each_once()
+
+
+@on("postgresql: psycopg", "postgresql: asyncpg")
+def test_a_transaction_that_outlasts_the_statement_timeout_shrinks(app):
+    def statements(batches):
+        if len(numbers(batches)) > 20:
+            yield from ("SET LOCAL statement_timeout = '50ms'", "SELECT pg_sleep(60)")
+        yield from inserts(batches)
+
+    app.saves_each_once(app.stack.handler(statements), records=30, retry_seconds=5)
 
 
 @on(*ALL, "sqlite: sqlite3")

@@ -21,7 +21,7 @@ from .. import Batch, Record, Stats, errors
 from ._blame import blames_record, is_refusal, is_rejected_data
 from ._database import Database
 from ._deferred import deferred_check
-from ._failures import first_line
+from ._failures import Cause, first_line, has_cause
 from ._handler import Calls, Savepoint
 from ._log import explain, log
 from ._search import Search
@@ -39,6 +39,10 @@ POSTPONED_RECORDS_MAX = 10_000
 POSTPONED_SECONDS_MAX = 5.0  # without a further record
 # After so many suspects in a row, the limit or a TryLater will probably end the next transaction.
 FIRST_SUSPECTS_MAX = 20
+MIXED_COLLATIONS = (
+    "the record is not set aside, because the server does not say whether a value or a column is "
+    "the cause: give these columns the same collation of utf8mb4"
+)
 
 
 class BeginAgain(Exception):
@@ -172,6 +176,8 @@ class BadRecords:
             return
         if has_run_out_of_ids(calls.database, error):
             end_run(outcome, error, "the AUTO_INCREMENT column is exhausted: give it a larger type")
+        if has_cause(error, Cause.UNCLEAR):
+            end_run(outcome, error, MIXED_COLLATIONS)
         position = Position(record.topic, record.partition, record.offset)
         if self.in_a_row_max is not None and record.value is not None:
             outcome.in_a_row.append(position)

@@ -5,7 +5,7 @@ from ._failures import TEMPORARY, Cause, WrongFunction, cause_of, members_of, wa
 from ._log import explain
 from .stacks.base import is_named
 
-OF_DATA = Cause.BAD_DATA, Cause.DUPLICATE
+OF_DATA = Cause.BAD_DATA, Cause.DUPLICATE, Cause.UNCLEAR
 UNUSABLE_SCHEMA = "the record is not set aside: it may be sound, but krc cannot use its schema"
 OTHER_KIND = (
     "on_bad sets no record aside for {}: if a record is the cause, catch this exception in the "

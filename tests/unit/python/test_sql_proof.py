@@ -123,13 +123,14 @@ def test_the_first_rehearsal_ends_early_if_everything_fails(stage, limit):
 @pytest.mark.parametrize(
     ("message", "values"),
     [
-        ("'127' for key 'sales.PRIMARY'", ("sales", "tinyint", False)),
-        ("'65535' for key 'sales.PRIMARY'", ("sales", "smallint", True)),
-        ("'8388607' for key 'sales.PRIMARY'", ("sales", "mediumint", False)),
-        ("'2147483647' for key 'PRIMARY'", ("", "int", False)),
-        (f"'{2**64 - 1}' for key 'a.PRIMARY'", ("a", "bigint", True)),
+        ("'127' for key 'sales.PRIMARY'", ("sales", "PRIMARY", True, "tinyint", False)),
+        ("'65535' for key 'sales.PRIMARY'", ("sales", "PRIMARY", True, "smallint", True)),
+        ("'8388607' for key 'sales.PRIMARY'", ("sales", "PRIMARY", True, "mediumint", False)),
+        ("'2147483647' for key 'PRIMARY'", ("", "PRIMARY", True, "int", False)),
+        (f"'{2**64 - 1}' for key 'a.PRIMARY'", ("a", "PRIMARY", True, "bigint", True)),
         ("'126' for key 'sales.PRIMARY'", None),
-        ("'127' for key 'sales.code'", None),
+        ("'127-5' for key 'sales.id'", ("sales", "id", True, "tinyint", False)),
+        ("'2020-01-01-127' for key 'sales.id'", ("sales", "id", False, "tinyint", False)),
     ],
 )
 def test_mysql_is_asked_whether_a_duplicate_is_the_largest_id(message, values):
@@ -140,6 +141,17 @@ def test_mysql_is_asked_whether_a_duplicate_is_the_largest_id(message, values):
     server.database.dialect = MYSQL
     assert has_run_out_of_ids(server.database, error) == bool(values)
     assert asked == [values] * bool(values)
+    server.execute = lambda *_: SimpleNamespace(rows=[])
+    assert not has_run_out_of_ids(server.database, error)
+
+
+def test_an_error_that_may_be_of_the_statement_sets_no_record_aside(stage, caplog):
+    error = of_driver("pymysql", 1271, "Illegal mix of collations for operation 'in'")
+    stage.at("handler", error, error)
+    with pytest.raises(type(error)):
+        stage.add("g").sort()
+    assert stage.count("handler") == 2 and not stage.count("on_bad")
+    assert "the same collation" in caplog.text
 
 
 @pytest.mark.parametrize("is_duplicate", [False, True])

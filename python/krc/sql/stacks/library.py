@@ -15,6 +15,7 @@ class Cause(enum.Enum):
     CONNECTION = enum.auto()  # it is lost, or leads to a server that is now a standby
     DUPLICATE = enum.auto()  # a violated constraint, or a table that was created meanwhile
     BAD_DATA = enum.auto()  # the database or its driver rejects a value
+    UNCLEAR = enum.auto()  # a value or the statement is wrong; fewer values may show which
     EXHAUSTED = enum.auto()  # a sequence has no further value, which no record is to blame for
     TRIGGER = enum.auto()  # the application's own SQL has raised it, so only that knows why
     DENIED = enum.auto()
