@@ -27,6 +27,7 @@
 #include "consumer/config/property_help.h"
 #include "consumer/scan.h"
 #include "output/decode/decoder.h"
+#include "output/decode/iso_time.h"
 #include "output/formats.h"
 #include "output/record_text.h"
 #include "output/selection.h"

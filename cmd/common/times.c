@@ -7,99 +7,16 @@
 #include <string.h>
 #include <time.h>
 
+#include "cmd/common/library.h"
+
 #define DAY_MS 86400000
 #define MAX_NUMBER 1000000000 /* keeps every sum here within 63 bits */
-
-/* Exactly `digits` digits. */
-static bool take_digits(const char **p, int digits, int *number)
-{
-    *number = 0;
-    for (int i = 0; i < digits; i++, ++*p) {
-        if (**p < '0' || **p > '9')
-            return false;
-        *number = 10 * *number + (**p - '0');
-    }
-    return true;
-}
 
 static bool take(const char **p, char c)
 {
     if (**p != c)
         return false;
     ++*p;
-    return true;
-}
-
-/* ".123..." in milliseconds, truncated. */
-static bool take_fraction(const char **p, int64_t *ms)
-{
-    int64_t unit = 100;
-    *ms = 0;
-    if (**p < '0' || **p > '9')
-        return false;
-    for (; **p >= '0' && **p <= '9'; ++*p, unit /= 10)
-        *ms += (**p - '0') * unit;
-    return true;
-}
-
-/* Z, UTC, +hh, +hh:mm or +hhmm, perhaps after a space, or nothing: minutes east of Greenwich. */
-static bool take_zone(const char **p, int *minutes)
-{
-    if ((*p)[0] == ' ' && (*p)[1] != '\0')
-        ++*p;
-    if (strcmp(*p, "UTC") == 0)
-        *p += strlen(*p);
-    int hour, minute = 0, sign = **p == '-' ? -1 : 1;
-    *minutes = 0;
-    if (take(p, 'Z') || **p == '\0')
-        return true;
-    if (!take(p, '+') && !take(p, '-'))
-        return false;
-    if (!take_digits(p, 2, &hour))
-        return false;
-    bool has_minutes = take(p, ':') || **p != '\0';
-    if ((has_minutes && !take_digits(p, 2, &minute)) || hour > 18 || minute > 59)
-        return false;
-    *minutes = sign * (60 * hour + minute);
-    return true;
-}
-
-static bool take_date(const char **p, struct tm *tm)
-{
-    int month_days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-    int year, month;
-    if (!take_digits(p, 4, &year) || !take(p, '-') || !take_digits(p, 2, &month) || !take(p, '-') ||
-        !take_digits(p, 2, &tm->tm_mday))
-        return false;
-    month_days[1] += (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
-    tm->tm_year = year - 1900;
-    tm->tm_mon = month - 1;
-    return month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= month_days[month - 1];
-}
-
-/* Thh:mm[:ss[.f...]] and the zone.  SQL prints a space for the T. */
-static bool take_time(const char **p, struct tm *tm, int64_t *fraction_ms, int *minutes)
-{
-    if (!(take(p, 'T') || take(p, ' ')) || !take_digits(p, 2, &tm->tm_hour) || !take(p, ':') ||
-        !take_digits(p, 2, &tm->tm_min))
-        return false;
-    if (take(p, ':') && !take_digits(p, 2, &tm->tm_sec))
-        return false;
-    if (take(p, '.') && !take_fraction(p, fraction_ms))
-        return false;
-    return take_zone(p, minutes) && tm->tm_hour <= 23 && tm->tm_min <= 59 && tm->tm_sec <= 59;
-}
-
-static bool parse_datetime(const char *text, int64_t *ms)
-{
-    struct tm tm = {0};
-    int64_t fraction_ms = 0;
-    int minutes = 0;
-    const char *p = text;
-    if (!take_date(&p, &tm) ||
-        (*p != '\0' && (!take_time(&p, &tm, &fraction_ms, &minutes) || *p != '\0')))
-        return false;
-    *ms = ((int64_t)timegm(&tm) - 60 * minutes) * 1000 + fraction_ms;
     return true;
 }
 
@@ -124,7 +41,7 @@ bool cmd_parse_moment(const char *text, int64_t *ms)
     int64_t span = 0;
     bool is_relative = text[0] == '-' || text[0] == '+';
     if (!is_relative && strcmp(text, "now") != 0)
-        return parse_datetime(text, ms);
+        return krc_parse_iso_time(text, ms);
     if (is_relative && !parse_span(text + 1, &span))
         return false;
     *ms = cmd_now_ms() + (text[0] == '-' ? -span : span);
@@ -141,7 +58,7 @@ static bool take_part(const char **p, const char **units, int64_t *ms)
     for (; **p >= '0' && **p <= '9' && number < MAX_NUMBER; ++*p)
         number = 10 * number + (**p - '0');
     bool fractional = take(p, '.');
-    if (*p == start || (fractional && !take_fraction(p, &fraction)) || **p == '\0')
+    if (*p == start || (fractional && !krc_take_fraction_ms(p, &fraction)) || **p == '\0')
         return false;
     const char *unit = strchr(*units, **p);
     if (unit == NULL || (fractional && *unit != 'S'))

@@ -9,25 +9,21 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
 
 #include "base/hash.h"
 #include "consumer/config/config.h"
+#include "output/decode/lanes.h"
 
 #define PROPERTY_NAME "record.filter"
 
 enum term_kind { BY_KEY, BY_HEADER, BY_TEXT, TERM_KINDS };
 static const char *const kind_names[] = {"key", "header", "grep"};
 
-enum { LANES = 16 }; /* bytes that are compared at once */
-
 struct term {
     enum term_kind kind;
     struct krc_bytes bytes;
-    struct krc_bytes value;   /* of a header; data NULL: any */
-    uint8_t probes[3][LANES]; /* its first, middle and last byte, in all lanes */
+    struct krc_bytes value;       /* of a header; data NULL: any */
+    uint8_t probes[3][KRC_LANES]; /* its first, middle and last byte, in all lanes */
 };
 
 enum { SIEVE_BITS = 1 << 17 };
@@ -115,7 +111,7 @@ static void prepare_term(struct krc_selection *s, struct term *term)
     s->sieve[bit / 8] |= (uint8_t)(1 << bit % 8);
     s->counts[term->kind]++;
     for (size_t i = 0; i < 3 && term->bytes.len > 0; i++)
-        memset(term->probes[i], term->bytes.data[(term->bytes.len - 1) * i / 2], LANES);
+        memset(term->probes[i], term->bytes.data[(term->bytes.len - 1) * i / 2], KRC_LANES);
 }
 
 static int parse(struct krc_selection *s, size_t count, krc_error *error)
@@ -214,36 +210,13 @@ static bool has_headers(struct krc_bytes headers, const struct term *term, const
     return true;
 }
 
-typedef uint8_t __attribute__((vector_size(LANES))) byte_lanes;
-
-static inline byte_lanes lanes_at(const uint8_t *at)
-{
-    byte_lanes lanes;
-    memcpy(&lanes, at, sizeof lanes);
-    return lanes;
-}
-
 /* The lanes are not 0 where the text may begin, by its probes. */
-static inline byte_lanes candidates_at(const uint8_t *at, const struct term *text)
+static inline krc_byte_lanes candidates_at(const uint8_t *at, const struct term *text)
 {
     size_t last = text->bytes.len - 1;
-    return (byte_lanes)((lanes_at(at) == lanes_at(text->probes[0])) &
-                        (lanes_at(at + last / 2) == lanes_at(text->probes[1])) &
-                        (lanes_at(at + last) == lanes_at(text->probes[2])));
-}
-
-/* A bit for each lane that is 0xff; the others are 0. */
-static inline unsigned bits_of(byte_lanes lanes)
-{
-#ifdef __SSE2__
-    return (unsigned)_mm_movemask_epi8((__m128i)lanes);
-#else
-    const uint64_t sum = UINT64_C(0x0101010101010101);
-    uint64_t halves[2];
-    lanes &= (byte_lanes){1, 2, 4, 8, 16, 32, 64, 128, 1, 2, 4, 8, 16, 32, 64, 128};
-    memcpy(halves, &lanes, sizeof halves);
-    return (unsigned)(halves[0] * sum >> 56 | halves[1] * sum >> 56 << 8);
-#endif
+    return (krc_byte_lanes)((krc_lanes_at(at) == krc_lanes_at(text->probes[0])) &
+                            (krc_lanes_at(at + last / 2) == krc_lanes_at(text->probes[1])) &
+                            (krc_lanes_at(at + last) == krc_lanes_at(text->probes[2])));
 }
 
 static bool contains_nearby(const uint8_t *at, size_t places, struct krc_bytes text)
@@ -263,13 +236,13 @@ static bool contains(struct krc_bytes value, const struct term *term)
     if (value.data == NULL || value.len < text.len || text.len == 0)
         return value.data != NULL && text.len == 0;
     size_t places = value.len - text.len + 1, compared = 0;
-    if (places < LANES)
+    if (places < KRC_LANES)
         return contains_nearby(value.data, places, text);
-    for (const uint8_t *at = value.data, *last = at + places - LANES;; at += LANES) {
-        while (at < last && bits_of(candidates_at(at, term)) == 0)
-            at += LANES;
+    for (const uint8_t *at = value.data, *last = at + places - KRC_LANES;; at += KRC_LANES) {
+        while (at < last && krc_bits_of(candidates_at(at, term)) == 0)
+            at += KRC_LANES;
         at = at < last ? at : last;
-        for (unsigned bits = bits_of(candidates_at(at, term)); bits != 0; bits &= bits - 1) {
+        for (unsigned bits = krc_bits_of(candidates_at(at, term)); bits != 0; bits &= bits - 1) {
             if (memcmp(at + __builtin_ctz(bits), text.data, text.len) == 0)
                 return true;
             if ((compared += text.len) > value.len)

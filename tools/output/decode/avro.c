@@ -184,13 +184,6 @@ static struct krc_bytes name_of_member(const struct krc_avro_member *member)
     return (struct krc_bytes){(const uint8_t *)member->name, member->name_len};
 }
 
-/* Whether a union has several types beside null, so that a value needs the name of its type. */
-static bool is_ambiguous(const struct krc_avro_type *type)
-{
-    return type->count > 2 || (type->count == 2 && type->members[0].type->kind != KRC_AVRO_NULL &&
-                               type->members[1].type->kind != KRC_AVRO_NULL);
-}
-
 /* Whether the byte is a whole varint, from 0 to `most`. */
 static inline bool is_small_count(uint8_t byte, size_t most)
 {
@@ -201,7 +194,7 @@ static inline bool is_small_count(uint8_t byte, size_t most)
 static inline bool take_simple_field(struct krc_cursor *in, const struct krc_avro_type *type,
                                      struct krc_value *value)
 {
-    if (type->kind == KRC_AVRO_UNION && type->count == 2 && !is_ambiguous(type) &&
+    if (type->kind == KRC_AVRO_UNION && type->count == 2 && !krc_avro_is_ambiguous(type) &&
         is_small_count(*in->p, 1))
         type = type->members[*in->p++ / 2].type;
     value->scale = type->scale;
@@ -267,7 +260,8 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
     const struct krc_avro_member *member = &type->members[i];
     if (type->kind == KRC_AVRO_ENUM)
         KRC_VISIT(d, STRING, .bytes = name_of_member(member));
-    else if (member->type->kind == KRC_AVRO_NULL || !is_ambiguous(type) || is_like_fastavro(d))
+    else if (member->type->kind == KRC_AVRO_NULL || !krc_avro_is_ambiguous(type) ||
+             is_like_fastavro(d))
         decode_member(d, member->type, depth);
     else
         decode_fields(d,

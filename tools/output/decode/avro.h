@@ -7,6 +7,13 @@
 #include "output/decode/avro_schema.h"
 #include "output/decode/decoding.h"
 
+/* Whether a union has several types beside null, so that a value needs the name of its type. */
+static inline bool krc_avro_is_ambiguous(const struct krc_avro_type *type)
+{
+    return type->count > 2 || (type->count == 2 && type->members[0].type->kind != KRC_AVRO_NULL &&
+                               type->members[1].type->kind != KRC_AVRO_NULL);
+}
+
 /* Decodes a value, which is nested in `depth` other values. */
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth);
 

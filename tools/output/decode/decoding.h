@@ -126,4 +126,7 @@ enum { KRC_UUID_TEXT_SIZE = 37 };
 bool krc_is_uuid_text(struct krc_bytes uuid);
 void krc_uuid_text(char text[KRC_UUID_TEXT_SIZE], const uint8_t bytes[16]);
 
+/* Writes a decimal such as -12.30 into KRC_DECIMAL_TEXT_SIZE bytes, and returns the end of the text. */
+char *krc_put_scaled_decimal(char *out, const struct krc_value *decimal);
+
 #endif

@@ -27,51 +27,6 @@ static char *put_integer(char *out, int64_t number)
                       1);
 }
 
-static void negate(uint8_t *number, size_t len)
-{
-    for (unsigned carry = 1; len-- > 0; carry >>= 8) {
-        carry += (uint8_t)~number[len];
-        number[len] = (uint8_t)carry;
-    }
-}
-
-/* Divides the number by ten, and drops its leading zeros. */
-static char take_digit(uint8_t **first, const uint8_t *end)
-{
-    unsigned rest = 0;
-    for (uint8_t *byte = *first; byte < end; byte++) {
-        rest = rest << 8 | *byte;
-        *byte = (uint8_t)(rest / 10);
-        rest %= 10;
-    }
-    while (*first < end && **first == 0)
-        ++*first;
-    return (char)('0' + rest);
-}
-
-/* The time is quadratic, which is why decoders limit the digits. */
-char *krc_put_scaled_decimal(char *out, const struct krc_value *decimal)
-{
-    struct krc_bytes unscaled = decimal->bytes;
-    int scale = decimal->scale;
-    uint8_t number[KRC_DECIMAL_BYTES_MAX], *first = number, *end = number + unscaled.len;
-    char text[3 * KRC_DECIMAL_BYTES_MAX], *at = text + sizeof text;
-    bool is_negative = unscaled.data[0] >= 0x80;
-    memcpy(number, unscaled.data, unscaled.len);
-    if (is_negative)
-        negate(number, unscaled.len);
-    *--at = '\0';
-    for (int digits = 0; first < end || digits <= scale;) {
-        *--at = take_digit(&first, end);
-        if (++digits == scale)
-            *--at = '.';
-    }
-    out = stpcpy(stpcpy(out, is_negative ? "-" : ""), at);
-    for (; scale < 0 && *at != '0'; scale++)
-        *out++ = '0';
-    return out;
-}
-
 static char *put_uuid(char *out, const uint8_t bytes[16])
 {
     out = stpcpy(out, "\"");

@@ -16,9 +16,6 @@ struct krc_json_printer {
 };
 struct krc_json_printer krc_json_printer_to(struct krc_buffer *out, size_t limit);
 
-/* Writes a decimal such as -12.30 into KRC_DECIMAL_TEXT_SIZE bytes, and returns the end of the text. */
-char *krc_put_scaled_decimal(char *out, const struct krc_value *decimal);
-
 /* Starts zeroed, and is reused for the records of one thread. */
 struct krc_decoded {
     struct krc_decoded_field key, value;

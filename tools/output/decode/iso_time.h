@@ -1,0 +1,17 @@
+/*
+ * Parses ISO 8601 dates and times, for the command's flags and for the time fields of records.
+ */
+#ifndef KRC_OUTPUT_DECODE_ISO_TIME_H
+#define KRC_OUTPUT_DECODE_ISO_TIME_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Parses YYYY-MM-DD[Thh:mm[:ss[.f...]][ZONE]] into milliseconds since 1970.  A blank may replace the
+ * T.  A time without a zone is in UTC. */
+bool krc_parse_iso_time(const char *text, int64_t *ms);
+
+/* Reads the digits after a decimal point as milliseconds, and truncates the rest. */
+bool krc_take_fraction_ms(const char **p, int64_t *ms);
+
+#endif
