@@ -341,6 +341,11 @@ static const struct cmd_flag flags[] = {
      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
      .set = cmd_set_property, AT(source.config), .property = "partition.by",
      .repeat = CMD_REPEAT_WARNS},
+    {0, "time-field", "value.NAME...",
+     "choose the directory of --partition-by by a time in the decoded value, or in the value as "
+     "JSON",
+     .set = cmd_set_property, AT(source.config), .property = "partition.time.field",
+     .repeat = CMD_REPEAT_REFUSED, .yields_abbreviations = true},
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
      "a batch's time enters a later period of N minutes, hours or days (m, h, d; UTC)",

@@ -556,7 +556,8 @@ enum krc_level {
     X(KRC_KIND_SCHEMA_WARNING, KRC_LEVEL_WARNING, "a schema is unusable, or encrypts fields")    \
     X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")             \
     X(KRC_KIND_GAP_UNPROVEN, KRC_LEVEL_WARNING, "a gap counts as compacted, without proof")      \
-    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")
+    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")      \
+    X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -1720,10 +1721,10 @@ typedef struct krc_replay_options {
  * or in the SQLite output itself.  If a partition fails, the other partitions continue, and the
  * call returns the first error.
  *
- * The property "partition.by" sorts records into directories by their timestamps.  With this
- * property, and with Parquet, each commit finishes a partition's files.  A partition then commits
- * after `rotate_bytes` of records (128 MiB by default), and with `follow` or `join` within 10
- * minutes.
+ * The property "partition.by" sorts records into directories by their timestamps, or by the field
+ * of their values that "partition.time.field" names.  With "partition.by", and with Parquet, each
+ * commit finishes a partition's files.  A partition then commits after `rotate_bytes` of records
+ * (128 MiB by default), and with `follow` or `join` within 10 minutes.
  *
  * With `join`, several replays share the topics as members of a group, and each has its own output.
  * The group's committed offset decides which output counts.  krc flushes the output, stores it as

@@ -330,6 +330,9 @@ enum {
         partition_by, "none day hour", \
         "Makes a replay write each record into a directory for the day or hour of its " \
         "timestamp (--partition-by)."), \
+    P_KEPT(P_REPLAYS, "partition.time.field", "value.NAME.NAME...", "", \
+        "With partition.by, the field of the value whose time chooses a record's directory, in " \
+        "place of the record's timestamp (--time-field)."), \
     P_FLAG(P_GROUPS, "rebalance.sets", "false", reports_sets, \
         "Gives a member one event per set of assigned, revoked or lost partitions, instead of " \
         "one event per partition."), \

@@ -19,8 +19,8 @@ static bool is_for_tools(const char *name)
         /* Properties of archives. */
         "archive.", "s3.",
         /* Properties of replays. */
-        "commit.interval.bytes", "commit.max.delay.ms", "partition.by", "record.filter", "replay.",
-        "rotate.", "spool.",
+        "commit.interval.bytes", "commit.max.delay.ms", "partition.by", "partition.time.field",
+        "record.filter", "replay.", "rotate.", "spool.",
         /* Properties of decoding and of the schema registry. */
         "basic.auth.", "bearer.auth.", "columns.", "decode.", "key.subject.", "save.schemas",
         "schema.registry.", "value.subject."};

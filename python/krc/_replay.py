@@ -24,7 +24,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
            compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
            compression_level: int = 0, partition_by: Literal["day", "hour"] | None = None,
-           portable: bool = False,
+           time_field: str | None = None, portable: bool = False,
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
            new_schema: bool = False,
@@ -40,7 +40,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
     others continue, and the first Error is raised.  Lost offsets raise nothing: check `findings`.
     `start` and `until` are offsets or times, as in read().  With `new_schema`, it continues although a
-    schema file has changed.  krc_replay_options in krc.h has the rest.
+    schema file has changed.  `time_field`, such as "value.event.time", chooses the directory of
+    `partition_by` in place of the record's timestamp.  krc_replay_options in krc.h has the rest.
     """
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")
@@ -56,6 +57,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
                                   "a member continues at the group's offsets")
     if partition_by is not None:
         properties = {**properties, "partition.by": partition_by}
+    if time_field is not None:
+        properties = {**properties, "partition.time.field": time_field}
     if portable:
         properties = {**properties, "columns.portable": True}
     if new_schema:

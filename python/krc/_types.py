@@ -113,6 +113,7 @@ class Kind(enum.Enum):
     LIKELY_BUG = 36
     GAP_UNPROVEN = 37
     DELIMITER_IN_VALUE = 38
+    NO_TIME = 39
 
 
 @dataclass(frozen=True)

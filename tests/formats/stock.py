@@ -1,4 +1,4 @@
-"""Writes the log in tests/data/debezium/logs.  It needs PYTHONPATH=tests/kafka."""
+"""Writes the logs in tests/data/debezium/logs.  It needs PYTHONPATH=tests/kafka."""
 
 from pathlib import Path
 
@@ -12,8 +12,14 @@ DECIMAL = {
     "parameters": {"scale": "2", "connect.decimal.precision": "10"},
 }
 ROWS = [("tea", (INTEGER, 1)), ("rice", (INTEGER, 25)), ("salt", (DECIMAL, "APo="))]
+SOLD_AT = {"type": "int64", "name": "io.debezium.time.MicroTimestamp", "field": "sold_at"}
+SALE = {"type": "struct", "fields": [TEXT | {"field": "item"}, SOLD_AT]}
+SALES = [("tea", 1_699_999_000), ("rice", 1_699_999_500), ("salt", 1_699_900_000)]
 
 logs = Path("tests/data/debezium/logs")
 records = [Record(enveloped(item=(TEXT, item), kg=kg)) for item, kg in ROWS]
 write_log(logs, records, "stock-0", per_batch=1)
+rows = [{"item": item, "sold_at": seconds * 10**6} for item, seconds in SALES]
+changes = [enveloped(before=(SALE, None), after=(SALE, row), op=(TEXT, "c")) for row in rows]
+write_log(logs, [*map(Record, changes)], "sales-0", per_batch=1)
 (logs / "meta.properties").write_text("version=1\nnode.id=1\ncluster.id=a3JjIGNoZWNrLWJyb2tlcg\n")

@@ -2,8 +2,10 @@
  * Three lines: a type, the registry's answer for any id, and that for any reference; then a value.
  * After the type and a tab, a byte chooses the decode.* settings; then come the names and values
  * of headers, separated by tabs.
- * Whatever they are, the record's line is JSON of a limited size, or there is an error.
+ * Whatever they are, the record's line is JSON of a limited size, or there is an error.  The
+ * time in a field is within the calendar, or there is no time.
  */
+#include "base/calendar.h"
 #include "base/json.h"
 #include "output/decode/decoder.h"
 #include "output/encoders/json.h"
@@ -55,6 +57,18 @@ static struct krc_bytes headers_of(struct krc_cursor *in)
     return (struct krc_bytes){headers.data, headers.len};
 }
 
+static void find_times(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
+                       const struct krc_record *record)
+{
+    const struct krc_bytes path[] = {krc_bytes_of("a"), krc_bytes_of("a"), {0}};
+    krc_error error;
+    int64_t time_ms;
+    for (size_t i = 0; i < COUNT(path); i++)
+        if (fuzz_succeeded(krc_find_time(decoder, path + i, place, record, &time_ms, &error),
+                           &error))
+            must(time_ms >= -1 && time_ms / 86400000 <= KRC_LAST_DAY);
+}
+
 static void decode(struct krc_field_decoder *decoder, struct krc_bytes value,
                    struct krc_bytes headers)
 {
@@ -63,6 +77,7 @@ static void decode(struct krc_field_decoder *decoder, struct krc_bytes value,
     struct krc_topic_partition place = {.topic = "t"};
     struct krc_record record = {.value = value, .headers = headers};
     krc_error error;
+    find_times(decoder, &place, &record);
     if (!fuzz_succeeded(krc_decode_to_json(decoder, &place, &record, &decoded, &error), &error))
         return;
     line.len = copy.len = 0;

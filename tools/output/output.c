@@ -18,6 +18,7 @@
 #include "output/file_guard.h"
 #include "output/policy.h"
 #include "output/rotation.h"
+#include "output/time_field.h"
 #include "store/files.h"
 #include "store/filtered.h"
 #include "store/snapshot.h"
@@ -163,6 +164,7 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const k
     out->has_avro_file = krc_output_has_avro_file(out);
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(krc_selection_new(&out->selection, config, error));
+    KRC_TRY(krc_time_field_new(&out->time_field, config, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
     KRC_TRY(krc_output_accept_new_schema(out, error));
@@ -240,6 +242,8 @@ void krc_output_close(struct krc_output *out, bool discards)
     out->kind.sink->stop(out);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
+    krc_time_field_warn(out->time_field, false);
+    krc_time_field_free(out->time_field);
     free(out->guard);
     if (removes)
         remove_store(out);

@@ -54,6 +54,8 @@ struct krc_output {
     char new_decode[256];
     /* The record filter, or NULL to write all records. */
     struct krc_selection *selection;
+    /* The field that chooses a record's directory, or NULL if the record's timestamp does. */
+    struct krc_time_field *time_field;
     const char *path; /* `to` without "sqlite:" */
     char store[4200]; /* the store's file */
     struct krc_store *db;

@@ -8,6 +8,7 @@
 #include "output/layout_notes.h"
 #include "output/output.h"
 #include "output/policy.h"
+#include "output/time_field.h"
 #include "store/rename_group.h"
 
 struct setting {
@@ -15,7 +16,12 @@ struct setting {
     const char *once; /* the value for outputs that are older than the setting */
 };
 
-/* "1024", "24h", "15m", "1024, 1h", "none" */
+/* Only an output that has a time field stores this setting. */
+static const char time_setting[] = "partition.time.field";
+
+/* "1024", "24h", "15m", "1024, 1h", "none", "1h by value.time".  Releases before 1.0 ignore the setting of
+ * the time field, but refuse another rotation.  They can still read the output, because
+ * "partition.by" tells them the names of its files. */
 static void describe_rotation(const struct krc_output *out, char *text, size_t size)
 {
     enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
@@ -29,6 +35,9 @@ static void describe_rotation(const struct krc_output *out, char *text, size_t s
         snprintf(text + len, size - len, "%lldh", ms / HOUR_MS);
     else if (len == 0)
         snprintf(text, size, "none");
+    len = strlen(text);
+    if (out->time_field != NULL)
+        snprintf(text + len, size - len, " by %s", krc_time_field_text(out->time_field));
 }
 
 static int refuse_other(const struct krc_output *out, const struct setting *now, const char *then,
@@ -154,7 +163,8 @@ static int store(const struct krc_output *out, const struct setting *settings, k
         return krc_fail(error, KRC_E_MISMATCH,
                         "%s has offsets that no replay committed: use another store", out->store);
     for (; settings->name != NULL; settings++)
-        KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
+        if (settings->name != time_setting || out->time_field != NULL)
+            KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
     return krc_policy_of(out->config)->marks_as_backup
                ? krc_store_set_setting(out->db, "backup", "yes", error)
                : KRC_OK;
@@ -186,7 +196,7 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     const krc_replay_options *o = &out->options;
     const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
     const char *begun = "";
-    char rotation[64], delimiter[80] = "", group[256], decode[256];
+    char rotation[64 + KRC_TIME_FIELD_MAX], delimiter[80] = "", group[256], decode[256];
     describe_rotation(out, rotation, sizeof rotation);
     for (size_t i = 0; i < o->delimiter.len; i++)
         snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
@@ -197,6 +207,7 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     const struct setting settings[] = {
         {"format", "--format", out->kind.format->name, ""},
         {"compression", "--compress", out->kind.compression->name, ""},
+        {time_setting, "--time-field", krc_time_field_text(out->time_field), "none"},
         {"rotation", "--rotate", rotation, ""},
         {"isolation.level", "--isolation-level", isolation, ""},
         {"encoding", "--encoding", o->base64 ? "base64" : "text", ""},

@@ -12,6 +12,7 @@
 #include "base/vec.h"
 #include "output/backlog.h"
 #include "output/file_output.h"
+#include "output/time_field.h"
 #include "output/topic_layouts.h"
 
 enum {
@@ -155,14 +156,26 @@ static bool is_of_only_file(const struct krc_sink *sink, int32_t period)
     return strcmp(file.name, sink->only_file->name) == 0;
 }
 
+/* Returns the period of the slice's record `r`.  `times_ms` is NULL if the timestamps decide. */
+static inline int32_t period_of_record(enum krc_partition_by by, const struct krc_slice *slice,
+                                       const int64_t *times_ms, const struct krc_record *r)
+{
+    return krc_period_of(by, times_ms != NULL ? times_ms[r - slice->begin] : r->timestamp_ms);
+}
+
 static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
 {
     enum krc_partition_by by = sink->output->naming.by;
+    int64_t found_ms[KRC_SLICE_RECORDS];
+    int64_t *times_ms = sink->output->time_field != NULL ? found_ms : NULL;
+    if (times_ms != NULL)
+        KRC_TRY(krc_time_field_read(sink->output->time_field, sink->output->decoder, sink->place,
+                                    all, sink->only_file != NULL, times_ms, error));
     for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
         const struct krc_record *r = part.begin;
-        int32_t period = krc_period_of(by, r->timestamp_ms);
+        int32_t period = period_of_record(by, all, times_ms, r);
         size_t bytes = 0;
-        for (; r < all->end && krc_period_of(by, r->timestamp_ms) == period; r++)
+        for (; r < all->end && period_of_record(by, all, times_ms, r) == period; r++)
             bytes += krc_record_size(r);
         part.end = r;
         if (sink->only_file != NULL && !is_of_only_file(sink, period))
@@ -287,7 +300,7 @@ static void count_tiny_files(const struct krc_sink *sink)
     struct krc_whole_output *all = sink->output->whole;
     struct krc_whole_files *w = sink->whole;
     int64_t later_from = INT64_MAX;
-    if (w->count == 0)
+    if (w->count == 0 || sink->output->time_field != NULL) /* its user expects late records */
         return;
     for (size_t i = w->count; i-- > 0;) {
         const struct ended_file *f = &w->ended[i];
@@ -393,6 +406,8 @@ static int store(const struct krc_sink *sink, krc_error *error)
 static int publish(struct krc_sink *sinks, krc_error *error)
 {
     struct file_batch b = {.target = &sinks->output->target};
+    if (sinks->output->options.follow) /* the end of the run may never come */
+        krc_time_field_warn(sinks->output->time_field, true);
     for (struct krc_sink *sink = sinks; sink != NULL; sink = sink->next) {
         for (size_t i = 0; i < sink->whole->count; i++) {
             if (b.count == FILES_AT_ONCE) {

@@ -423,6 +423,34 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     return KRC_OK;
 }
 
+int krc_find_time(struct krc_field_decoder *d, const struct krc_bytes *path,
+                  const struct krc_topic_partition *place, const struct krc_record *record,
+                  int64_t *time_ms, krc_error *error)
+{
+    struct krc_bytes in = record->value;
+    struct krc_value_search search = krc_value_search_for(path);
+    struct krc_decode_task t = {
+        {krc_cursor(in.data, in.len), &search.visitor, krc_decoded_max(in.len), KRC_OK, error},
+        d != NULL && d->value.row != NULL ? &d->value : NULL,
+        d,
+        record,
+        place->topic,
+        .frame.id = -1};
+    if (t.rule != NULL)
+        krc_rule_search(&t, &search);
+    else
+        krc_search_json(&search, &t.d, NULL);
+    int rc = krc_decoding_end(&t.d);
+    end_task(&t);
+    *time_ms = rc == KRC_OK ? search.time_ms : -1;
+    if (rc == KRC_OK || rc == KRC_E_CORRUPT)
+        return KRC_OK;
+    suggest_framing(&t, rc);
+    if (t.rule != NULL)
+        explain(error, t.rule, place, record);
+    return rc;
+}
+
 /* ---- For krc_decoder ----------------------------------------------------------------------- */
 
 bool krc_field_decoder_has_objects(const struct krc_field_decoder *d,

@@ -136,6 +136,15 @@ int krc_decode_field(struct krc_field_decoder *decoder, enum krc_record_field wh
                      struct krc_visitor *visitor, struct krc_decoded_field *field,
                      krc_error *error) KRC_MUST_USE;
 
+/*
+ * Sets `*time_ms` to the time at `path` (time_search.h) in the record's value, or to -1.  A value that
+ * `decoder` does not decode is read as JSON, and `decoder` may be NULL.  Errors are as in
+ * krc_decode_field, but a value that cannot be decoded is neither counted nor reported.
+ */
+int krc_find_time(struct krc_field_decoder *decoder, const struct krc_bytes *path,
+                  const struct krc_topic_partition *place, const struct krc_record *record,
+                  int64_t *time_ms, krc_error *error) KRC_MUST_USE;
+
 /* Counts a key or value that was decoded, but some of whose fields the visitor could not keep. */
 void krc_field_decoder_count_null_fields(struct krc_field_decoder *decoder,
                                          enum krc_record_field which,

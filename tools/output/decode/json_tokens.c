@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/utf8.h"
+#include "output/decode/lanes.h"
 #include "output/decode/reals.h"
 
 enum { NUMBER_DIGITS_MAX = 990, MANTISSA_DIGITS = 19 };
@@ -99,6 +100,72 @@ struct krc_bytes krc_json_take_value(struct krc_cursor *in)
         depth = depth + (c == '{' || c == '[') - (c == '}' || c == ']');
     }
     return (struct krc_bytes){first, (size_t)(in->p - first)};
+}
+
+/* ---- Members --------------------------------------------------------------------------------- */
+
+/* If the string at `quote` is the name, and a colon follows, moves the cursor past that colon. */
+static bool take_name_at(struct krc_cursor *in, const uint8_t *quote, struct krc_bytes name)
+{
+    struct krc_cursor at = {.p = quote + 1, .end = in->end};
+    for (size_t i = 0, len; i < name.len; i += len) {
+        uint8_t character[8];
+        if (krc_left(&at) < 2 || *at.p == '"')
+            return false;
+        bool is_escape = *at.p == '\\';
+        len = is_escape ? (size_t)(unescape_character(&at, character) - character) : 1;
+        if (is_escape
+                ? at.failed || len > name.len - i || memcmp(character, name.data + i, len) != 0
+                : *at.p++ != name.data[i])
+            return false;
+    }
+    if (!take_letter(&at, '"') || !krc_json_take(&at, ':'))
+        return false;
+    in->p = at.p;
+    return true;
+}
+
+/* Each mask has a bit for each byte of a block.  A byte is inside a string if an odd number of quotes
+ * lead up to it.  Token by token, this would take longer than all the rest of a replay. */
+bool krc_json_find_member(struct krc_cursor *in, struct krc_bytes name)
+{
+    const unsigned last_lane = 1U << (KRC_LANES - 1);
+    unsigned escaped = 0, inside = 0;
+    for (size_t at = 0, len = krc_left(in), depth = 0; at < len; at += KRC_LANES) {
+        krc_byte_lanes bytes = {0};
+        if (len - at >= KRC_LANES)
+            bytes = krc_lanes_at(in->p + at);
+        else
+            memcpy(&bytes, in->p + at, len - at);
+        unsigned slashes = krc_bits_of((krc_byte_lanes)(bytes == '\\'));
+        escaped >>= KRC_LANES;
+        for (unsigned rest = slashes; rest != 0; rest &= rest - 1)
+            escaped |= (rest & -rest & ~escaped) << 1;
+        unsigned quotes = krc_bits_of((krc_byte_lanes)(bytes == '"')) & ~escaped;
+        bool begins_inside = (inside & last_lane) != 0;
+        if (begins_inside && quotes == 0)
+            continue;
+        inside = quotes ^ begins_inside;
+        inside ^= inside << 1;
+        inside ^= inside << 2;
+        inside ^= inside << 4;
+        inside ^= inside << 8;
+        unsigned initials = krc_bits_of((krc_byte_lanes)(bytes == *name.data)) | slashes;
+        unsigned braces = krc_bits_of((krc_byte_lanes)((bytes == '{') | (bytes == '}')));
+        for (unsigned stops = (braces & ~inside) | (quotes & inside & (initials >> 1 | last_lane));
+             stops != 0; stops &= stops - 1) {
+            const uint8_t *p = in->p + at + __builtin_ctz(stops);
+            if (depth == 0 && *p == '"' && take_name_at(in, p, name))
+                return true;
+            if (depth == 0 && *p == '}') {
+                in->p = p + 1;
+                return false;
+            }
+            depth = depth + (*p == '{') - (*p == '}');
+        }
+    }
+    in->failed = true;
+    return false;
 }
 
 /* ---- Numbers --------------------------------------------------------------------------------- */

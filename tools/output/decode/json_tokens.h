@@ -88,6 +88,12 @@ static inline bool krc_json_take_simple_integer(struct krc_cursor *in, int64_t *
 struct krc_bytes krc_json_take_value(struct krc_cursor *in);
 
 /*
+ * Moves to the value of the current object's next member with this name, which is not empty.  If there
+ * is none, it moves past the object's end, and returns false.  Only quotes and braces are looked at.
+ */
+bool krc_json_find_member(struct krc_cursor *in, struct krc_bytes name);
+
+/*
  * Reads a string.  The result is in the input, or in `scratch` if it had escapes.  It is not
  * necessarily UTF-8.
  */

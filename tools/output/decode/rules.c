@@ -263,6 +263,19 @@ static void decode_protobuf(struct krc_decode_task *t)
     KRC_VISIT(d, END_RECORD);
 }
 
+void krc_rule_search(struct krc_decode_task *t, struct krc_value_search *search)
+{
+    void (*decode)(struct krc_decode_task *) = t->rule->row->decode;
+    if (decode == decode_avro)
+        krc_search_avro(search, &t->d, find_avro(t));
+    else if (decode == decode_bare_avro)
+        krc_search_avro(search, &t->d, t->rule->schema);
+    else if (decode == decode_typed_json)
+        krc_search_json(search, &t->d, find_json_shape(t));
+    else
+        decode(t);
+}
+
 /* Of a type without a schema, by its name. */
 static void describe_named(const void *name, struct krc_types *all, struct krc_type *type)
 {

@@ -9,6 +9,7 @@
 #include "output/decode/catalog.h"
 #include "output/decode/envelope.h"
 #include "output/decode/json_schema.h"
+#include "output/decode/time_search.h"
 
 enum { KRC_SETTING_SIZE = 100 };
 
@@ -79,6 +80,9 @@ void krc_check_writer_id(const struct krc_decode_task *t);
 /* Sets a rule from `text`, the value of decode.key or decode.value. */
 int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
+
+/* Reads the data as the rule's `decode` does, but only for the search, which is the task's visitor. */
+void krc_rule_search(struct krc_decode_task *t, struct krc_value_search *search);
 
 /* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */
 void krc_rule_continue(struct krc_decode_rule *rule, const char *begun);

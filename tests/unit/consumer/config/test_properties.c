@@ -118,6 +118,7 @@ START_TEST(all_properties)
         {"offset.store.moved.cluster", "false"},
         {"partition.assignment.strategy", "range,cooperative-sticky"},
         {"partition.by", "none"},
+        {"partition.time.field", ""},
         {"rebalance.sets", "false"},
         {"receive.buffer.bytes", "-1"},
         {"receive.message.max.bytes", "100000000"},

@@ -1,0 +1,353 @@
+"""--time-field sorts records into directories by a time in their values."""
+
+import contextlib
+import json
+import os
+import random
+import resource
+import signal
+import sqlite3
+import subprocess
+from base64 import b64encode
+from datetime import UTC, datetime, timedelta, timezone
+from decimal import Decimal
+
+import krc as package
+import pytest
+from events import BY_FIELD, assert_each_once_in_its_hour, events
+from judges import connect
+from logs import KRC, TIME, Record, contents, krc, write_log
+from test_debezium import write_rows
+from topics import array, decimal_type, enveloped, field, logical, of_debezium, record
+
+SEED = int(os.environ.get("SEED", "1"))
+SECONDS, HOUR, DAY = TIME // 1000, "2023-11-14 22", "2023-11-14 00"
+DAYS = SECONDS // 86400
+
+
+def hours_in(out):
+    """Returns the directory of each record, in the order of the offsets."""
+    files = [str(file) for file in out.glob("t/*/*/*")]
+    reader = "read_parquet" if files[0].endswith(".parquet") else "read_json"
+    rows = connect().execute(
+        f"""SELECT dt || ' ' || hour FROM {reader}(?, hive_types_autocast = false,
+            union_by_name = true) ORDER BY "offset" """,
+        [files],
+    )
+    return [None if hour is None or "HIVE" in hour else hour for (hour,) in rows.fetchall()]
+
+
+def assert_hours(work, cases, *flags, path="value.t"):
+    """Each case is a value and its hour.  Returns what krc has said."""
+    out = work / f"out-{len(list(work.iterdir()))}"
+    logs = write_log(work / "logs", [Record(value, timestamp=0) for value, _ in cases])
+    by_field = "--partition-by=hour", "--time-field", path
+    said = krc("replay", "-q", "-d", logs, "--to", out, *by_field, *flags).stderr.decode()
+    assert list(zip([value for value, _ in cases], hours_in(out), strict=True)) == cases
+    return said
+
+
+@pytest.fixture(params=["jsonl", "parquet"])
+def check(request, topic):
+    def check(cases, *flags, **more):
+        flags = "--format", request.param, *topic.decode, *flags
+        return assert_hours(topic.work, cases, *flags, **more)
+
+    return check
+
+
+FIELDS = {
+    "99999999": None,
+    "100000000": "1973-03-03 09",
+    "99999999999": "5138-11-16 09",
+    "100000000000": "1973-03-03 09",
+    "99999999999999": "5138-11-16 09",
+    "100000000000000": "1973-03-03 09",
+    "99999999999999999": "5138-11-16 09",
+    "100000000000000000": "1973-03-03 09",
+    "253402300799999999999": "9999-12-31 23",
+    "253402300800000000000": None,
+    "1700002799.99999999999": HOUR,
+    "1700002799999999999": HOUR,
+    "1700002800000000000": "2023-11-14 23",
+    "1.7e9": HOUR,
+    "0.0017E+15": HOUR,
+    "17000000000e-1": HOUR,
+    "0e10": None,
+    "1e99999999999": None,
+    "-1700000000": None,
+    "1700000000x": None,
+    '"1700000000000"': HOUR,
+    '"00000001700000000"': HOUR,
+    '"20231114"': None,
+    '"2023-11-14"': DAY,
+    '"2023-11-14T22:13"': HOUR,
+    '"2023-11-14 22:59:59.999999999"': HOUR,
+    '"2023-11-14T22:13:20.0123456789Z"': None,
+    '"2023-11-15T07:13:20\\u002b09:00"': HOUR,
+    '"2023-11-14T19:13:20-0300"': HOUR,
+    '"2023-11-14 22:13:20+00"': HOUR,
+    '"2000-02-29T00:00:00Z"': "2000-02-29 00",
+    '"2100-02-29T00:00:00Z"': None,
+    '"1970-01-01T00:00:00Z"': "1970-01-01 00",
+    '"1969-12-31T23:59:59.999Z"': None,
+    '"1969-12-31T23:30:00-01:00"': "1970-01-01 00",
+    '"9999-12-31T23:59:59Z"': "9999-12-31 23",
+    '"9999-12-31T23:59:59-01:00"': None,
+    '"2023-11-14\\u0000"': None,
+    '"now"': None,
+    '""': None,
+    "null": None,
+    "true": None,
+    "[1700000000]": None,
+    '{"t":1700000000}': None,
+}
+DOCUMENTS = {
+    ' { "a" : "t" , "t" : 1700000000 }\n': HOUR,
+    '{"\\u0074":1700000000}': HOUR,
+    '{"\\ud800":"\\ud800","tt":1,"t":1700000000}': HOUR,
+    '{"t":1,"t":1700000000}': HOUR,
+    '{"a":{"t":1700000000},"b":"\\"t\\":1700000000"}': None,
+    '[{"t":1700000000}]': None,
+    '{"t":1700000000': None,
+    '{"t":1700000000,"a":{}': None,
+    '{"t":1700000000}}': None,
+    "": None,
+}
+
+
+@pytest.mark.parametrize("decode", ["key=string", "value=bytes", "value=json", "value=string"])
+def test_what_json_means(tmp_path, decode):
+    texts = {f'{{"t":{text}}}': hour for text, hour in FIELDS.items()} | DOCUMENTS
+    cases = [(None, None), *((text.encode(), hour) for text, hour in texts.items())]
+    said = assert_hours(tmp_path, cases, "--format=parquet", "--decode", decode)
+    count = list(texts.values()).count(None)
+    assert said.count("no usable time") == 1
+    assert f"{count} records have no usable time in value.t, first at offset 1 of t-0" in said
+
+
+def random_json(rng, depth=0):
+    """Names and texts consist of the characters that a search could misread."""
+
+    def text():
+        return "".join(rng.choices('té\\"{}[]:, ', k=rng.choice([1, 1, 2, 40])))
+
+    kind = 0 if depth == 0 else rng.randrange(5) if depth < 4 else 4
+    if kind <= 1:
+        names = [rng.choice(["t", "é", text()]) for _ in range(rng.randrange(6))]
+        return {name: random_json(rng, depth + 1) for name in names}
+    if kind == 2:
+        return rng.choice([text(), [random_json(rng, depth + 1), "t"]])
+    zone = timezone(timedelta(minutes=rng.randrange(-720, 840)))
+    return datetime.fromtimestamp(rng.randrange(SECONDS * 100), zone).isoformat()
+
+
+def hour_by_python(text):
+    with contextlib.suppress(LookupError, TypeError, ValueError):
+        time = datetime.fromisoformat(json.loads(text)["t"]["é"])
+        return time.astimezone(UTC).strftime("%Y-%m-%d %H")
+    return None
+
+
+def test_random_documents(tmp_path):
+    rng, texts = random.Random(SEED), []
+    for _ in range(3000):
+        style = {"ensure_ascii": rng.random() < 0.5, "indent": rng.choice([None, 1])}
+        text = json.dumps({"t": random_json(rng, 1)} | random_json(rng), **style).encode()
+        texts.append(text[: rng.randrange(len(text))] if rng.random() < 0.1 else text)
+    cases = [(text, hour_by_python(text)) for text in texts]
+    assert sum(hour is not None for _, hour in cases) > 50
+    assert_hours(tmp_path, cases, "--format=parquet", path="value.t.é")
+
+
+@pytest.mark.parametrize("has_connect_types", ["false", "true"])
+def test_avro(topic, check, has_connect_types):
+    types = [
+        ("long", TIME, HOUR),
+        ("int", DAYS, None),
+        ("double", SECONDS + 0.5, HOUR),
+        ("double", float("nan"), None),
+        ("string", "2023-11-14T22:13:20Z", HOUR),
+        (decimal_type(15, 3), Decimal(SECONDS), HOUR),
+        (logical("int", "date"), DAYS, DAY),
+        (logical("int", "date"), 2**31 - 1, None),
+        (logical("long", "timestamp-millis"), SECONDS, "1970-01-20 16"),
+        (logical("long", "timestamp-millis"), TIME * 1000, None),
+        (logical("long", "local-timestamp-micros"), -1, None),
+        (logical("long", "timestamp-nanos"), TIME * 10**6, HOUR),
+        (logical("long", "time-micros"), SECONDS, None),
+        (of_debezium("int", "Date"), DAYS, DAY),
+        (of_debezium("long", "MicroTimestamp"), TIME, "1970-01-20 16"),
+        (of_debezium("long", "MicroTime"), SECONDS, None),
+        (["null", "long"], None, None),
+        (["null", "string", "long"], TIME, HOUR),
+        (array("long"), [TIME], None),
+    ]
+    other = record("Other", t="long")
+    cases = [
+        (topic.avro(record("R", a=other, t=type, z="int"))({"a": {"t": 1}, "t": t, "z": 1}), hour)
+        for type, t, hour in types
+    ]
+    truncated = cases[0][0][:-1], None
+    said = check([*cases, truncated], f"-Xdecode.connect.types={has_connect_types}")
+    assert "10 records have no usable time" in said
+
+
+def test_paths_through_avro(topic, check):
+    inner = record("shop.Inner", t="long")
+    union = topic.avro(record("R", a=["null", "string", inner]))({"a": {"t": TIME}})
+    map = topic.avro(record("R", a={"type": "map", "values": "long"}))({"a": {"t": TIME, "u": 1}})
+    assert check([(union, HOUR), (map, HOUR)], path="value.a.t") == ""
+    check([(union, HOUR), (map, None)], path="value.a.Inner.t")
+
+
+def test_protobuf(topic, check):
+    imports = "google/protobuf/timestamp", "google/protobuf/wrappers", "google/type/date"
+    head = "".join(f'import "{name}.proto";' for name in imports)
+    types = [
+        ("int64", TIME, HOUR),
+        ("uint64", 10**19, "2286-11-20 17"),
+        ("string", b"2023-11-14", DAY),
+        ("google.protobuf.Timestamp", field(1, 3600), "1970-01-01 01"),
+        ("google.protobuf.Timestamp", field(1, 253402300799), "9999-12-31 23"),
+        ("google.protobuf.Int64Value", field(1, TIME), HOUR),
+        ("google.type.Date", field(1, 2023) + field(2, 11) + field(3, 14), DAY),
+        ("repeated int64", TIME, None),
+    ]
+    cases = []
+    for type, t, hour in types:
+        write = topic.protobuf(f"{head} message M {{ A a = 1; }} message A {{ {type} t = 1; }}")
+        cases.append((write(field(1, field(1, t))), hour))
+    struct = topic.protobuf(
+        'import "google/protobuf/struct.proto"; message M { google.protobuf.Struct a = 1; }'
+    )
+    entry = field(1, b"t") + field(2, field(3, b"2023-11-14"))
+    check([*cases, (struct(field(1, field(1, entry))), DAY), (write(b""), None)], path="value.a.t")
+
+
+def test_json_with_a_schema(topic):
+    date = {"type": "integer", "title": "io.debezium.time.Date", "connect.type": "int32"}
+    write = topic.json({"properties": {"t": date}})
+    decimal = {"type": "bytes", "name": "org.apache.kafka.connect.data.Decimal"}
+    unscaled = b64encode(TIME.to_bytes(6, "big")).decode()
+    cases = [
+        (write({"t": DAYS}), DAY),
+        (write({"t": "2023-11-14"}), DAY),
+        (write({"t": None}), None),
+        (topic.json({"properties": {"other": date}})({"t": TIME}), HOUR),
+        (enveloped(t=({"type": "int32", "name": "io.debezium.time.Date"}, DAYS)), DAY),
+        (enveloped(t=(decimal | {"parameters": {"scale": "3"}}, unscaled)), HOUR),
+    ]
+    assert_hours(topic.work, cases, "--format=parquet", "--portable", *topic.decode)
+    assert_hours(
+        topic.work, [(enveloped(t=({"type": "int64"}, TIME)), HOUR)], path="value.payload.t"
+    )
+    (file := topic.work / "schema.json").write_text(json.dumps({"properties": {"t": date}}))
+    assert_hours(topic.work, cases[:3], "--decode", f"value=json:{file}")
+
+
+@pytest.mark.parametrize("converter", ["json", "avro"])
+def test_the_records_of_a_real_debezium(topic, converter):
+    source = write_rows(topic, converter, 2)
+    by_field = "--partition-by=day", "--time-field=value.source.ts_ms"
+    krc("replay", *source, "--to", topic.out, "--format=parquet", "--portable", *by_field)
+    days = list(topic.out.glob("*/dt=*"))
+    assert days
+    for day in days:
+        query = f"SELECT DISTINCT epoch_ms(value.source.ts_ms)::DATE = dt FROM '{day}/*.parquet'"
+        assert connect().sql(query).fetchall() == [(True,)]
+
+
+def test_the_whole_value_is_the_time(tmp_path):
+    cases = [(TIME.to_bytes(8, "big"), HOUR)]
+    assert assert_hours(tmp_path, cases, "--decode", "value=q", path="value") == ""
+
+
+def test_a_failing_registry_fails_the_run(topic):
+    topic.write([topic.avro(record("R", t="long"))({"t": TIME})])
+    replay = "replay", "-d", topic.logs, "--to", topic.out, "--decode", "value=avro"
+    by_field = "--partition-by=hour", "--time-field=value.t"
+    topic.registry.faults = [(403, {})]
+    krc(*replay, *by_field, "--registry", topic.registry.url, status=1)
+    krc(*replay, *by_field, "--registry", topic.registry.url)
+    assert hours_in(topic.out) == [HOUR]
+
+
+def test_the_output_remembers_its_field(tmp_path):
+    logs = write_log(tmp_path / "logs", [Record(b'{"t":1700000000}')] * 2, per_batch=1)
+    replay = "replay", "-d", logs, "--partition-by=hour", "--to"
+    krc(*replay, tmp_path / "field", "--time-field=value.t", "--until=1")
+    krc(*replay, tmp_path / "plain", "--until=1", "--time", 5000)  # --timeout-ms, as before
+    for out, *flags in (
+        ["field"],
+        ["field", "--time-field=value.u"],
+        ["plain", "--time-field=value.t"],
+    ):
+        assert b"change --time-field" in krc(*replay, tmp_path / out, *flags, status=1).stderr
+    krc(*replay, tmp_path / "field", "-Xpartition.time.field=value.t")
+    assert hours_in(tmp_path / "field") == [HOUR] * 2
+    # Release 0.9.0 refuses this rotation, and finds the files by partition.by.
+    with contextlib.closing(sqlite3.connect(tmp_path / "field/krc.db")) as store:
+        settings = dict(store.execute("SELECT name, value FROM settings"))
+    assert (settings["rotation"], settings["partition.by"]) == ("none by value.t", "hour")
+
+
+def test_invalid_options_create_nothing(tmp_path):
+    replay = "replay", "-d", write_log(tmp_path / "logs", [Record(b"")]), "--to", tmp_path / "out"
+    assert b"add --partition-by" in krc(*replay, "--time-field=value.t", status=2).stderr
+    for path in "t", "key.t", "values.t", "value.", "value..t", "value" + ".t" * 98:
+        krc(*replay, "--partition-by=day", "--time-field", path, status=2)
+    assert not (tmp_path / "out").exists()
+
+
+def test_python(tmp_path):
+    logs, seen = write_log(tmp_path / "logs", [Record(b'{"t":1700000000}'), Record(b"{}")]), []
+    options = {"partition_by": "hour", "time_field": "value.t", "on_event": seen.append}
+    package.replay({"log.dirs": str(logs)}, "t", to=tmp_path / "out", **options)
+    assert hours_in(tmp_path / "out") == [HOUR, None]
+    assert [event.kind for event in seen].count(package.Kind.NO_TIME) == 1
+
+
+def test_kills_change_no_byte(tmp_path):
+    values = list(events(random.Random(SEED), 3000))
+    for partition in range(3):
+        write_log(tmp_path / "logs", [*map(Record, values[partition::3])], f"t-{partition}")
+    replay = "replay", "-q", "-d", tmp_path / "logs", "--format=parquet", "--rotate=8KB", *BY_FIELD
+    whole, out, kills = tmp_path / "whole", tmp_path / "out", 0
+
+    def limit_files():
+        resource.setrlimit(resource.RLIMIT_NOFILE, (40, 40))
+
+    assert b"tiny" not in krc(*replay, "--to", whole, preexec_fn=limit_files).stderr
+    while (count := len(list(out.rglob("*.parquet")))) < len(contents(whole)):
+        run = subprocess.Popen([KRC, *replay, "--to", out, f"--jobs={1 + kills % 3}"])
+        while run.poll() is None and len(list(out.rglob("*.parquet"))) == count:
+            pass
+        run.kill()
+        assert run.wait() in (0, -signal.SIGKILL)
+        kills += 1
+    krc(*replay, "--to", out)
+    krc("verify", "-d", out)
+    assert contents(out) == contents(whole)
+    assert_each_once_in_its_hour([out], len(values))
+
+
+def test_readers_and_prunes_use_the_timestamps(tmp_path):
+    values = list(events(random.Random(SEED), 300))
+    records = [Record(value, timestamp=1000 * i) for i, value in enumerate(values)]
+    logs, out = write_log(tmp_path / "logs", records), tmp_path / "out"
+    for until in 100, 200, 300:
+        krc("replay", "-d", logs, "--to", out, *BY_FIELD, "--until", f"@{until * 1000}")
+    krc("replay", "-d", logs, "--to", tmp_path / "raw", *BY_FIELD, "--format=raw")
+    assert {file.parent.relative_to(out) for file in out.glob("t/*/*/*")} == {
+        file.parent.relative_to(tmp_path / "raw") for file in tmp_path.glob("raw/t/*/*/*")
+    }
+    assert len(krc("files", out, "--finished").stdout.split()) == len(contents(out))
+    assert krc("read", "-d", out).stdout.splitlines() == values
+    assert (
+        krc("read", "-d", out, "-o@150000", "--until=@250000").stdout.splitlines()
+        == values[150:250]
+    )
+    krc("prune", out, "--before=@100000", "--execute")
+    krc("verify", "-d", out)
+    assert krc("read", "-d", out).stdout.splitlines() == values[100:]
