@@ -117,6 +117,9 @@ static int check_offsets(struct read_options *options, bool is_cluster)
     if ((options->joins || options->commits) && (!is_cluster || !has_group))
         return cmd_usage("read: --%s needs a cluster's group: name both with -b and -g",
                          options->joins ? "join" : "commit");
+    if (options->source.auto_commit == CMD_AUTO_COMMIT_GIVEN && !options->joins &&
+        !options->commits)
+        return cmd_refuse_auto_commit();
     if (options->joins && has_store)
         return cmd_usage("read: --join uses the group's committed offsets: leave out --store");
     int status = options->joins
@@ -208,7 +211,8 @@ static int run_with_metrics(void *arg)
 
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
-    struct read_options options = {.output = READ_DELIMITED};
+    struct read_options options = {.source.auto_commit = CMD_AUTO_COMMIT_POSSIBLE,
+                                   .output = READ_DELIMITED};
     int status = cmd_run(self, &options, &options.source, argc, argv);
     cmd_format_free(&options.format);
     return status;

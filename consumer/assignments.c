@@ -70,7 +70,8 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
         assigned->place.topic_id = log->topic_id;
     assigned->start = start;
     assigned->resumes = start == KRC_STORED;
-    assigned->reading.finished_to = assigned->reading.first_end = -1;
+    assigned->reading =
+        (struct krc_partition_reading){.finished_to = -1, .last_offset = -1, .first_end = -1};
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;

@@ -27,6 +27,7 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
     KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
               "attached the application's database for group %s", krc_store_group(handle->config));
     krc_note_upgrade(handle);
+    krc_commit_timer_start(handle); /* it warns if the application never commits */
     return KRC_OK;
 }
 

@@ -90,7 +90,7 @@ static int open_embedded(krc **out, const krc_config *config, struct uv_loop_s *
     KRC_TRY(krc_open_handle(out, config, loop, iterate, error));
     (*out)->is_embedded = true;
     (*out)->callbacks = *callbacks;
-    krc_note_unused_interval(*out);
+    krc_note_unused_by_polls(*out);
     return KRC_OK;
 }
 

@@ -138,12 +138,17 @@ KRC_COLD void krc_note_slip(krc *handle, enum krc_slip slip, const char *format,
     krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "", text);
 }
 
-void krc_note_unused_interval(krc *handle)
+void krc_note_unused_by_polls(krc *handle)
 {
     const krc_config *config = handle->config;
     if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "auto.commit.interval.ms has no effect without enable.auto.commit");
+    if (config->expects_stored_offsets)
+        krc_note_slip(handle, KRC_SLIP_NOT_STORED,
+                      "enable.auto.offset.store=true has no effect on polls, which commit only "
+                      "finished records: call ack or done for each batch (in C, krc_ack or "
+                      "krc_done), and remove the property");
 }
 
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place)

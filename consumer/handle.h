@@ -29,9 +29,10 @@ struct krc_assigned_partition {
         KRC_ASSIGNED_DONE,
     } state;
     bool paused;
-    bool resumes;    /* the partition was assigned at KRC_STORED */
-    bool is_new;     /* the partition appeared after the subscription's first metadata */
-    bool is_deleted; /* the last commit to the group showed that its topic is deleted */
+    bool resumes;       /* the partition was assigned at KRC_STORED */
+    bool is_new;        /* the partition appeared after the subscription's first metadata */
+    bool was_committed; /* a commit has included the partition, even if it has failed */
+    bool is_deleted;    /* the last commit to the group showed that its topic is deleted */
     enum { KRC_BEGINNING_UNKNOWN, KRC_BEGAN_AT_COMMIT, KRC_BEGAN_ELSEWHERE } beginning;
     uint32_t seeks;
     /* The last seek was to an offset or to an end of the log, not to the committed offset. */
@@ -150,6 +151,8 @@ struct krc_assigner {
     int (*follow)(krc *handle, krc_error *error);
     /* Called when all partitions have reached their end.  It may be NULL. */
     void (*ended)(krc *handle);
+    /* Looks for new partitions, and makes `is_complete` false meanwhile.  It may be NULL. */
+    void (*refresh)(krc *handle);
     /* Returns whether no more partitions are expected. */
     bool (*is_complete)(const krc *handle);
     void (*close)(krc *handle);
@@ -188,7 +191,9 @@ struct krc_event_keeper {
 /* The likely bugs of an application that krc warns of, once each. */
 enum krc_slip {
     KRC_SLIP_UNREAD_DONE,  /* krc_done finishes records that krc_next has not returned */
-    KRC_SLIP_NO_COMMIT,    /* a member never commits its finished work */
+    KRC_SLIP_NO_COMMIT,    /* the application never commits, or finishes nothing before it does */
+    KRC_SLIP_NOT_STORED,   /* polls are expected to finish records (enable.auto.offset.store) */
+    KRC_SLIP_MISTAKEN_END, /* `until` is KRC_CATCH_UP, or a negative offset */
     KRC_SLIP_LATE_START,   /* KRC_LATEST is looked up long after the assignment */
     KRC_SLIP_RESUBSCRIBED, /* krc_subscribe names a topic that has ended */
     KRC_SLIP_COUNT
@@ -226,8 +231,9 @@ struct krc {
     struct krc_assigned_partition *assigned, **last_assigned; /* in the order of their assignment */
     size_t assigned_count, most_assigned;
     uint64_t openings;
-    bool has_resumed;  /* some partition has begun at a committed offset */
-    size_t unfinished; /* the number of assigned partitions that are not DONE */
+    bool has_stored_start; /* a partition or a topic was assigned at KRC_STORED */
+    bool has_resumed;      /* some partition has begun at a committed offset */
+    size_t unfinished;     /* the number of assigned partitions that are not DONE */
     /* Finds assigned partitions by krc_partition_key or, in log directories, by the address of
      * their krc_log_place. */
     struct krc_index by_key;

@@ -1,4 +1,5 @@
 /* Opens and closes a consumer, and assigns its partitions. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,6 +25,19 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);
 }
 
+/* A program that sets enable.auto.offset.store=false expects to mark finished records itself. */
+static void note_ignored(krc *handle)
+{
+    const krc_config *config = handle->config;
+    char text[sizeof config->ignored + 80];
+    bool may_read = !config->is_garbage_collected; /* Python has no krc_read */
+    snprintf(text, sizeof text, "%s%s", config->ignored,
+             may_read && strstr(config->ignored, "enable.auto.offset.store") != NULL
+                 ? "; krc_read finishes, and may commit, a record at its next call"
+                 : "");
+    krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", text);
+}
+
 /* Checks combinations of properties, and reports each property that has no effect. */
 static int check_properties(krc *handle, krc_error *error)
 {
@@ -40,7 +54,7 @@ static int check_properties(krc *handle, krc_error *error)
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "the token callback has no effect without sasl.mechanism OAUTHBEARER");
     if (config->ignored[0] != '\0')
-        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", config->ignored);
+        note_ignored(handle);
     return KRC_OK;
 }
 
@@ -92,6 +106,7 @@ static int open_polled(krc **out, const krc_config *config, krc_error *error)
 int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
 {
     KRC_TRY(open_polled(out, config, error));
+    (*out)->config->expects_stored_offsets = false; /* the tools acknowledge by themselves */
     if ((*out)->client != NULL)
         (*out)->client->cluster.link.settings.address_check = KRC_REFUSE_OTHER_CLUSTER;
     return KRC_OK;

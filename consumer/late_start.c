@@ -75,6 +75,7 @@ KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool 
 
 void krc_time_assignment(krc *handle, int64_t start)
 {
+    handle->has_stored_start |= start == KRC_STORED;
     if (start == KRC_LATEST && handle->client != NULL && handle->latest_since_ms == 0)
         handle->latest_since_ms = krc_loop_now_ms();
 }

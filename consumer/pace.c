@@ -48,6 +48,10 @@ enum krc_pace_verdict krc_pace_lost(struct krc_pace *pace, int64_t now_ms, int64
 {
     struct krc_paced_batch slow = pace->slow;
     pace->slow.records = 0;
+    if (krc_pace_is_flush_slow(pace, allowed_ms)) {
+        pace->is_flush_new = false;
+        return ++pace->flush_strikes >= STRIKES_MAX ? KRC_PACE_HOPELESS_FLUSH : KRC_PACE_BLAMELESS;
+    }
     if (slow.records == 0)
         return KRC_PACE_BLAMELESS;
     pace->shrunk_ms = now_ms;

@@ -29,16 +29,35 @@ struct krc_pace {
     /* How often `suspect` has made the member lose its partitions, and how often other records
      * have. */
     unsigned strikes, others;
+    /* How long the last flush for krc_read took, and how often in a row a flush has made the member
+     * lose its partitions.  `is_flush_new` says that no loss has followed the last flush yet. */
+    int64_t flush_ms;
+    unsigned flush_strikes;
+    bool is_flush_new;
 };
 
 /* Times the last batch.  Call it in each poll.  `allowed_ms` is the limit between two polls. */
 void krc_pace_poll(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms, int64_t configured);
+
+static inline void krc_pace_flushed(struct krc_pace *pace, int64_t took_ms)
+{
+    if (pace->is_flush_new)
+        pace->flush_strikes = 0;
+    pace->flush_ms = took_ms;
+    pace->is_flush_new = true;
+}
+
+static inline bool krc_pace_is_flush_slow(const struct krc_pace *pace, int64_t allowed_ms)
+{
+    return pace->is_flush_new && pace->flush_ms >= allowed_ms;
+}
 
 /* The result of krc_pace_lost, which is called when the member has lost its partitions. */
 enum krc_pace_verdict {
     KRC_PACE_BLAMELESS,
     KRC_PACE_SHRUNK,
     KRC_PACE_HOPELESS, /* processing a single record has repeatedly taken too long */
+    KRC_PACE_HOPELESS_FLUSH,
 };
 enum krc_pace_verdict krc_pace_lost(struct krc_pace *pace, int64_t now_ms, int64_t allowed_ms);
 

@@ -108,6 +108,19 @@ static int new_source(struct krc_assigned_partition *assigned, struct krc_source
                                   assigned, error);
 }
 
+/* A small negative `until` is a time, hundreds of millions of years from now. */
+static void note_mistaken_end(const struct krc_assigned_partition *assigned)
+{
+    int64_t until = assigned->until;
+    if (until == KRC_CATCH_UP || (until < KRC_STORED && until > INT64_MIN / 2))
+        krc_note_slip(assigned->krc, KRC_SLIP_MISTAKEN_END,
+                      "until is %lld, so %s: to read to the current end, pass KRC_PRESENT_END",
+                      (long long)until,
+                      until == KRC_CATCH_UP
+                          ? "nothing is read (KRC_CATCH_UP is only a timeout of krc_read)"
+                          : "reading does not end (offsets do not count from the end)");
+}
+
 int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start, krc_error *error)
 {
     krc *handle = assigned->krc;
@@ -118,6 +131,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
     KRC_TRY(rc);
     if (assigned->topic != NULL)
         krc_cluster_source_expect(source, &assigned->place.topic_id);
+    note_mistaken_end(assigned);
     source->until = assigned->until;
     source->asks_group = handle->client != NULL && handle->store == NULL;
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);

@@ -316,7 +316,7 @@ KRC_COLD int krc_refuse_closed(krc_error *error)
 KRC_COLD static void begin_polling(krc *handle)
 {
     handle->has_polled = true;
-    krc_note_unused_interval(handle);
+    krc_note_unused_by_polls(handle);
 }
 
 static int poll_once(krc *handle, int timeout_ms, krc_batch **out)

@@ -6,11 +6,11 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
- *     attach.c                       a store in the application's database
  *     late_start.c                   whether a start at the end skips records by mistake
  *     partition.c                    an assigned partition is opened, read, ended
  *     merge.c                        stored batches are merged into one
  *     commit/                        all commits; commit/commits.h is their interface
+ *     attach.c                       a store in the application's database
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
  *     group/                         joining, rebalances and leaving
@@ -82,8 +82,8 @@ void krc_note_topic(void *handle, const char *topic, const char *text);
 /* Counts a poll's error in the metrics, and logs it. */
 void krc_count_error(krc *handle, const krc_error *error);
 
-/* Warns if auto.commit.interval.ms is set, although polls do not commit. */
-void krc_note_unused_interval(krc *handle);
+/* Warns of properties that have an effect with krc_read, but not with polls. */
+void krc_note_unused_by_polls(krc *handle);
 
 /* Warns, once, that a recreated topic cannot be detected because there are no topic ids. */
 void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place);
@@ -192,6 +192,15 @@ static inline struct krc_membership *krc_member_of(const krc *handle)
 static inline bool krc_is_in_group(const krc *handle)
 {
     return handle->joining != KRC_NOT_JOINED && handle->joining != KRC_LEFT;
+}
+
+/* Returns how long a member with a coordinator may stay away from polls. */
+static inline int64_t krc_allowed_pause_ms(const krc *handle)
+{
+    const krc_config *config = handle->config;
+    return handle->client->keeper != NULL
+               ? config->max_poll_interval_ms
+               : krc_sooner(config->max_poll_interval_ms, config->session_timeout_ms);
 }
 
 static inline bool krc_is_giving_up(const krc *handle)

@@ -60,11 +60,17 @@ static int follow(krc *handle, krc_error *error)
  * Looks for new partitions once all have reached an end timestamp, because a new partition may have
  * earlier records.
  */
-static void refresh(krc *handle)
+static void refresh_for_time(krc *handle)
 {
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
         if (krc_until_is_time(s->until))
             krc_discovery_refresh(&s->discovery);
+}
+
+static void refresh(krc *handle)
+{
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
+        krc_discovery_refresh(&s->discovery);
 }
 
 static bool is_complete(const krc *handle)
@@ -83,8 +89,11 @@ static void close_all(krc *handle)
     }
 }
 
-static const struct krc_assigner assigner = {
-    .follow = follow, .ended = refresh, .is_complete = is_complete, .close = close_all};
+static const struct krc_assigner assigner = {.follow = follow,
+                                             .ended = refresh_for_time,
+                                             .refresh = refresh,
+                                             .is_complete = is_complete,
+                                             .close = close_all};
 
 /* ---- In log directories --------------------------------------------------------------------- */
 

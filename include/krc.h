@@ -115,7 +115,8 @@ typedef struct krc_error {
 /*
  * Opens a consumer with these properties, as krc_config_set and krc_open would.  `properties`
  * contains a name, its value, the next name and so on, and ends with NULL.  After an error, `*krc`
- * is NULL.  To load a properties file or to set a callback, use a krc_config and krc_open instead.
+ * is NULL.  The property "config.file" loads a properties file, such as the one with your
+ * credentials.  To set a callback, use a krc_config and krc_open instead.
  */
 KRC_API int krc_open_with(krc **krc, const char *const *properties, krc_error *error) KRC_MUST_USE;
 
@@ -224,10 +225,15 @@ struct krc_message {
 };
 
 /*
- * As the timeout of krc_read, makes it return 0 once each partition has reached the end that krc
- * first saw.  Paused, revoked and failed partitions do not count, and a member first waits for its
- * assignment, which may be empty.  Later calls follow the topic.  If krc_stop or krc_wakeup comes
- * first, krc_read returns KRC_E_INTERRUPTED.
+ * As the timeout of krc_read, makes it return 0 once each partition has reached the end that it had
+ * when this catching up began.  Paused, revoked and failed partitions do not count, and a member
+ * first waits for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first,
+ * krc_read returns KRC_E_INTERRUPTED.
+ *
+ * Reading does not end there, so nothing is committed: call krc_commit or krc_leave if you close
+ * the consumer next.  The next KRC_CATCH_UP asks the brokers for the current ends.  If they do not
+ * respond within "default.api.timeout.ms", it warns and returns 0, whereas a first catching up
+ * keeps waiting.
  */
 enum { KRC_CATCH_UP = -2 };
 
@@ -244,13 +250,15 @@ enum { KRC_CATCH_UP = -2 };
  *
  * Only finished records are committed.  So if you cannot process a record, do not call krc_read
  * again, not even after krc_stop.  The next run then gets that record again, as it does after a
- * crash.  krc_commit also finishes the record that you hold, but krc_leave does not.
+ * crash.  krc_commit also finishes the record that you hold, but krc_leave does not.  krc_ack
+ * cannot hold a record back: if other threads process your records, use krc_set_flush or krc_poll.
  *
  * krc_read commits every "auto.commit.interval.ms", at a revocation, before it returns KRC_E_LOST,
  * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After
  * krc_stop, or at the end of all partitions, it commits, leaves the group, and returns 0.  It
  * neither commits nor leaves if you have set "enable.auto.commit" to false or "commit.manual" to
- * true, or have attached a database.
+ * true, or have attached a database.  "enable.auto.commit" may also be false in the file of
+ * "config.file".
  *
  * Between records, it sends heartbeats and takes part in rebalances.  You need "heartbeat.thread"
  * only if a single record may take longer than "session.timeout.ms".
@@ -272,7 +280,8 @@ KRC_API int krc_read(krc *krc, int timeout_ms, struct krc_message *message,
  *
  * If there are such records, `flush` runs when a commit is due, and in krc_commit, krc_leave and
  * krc_seek.  It runs in the calling thread, and must not call functions of the handle.  Once it has
- * returned false, krc_read and all commits fail with KRC_E_IO.
+ * returned false, krc_read and all commits fail with KRC_E_IO.  If it keeps taking so long that a
+ * member loses its partitions, krc_read fails with KRC_E_TIMEOUT.
  */
 KRC_API void krc_set_flush(krc *krc, bool (*flush)(void *arg), void *arg);
 
@@ -297,7 +306,8 @@ KRC_API bool krc_header_next(struct krc_bytes *rest, struct krc_header *header);
  *
  * krc_read then commits, leaves the group, and returns 0.  krc_poll only returns 0, and an embedded
  * consumer calls `ended`.  Batches can still be finished and committed, and such a member stays in
- * its group until krc_leave.
+ * its group until krc_leave.  If krc_read has nothing to commit, it waits for the coordinator only
+ * as long as krc_close does.
  */
 KRC_API void krc_stop(krc *krc);
 
@@ -673,8 +683,9 @@ KRC_API krc_config *krc_config_new(void);
 KRC_API void krc_config_free(krc_config *config);
 
 /*
- * Sets a property.  A property that only tunes librdkafka, or asks for what krc does anyway, is
- * accepted, and krc_open notes that it has no effect.
+ * Sets a property.  A property that is for producers, only tunes librdkafka, or asks for what krc
+ * does anyway, is accepted, and krc_open notes that it has no effect.  Setting "config.file" loads
+ * that file as krc_config_load does, with the same errors, but obeys its enable.auto.commit=false.
  *   - KRC_E_INVALID: the value is not valid, the property does not apply to krc, or it is unknown.
  *     The message then suggests a similar name.
  *   - KRC_E_UNSUPPORTED: krc does not support the property, and ignoring it would be wrong.
@@ -693,7 +704,8 @@ typedef void krc_ignored_fn(void *arg, const char *name);
  * It ignores "enable.auto.commit", the properties that do not apply to krc (such as deserializers
  * and producer settings), and unknown names that do not resemble an important property.  It calls
  * `ignored` for each of them; if `ignored` is NULL, krc_open notes them.
- * docs/reference/properties.md describes encodings and escapes.
+ * docs/reference/properties.md describes encodings and escapes.  If the file has
+ * enable.auto.commit=false, krc_read still commits by itself, and warns; see "config.file".
  *
  * After an error, nothing is set.
  *   - KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read.
@@ -770,8 +782,9 @@ KRC_API bool krc_config_property(size_t i, struct krc_property *property);
  * this second step only raises a KRC_EVENT_NOTE.
  *
  * Without an offset store, the group gets the offsets and leader epochs, and no accounts are kept.
- * Only offsets that have changed are committed, so Kafka may expire the offset of an idle partition
- * that no member subscribes to (offsets.retention.minutes, 7 days by default).
+ * Only offsets that have changed are committed.  Kafka expires the other offsets unless a member
+ * subscribes to their topic (offsets.retention.minutes, 7 days by default).  So a consumer that has
+ * not joined, and is not embedded, renews them once: at the end of krc_read, or else in krc_close.
  *   - KRC_E_STATE: there is neither an offset store nor a "group.id" in a cluster, or a replay uses
  *     the store.
  *   - KRC_E_MISMATCH: the stored offset is not the one that this handle last read or committed,
@@ -989,9 +1002,12 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
  * This call does not raise KRC_EVENT_REVOKED.  If you need that event, call krc_unsubscribe and
  * poll first.
  *
+ * If krc_read commits by itself, you may call it without having joined.  It then ends reading, and
+ * commits as krc_stop would, but without the last record.
+ *
  * It can fail like krc_commit, and with:
  *   - KRC_E_FENCED: the partitions were lost, so the acknowledged offsets were not committed.
- *   - KRC_E_STATE: no group was joined, or the consumer is embedded.
+ *   - KRC_E_STATE: no group was joined and krc_read does not commit, or the consumer is embedded.
  */
 KRC_API int krc_leave(krc *krc, krc_error *error) KRC_MUST_USE;
 

@@ -12,7 +12,7 @@ LONG := $(BUILD)/tests/fault/test_alloc \
             backup/points/test_cut backup/restore/test_late_settings backup/restore/test_slow_links \
             backup/test_points consumer/test_closing consumer/test_commit_model consumer/test_database_model \
             consumer/test_fixtures consumer/test_notes consumer/test_read_model consumer/test_slow consumer/test_teardown \
-            consumer/test_work_model kafka/cluster/test_backoff kafka/cluster/test_scale \
+            consumer/test_work_model consumer/read/test_endings kafka/cluster/test_backoff kafka/cluster/test_scale \
             kafka/cluster/test_remote kafka/cluster/test_spread kafka/logdir/test_seek \
             migrate/compare/test_cleanup migrate/compare/test_cleanup_model \
             replay/group/test_member replay/test_new_outputs) \

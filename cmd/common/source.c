@@ -126,15 +126,11 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
         return cmd_usage("%s %s would replace the filters that precede it on the command line: put "
                          "it before them",
                          typed, value);
-    const char *needless = krc_config_needless(value, equals + 1);
-    if (strcmp(value, "enable.auto.commit") == 0) {
-        needless = "krc commits only when asked";
-        if (strcasecmp(equals + 1, "false") != 0)
-            return cmd_usage("%s does not apply to krc: %s", value, needless);
-    }
-    if (needless != NULL && cmd_is_listed("enable.auto.commit|enable.auto.offset.store", value))
-        source->config->against_commits = value;
-    if (needless != NULL)
+    const char *needless;
+    if (cmd_judge_property(source->config, &source->auto_commit, value, equals + 1, &needless) !=
+        CMD_DONE)
+        return CMD_USAGE;
+    if (needless != NULL && *needless != '\0')
         cmd_say("%s %s is not needed: %s", typed, value, needless);
     int status = needless != NULL ? CMD_DONE : cmd_configure(source->config, value, equals + 1);
     if (status == CMD_DONE)

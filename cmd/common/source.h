@@ -8,6 +8,7 @@
 
 #include "cmd/common/account.h"
 #include "cmd/common/flags.h"
+#include "cmd/common/foreign.h"
 #include "cmd/common/offset_spec.h"
 #include "cmd/common/selection.h"
 
@@ -30,6 +31,7 @@ struct cmd_source {
     bool may_be_empty; /* accept a cluster without topics */
     /* The command reads only log directories, and refuses a cluster. */
     bool only_folders;
+    enum cmd_auto_commit auto_commit;
     struct cmd_messages messages;
 };
 

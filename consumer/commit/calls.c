@@ -1,21 +1,6 @@
 /* Implements krc_commit and krc_commit_async, which commit the acknowledged offsets. */
 #include "consumer/commit/private.h"
 
-int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
-{
-    struct krc_commit_job *job;
-    KRC_TRY(krc_commit_job_new(handle, scope, NULL, NULL, &job, error));
-    return krc_commit_job_run(handle, job, error);
-}
-
-int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
-                     krc_error *error)
-{
-    struct krc_commit_job *job;
-    KRC_TRY(krc_commit_job_new(handle, scope, done, arg, &job, error));
-    return krc_commit_job_begin(handle, job, error);
-}
-
 /*
  * Commits all partitions.  If a seek's target cannot be found, the other partitions are still
  * committed, except in an attached database, where a failed commit must change nothing.
@@ -38,6 +23,7 @@ int krc_commit(krc *handle, krc_error *error)
     KRC_TIME_CALL(handle->client);
     krc_error why = {0};
     krc_batches_take_back(handle);
+    krc_watch_asked_commit(handle);
     return krc_return(commit_all(handle, &why), &why, error);
 }
 
@@ -94,6 +80,7 @@ int krc_commit_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *
     krc_error why = {0};
     KRC_TRY(krc_reader_acknowledge(handle, KRC_WITH_LAST_RECORD, error));
     krc_batches_take_back(handle);
+    krc_watch_asked_commit(handle);
     krc_wake_embedded(handle);
     return krc_return(request_commit(handle, done, arg, &why), &why, error);
 }

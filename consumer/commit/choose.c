@@ -66,11 +66,12 @@ bool krc_assigned_is_gone(const struct krc_assigned_partition *assigned)
 int krc_commit_job_add(struct krc_commit_job *job, struct krc_chosen_offset offset,
                        krc_error *error)
 {
-    const struct krc_assigned_partition *a = offset.assigned;
+    struct krc_assigned_partition *a = offset.assigned;
     KRC_ASSERT(job->state == KRC_JOB_CHOOSING && offset.mark.offset >= 0);
     if (a != NULL) {
         if (a->krc->store == NULL && a->topic != NULL && krc_assigned_is_gone(a))
             return KRC_OK;
+        a->was_committed = true;
         offset.topic = a->topic;
         offset.partition = a->place.partition;
         offset.topic_id = a->place.topic_id;

@@ -121,6 +121,10 @@ int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn 
  * except in the application's event loop or database transaction. */
 void krc_copy_to_group(krc *handle);
 
+/* At the end of a run that commits to a group without joining it, sends the offsets of the partitions
+ * that it has not committed back to the group.  It waits only briefly, and ignores failures. */
+void krc_renew_idle_offsets(krc *handle);
+
 /* ---- Timed commits, and warnings about unfinished work --------------------------------------- */
 
 #define KRC_NOTHING_FINISHED                                                                     \
@@ -145,7 +149,7 @@ void krc_commits_set_automatic(krc *handle, bool is_automatic);
 void krc_commit_timer_catch_up(krc *handle);
 void krc_commit_between_polls(krc *handle);
 
-/* Warns, once, if enable.auto.commit has had nothing to commit because nothing was finished. */
+/* Warns, once, if commits have had nothing to store because nothing was finished. */
 void krc_note_unfinished(krc *handle);
 
 /* Warns if the application has finished a batch after one that it has only released. */

@@ -154,19 +154,18 @@ int krc_send_begin(krc *handle, struct krc_commit_job *job)
 
 /* ---- Checking ------------------------------------------------------------------------------- */
 
-/*
- * Returns whether all checks have ended.  A check that would need a retry, such as for an offset in
- * an open transaction, counts as failed, unless the coordinator has only moved or is loading.
- */
+bool krc_check_is_over(const struct krc_partition_query *query)
+{
+    bool is_refused = query->last_error != 0 && !krc_coordinator_moved(query->last_error) &&
+                      query->last_error != KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
+    return query->state == KRC_QUERY_IDLE || query->state == KRC_QUERY_DONE || is_refused;
+}
+
 static bool is_checked(const struct krc_commit_job *job)
 {
-    for (size_t i = 0; i < job->count; i++) {
-        const struct krc_partition_query *q = &job->send->checks[i];
-        bool is_refused = q->last_error != 0 && !krc_coordinator_moved(q->last_error) &&
-                          q->last_error != KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
-        if (q->state != KRC_QUERY_IDLE && q->state != KRC_QUERY_DONE && !is_refused)
+    for (size_t i = 0; i < job->count; i++)
+        if (!krc_check_is_over(&job->send->checks[i]))
             return false;
-    }
     return true;
 }
 

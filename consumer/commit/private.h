@@ -7,9 +7,11 @@
  *     store.c             the writer of the offset store, in the caller's thread or in a worker
  *     group.c             the sender to the group
  *     mirror.c            which of the store's offsets the group lacks, for commit.to.group
+ *     renew.c             sends the offsets of idle partitions back, so that they do not expire
  *     run.c               drives the machine: begins, awaits, ends and reports commits
+ *     timer.c             timed commits of finished work, and warnings about a lack of commits
  *     calls.c, exactly.c  krc_commit and krc_commit_async; the same for named offsets
- *     timer.c, staged.c   timed commits of finished work, and of staged offsets
+ *     staged.c            timed commits of staged offsets
  *     offset.c            krc_set_commit_offset
  */
 #ifndef KRC_CONSUMER_COMMIT_PRIVATE_H
@@ -95,6 +97,11 @@ bool krc_write_is_over(const struct krc_commit_job *job);
 int krc_write_end(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
 void krc_write_free(struct krc_commit_job *job);
 
+/* Returns whether a query for a group's offset has ended.  A query that would need a retry, such as for
+ * an offset in an open transaction, counts as failed, unless the coordinator has only moved or is
+ * loading. */
+bool krc_check_is_over(const struct krc_partition_query *query);
+
 int krc_send_begin(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
 /* Returns 0 while a response is awaited.  Otherwise it records the result in the partitions, and
  * returns 1 or an error. */
@@ -136,5 +143,10 @@ int krc_commit_job_run(krc *handle, struct krc_commit_job *job, krc_error *error
 int krc_commit_job_begin(krc *handle, struct krc_commit_job *job, krc_error *error) KRC_MUST_USE;
 void krc_commit_job_defer(krc *handle, struct krc_commit_job *job);
 void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
+
+/* ---- timer.c -------------------------------------------------------------------------------- */
+
+/* Records that the application asks for a commit, which is in vain if it never finishes a record. */
+void krc_watch_asked_commit(krc *handle);
 
 #endif

@@ -24,20 +24,20 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job)
     free(job);
 }
 
-/* Adds the cure to KRC_E_FENCED if the application has taken too long for its last batch. */
+/* Adds the cure to KRC_E_FENCED if the application has taken too long for its last batch or flush. */
 static void explain_fence(const krc *handle, int rc, krc_error *error)
 {
     const struct krc_pace *pace = &handle->pace;
     if (rc != KRC_E_FENCED || pace->handed.records == 0 || krc_member_of(handle) == NULL)
         return;
-    int64_t took_ms = krc_loop_now_ms() - pace->polled_ms;
+    bool blames_flush = krc_pace_is_flush_slow(pace, krc_allowed_pause_ms(handle));
+    int64_t took_ms = blames_flush ? pace->flush_ms : krc_loop_now_ms() - pace->polled_ms;
     bool is_late = took_ms >= handle->config->max_poll_interval_ms;
-    if (!is_late &&
-        (handle->client->keeper != NULL || took_ms < handle->config->session_timeout_ms))
+    if (took_ms < krc_allowed_pause_ms(handle))
         return;
     if (handle->reader.hooks != NULL)
-        (void)krc_fail(error, rc, KRC_REVOKED_FIRST ", because a record took %lld ms: %s",
-                       (long long)took_ms,
+        (void)krc_fail(error, rc, KRC_REVOKED_FIRST ", because a %s took %lld ms: %s",
+                       blames_flush ? "flush" : "record", (long long)took_ms,
                        is_late ? "raise max.poll.interval.ms" : "set heartbeat.thread=true");
     else
         (void)krc_fail(error, rc,
@@ -378,6 +378,7 @@ static void close_commits(krc *handle)
         krc_commit_job_drop(handle, m->queued);
     while (m->reporting != NULL)
         krc_commit_job_drop(handle, m->reporting);
+    krc_renew_idle_offsets(handle);
 }
 
 /* ---- New jobs ------------------------------------------------------------------------------- */
@@ -412,4 +413,19 @@ int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_f
     handle->commits.ops = &ops;
     *out = job;
     return KRC_OK;
+}
+
+int krc_commit_now(krc *handle, enum krc_commit_scope scope, krc_error *error)
+{
+    struct krc_commit_job *job;
+    KRC_TRY(krc_commit_job_new(handle, scope, NULL, NULL, &job, error));
+    return krc_commit_job_run(handle, job, error);
+}
+
+int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
+                     krc_error *error)
+{
+    struct krc_commit_job *job;
+    KRC_TRY(krc_commit_job_new(handle, scope, done, arg, &job, error));
+    return krc_commit_job_begin(handle, job, error);
 }

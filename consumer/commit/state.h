@@ -32,6 +32,8 @@ struct krc_commit_timer {
         KRC_FINISHING_KNOWN,
     } finishing;
     int64_t finishing_since_ms; /* when the timer first saw KRC_FINISHING_KNOWN, or 0 */
+    /* When the application first asked for a commit of batches that it had not finished, or 0. */
+    int64_t vain_commit_ms;
 };
 
 struct krc_commits {

@@ -7,7 +7,7 @@
 
 #include "consumer/commit/private.h"
 
-enum { WATCH_MS = 1000 };
+enum { WATCH_MS = 1000, VAIN_COMMITS_MS = 5000 };
 
 static bool has_unfinished(const krc *handle, bool only_released)
 {
@@ -19,11 +19,28 @@ static bool has_unfinished(const krc *handle, bool only_released)
 
 void krc_note_unfinished(krc *handle)
 {
-    if (!handle->config->auto_commit || handle->commits.timer.finishing == KRC_FINISHING_KNOWN ||
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    if ((!handle->config->auto_commit && timer->vain_commit_ms == 0) ||
+        timer->finishing == KRC_FINISHING_KNOWN || !has_unfinished(handle, false))
+        return;
+    timer->finishing = KRC_FINISHING_KNOWN;
+    if (handle->config->auto_commit)
+        krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
+    else
+        krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
+                      "a commit includes only finished records, and the program has finished none, "
+                      "so the next run gets them again: call commit(batch), or ack or done for "
+                      "each batch (in C, krc_ack or krc_done)");
+}
+
+void krc_watch_asked_commit(krc *handle)
+{
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    if (timer->finishing == KRC_FINISHING_KNOWN || timer->vain_commit_ms != 0 ||
         !has_unfinished(handle, false))
         return;
-    handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
-    krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
+    krc_commit_timer_start(handle);
+    timer->vain_commit_ms = krc_loop_now_ms();
 }
 
 /*
@@ -73,16 +90,58 @@ static size_t count_uncommitted(const krc *handle)
     return count;
 }
 
-/* A member that has asked for its group metadata commits through a transactional producer. */
+static bool has_resumed_reading(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        if (a->resumes && a->work.has_delivered)
+            return true;
+    return false;
+}
+
+/* Returns the warning for an application that has never committed, or NULL if it need not commit. */
+static const char *missing_commit(const krc *handle)
+{
+    if (handle->is_attached)
+        return has_resumed_reading(handle)
+                   ? "the program has read records, but has never committed to its attached "
+                     "database, so the next run gets them again: call krc_commit in each "
+                     "transaction"
+                   : NULL;
+    if (handle->member_id != NULL) /* it commits through a transactional producer */
+        return NULL;
+    if (handle->reader.hooks != NULL)
+        return handle->reader.is_manual_by_file && has_resumed_reading(handle)
+                   ? "the program has never committed, and krc_read does not, because config.file "
+                     "has enable.auto.commit=false; the next run gets the same records again: call "
+                     "krc_commit, or set that property to true in code"
+                   : NULL;
+    return krc_is_in_group(handle) && count_uncommitted(handle) > 0
+               ? "this member has finished records, but has never committed, so its group will get "
+                 "them again: set enable.auto.commit=true and leave the group at the end, or "
+                 "commit "
+                 "regularly (in C, krc_leave and krc_commit)"
+               : NULL;
+}
+
 static void note_no_commit(krc *handle)
 {
-    if (!handle->config->auto_commit && handle->commits.ops == NULL && krc_is_in_group(handle) &&
-        handle->member_id == NULL && !krc_is_staging(handle) && handle->reader.hooks == NULL &&
-        count_uncommitted(handle) > 0)
-        krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
-                      "this member has finished records, but has never committed, so its group "
-                      "will get them again: set enable.auto.commit=true and leave the group at the "
-                      "end, or commit regularly (in C, krc_leave and krc_commit)");
+    if (handle->config->auto_commit || handle->commits.ops != NULL || krc_is_staging(handle))
+        return;
+    const char *text = missing_commit(handle);
+    if (text != NULL)
+        krc_note_slip(handle, KRC_SLIP_NO_COMMIT, "%s", text);
+}
+
+/* Like watch_finishing, for the application's own commits.  Returns whether to check again later. */
+static bool watch_vain_commits(krc *handle, int64_t now_ms)
+{
+    const struct krc_commit_timer *timer = &handle->commits.timer;
+    if (timer->vain_commit_ms == 0 || timer->finishing == KRC_FINISHING_KNOWN)
+        return false;
+    int64_t patience_ms = krc_sooner(VAIN_COMMITS_MS, handle->config->max_poll_interval_ms);
+    if (now_ms - timer->vain_commit_ms >= patience_ms && has_unfinished(handle, true))
+        krc_note_unfinished(handle);
+    return true;
 }
 
 /* krc_read holds batches only as it should, so it needs no warnings. */
@@ -91,6 +150,7 @@ static void watch(krc *handle, int64_t now_ms)
     struct krc_commit_timer *timer = &handle->commits.timer;
     timer->watch_ms = now_ms + WATCH_MS;
     timer->is_watching = handle->reader.hooks == NULL && krc_watch_holds(handle, now_ms);
+    timer->is_watching |= watch_vain_commits(handle, now_ms);
     if (timer->finishing != KRC_FINISHING_KNOWN)
         return;
     if (timer->finishing_since_ms == 0)
@@ -151,6 +211,12 @@ void krc_commit_between_polls(krc *handle)
     krc_commits_advance(handle);
 }
 
+static bool is_expected_to_commit(const krc *handle)
+{
+    return handle->config->auto_commit || krc_is_in_group(handle) || handle->is_attached ||
+           handle->commits.timer.vain_commit_ms != 0;
+}
+
 /*
  * Warns about finished but uncommitted work when the consumer closes.  With enable.auto.commit, an
  * application may expect krc_close to commit.
@@ -158,7 +224,10 @@ void krc_commit_between_polls(krc *handle)
 static void warn_of_dropped(krc *handle)
 {
     char text[200];
-    if (!handle->config->auto_commit && !krc_is_in_group(handle))
+    const struct krc_reader_hooks *reader = handle->reader.hooks;
+    if (reader != NULL)
+        reader->after_commits(handle);
+    else if (!is_expected_to_commit(handle))
         return;
     krc_batches_take_back(handle);
     note_no_commit(handle);
@@ -168,10 +237,16 @@ static void warn_of_dropped(krc *handle)
              "closing commits nothing, so finished work of %zu partition%s will be delivered "
              "again: %s first",
              count, count == 1 ? "" : "s",
-             handle->reader.hooks != NULL && krc_is_in_group(handle) ? "call krc_leave"
-                                                                     : "commit or leave the group");
+             reader != NULL ? "call krc_leave" : "commit or leave the group");
     if (count > 0)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", text);
+}
+
+static void close_timer(krc *handle)
+{
+    warn_of_dropped(handle);
+    if (handle->config->auto_commit) /* even a run without new records counts as committing */
+        krc_renew_idle_offsets(handle);
 }
 
 void krc_commit_timer_start(krc *handle)
@@ -182,7 +257,7 @@ void krc_commit_timer_start(krc *handle)
     handle->commits.timer = (struct krc_commit_timer){
         .tick = tick,
         .commit = commit_finished,
-        .close = warn_of_dropped,
+        .close = close_timer,
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};
     krc_wake_embedded(handle);

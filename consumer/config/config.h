@@ -5,7 +5,7 @@
  *   values.c      reads their values
  *   settings.c    sets, copies and merges them
  *   aliases.c     their other names, such as librdkafka's
- *   file.c        Java properties files
+ *   file.c        Java properties files; load.c applies them
  *   foreign.c     properties of Kafka's clients that krc does not have
  *   servers.c     lists of brokers
  *   security.c    settings of TLS and SASL, with their secrets; jaas.c reads sasl.jaas.config
@@ -71,6 +71,9 @@ struct krc_config {
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
+    /* krc_config_load has ignored a file's enable.auto.commit=false. */
+    bool ignores_manual_commits;
+    bool expects_stored_offsets;  /* enable.auto.offset.store is true */
     int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
     int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
     int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
@@ -231,6 +234,10 @@ int krc_config_merge(krc_config *config, const krc_config *other, krc_error *err
 int krc_resolve_references(const char *value, struct krc_buffer *out,
                            krc_error *error) KRC_MUST_USE;
 
+/* Like krc_config_set, but it does not load the file that "config.file" names. */
+int krc_config_assign(krc_config *config, const char *name, const char *value,
+                      krc_error *error) KRC_MUST_USE;
+
 /* Sets a property.  If `*config` is NULL, creates the configuration first. */
 int krc_config_set_in(krc_config **config, const char *name, const char *value,
                       krc_error *error) KRC_MUST_USE;
@@ -250,6 +257,9 @@ struct krc_foreign {
 };
 /* Looks up a property of other Kafka clients.  Returns NULL if the name is unknown. */
 const struct krc_foreign *krc_find_foreign(const char *name);
+
+/* Returns whether Java's or librdkafka's producer has this property, and their consumers do not. */
+bool krc_is_for_producers(const char *name);
 
 /* The error for a property that krc does not have: KRC_E_INVALID, or KRC_E_UNSUPPORTED if it must
  * not be ignored. */

@@ -20,6 +20,20 @@ static const char harmless[] =
     " ssl.engine.id statistics.interval.ms"
     " topic.metadata.propagation.max.ms topic.metadata.refresh.fast. topic.metadata.refresh.sparse";
 
+/* The properties of Java's and librdkafka's producers.  No name is a prefix, which would also match
+ * a misspelling. */
+static const char producers[] =
+    "acks batch.num.messages batch.size buffer.memory compression.codec compression.gzip.level"
+    " compression.level compression.lz4.level compression.type compression.zstd.level"
+    " delivery.report.only.error delivery.timeout.ms enable.gapless.guarantee enable.idempotence"
+    " key.serializer linger.ms max.block.ms max.request.size message.send.max.retries"
+    " message.timeout.ms metadata.max.idle.ms partitioner partitioner.adaptive.partitioning.enable"
+    " partitioner.availability.timeout.ms partitioner.class partitioner.ignore.keys"
+    " partitioner.rack.aware produce.offset.report queue.buffering.backpressure.threshold"
+    " queue.buffering.max.kbytes queue.buffering.max.messages queue.buffering.max.ms"
+    " queuing.strategy request.required.acks retries sticky.partitioning.linger.ms"
+    " transaction.timeout.ms transaction.two.phase.commit.enable transactional.id value.serializer";
+
 /* ConsumerConfig, ProducerConfig, AdminClientConfig and what they share, up to Kafka 4.3; and
  * common properties of deserializers. */
 static const struct krc_foreign foreign[] = {
@@ -38,12 +52,10 @@ static const struct krc_foreign foreign[] = {
     {"internal.leave.group.on.close internal.throw.on.fetch.stable.offset.unsupported",
      "it is internal to Kafka's clients", true},
     {"share.acknowledgement.mode share.acquire.mode", "krc joins no share groups", true},
-    {"acks batch.size buffer.memory compression. delivery.timeout.ms enable.idempotence"
-     " key.serializer linger.ms partitioner. transaction. transactional.id value.serializer"
-     " max.block.ms max.request.size metadata.max.idle.ms",
-     "it is only for producers", true},
     {"bootstrap.controllers", "records are read from brokers", true},
     {"retries", "krc retries until a timeout expires, mainly default.api.timeout.ms", true},
+    {producers, "it is only for producers", true},
+    {"compression. partitioner. transaction.", "it is only for producers", true},
     {"bootstrap.resolve.timeout.ms", "default.api.timeout.ms limits it", true},
     {"auto.include.jmx.reporter enable.metrics.push metric.reporters metrics.context."
      " metrics.num.samples metrics.recording.level metrics.sample.window.ms",
@@ -92,6 +104,7 @@ static const char needless[] =
     "check.crcs\0"
     "debug\0"
     "enable.auto.offset.store=false\0"
+    "enable.auto.offset.store=true\0"
     "enable.metrics.push\0"
     "enable.partition.eof\0"
     "enable.sasl.oauthbearer.unsecure.jwt=false\0"
@@ -128,8 +141,9 @@ static bool is_needless(const char *name, const char *value)
 const char *krc_config_needless(const char *name, const char *value)
 {
     const struct krc_foreign *known = krc_find_foreign(name);
-    if (known != NULL && (known->names == harmless || *value == '\0' ||
-                          is_needless(krc_without_registry(name), krc_alias_flag(value))))
+    if (known != NULL &&
+        (known->names == harmless || *value == '\0' || krc_is_for_producers(name) ||
+         is_needless(krc_without_registry(name), krc_alias_flag(value))))
         return known->why;
     return NULL;
 }
@@ -150,6 +164,11 @@ static bool has_name(const struct krc_foreign *group, const char *name)
         if (strncmp(at, name, len) == 0 && (name[len] == '\0') != (at[len - 1] == '.'))
             return true;
     return false;
+}
+
+bool krc_is_for_producers(const char *name)
+{
+    return has_name(&(struct krc_foreign){.names = producers}, name);
 }
 
 /* Checks krc's own properties first, because some begin like foreign ones. */
@@ -234,7 +253,7 @@ bool krc_is_near_miss(const char *name)
     struct krc_nearest nearest = find_nearest(tidied);
     snprintf(meant, sizeof meant, "%.*s", (int)nearest.len, nearest.name);
     const struct krc_foreign *other = krc_find_foreign(meant);
-    if (other != NULL && other->ignorable)
+    if ((other != NULL && other->ignorable) || strcmp(meant, "config.file") == 0)
         return false;
     if (strchr(tidied, '.') == NULL)
         return *meant != '\0' && lacks_only_dots(tidied, meant);

@@ -1,5 +1,6 @@
 /*
- * Loads a properties file into a configuration.
+ * Loads a properties file into a configuration, for krc_config_load and for the property
+ * "config.file".  Because of that property, krc_config_set is in this file, too.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +15,10 @@
 struct listener {
     krc_ignored_fn *ignored;
     void *arg;
-    bool saw_secret;     /* the properties file itself contains a secret */
-    bool follows_secret; /* the line before this one had a secret */
+    bool obeys_manual_commits; /* enable.auto.commit=false is applied */
+    bool wants_manual_commits; /* the file's last enable.auto.commit is false */
+    bool saw_secret;           /* the properties file itself contains a secret */
+    bool follows_secret;       /* the line before this one had a secret */
 };
 
 static bool is_elsewhere(const char *value)
@@ -39,7 +42,7 @@ static int set_value(krc_config *config, const char *name, const char *value,
     struct krc_buffer resolved = {0};
     int rc = krc_resolve_references(value, &resolved, error);
     if (rc >= 0)
-        rc = krc_config_set(config, name, (const char *)resolved.data, error);
+        rc = krc_config_assign(config, name, (const char *)resolved.data, error);
     const char *shown = rc < 0 ? NULL : krc_config_get(config, name);
     listener->follows_secret = shown != NULL && strcmp(shown, "[hidden]") == 0 &&
                                !is_elsewhere(value) && strstr(name, "ssl.key.location") == NULL &&
@@ -50,13 +53,13 @@ static int set_value(krc_config *config, const char *name, const char *value,
 }
 
 /*
- * Returns whether a line must be applied or refused, rather than ignored.  enable.auto.commit is
- * always ignored: a file that is shared with other clients must not make a program commit before it
- * has flushed its output.
+ * Returns whether a line must be applied or refused, rather than ignored.  A file cannot turn on
+ * enable.auto.commit: if it is shared with other clients, it must not make a program commit before
+ * it has flushed its output.
  */
 static bool matters(const char *name, const char *value)
 {
-    if (strcmp(name, "enable.auto.commit") == 0)
+    if (strcmp(name, "enable.auto.commit") == 0 || strcmp(name, "config.file") == 0)
         return false;
     name = krc_without_registry(name);
     const struct krc_foreign *foreign = krc_find_foreign(name);
@@ -65,11 +68,21 @@ static bool matters(const char *name, const char *value)
     return krc_config_has(name) || krc_is_near_miss(name);
 }
 
+/* Also accepts text after the word, such as a comment, which a properties file does not cut off. */
+static bool is_false(const char *value)
+{
+    struct krc_buffer resolved = {0};
+    bool result = krc_resolve_references(value, &resolved, NULL) >= 0 &&
+                  strncasecmp(krc_alias_flag((const char *)resolved.data), "false", 5) == 0;
+    krc_buffer_wipe(&resolved);
+    return result;
+}
+
 static void note_if_against_commits(krc_config *config, const char *name, const char *value)
 {
     static const char *const names[] = {"enable.auto.commit", "enable.auto.offset.store"};
     for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(name, names[i]) == 0 && strncasecmp(value, "false", strlen("false")) == 0)
+        if (strcmp(name, names[i]) == 0 && is_false(value))
             config->against_commits = names[i];
 }
 
@@ -85,6 +98,11 @@ static int set_line(krc_config *config, const char *name, const char *value,
         return refuse_name(error);
     listener->follows_secret = false;
     note_if_against_commits(config, name, value);
+    if (strcmp(name, "enable.auto.commit") == 0) {
+        listener->wants_manual_commits = is_false(value);
+        if (listener->wants_manual_commits && listener->obeys_manual_commits)
+            return KRC_OK;
+    }
     /* An unusual name is not quoted, because it may be part of a secret. */
     listener->ignored(listener->arg, is_plain ? name : "(an unusual name)");
     return KRC_OK;
@@ -144,13 +162,9 @@ static void note_at_open(void *config, const char *name)
     krc_config_ignore(config, name);
 }
 
-static int load(krc_config *config, const char *path, krc_ignored_fn *ignored, void *arg,
-                krc_error *error)
+static int load(krc_config *config, const char *path, struct listener listener, krc_error *error)
 {
     struct krc_buffer text = {0};
-    struct listener listener = {.ignored = ignored, .arg = arg};
-    if (ignored == NULL)
-        listener = (struct listener){.ignored = note_at_open, .arg = config};
     krc_config *loaded = krc_config_new();
     int rc =
         loaded == NULL ? krc_fail_nomem(error, sizeof *loaded) : krc_read_text(path, &text, error);
@@ -161,8 +175,12 @@ static int load(krc_config *config, const char *path, krc_ignored_fn *ignored, v
                        &listener, error);
     if (rc >= 0 && listener.saw_secret)
         rc = note_exposed(config, path, error);
+    if (rc >= 0 && listener.wants_manual_commits && listener.obeys_manual_commits)
+        rc = krc_config_assign(loaded, "enable.auto.commit", "false", error);
     if (rc >= 0)
         rc = krc_config_merge(config, loaded, error);
+    if (rc >= 0 && listener.wants_manual_commits && !listener.obeys_manual_commits)
+        config->ignores_manual_commits = true;
     if (rc >= 0 && loaded->against_commits != NULL)
         config->against_commits = loaded->against_commits;
     krc_config_free(loaded);
@@ -174,5 +192,23 @@ int krc_config_load(krc_config *config, const char *path, krc_ignored_fn *ignore
                     krc_error *error)
 {
     krc_error why = {0};
-    return krc_return(load(config, path, ignored, arg, &why), &why, error);
+    struct listener listener = {.ignored = ignored, .arg = arg};
+    if (ignored == NULL)
+        listener = (struct listener){.ignored = note_at_open, .arg = config};
+    return krc_return(load(config, path, listener, &why), &why, error);
+}
+
+static int set_property(krc_config *config, const char *name, const char *value, krc_error *error)
+{
+    struct listener listener = {
+        .ignored = note_at_open, .arg = config, .obeys_manual_commits = true};
+    if (strcmp(name, "config.file") == 0 && *value != '\0')
+        KRC_TRY(load(config, value, listener, error));
+    return krc_config_assign(config, name, value, error);
+}
+
+int krc_config_set(krc_config *config, const char *name, const char *value, krc_error *error)
+{
+    krc_error why = {0};
+    return krc_return(set_property(config, name, value, &why), &why, error);
 }

@@ -83,7 +83,7 @@ enum {
         "outside the archive."), \
     P_MS(P_COMMITS, "auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
         "The time between automatic commits."), \
-    P_PARSED(P_ESSENTIAL(3), "auto.offset.reset", \
+    P_PARSED(P_ESSENTIAL(4), "auto.offset.reset", \
         "nearest, earliest, latest, none, error, by_duration:DURATION", "nearest", \
         krc_value_reset, \
         "Where to start if there is no committed offset, or if the offset is out of range. " \
@@ -96,7 +96,7 @@ enum {
     P_SECRET(P_REGISTRY, "basic.auth.user.info", "USER:PASSWORD", \
         "The user name and password for the schema registry. It is a secret, like " \
         "sasl.password."), \
-    P_NUMBER(P_ESSENTIAL(6), "batch.merge.records", "records", "0", krc_value_number, \
+    P_NUMBER(P_ESSENTIAL(7), "batch.merge.records", "records", "0", krc_value_number, \
         merge_records, 0, INT32_MAX, \
         "Makes a poll merge the batches that are already fetched for a partition, up to this " \
         "many records or about 1 MB. Set it if you commit or do other work per batch. A poll " \
@@ -145,7 +145,7 @@ enum {
         "With either value, krc tries every address of a host name. It does not replace " \
         "bootstrap servers with their canonical names, and says so in a note if you ask for " \
         "that."), \
-    P_TEXT(P_ESSENTIAL(8), "client.id", "text", "krc", client_id, P_WIRE_TEXT, \
+    P_TEXT(P_ESSENTIAL(9), "client.id", "text", "krc", client_id, P_WIRE_TEXT, \
         "The client's name in the brokers' logs, metrics and quotas."), \
     P_TEXT(P_FETCHING, "client.rack", "text", "", client_rack, P_WIRE_TEXT, \
         "The rack of this client, as in the brokers' broker.rack. If the brokers have a " \
@@ -183,6 +183,10 @@ enum {
         "Copies each commit from an offset store to the consumer group in the cluster, so that " \
         "monitoring tools can see the lag. Without an offset store, krc commits to group.id " \
         "anyway."), \
+    P_KEPT(P_ESSENTIAL(2), "config.file", "path", "", \
+        "A properties file to load, such as the one that Kafka's tools take. All other " \
+        "properties override the file. Inside a file, this property is ignored, and the " \
+        "command takes -F instead."), \
     P_MS(P_NETWORK, "connections.max.idle.ms", "540000", idle_close_ms, -1, INT64_MAX, \
         "krc closes a connection that has been idle for this long, but for at least a second. " \
         "With -1, idle connections stay open."), \
@@ -216,11 +220,12 @@ enum {
     P_MS(P_NETWORK, "default.api.timeout.ms", "60000", api_timeout_ms, 0, INT32_MAX, \
         "The timeout of a consumer's call that queries the cluster, including all its requests " \
         "and retries. The command, replays and admin calls wait this long per response."), \
-    P_FLAG(P_ESSENTIAL(4), "enable.auto.commit", "false", auto_commit, \
+    P_FLAG(P_ESSENTIAL(5), "enable.auto.commit", "false", auto_commit, \
         "Makes polls commit the records that you have acknowledged, every " \
         "auto.commit.interval.ms. Records that were only delivered are never committed. " \
-        "krc_read commits automatically unless you set this property to false explicitly. In a " \
-        "properties file, it is ignored."), \
+        "krc_read commits automatically unless you set this property to false explicitly. The " \
+        "value false also applies in the file of config.file. Otherwise, the property is ignored " \
+        "in files."), \
     P_FLAG(P_READING, "exclude.internal.topics", "true", exclude_internal_topics, \
         "Keeps patterns from matching internal topics such as __consumer_offsets. You can " \
         "still read such a topic by its full name."), \
@@ -244,7 +249,7 @@ enum {
         "Tells krc that a garbage collector releases the batches. A rebalance then does not " \
         "wait for them, and a program without workers skips its newest batch when it seeks. " \
         "The Python package sets it."), \
-    P_TEXT(P_ESSENTIAL(2), "group.id", "text", "", group_id, P_WIRE_TEXT, \
+    P_TEXT(P_ESSENTIAL(3), "group.id", "text", "", group_id, P_WIRE_TEXT, \
         "The consumer group to join, or whose committed offsets to use. It also names the rows " \
         "in an offset store, where an empty value means \"default\"."), \
     P_KEPT(P_GROUPS, "group.instance.id", "text", "", \
@@ -269,14 +274,14 @@ enum {
         "the truststore in sasl.jaas.config."), \
     P_KEPT(P_OAUTH, "https.ca.pem", "PEM", "", \
         "Like ssl.truststore.certificates, for sasl.oauthbearer.token.endpoint.url."), \
-    P_CHOICE(P_ESSENTIAL(5), "isolation.level", "read_committed, read_uncommitted", \
+    P_CHOICE(P_ESSENTIAL(6), "isolation.level", "read_committed, read_uncommitted", \
         "read_committed", krc_value_choice, read_uncommitted, "read_committed read_uncommitted", \
         "With read_committed, krc leaves out aborted transactions and reads up to the last " \
         "stable offset. With read_uncommitted, it delivers all records up to the high " \
         "watermark."), \
     P_KEPT(P_REGISTRY, "key.subject.name.strategy", "class", "", \
         "Like value.subject.name.strategy, for keys."), \
-    P_PARSED(P_ESSENTIAL(13), "log.dirs", "paths, separated by commas", "", krc_value_log_dirs, \
+    P_PARSED(P_ESSENTIAL(14), "log.dirs", "paths, separated by commas", "", krc_value_log_dirs, \
         "Reads files instead of a cluster. Each path is a broker's log directory, one " \
         "TOPIC-PARTITION directory, one .log file, or an archive of segments or JSON lines. An " \
         "archive may also be at s3://BUCKET/PREFIX."), \
@@ -294,7 +299,7 @@ enum {
         "The size limit per partition in a fetch response, which a single batch may exceed. If " \
         "you do not set it, krc raises it while the latency is high or the broker reads from " \
         "tiered storage."), \
-    P_MS(P_ESSENTIAL(7), "max.poll.interval.ms", "300000", max_poll_interval_ms, 1, INT32_MAX, \
+    P_MS(P_ESSENTIAL(8), "max.poll.interval.ms", "300000", max_poll_interval_ms, 1, INT32_MAX, \
         "A member that does not poll for this long leaves its group until it polls again. It " \
         "is also how long a rebalance waits for the member to give up its partitions."), \
     P_NUMBER(P_READING, "max.poll.records", "records", "2147483647", krc_value_number, \
@@ -433,7 +438,7 @@ enum {
     P_MS(P_OAUTH, "sasl.login.retry.backoff.ms", "100", login_backoff_ms, 0, INT64_MAX, \
         "The initial delay before a failed token request is retried. It doubles with each " \
         "failure."), \
-    P_CHOICE(P_ESSENTIAL(10), "sasl.mechanism", KRC_SASL_NAMES(", "), "", krc_value_choice, \
+    P_CHOICE(P_ESSENTIAL(11), "sasl.mechanism", KRC_SASL_NAMES(", "), "", krc_value_choice, \
         sasl_mechanism, " " KRC_SASL_NAMES(" "), \
         "The SASL mechanism for authentication. It is required with SASL, except that " \
         "sasl.kerberos.* and Krb5LoginModule imply GSSAPI."), \
@@ -462,11 +467,11 @@ enum {
         "A server that issues tokens for a client id and secret (OAuth 2.0 client " \
         "credentials), or a file that contains a token. The file is read for each " \
         "authentication."), \
-    P_SECRET(P_ESSENTIAL(12), "sasl.password", "text", \
+    P_SECRET(P_ESSENTIAL(13), "sasl.password", "text", \
         "The password for PLAIN and SCRAM, as in librdkafka. Like every secret, it may be " \
         "given as env:NAME to read an environment variable, or as file:PATH to read a file " \
         "without its final newline."), \
-    P_KEPT(P_ESSENTIAL(11), "sasl.username", "text", "", \
+    P_KEPT(P_ESSENTIAL(12), "sasl.username", "text", "", \
         "The user name for PLAIN and SCRAM, as in librdkafka. It is the same as username in " \
         "sasl.jaas.config."), \
     P_MS(P_REGISTRY, "schema.registry.http.connect.timeout.ms", "0", registry_connect_ms, 0, \
@@ -494,7 +499,7 @@ enum {
     P_KEPT(P_REGISTRY, "schema.registry.url", "URLs, separated by commas", "", \
         "The servers of the schema registry (--registry). If it is not set, krc uses only the " \
         "schemas that it has saved earlier."), \
-    P_CHOICE(P_ESSENTIAL(9), "security.protocol", "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", \
+    P_CHOICE(P_ESSENTIAL(10), "security.protocol", "PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL", \
         "PLAINTEXT", krc_value_choice, security_protocol, \
         "PLAINTEXT SSL SASL_PLAINTEXT SASL_SSL", \
         "The protocol of the brokers' listener. SSL means TLS."), \

@@ -56,7 +56,11 @@ static int set_foreign(krc_config *config, const char *name, const char *value, 
 {
     if (krc_config_needless(name, value) == NULL)
         return krc_refuse_name(name, error);
-    krc_config_ignore(config, name);
+    bool is_storing = strcmp(name, "enable.auto.offset.store") == 0;
+    if (is_storing)
+        config->expects_stored_offsets = strcasecmp(krc_alias_flag(value), "true") == 0;
+    if (!is_storing || !config->expects_stored_offsets)
+        krc_config_ignore(config, name);
     return KRC_OK;
 }
 
@@ -105,13 +109,11 @@ static int set_for_registry(krc_config *config, const char *name, const char *va
     return rc < 0 ? krc_fail(error, rc, "after \"" KRC_REGISTRY "\": %s", why.message) : KRC_OK;
 }
 
-int krc_config_set(krc_config *config, const char *name, const char *value, krc_error *error)
+int krc_config_assign(krc_config *config, const char *name, const char *value, krc_error *error)
 {
-    krc_error why = {0};
     const char *own = krc_without_registry(name);
-    int rc = own == name ? set_by_name(config, name, value, &why)
-                         : set_for_registry(config, own, value, &why);
-    return krc_return(rc, &why, error);
+    return own == name ? set_by_name(config, name, value, error)
+                       : set_for_registry(config, own, value, error);
 }
 
 /* Returns whether a property's value is a secret, which includes a URL with a password. */
@@ -287,6 +289,8 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->note = config->note;
     copy->note_arg = config->note_arg;
     memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
+    copy->ignores_manual_commits = config->ignores_manual_commits;
+    copy->expects_stored_offsets = config->expects_stored_offsets;
     copy->logger = config->logger;
     copy->tracer = config->tracer;
     copy->trace_client = config->trace_client;

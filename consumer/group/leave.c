@@ -69,6 +69,20 @@ static int check_leave(const krc *handle, krc_error *error)
 
 /* ---- Waiting -------------------------------------------------------------------------------- */
 
+static bool has_something_to_commit(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
+            return true;
+    return krc_is_committing(handle);
+}
+
+/* If the coordinator does not respond, the member's session times out. */
+static void wait_briefly_until_left(krc *handle)
+{
+    (void)!krc_client_wait_left(handle->client, krc_loop_now_ms() + CLOSE_WAIT_MS, NULL);
+}
+
 static int commit_and_leave(krc *handle, krc_error *error)
 {
     KRC_TRY(check_leave(handle, error));
@@ -78,10 +92,15 @@ static int commit_and_leave(krc *handle, krc_error *error)
             "an embedded consumer cannot wait for broker responses: use krc_leave_async");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     krc_batches_take_back(handle);
+    bool is_idle_reader = handle->reader.hooks != NULL && !has_something_to_commit(handle);
     int committed = commit_last(handle, error);
     begin_to_leave(handle);
     if (has_left(handle))
         return committed;
+    if (is_idle_reader) {
+        wait_briefly_until_left(handle);
+        return committed;
+    }
     int left = krc_client_wait_left(handle->client, deadline_ms, committed < 0 ? NULL : error);
     return committed < 0 ? committed : left;
 }
@@ -89,10 +108,14 @@ static int commit_and_leave(krc *handle, krc_error *error)
 int krc_leave(krc *handle, krc_error *error)
 {
     KRC_HOLD(handle);
+    krc_error why = {0};
+    const struct krc_reader_hooks *reader = handle->reader.hooks;
+    if (reader != NULL && handle->config->auto_commit && krc_has_offsets(handle) &&
+        check_leave(handle, NULL) < 0)
+        return krc_return(reader->leave(handle, &why), &why, error);
     /* If the flush fails, so does the commit, but the member still leaves. */
     (void)krc_reader_acknowledge(handle, KRC_WITHOUT_LAST_RECORD, NULL);
     KRC_TIME_CALL(handle->client);
-    krc_error why = {0};
     return krc_return(commit_and_leave(handle, &why), &why, error);
 }
 
@@ -167,17 +190,13 @@ int krc_leave_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *e
 
 /* ---- In krc_close --------------------------------------------------------------------------- */
 
-/* Waits only briefly for the coordinator.  If it does not respond, the member's session times
- * out. */
 void krc_leave_on_close(krc *handle)
 {
-    struct krc_client *client = handle->client;
-    int64_t deadline_ms = krc_loop_now_ms() + CLOSE_WAIT_MS;
     begin_to_leave(handle);
     if (handle->is_embedded)
-        client->cluster.alarm_ms = deadline_ms;
+        handle->client->cluster.alarm_ms = krc_loop_now_ms() + CLOSE_WAIT_MS;
     else
-        (void)!krc_client_wait_left(client, deadline_ms, NULL);
+        wait_briefly_until_left(handle);
     free(handle->leaving);
     handle->leaving = NULL;
 }

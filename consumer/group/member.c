@@ -136,12 +136,16 @@ static int follow_changes(krc *handle, struct krc_membership *member, krc_error 
 
 /* ---- Slow applications ---------------------------------------------------------------------- */
 
-static int64_t allowed_ms(const krc *handle)
+static int explain_slow_flush(const krc *handle, krc_error *error)
 {
-    const krc_config *config = handle->config;
-    return handle->client->keeper != NULL
-               ? config->max_poll_interval_ms
-               : krc_sooner(config->max_poll_interval_ms, config->session_timeout_ms);
+    bool is_late = handle->pace.flush_ms >= handle->config->max_poll_interval_ms;
+    int rc = krc_fail(error, KRC_E_TIMEOUT,
+                      "the function of krc_set_flush takes %lld ms, so the member keeps losing its "
+                      "partitions and getting the same records again: %s",
+                      (long long)handle->pace.flush_ms,
+                      is_late ? "raise max.poll.interval.ms"
+                              : "set heartbeat.thread=true, or raise session.timeout.ms");
+    return krc_error_set_kind(is_late ? KRC_KIND_POLL_LATE : KRC_KIND_SESSION_EXPIRED, rc, error);
 }
 
 static int explain_slow_record(const krc *handle, krc_error *error)
@@ -163,11 +167,14 @@ static int keep_pace(krc *handle, const struct krc_membership *member, krc_error
 {
     struct krc_pace *pace = &handle->pace;
     char text[240];
-    krc_pace_poll(pace, member->link->now_ms, allowed_ms(handle), handle->config->max_poll_records);
+    int64_t allowed_ms = krc_allowed_pause_ms(handle);
+    krc_pace_poll(pace, member->link->now_ms, allowed_ms, handle->config->max_poll_records);
     if (pace->losses == member->losses || member->state == KRC_MEMBER_OUT)
         return KRC_OK;
     pace->losses = member->losses;
-    enum krc_pace_verdict verdict = krc_pace_lost(pace, member->link->now_ms, allowed_ms(handle));
+    enum krc_pace_verdict verdict = krc_pace_lost(pace, member->link->now_ms, allowed_ms);
+    if (verdict == KRC_PACE_HOPELESS_FLUSH)
+        return explain_slow_flush(handle, error);
     if (verdict != KRC_PACE_SHRUNK)
         return verdict == KRC_PACE_HOPELESS ? explain_slow_record(handle, error) : KRC_OK;
     snprintf(text, sizeof text,

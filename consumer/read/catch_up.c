@@ -1,5 +1,16 @@
-/* Decides when krc_read with KRC_CATCH_UP has reached the ends that it first saw. */
+/*
+ * Decides when krc_read with KRC_CATCH_UP has reached the ends that the partitions had when it began.
+ *
+ * Only a request that is sent after that beginning shows those ends.  For a partition that is opened
+ * later, that is any fetch.  The other partitions may have an old response, or a fetch that the broker
+ * has parked, so krc sends ListOffsets for them.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "consumer/read/private.h"
+
+/* ---- Which partitions count ------------------------------------------------------------------ */
 
 /*
  * A group may first give a new member nothing, while other members give partitions up or the coordinator
@@ -8,7 +19,7 @@
  */
 static bool has_assignment(krc *handle, struct krc_membership *member)
 {
-    int64_t *empty_since_ms = &handle->reader.empty_since_ms;
+    int64_t *empty_since_ms = &handle->reader.catching_up.empty_since_ms;
     bool is_stable = handle->joining == KRC_JOINED && member->state == KRC_MEMBER_STABLE &&
                      handle->followed_changes == member->changes && member->unresolved == 0;
     if (!is_stable || member->owned_count > 0) {
@@ -30,23 +41,95 @@ static bool knows_partitions(krc *handle)
            (handle->subscriptions == NULL || handle->assigner->is_complete(handle));
 }
 
-/* Also records the partition's end, if this is the first time that it is known. */
-static bool is_behind(struct krc_assigned_partition *assigned)
+/* ---- Their ends ------------------------------------------------------------------------------ */
+
+static bool is_open_in_cluster(const struct krc_assigned_partition *assigned)
+{
+    return assigned->state == KRC_ASSIGNED_OPEN && assigned->log == NULL;
+}
+
+/* What the newest response to a fetch has shown.  An offset is -1 if it is not known. */
+struct fetched_ends {
+    int64_t end, high_watermark;
+    bool is_reached;
+};
+
+static struct fetched_ends fetched_ends_of(const struct krc_assigned_partition *assigned)
 {
     const struct krc_tracker *tracker = &assigned->tracker;
     struct krc_log_offsets log;
-    if (assigned->state != KRC_ASSIGNED_OPEN || assigned->log != NULL)
-        return assigned->state != KRC_ASSIGNED_DONE && !assigned->paused;
     tracker->source->ops->log_offsets(tracker->source, &log);
+    int64_t position = krc_next_to_deliver(assigned);
     int64_t end =
         krc_reads_committed(tracker->source) ? log.last_stable_offset : log.high_watermark;
-    if (assigned->reading.first_end < 0)
-        assigned->reading.first_end = end;
-    int64_t first_end = assigned->reading.first_end, position = krc_next_to_deliver(assigned);
+    bool is_reached = position >= 0 && position == tracker->reported_end && position >= end;
+    return (struct fetched_ends){end, log.high_watermark, is_reached};
+}
+
+static void ask_for_end(struct krc_assigned_partition *assigned)
+{
+    const krc *handle = assigned->krc;
+    int64_t seen_end = is_open_in_cluster(assigned) ? fetched_ends_of(assigned).end : 0;
+    *assigned->reading.end_query =
+        (struct krc_partition_query){.type = KRC_QUERY_OFFSET,
+                                     .topic = assigned->topic,
+                                     .partition = assigned->place.partition,
+                                     .timestamp = KRC_TIMESTAMP_LATEST,
+                                     .read_committed = !handle->config->read_uncommitted,
+                                     .position = krc_greatest(0, seen_end)};
+    krc_query_ask(&handle->client->cluster.queries, assigned->reading.end_query);
+}
+
+/* If the query has failed, the fetches must show the end after all. */
+static void take_end(struct krc_assigned_partition *assigned)
+{
+    struct krc_partition_reading *reading = &assigned->reading;
+    struct krc_partition_query *query = reading->end_query;
+    query->state = KRC_QUERY_IDLE;
+    if (query->rc >= 0) {
+        if (reading->first_end < 0 || query->offset < reading->first_end)
+            reading->first_end = query->offset;
+        return;
+    }
+    krc_error why;
+    char text[440];
+    (void)krc_query_explain(query, &why);
+    snprintf(text, sizeof text, "catching up may miss the newest records: %.380s", why.message);
+    krc_note_kind(assigned->krc, KRC_KIND_STALLED, "", text);
+    reading->end_query = NULL;
+}
+
+/* Fetches show a lower end than the query did.  Either they are old, or the log was truncated. */
+static void ask_again_later(struct krc_assigned_partition *assigned)
+{
+    const krc *handle = assigned->krc;
+    ask_for_end(assigned);
+    krc_query_put_off(assigned->reading.end_query, handle->client->cluster.link.now_ms +
+                                                       krc_config_backoff_max_ms(handle->config));
+}
+
+/* Also records the partition's end, if this is the first time that it is known. */
+static bool is_behind(struct krc_assigned_partition *assigned)
+{
+    struct krc_partition_reading *reading = &assigned->reading;
+    if (!is_open_in_cluster(assigned))
+        return assigned->state != KRC_ASSIGNED_DONE && !assigned->paused;
+    struct fetched_ends fetched = fetched_ends_of(assigned);
+    if (reading->end_query != NULL && reading->end_query->state == KRC_QUERY_DONE)
+        take_end(assigned);
+    if (reading->end_query == NULL && reading->first_end < 0)
+        reading->first_end = fetched.end;
     /* A position beyond the high watermark may still be reset, and the log may have been truncated. */
-    bool has_passed = first_end >= 0 && first_end <= position && position <= log.high_watermark;
-    bool is_at_end = position >= 0 && position == tracker->reported_end && position >= end;
-    return !has_passed && !is_at_end && !assigned->paused;
+    int64_t position = krc_next_to_deliver(assigned);
+    bool has_passed = reading->first_end >= 0 && reading->first_end <= position &&
+                      (position <= fetched.high_watermark || fetched.is_reached);
+    if (has_passed || assigned->paused)
+        return false;
+    if (reading->end_query == NULL)
+        return !fetched.is_reached;
+    if (fetched.is_reached && reading->end_query->state == KRC_QUERY_IDLE)
+        ask_again_later(assigned);
+    return true;
 }
 
 static bool is_any_behind(krc *handle)
@@ -57,17 +140,104 @@ static bool is_any_behind(krc *handle)
     return any;
 }
 
+/* ---- Brokers that do not respond ------------------------------------------------------------- */
+
+static bool awaits_end(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (is_open_in_cluster(a) && !a->paused && a->reading.end_query != NULL &&
+            a->reading.first_end < 0)
+            return true;
+    return false;
+}
+
+/* Returns whether the application has got all records that krc knows of. */
+static bool has_reached_fetched_ends(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->state != KRC_ASSIGNED_DONE && !a->paused &&
+            !(is_open_in_cluster(a) && fetched_ends_of(a).is_reached))
+            return false;
+    return handle->assigned_count > 0;
+}
+
+/*
+ * Returns whether to give up a wait for records.  A program that refreshes its data must be able to
+ * continue with the old data.  A program that is still loading has none, so it keeps waiting.
+ */
+static bool has_timed_out(krc *handle)
+{
+    struct krc_catching_up *c = &handle->reader.catching_up;
+    const struct krc_link *link = &handle->client->cluster.link;
+    if (link->now_ms < c->deadline_ms)
+        return false;
+    bool is_silent = c->deadline_ms != 0 && (link->answers == c->responses || awaits_end(handle));
+    c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
+    c->responses = link->answers;
+    return is_silent && (c->has_succeeded || has_reached_fetched_ends(handle));
+}
+
+/* ---- Beginning and ending -------------------------------------------------------------------- */
+
+static int ask_for_ends(krc *handle, krc_error *error)
+{
+    struct krc_catching_up *c = &handle->reader.catching_up;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        if (a->log != NULL || (a->state != KRC_ASSIGNED_OPEN && a->suspended == NULL))
+            continue;
+        if (c->queries == NULL &&
+            (c->queries = calloc(handle->assigned_count, sizeof *c->queries)) == NULL)
+            return krc_fail_nomem(error, handle->assigned_count * sizeof *c->queries);
+        a->reading.end_query = &c->queries[c->query_count++];
+        ask_for_end(a);
+    }
+    return KRC_OK;
+}
+
+int krc_begin_catching_up(krc *handle, krc_error *error)
+{
+    struct krc_catching_up *c = &handle->reader.catching_up;
+    c->deadline_ms = 0;
+    if (c->is_running)
+        return KRC_OK;
+    KRC_TRY(ask_for_ends(handle, error));
+    if (c->query_count > 0 && handle->subscriptions != NULL)
+        handle->assigner->refresh(handle); /* partitions may have been added */
+    c->is_running = true;
+    return KRC_OK;
+}
+
+void krc_end_catching_up(krc *handle)
+{
+    struct krc_catching_up *c = &handle->reader.catching_up;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        a->reading.first_end = -1;
+        a->reading.end_query = NULL;
+    }
+    while (c->query_count > 0)
+        krc_query_drop(&c->queries[--c->query_count]);
+    free(c->queries);
+    c->queries = NULL;
+    c->is_running = false;
+}
+
 bool krc_has_caught_up(krc *handle, const krc_batch *next)
 {
+    struct krc_catching_up *c = &handle->reader.catching_up;
     /* One partition that is behind settles the question, unless responses may have brought new ends. */
     int64_t loop_ms = handle->client != NULL ? handle->client->cluster.link.now_ms : 0;
-    if (next != NULL && loop_ms == handle->reader.examined_ms && is_behind(next->assigned))
+    if (next != NULL && loop_ms == c->examined_ms && is_behind(next->assigned))
         return false;
-    handle->reader.examined_ms = loop_ms;
+    c->examined_ms = loop_ms;
     bool are_known = knows_partitions(handle);
-    if (is_any_behind(handle) || !are_known)
-        return false;
-    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        a->reading.first_end = -1;
+    if (is_any_behind(handle) || !are_known) {
+        if (next != NULL || handle->client == NULL || !has_timed_out(handle))
+            return false;
+        krc_note_kind(handle, KRC_KIND_STALLED, "",
+                      "catching up ends, but newer records may exist: the brokers did not respond "
+                      "within default.api.timeout.ms");
+    }
+    krc_end_catching_up(handle);
+    c->has_succeeded = true;
     return true;
 }

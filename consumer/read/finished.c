@@ -1,6 +1,51 @@
 /* Tracks which records krc_read has finished, and acknowledges them after the application's flush. */
 #include "consumer/read/private.h"
 
+/* ---- Warnings ------------------------------------------------------------------------------- */
+
+void krc_note_overruled_file(krc *handle)
+{
+    krc_config *config = handle->config;
+    if (!config->ignores_manual_commits || !krc_commits_by_itself(handle) ||
+        !(handle->has_stored_start || krc_is_in_group(handle)) ||
+        krc_config_given(config, "enable.auto.commit") != NULL)
+        return;
+    config->ignores_manual_commits = false;
+    krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "",
+                  "krc_read commits by itself, although a properties file has "
+                  "enable.auto.commit=false, which krc_config_load ignores; a crash may skip "
+                  "records that the program has not saved: set the property in code, or load the "
+                  "file with the property config.file");
+}
+
+/* Returns whether krc_read has finished a record at or after `offset`.  Markers and gaps do not count,
+ * because a sound program may acknowledge the previous record only after it has got the next one. */
+static bool has_finished_record_from(const struct krc_assigned_partition *assigned, int64_t offset)
+{
+    const struct krc_record_reader *reader = &assigned->krc->reader;
+    const krc_batch *batch = assigned->reading.batch;
+    bool is_in_hand = batch != NULL && batch == reader->batch;
+    int64_t end = is_in_hand ? reader->offset : krc_next_to_deliver(assigned);
+    if (offset >= end)
+        return false;
+    if (assigned->reading.last_offset >= offset)
+        return true;
+    return is_in_hand && krc_count_records(batch, krc_greatest(offset, batch->item.from), end) > 0;
+}
+
+void krc_note_late_ack(const struct krc_assigned_partition *assigned, int64_t next_offset)
+{
+    struct krc_record_reader *reader = &assigned->krc->reader;
+    if (reader->flush != NULL || reader->noted_late_ack ||
+        !has_finished_record_from(assigned, next_offset))
+        return;
+    reader->noted_late_ack = true;
+    krc_note_kind(assigned->krc, KRC_KIND_LIKELY_BUG, "",
+                  "krc_ack cannot hold commits back, because krc_read finishes each record at its "
+                  "next call; a crash may skip records that are still queued: wait for your queue "
+                  "in the function of krc_set_flush, or use krc_poll");
+}
+
 /* ---- Acknowledging -------------------------------------------------------------------------- */
 
 /* Returns the offset below which the partition's records are finished, or -1 if that is no news. */
@@ -34,9 +79,11 @@ static void acknowledge_all(krc *handle)
 static void flush(krc *handle)
 {
     struct krc_record_reader *reader = &handle->reader;
+    int64_t began_ms = krc_loop_now_ms();
     krc_client_let_go(handle->client);
     reader->has_flush_failed = !reader->flush(reader->flush_arg);
     krc_client_hold(handle->client);
+    krc_pace_flushed(&handle->pace, krc_loop_now_ms() - began_ms);
     reader->needs_flush = reader->is_unfinished;
     if (!reader->has_flush_failed)
         return;
@@ -47,6 +94,7 @@ static void flush(krc *handle)
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
 {
     struct krc_record_reader *reader = &handle->reader;
+    krc_note_overruled_file(handle); /* for partitions that were assigned after the first call */
     if (last == KRC_WITH_LAST_RECORD)
         reader->is_unfinished = false;
     if (reader->flush != NULL && reader->needs_flush && !reader->has_flush_failed)
@@ -56,9 +104,10 @@ int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *
     return KRC_OK;
 }
 
-void krc_acknowledge_at_close(krc *handle)
+/* After a failed flush, krc_read has said already that the records will come again. */
+void krc_acknowledge_after_commits(krc *handle)
 {
-    if (handle->reader.flush == NULL)
+    if (!handle->reader.has_flush_failed)
         acknowledge_all(handle);
 }
 
@@ -86,7 +135,7 @@ void krc_drop_open_batch(struct krc_assigned_partition *assigned)
     if (assigned->reading.batch != NULL)
         krc_batch_detach(assigned->reading.batch);
     assigned->reading.batch = NULL;
-    assigned->reading.finished_to = -1;
+    assigned->reading.finished_to = assigned->reading.last_offset = -1;
 }
 
 /* A seek forgets the batches before it, so their finished records must be acknowledged now.  If the
@@ -121,10 +170,14 @@ static void release_finished(krc_batch *batch)
     krc_batch_release(batch);
 }
 
+/* A fetch is sent only if its largest possible response fits beside those that are held. */
 static bool is_memory_short(const krc *handle)
 {
-    const struct krc_link *link = handle->client != NULL ? &handle->client->cluster.link : NULL;
-    return link != NULL && (int64_t)link->frames->held > link->settings.buffered_max_bytes / 2;
+    if (handle->client == NULL)
+        return false;
+    const struct krc_link *link = &handle->client->cluster.link;
+    int64_t held = (int64_t)link->frames->held, limit = link->settings.buffered_max_bytes;
+    return held > limit / 2 || held + (int64_t)link->frames->expected > limit;
 }
 
 /* A batch keeps its whole response in memory, so paused batches could stop the other partitions. */

@@ -25,6 +25,8 @@ static inline bool krc_commits_by_itself(const krc *handle)
 
 /* These implement struct krc_reader_hooks. */
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error) KRC_MUST_USE;
+void krc_note_late_ack(const struct krc_assigned_partition *assigned, int64_t next_offset);
+void krc_acknowledge_after_commits(krc *handle);
 void krc_give_up_before_seek(struct krc_assigned_partition *assigned);
 
 /* Drops the partition's open batch, without finishing any more of it.  Its records stay valid. */
@@ -42,8 +44,8 @@ int krc_sort_out_batches(krc *handle, krc_batch **open, krc_error *error) KRC_MU
 /* Commits the finished records, and waits for the result. */
 int krc_commit_finished(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* Acknowledges the finished records unless they need a flush, so that krc_close can warn of them. */
-void krc_acknowledge_at_close(krc *handle);
+/* Warns, once, if krc_read commits although a file of krc_config_load has asked it not to. */
+void krc_note_overruled_file(krc *handle);
 
 /* ---- losses.c ------------------------------------------------------------------------------- */
 
@@ -64,8 +66,14 @@ void krc_free_losses(krc *handle);
 
 /* ---- catch_up.c ----------------------------------------------------------------------------- */
 
-/* Returns true once all partitions have caught up; the next call then looks for newer ends.  `next` is
- * the batch with the next record, or NULL if no record is ready. */
+/* Begins to catch up with the current ends, unless that is in progress.  Call it in each krc_read with
+ * KRC_CATCH_UP that polls. */
+int krc_begin_catching_up(krc *handle, krc_error *error) KRC_MUST_USE;
+void krc_end_catching_up(krc *handle);
+
+/* Returns true, and ends catching up, once all partitions have caught up or the brokers have timed out.
+ * `next` is the batch with the next record, or NULL if no record is ready.  In that case, call it again
+ * by handle->reader.catching_up.deadline_ms. */
 bool krc_has_caught_up(krc *handle, const krc_batch *next);
 
 #endif

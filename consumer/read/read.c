@@ -24,8 +24,27 @@ static void before_rollback(krc *handle)
 
 static void close_reader(krc *handle)
 {
-    krc_acknowledge_at_close(handle);
+    krc_end_catching_up(handle);
     krc_free_losses(handle);
+}
+
+/* Makes the last commit of a reader that has not joined. */
+static int commit_last(krc *handle, krc_error *error)
+{
+    KRC_TRY(krc_commit_finished(handle, error));
+    krc_renew_idle_offsets(handle);
+    return KRC_OK;
+}
+
+/* As for a member, nothing can finish the last record afterwards. */
+static int leave_unjoined(krc *handle, krc_error *error)
+{
+    atomic_store(&handle->is_stopped, true);
+    handle->reader.has_ended = true;
+    int rc = commit_last(handle, error);
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        krc_drop_open_batch(a);
+    return rc;
 }
 
 static bool commits_manually(const krc *handle)
@@ -38,9 +57,12 @@ static bool commits_manually(const krc *handle)
 KRC_COLD static int begin_reading(krc *handle, krc_error *error)
 {
     static const struct krc_reader_hooks hooks = {.acknowledge = krc_acknowledge_finished,
+                                                  .before_ack = krc_note_late_ack,
                                                   .before_seek = krc_give_up_before_seek,
                                                   .before_rollback = before_rollback,
                                                   .lost = krc_queue_loss,
+                                                  .leave = leave_unjoined,
+                                                  .after_commits = krc_acknowledge_after_commits,
                                                   .close = close_reader};
     struct krc_logger *logger = &handle->config->logger;
     if (handle->has_polled || handle->is_embedded)
@@ -48,6 +70,8 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
                         handle->has_polled ? "has been used with krc_poll: use only one of the two"
                                            : "is embedded: it gets its records through callbacks");
     handle->reader.hooks = &hooks;
+    handle->reader.is_manual_by_file =
+        krc_config_is_from_file(handle->config, "enable.auto.commit");
     krc_commits_set_automatic(handle, !commits_manually(handle));
     if (logger->write == NULL)
         *logger = (struct krc_logger){.event = print_warning};
@@ -60,6 +84,7 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
     }
     handle->events_told = handle->event_count;
     krc_tell_urgent(handle);
+    krc_note_overruled_file(handle);
     return KRC_OK;
 }
 
@@ -107,8 +132,9 @@ static int wait_for_records(krc *handle, int64_t deadline_ms, bool has_waited, k
     return KRC_OK;
 }
 
-KRC_COLD static int interrupt_catching_up(krc_error *error)
+KRC_COLD static int interrupt_catching_up(krc *handle, krc_error *error)
 {
+    krc_end_catching_up(handle);
     return krc_fail(error, KRC_E_INTERRUPTED, "interrupted before all partitions had caught up");
 }
 
@@ -120,10 +146,10 @@ KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
     handle->reader.has_ended = true;
     if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
-                                        : krc_commit_finished(handle, error));
+                                        : commit_last(handle, error));
     if (krc_has_loss(handle))
         return krc_take_loss(handle, error);
-    return is_early ? interrupt_catching_up(error) : 0;
+    return is_early ? interrupt_catching_up(handle, error) : 0;
 }
 
 /* Returns 1 with the batch that contains the next record, or else the result of krc_read. */
@@ -132,6 +158,10 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
     /* The clock is read only later, because a record that is ready needs no deadline. */
     int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
     bool catches_up = timeout_ms == KRC_CATCH_UP;
+    if (catches_up)
+        KRC_TRY(krc_begin_catching_up(handle, error));
+    else if (handle->reader.catching_up.is_running)
+        krc_end_catching_up(handle);
     KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
     for (bool has_waited = false;; has_waited = true) {
         int rc = krc_is_stopped(handle) ? krc_check_flushed(&handle->reader, error)
@@ -149,7 +179,7 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
             return end_reading(handle, timeout_ms, error);
         handle->reader.has_ended = false;
         if (is_woken)
-            return catches_up ? interrupt_catching_up(error) : 0;
+            return catches_up ? interrupt_catching_up(handle, error) : 0;
         if (catches_up && krc_has_caught_up(handle, *next))
             return 0;
         if (*next != NULL)
@@ -158,7 +188,10 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
             deadline_ms = krc_loop_now_ms() + timeout_ms;
         if (has_waited && krc_loop_now_ms() >= deadline_ms)
             return 0;
-        KRC_TRY(wait_for_records(handle, deadline_ms, has_waited, error));
+        int64_t until_ms = catches_up && handle->client != NULL
+                               ? handle->reader.catching_up.deadline_ms
+                               : deadline_ms;
+        KRC_TRY(wait_for_records(handle, until_ms, has_waited, error));
     }
 }
 
@@ -206,10 +239,12 @@ static void finish_last_call(krc *handle)
 {
     struct krc_record_reader *reader = &handle->reader;
     handle->pace.handed.offset = reader->offset;
+    if (reader->batch != NULL && reader->batch->assigned != NULL)
+        reader->batch->assigned->reading.last_offset = reader->offset;
     reader->batch = NULL;
     reader->is_unfinished = false;
     reader->poll_ms = 0;
-    if (reader->hooks != NULL && reader->losses == NULL)
+    if (handle->event_count > 0 && reader->hooks != NULL && reader->losses == NULL)
         krc_drop_events(handle);
 }
 

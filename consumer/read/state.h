@@ -5,6 +5,7 @@
 #include "base/error.h"
 
 struct krc_assigned_partition;
+struct krc_partition_query;
 
 /* Whether a commit includes the record that the application holds. */
 enum krc_last_record { KRC_WITHOUT_LAST_RECORD, KRC_WITH_LAST_RECORD };
@@ -13,9 +14,13 @@ enum krc_last_record { KRC_WITHOUT_LAST_RECORD, KRC_WITH_LAST_RECORD };
 struct krc_reader_hooks {
     /* Flushes the application's output, and then acknowledges all finished records. */
     int (*acknowledge)(krc *handle, enum krc_last_record last, krc_error *error);
+    void (*before_ack)(const struct krc_assigned_partition *assigned, int64_t next_offset);
     void (*before_seek)(struct krc_assigned_partition *assigned);
     void (*before_rollback)(krc *handle);
     void (*lost)(krc *handle, const struct krc_event *loss);
+    int (*leave)(krc *handle, krc_error *error); /* krc_leave for a reader that has not joined */
+    /* Acknowledges all finished records without a flush, when no commit can follow any more. */
+    void (*after_commits)(krc *handle);
     void (*close)(krc *handle);
 };
 
@@ -23,7 +28,26 @@ struct krc_partition_reading {
     krc_batch *batch; /* the batch whose records krc_read is returning, or NULL */
     /* The end of the last finished batch, until that is acknowledged; otherwise -1. */
     int64_t finished_to;
+    /* The offset of the last record that was returned before the latest poll, or -1. */
+    int64_t last_offset;
     int64_t first_end; /* the offset at which the partition has caught up; -1: not known yet */
+    /* The query for `first_end`, or NULL if fetches show the end.  krc_catching_up owns it. */
+    struct krc_partition_query *end_query;
+};
+
+/* The state of KRC_CATCH_UP. */
+struct krc_catching_up {
+    bool is_running;
+    bool has_succeeded; /* an earlier catching up has ended with 0 */
+    struct krc_partition_query *queries;
+    size_t query_count;
+    int64_t examined_ms; /* the event loop's time when all partitions were last examined */
+    /* The time of the heartbeat that has brought an empty assignment, or 0. */
+    int64_t empty_since_ms;
+    /* When the present wait for a record times out, or 0 before it begins; and the number of
+     * responses that the client had received at its beginning. */
+    int64_t deadline_ms;
+    uint64_t responses;
 };
 
 struct krc_record_reader {
@@ -42,14 +66,14 @@ struct krc_record_reader {
     void *flush_arg;
     bool needs_flush; /* a record has been finished since the last flush, or will be */
     bool has_flush_failed;
+    bool noted_late_ack;
+    bool is_manual_by_file; /* config.file has enable.auto.commit=false, and code does not */
 
     /* The losses that krc_read has not returned yet, and the errors that follow them. */
     struct krc_pending_loss *losses, **last_loss;
     bool has_unlisted_loss; /* there was no memory for an entry */
 
-    /* For KRC_CATCH_UP: the event loop's time when all partitions were last examined, and the time
-     * of the heartbeat that has brought an empty assignment, or 0. */
-    int64_t examined_ms, empty_since_ms;
+    struct krc_catching_up catching_up;
 
     bool has_ended; /* the last call has seen the end of reading */
 };

@@ -16,7 +16,8 @@ static const char introduction[] =
 
 static const char appendix[] =
     "\n## Properties files\n\n"
-    "`-F` and `krc_config_load` read the configuration files of Kafka's Java clients. krc reports\n"
+    "`-F`, `config.file` and `krc_config_load` read the files of Kafka's Java clients. krc "
+    "reports\n"
     "and ignores an unknown name, unless it looks like a misspelling of an important property.\n"
     "Words such as `true` and `SASL_SSL` are not case-sensitive.\n\n"
     "A value can refer to another source, as with Kafka's config providers, which you do not have\n"
@@ -37,7 +38,8 @@ static const char appendix[] =
     "under two names, the values must be equal. There are two exceptions, as in librdkafka:\n"
     "`socket.timeout.ms` overrides `request.timeout.ms`, and `topic.metadata.refresh.interval.ms`\n"
     "overrides `metadata.max.age.ms`. The other properties of librdkafka's consumer are accepted\n"
-    "at their default values, except `enable.auto.offset.store=true`.";
+    "at their default values. The library ignores the properties of Java's and librdkafka's\n"
+    "producers, with a note; the command's `-X` refuses them.";
 
 static void put_group(const char *title)
 {

@@ -96,6 +96,9 @@ for property in enable.auto.commit enable.auto.offset.store; do
     run 0 read -b "$address" -t t -g g --join -X $property=false -c 1 -q
     said "commits what it prints, despite $property"
 done
+tell "begin classic $NO_OFFSETS"
+run 0 read -b "$address" -t t -g g -X enable.auto.commit=true --join -c 1 -q
+same '--join commits anyway' '' "$(cat "$dir/err")"
 run 0 read --help
 same "the headers of kcat 1.7" 1 "$(grep -cF 'headers [key, value, ...]' "$dir/out")"
 while IFS='|' read -r typed cure; do

@@ -2,10 +2,12 @@
 The members have only the ACLs that kafka-acls --consumer grants.  All cases run at once."""
 
 import os
+import signal
 import subprocess
 import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from itertools import cycle
 from pathlib import Path
 
 import rights
@@ -18,6 +20,7 @@ from secure import token
 
 BUILD = os.path.dirname(os.path.abspath(KRC))
 RECORD_MS = 20
+WAYS = "automatic", "manual", "flush", "queue", "poll", "leave", "close"  # of porting.c
 # A member that joins right after another one has left gets nothing for several heartbeats.
 LATE_ASSIGNMENTS = "group.consumer.assignment.interval.ms=3000\n"
 BEYOND_A_SESSION = (SESSION + 1) * 1000 // RECORD_MS  # so many records, all of one batch
@@ -118,6 +121,50 @@ def spare(case):
     case.expect("each record once", 10, members.records().total())
 
 
+def ported(case, way):
+    """Each way of committing on the porting page is killed in the middle, and then continues."""
+    total, fail_at = 400, 330
+    case.fill(1, total)
+    file = case.folder / f"{case.name}.properties"
+    properties = case.properties | {"auto.commit.interval.ms": "100"}
+    properties |= {"enable.auto.commit": "false"} if way in ("manual", "close") else {}
+    file.write_text("".join(f"{name}={value}\n" for name, value in properties.items()))
+    more = ["enable.auto.commit", "true", "max.poll.records", "2"] if way == "poll" else []
+    program = [case.folder / "porting", way, case.name, str(fail_at), "config.file", file, *more]
+    members = Members(case.folder / case.name, program)
+    case.expect("the first run", -signal.SIGKILL, members.start().wait(PATIENCE))
+    offset, saved = case.committed(), len(members.records())
+    case.expect(f"{offset} of {saved} saved records are committed", True, 0 < offset <= saved)
+    if way == "leave":
+        case.expect("the committed offset", fail_at, offset)
+    program[3] = "-1"
+    heir = members.start()
+    members.wait_for(total)
+    heir.terminate()
+    case.expect("the second run", (0, total), (heir.wait(PATIENCE), case.committed()))
+    case.expect("warnings", "", members.text("*.err"))
+
+
+def newcomer(case):
+    """A member that joins before the coordinator may compute targets again gets its records."""
+    case.fill(2, 20)
+    members = case.members(0)
+    started = []
+    for output in "1.out", "2.out":
+        started.append(members.start())
+        wait_until(f"the end in {output}", lambda it=output: "caught up" in members.text(it))
+        if output == "1.out":
+            started[0].send_signal(signal.SIGSTOP)  # it gives no partition up for now
+            for partition in range(2):
+                case.helper("send", case.name, partition, 20, 20, 8)
+    started[0].kill()
+    started[1].terminate()
+    first_line = members.text("2.out").splitlines()[0]
+    case.expect("records come before the end", True, first_line != "caught up")
+    for member in started:
+        member.wait(PATIENCE)
+
+
 def workers(case, program):
     case.helper("create", case.name, 2)
     produce(case.addresses["PLAINTEXT"], case.name, [(0, "sleep 0.02"), (1, "sleep 0.02")] * 1000)
@@ -137,6 +184,8 @@ def run_all(folder, addresses, shared_helper):
 
     parts = hand_over, kill, loss, spare
     jobs = [(part.__name__, it, part) for part in parts for it in PROTOCOLS]
+    jobs += [(f"ported-{way}", it, ported, way) for way, it in zip(WAYS, cycle(PROTOCOLS))]
+    jobs += [("newcomer", "consumer", newcomer)]
     programs = "worker_pool.c", "worker_service.py", "service.md"
     jobs += [(name, it, workers, name) for name, it in zip(programs, PROTOCOLS, strict=True)]
     cases = [Case(folder, addresses, helper, name, protocol) for name, protocol, *_ in jobs]
@@ -152,8 +201,9 @@ def check_reading():
     addresses = {name: f"127.0.0.1:{port}" for name, port in ports.items()}
     with tempfile.TemporaryDirectory() as folder:
         library = f"-L{BUILD}", "-lkrc", f"-Wl,-rpath,{BUILD}"
-        source = "-Iinclude", "tests/kafka/slow_member.c"
-        subprocess.run(["cc", *source, "-o", f"{folder}/slow_member", *library], check=True)
+        for name in "slow_member", "porting":
+            source = "-Iinclude", "-pthread", f"tests/kafka/{name}.c"
+            subprocess.run(["cc", *source, "-o", f"{folder}/{name}", *library], check=True)
         voters = f"1@{addresses['CONTROLLER']}"
         settings = SETTINGS + LATE_ASSIGNMENTS + rights.SETTINGS
         node = Node(f"{folder}/broker", 1, "broker,controller", voters, ports, 1, more=settings)

@@ -22,10 +22,12 @@ static enum krc_response_action take_target(struct krc_request *request,
     const struct krc_consumer_group_describe_response *response = answer->response;
     if (response->group_count != 1)
         return KRC_RESPONSE_RETRY;
-    *code = response->groups->error_code;
-    if (*code == 0 && member->member_id != NULL &&
-        has_empty_target(response->groups, member->member_id))
-        member->target.empty_in_epoch = response->groups->group_epoch;
+    const struct krc_consumer_group *group = response->groups;
+    *code = group->error_code;
+    /* Until the coordinator has computed the targets of the group's epoch, it shows the old ones. */
+    if (*code == 0 && member->member_id != NULL && group->assignment_epoch == group->group_epoch &&
+        has_empty_target(group, member->member_id))
+        member->target.empty_in_epoch = group->group_epoch;
     return krc_request_action(request, *code);
 }
 
@@ -45,7 +47,6 @@ static void ask_for_target(struct krc_membership *member)
     krc_request_begin(member->requests, &t->request);
 }
 
-/* A member reaches the group's epoch only after the coordinator has computed that epoch's targets. */
 bool krc_member_expects_partitions(struct krc_membership *member)
 {
     const struct krc_target_check *t = &member->target;

@@ -10,12 +10,15 @@
 /* ---- The response --------------------------------------------------------------------------- */
 
 /* Copies the commit's metadata if the query asks for it.  Returns false if out of memory. */
-static bool take_metadata(const struct krc_partition_query *q, struct krc_bytes text)
+static bool take_metadata(struct krc_partition_query *q, struct krc_bytes text)
 {
     if (q->metadata == NULL)
         return true;
     free(*q->metadata);
-    *q->metadata = text.data == NULL ? NULL : strndup((const char *)text.data, text.len);
+    *q->metadata = text.data == NULL ? NULL : calloc(1, text.len + 1);
+    q->metadata_len = *q->metadata == NULL ? 0 : text.len;
+    if (*q->metadata != NULL)
+        memcpy(*q->metadata, text.data, text.len);
     return *q->metadata != NULL || text.data == NULL;
 }
 

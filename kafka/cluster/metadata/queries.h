@@ -67,6 +67,7 @@ struct krc_partition_query {
     /* If not NULL, receives the commit metadata of a KRC_QUERY_COMMITTED, which the caller
      * frees. */
     char **metadata;
+    size_t metadata_len; /* it includes any NUL in the metadata, such as librdkafka appends */
 
     void (*done)(void *owner); /* called when the query is done; may be NULL */
     void *owner;

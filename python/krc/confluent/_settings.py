@@ -34,7 +34,7 @@ class Settings:
         self._rest: dict[str, Any] = {name_of(k): v for k, v in merged.items() if v is not None}
         if not self._rest.get("group.id"):
             raise ValueError("cannot create a consumer: group.id must be set")
-        for name in {"garbage.collected", *FIXED} & self._rest.keys():
+        for name in {"config.file", "garbage.collected", *FIXED} & self._rest.keys():
             raise unsupported(f"{name} in this class", "leave it out")
         self.on_error = self._callback("error_cb")
         self.on_commit = self._callback("on_commit")

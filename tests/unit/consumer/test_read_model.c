@@ -6,6 +6,7 @@
  *   2. No commit passes a record that is neither finished and flushed, skipped, nor logged as lost.
  *   3. A clean stop and a revocation repeat no record, and a rollback repeats exactly the unsaved ones.
  *   4. With manual commits, the offset changes only when the application commits.
+ *   5. After each catching up, no assigned partition that is not paused has an unread record.
  *
  * FIRST_SEED and SEEDS choose the runs.  A failure prints its seed and its steps.
  */
@@ -21,7 +22,7 @@ enum state { HIDDEN, UNFINISHED, FINISHED, SETTLED }; /* SETTLED: a commit may p
 static struct model {
     uint64_t random;
     enum destination destination;
-    bool has_flush, is_manual;
+    bool has_flush, is_manual, is_memory_short;
     sqlite3 *db;
     int other;       /* the number of another member, or 0 */
     int last;        /* the partition of the unfinished record, or -1 */
@@ -193,6 +194,9 @@ static void continue_at(struct partition *part, int64_t offset)
     int64_t expected = first_visible(part, part->next), visible = first_visible(part, offset);
     if (part->is_new && visible > expected) /* a commit has passed a loss that was only logged */
         expected = first_visible(part, part->logged_to);
+    if (model.destination == DATABASE && part->next < part->committed &&
+        visible == first_visible(part, part->committed)) /* likewise, before a rollback */
+        expected = visible;
     REQUIRE(visible == expected || (part->is_new && part->may_repeat));
     for (int64_t earlier = 0; earlier < offset; earlier++)
         REQUIRE(part->states[earlier] == HIDDEN || part->states[earlier] >= FINISHED);
@@ -245,6 +249,23 @@ static void read_some(void)
 {
     for (int n = 1 + any(8); n > 0 && read_one(any(2) ? 0 : 15) == 1; n--)
         check_commits(false);
+}
+
+/* Nothing is produced meanwhile, so the current ends are the ends of the logs. */
+static void catch_up(void)
+{
+    for (int i = 0; i < PARTITIONS; i++)
+        if (model.is_memory_short && model.partitions[i].is_paused)
+            return; /* its records may leave no room for a fetch */
+    say("catch up ");
+    while (read_one(KRC_CATCH_UP) != 0)
+        check_commits(false);
+    for (int i = 0; i < PARTITIONS; i++) {
+        const struct partition *part = &model.partitions[i];
+        if (!is_assigned(i) || part->is_paused || part->is_new)
+            continue;
+        REQUIRE(first_visible(part, part->next) == OFFSETS_MAX);
+    }
 }
 
 static void delete_records(void)
@@ -342,7 +363,7 @@ static void restart(void)
     int rc = how == KILL ? KRC_E_IO : KRC_OK;
     say("restart %d ", how);
     if (how == FAILED_HANDLER)
-        rc = is_member() ? krc_leave(handle, &error) : KRC_E_IO;
+        rc = krc_leave(handle, &error);
     if (how == CLEAN_STOP) {
         krc_stop(handle);
         while ((rc = read_one(-1)) == KRC_E_LOST)
@@ -377,7 +398,9 @@ static void choose_settings(unsigned seed)
     set("auto.commit.interval.ms", any(2) ? "3" : "3600000");
     set("batch.merge.records", any(2) ? "0" : "8");
     set("max.poll.records", any(3) ? "500" : "2");
-    set("buffered.max.bytes", any(4) ? "1000000" : "1");
+    model.is_memory_short = any(2) == 0;
+    if (model.is_memory_short)
+        set("buffered.max.bytes", any(2) ? "1000000" : "1");
     if (model.is_manual && model.destination != DATABASE)
         set("enable.auto.commit", "false");
     if (model.destination == STORE)
@@ -420,9 +443,9 @@ START_TEST(random_sequences)
     static const struct {
         int weight;
         void (*run)(void);
-    } steps[] = {{30, produce}, {40, read_some},      {4, delete_records},
-                 {5, commit},   {4, roll_back},       {4, seek},
-                 {5, restart},  {4, pause_or_resume}, {4, rebalance}};
+    } steps[] = {{30, produce},        {32, read_some}, {8, catch_up}, {4, delete_records},
+                 {5, commit},          {4, roll_back},  {4, seek},     {5, restart},
+                 {4, pause_or_resume}, {4, rebalance}};
     choose_settings((unsigned)_i);
     start();
     for (int n = 0; n < STEPS; n++) {

@@ -65,10 +65,16 @@ static int acknowledge(krc *h, enum krc_last_record last, krc_error *why)
     return step(why, "acknowledge");
 }
 
+static void after_commits(krc *h)
+{
+    ck_assert(h == &handle);
+}
+
 /* Makes the consumer one that uses krc_read. */
 static void use_reader(void)
 {
-    static const struct krc_reader_hooks hooks = {.acknowledge = acknowledge};
+    static const struct krc_reader_hooks hooks = {.acknowledge = acknowledge,
+                                                  .after_commits = after_commits};
     handle.reader.hooks = &hooks;
 }
 
@@ -177,7 +183,7 @@ START_TEST(closing_names_the_call_that_would_have_committed)
     use_reader();
     SAYS(closing_note(), "call krc_leave first");
     handle.joining = KRC_NOT_JOINED;
-    SAYS(closing_note(), "commit or leave the group first");
+    SAYS(closing_note(), "call krc_leave first");
 }
 END_TEST
 

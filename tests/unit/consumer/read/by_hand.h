@@ -23,11 +23,12 @@ static inline void build_consumer(void)
                    .changed = parts,
                    .assigned_count = 2};
     for (int i = 0; i < 2; i++) {
-        parts[i] = (struct krc_assigned_partition){.krc = &handle,
-                                                   .place = {"t", .partition = i},
-                                                   .state = KRC_ASSIGNED_OPEN,
-                                                   .resumes = true,
-                                                   .reading = {.finished_to = -1, .first_end = -1}};
+        parts[i] = (struct krc_assigned_partition){
+            .krc = &handle,
+            .place = {"t", .partition = i},
+            .state = KRC_ASSIGNED_OPEN,
+            .resumes = true,
+            .reading = {.finished_to = -1, .last_offset = -1, .first_end = -1}};
         batches[i] = (krc_batch){.krc = &handle, .assigned = &parts[i]};
     }
     parts[0].next = parts[0].next_changed = &parts[1];

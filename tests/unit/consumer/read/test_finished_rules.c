@@ -123,9 +123,10 @@ END_TEST
 START_TEST(closing_does_not_flush)
 {
     hold(3);
-    DOES(krc_acknowledge_at_close(&handle), "ack 0@3!");
     krc_set_flush(&handle, flush_output, NULL);
-    DOES(krc_acknowledge_at_close(&handle), "");
+    DOES(krc_acknowledge_after_commits(&handle), "ack 0@3!");
+    reader->has_flush_failed = true;
+    DOES(krc_acknowledge_after_commits(&handle), "");
 }
 END_TEST
 

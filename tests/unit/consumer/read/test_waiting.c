@@ -38,6 +38,74 @@ START_TEST(catching_up_ends_and_later_calls_follow)
 }
 END_TEST
 
+START_TEST(each_catching_up_finds_the_current_ends)
+{
+    enum { MEMBER = 1, PARKS_FETCHES = 2 };
+    set("fetch.max.wait.ms", _i & PARKS_FETCHES ? "30000" : "5");
+    put_into_both(5);
+    if (_i & MEMBER)
+        become_member();
+    else
+        subscribe(KRC_STORED, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 10);
+    int lookups = serve_requests(KRC_API_LIST_OFFSETS);
+    for (int round = 0; round < 6; round++) {
+        if (round % 3 > 0)
+            put_into_both(round);
+        ck_assert_int_eq(catch_up(), round % 3 > 0 ? 2 * round : 0);
+    }
+    ck_assert_int_ge(serve_requests(KRC_API_LIST_OFFSETS), lookups + 6);
+    ck_assert_str_eq(stderr_text(), "");
+}
+END_TEST
+
+START_TEST(a_first_catching_up_asks_for_no_ends)
+{
+    put_into_both(5);
+    assign(1, 0);
+    ck_assert(catch_up() == 5 && serve_requests(KRC_API_LIST_OFFSETS) == 0);
+}
+END_TEST
+
+START_TEST(other_calls_end_a_catching_up)
+{
+    LOCKED((put_plain(&p[1], 1), put_plain(&p[1], 1)));
+    assign(1, 0);
+    ck_assert_int_eq(read_within(_i ? KRC_CATCH_UP : SOON_MS), 1);
+    expect(1, 1);
+    LOCKED(put_plain(&p[1], 3));
+    ck_assert_int_eq(catch_up(), 3);
+}
+END_TEST
+
+START_TEST(a_later_catching_up_includes_new_partitions)
+{
+    LOCKED((put_plain(&p[1], 3), world.topics[0].count = 1));
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 0);
+    LOCKED(world.topics[0].count = 2);
+    ck_assert_int_eq(catch_up(), 3);
+}
+END_TEST
+
+START_TEST(a_later_catching_up_gives_up_on_silent_brokers)
+{
+    enum { MUTE, WITHOUT_LOOKUPS, REFUSING };
+    put_into_both(5);
+    set("default.api.timeout.ms", "300");
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 10);
+    if (_i == MUTE)
+        LOCKED(world.nodes[1].is_mute = world.nodes[2].is_mute = true);
+    else if (_i == WITHOUT_LOOKUPS)
+        serve_hold(KRC_API_LIST_OFFSETS);
+    else
+        LOCKED(world_fail(KRC_API_LIST_OFFSETS, 0, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED, 1));
+    ck_assert_int_eq(catch_up(), 0);
+    check_says(stderr_text(), _i == REFUSING ? "may miss the newest" : "newer records may exist");
+}
+END_TEST
+
 START_TEST(a_busy_topic_is_caught_up_with_at_the_ends_first_seen)
 {
     int seen[2] = {0};
@@ -76,6 +144,22 @@ START_TEST(paused_and_failed_partitions_do_not_count)
 }
 END_TEST
 
+START_TEST(a_paused_batch_leaves_memory_for_a_fetch)
+{
+    set("buffered.max.bytes", "1000000");
+    LOCKED(put_plain(&p[0], 5));
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    expect(0, 0);
+    OK(krc_pause(handle, "t", 0));
+    for (int i = 0; i < 3; i++) {
+        LOCKED(put_plain(&p[1], 1));
+        expect(1, i);
+    }
+    OK(krc_resume(handle, "t", 0));
+    expect_all(0, 1, 5);
+}
+END_TEST
+
 START_TEST(a_position_beyond_the_end_has_not_caught_up)
 {
     set("auto.offset.reset", "earliest");
@@ -95,6 +179,12 @@ START_TEST(a_truncation_lowers_the_end)
     ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
     LOCKED((world_truncate(&p[1], 20), world_lead(&p[1], 2)));
     ck_assert_int_eq(catch_up(), 19);
+    for (int i = 0; i < 30; i++)
+        LOCKED(put_plain(&p[1], 1));
+    for (int i = 0; i < 3; i++)
+        ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
+    LOCKED((world_truncate(&p[1], 45), world_lead(&p[1], 1)));
+    ck_assert_int_eq(catch_up(), 22);
 }
 END_TEST
 
@@ -191,6 +281,30 @@ START_TEST(partitions_on_their_way_are_not_an_empty_assignment)
     ck_assert_int_eq(catch_up(), 10);
     ck_assert_int_le(serve_requests(KRC_API_CONSUMER_GROUP_DESCRIBE),
                      serve_requests(KRC_API_CONSUMER_GROUP_HEARTBEAT));
+}
+END_TEST
+
+/* The first description has the member's next epoch, but still the targets of the previous one. */
+static void describe_early(enum krc_api_name api, void *response)
+{
+    usual_edit(api, response);
+    if (api != KRC_API_CONSUMER_GROUP_DESCRIBE)
+        return;
+    struct krc_consumer_group *described =
+        ((struct krc_consumer_group_describe_response *)response)->groups;
+    described->assignment_epoch -= ++descriptions == 1;
+    if (descriptions == 1)
+        group_target(1, "t-0 t-1");
+}
+
+START_TEST(targets_that_are_not_computed_yet_are_not_empty)
+{
+    put_into_both(5);
+    descriptions = 0;
+    LOCKED((usual_edit = world.edit, world.edit = describe_early));
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    ck_assert_int_eq(catch_up(), 10);
 }
 END_TEST
 
@@ -338,14 +452,21 @@ int main(void)
 {
     TCase *tc = begin_tests("consumer/read/waiting", set_up, tear_down);
     tcase_add_loop_test(tc, catching_up_ends_and_later_calls_follow, 0, 3);
+    tcase_add_loop_test(tc, each_catching_up_finds_the_current_ends, 0, 4);
+    tcase_add_test(tc, a_first_catching_up_asks_for_no_ends);
+    tcase_add_loop_test(tc, other_calls_end_a_catching_up, 0, 2);
+    tcase_add_test(tc, a_later_catching_up_includes_new_partitions);
+    tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
     tcase_add_loop_test(tc, paused_and_failed_partitions_do_not_count, 0, 3);
+    tcase_add_test(tc, a_paused_batch_leaves_memory_for_a_fetch);
     tcase_add_test(tc, a_position_beyond_the_end_has_not_caught_up);
     tcase_add_test(tc, a_truncation_lowers_the_end);
     tcase_add_test(tc, a_missing_topic_has_not_caught_up);
     tcase_add_test(tc, each_subscription_must_know_its_partitions);
     tcase_add_test(tc, an_empty_assignment_counts_after_another_heartbeat);
     tcase_add_loop_test(tc, partitions_on_their_way_are_not_an_empty_assignment, 0, 2);
+    tcase_add_test(tc, targets_that_are_not_computed_yet_are_not_empty);
     tcase_add_loop_test(tc, an_empty_assignment_counts_if_the_coordinator_does_not_tell, 0, 2);
     tcase_add_loop_test(tc, a_rebalance_is_not_an_empty_assignment, 0, 2);
     tcase_add_test(tc, a_wakeup_or_a_stop_ends_a_wait);

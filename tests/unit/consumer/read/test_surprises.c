@@ -1,0 +1,311 @@
+/*
+ * Programs that would repeat or skip records are told so, and similar sound programs hear nothing.
+ */
+#include <sqlite3.h>
+
+#include "tests/unit/consumer/read/reading.h"
+
+static void expect_lines(int count, const char *piece)
+{
+    close_consumer();
+    ck_assert_msg(stderr_lines() == count, "%s", stderr_text());
+    if (count > 0)
+        check_says(stderr_text(), piece);
+}
+
+static void fill(void)
+{
+    LOCKED((put_plain(&p[1], 10), put_plain(&p[1], 10)));
+}
+
+static const char *file_with(const char *text)
+{
+    FILE *file = fopen(tempdir_path("client.properties"), "w");
+    ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
+    return tempdir_path("client.properties");
+}
+
+enum reader { MEMBER, SUBSCRIBER, ASSIGNED, LOOKER };
+
+static void begin_as(enum reader reader)
+{
+    fill();
+    if (reader == MEMBER)
+        become_member();
+    else if (reader == SUBSCRIBER)
+        subscribe(KRC_STORED, KRC_NO_END);
+    else
+        assign(1, reader == ASSIGNED ? KRC_STORED : KRC_EARLIEST);
+}
+
+/* ---- Properties files ---- */
+
+START_TEST(config_file_makes_commits_manual_and_warns_if_none_comes)
+{
+    bool commits = _i > LOOKER;
+    set("auto.commit.interval.ms", "1");
+    set("config.file", file_with(_i % 2 ? "enable.auto.commit=false\n" : "enable.auto.commit 0"));
+    begin_as(_i % (LOOKER + 1));
+    expect_all(1, 0, 15);
+    if (commits)
+        OK(krc_commit(handle, &error));
+    expect_all(1, 15, 20);
+    idle();
+    stop_cleanly();
+    ck_assert_int_eq(committed(1), commits ? 15 : -1);
+    expect_lines(_i < LOOKER, "has never committed");
+}
+END_TEST
+
+START_TEST(code_overrides_config_file_wherever_it_stands)
+{
+    const char *path = file_with("enable.auto.commit=false\ngroup.id=other\nclient.id=mine\n");
+    if (_i == 0)
+        set("config.file", path);
+    set("enable.auto.commit", "true");
+    if (_i == 1)
+        set("config.file", path);
+    ck_assert_str_eq(krc_config_get(config, "group.id"), "g");
+    ck_assert_str_eq(krc_config_get(config, "client.id"), "mine");
+    begin_as(ASSIGNED);
+    expect_all(1, 0, 3);
+    stop_cleanly();
+    ck_assert_int_eq(committed(1), 3);
+    expect_lines(0, NULL);
+}
+END_TEST
+
+START_TEST(a_file_cannot_turn_commits_on_or_name_another_file)
+{
+    set("config.file", file_with("enable.auto.commit=false\nenable.auto.commit=true\n"
+                                 "config.file=/none\nconfig.files=x\nCONFIG_FILE=x\n"));
+    ck_assert(krc_config_given(config, "enable.auto.commit") == NULL);
+    ck_assert_int_eq(krc_config_set(config, "config.file", tempdir_path("none"), &error),
+                     KRC_E_NOT_FOUND);
+    ck_assert_int_eq(krc_config_set(config, "config.file", file_with("group.idd=x"), &error),
+                     KRC_E_INVALID);
+    check_says(error.message, "line 1");
+}
+END_TEST
+
+static void ignore(void *arg, const char *name)
+{
+    (void)arg, (void)name;
+}
+
+START_TEST(a_loaded_file_that_is_overruled_gets_a_warning_at_once)
+{
+    enum { IN_CODE = LOOKER + 1 };
+    OK(krc_config_load(config, file_with("enable.auto.commit=false"), ignore, NULL, &error));
+    if (_i >= IN_CODE)
+        set("enable.auto.commit", _i == IN_CODE ? "true" : "false");
+    begin_as(_i % IN_CODE);
+    expect(1, 0);
+    ck_assert_int_eq(stderr_lines(), _i < LOOKER);
+    stop_cleanly();
+    ck_assert_int_eq(committed(1), _i < LOOKER || _i == IN_CODE ? 1 : -1);
+    expect_lines(_i < LOOKER,
+                 "set the property in code, or load the file with the property config");
+}
+END_TEST
+
+/* ---- librdkafka's properties ---- */
+
+START_TEST(the_properties_of_producers_are_ignored_unless_misspelt)
+{
+    static const char *const names[] = {"acks", "queue.buffering.max.ms", "compression.type"};
+    static const char *const typos[] = {"ack", "queue.buffering.max.m", "compression.typ"};
+    set(names[_i], "1");
+    ck_assert_int_eq(krc_config_set(config, typos[_i], "1", &error), KRC_E_INVALID);
+    begin_as(LOOKER);
+    expect(1, 0);
+    expect_lines(1, names[_i]);
+}
+END_TEST
+
+START_TEST(storing_offsets_is_explained)
+{
+    bool stores = _i > 0, polls = _i == 2;
+    set("enable.auto.offset.store", stores ? "true" : "false");
+    begin_as(LOOKER);
+    if (polls)
+        krc_release(next_batch(1, 0));
+    else
+        expect(1, 0);
+    expect_lines(_i != 1,
+                 polls ? "has no effect on polls" : "may commit, a record at its next call");
+}
+END_TEST
+
+/* ---- Queues ---- */
+
+static bool flush(void *arg)
+{
+    return arg == NULL;
+}
+
+START_TEST(an_acknowledgement_behind_finished_records_gets_one_warning)
+{
+    static const struct {
+        int read, next_offset;
+    } cases[] = {{6, 4}, {11, 9}, {15, 3}, {20, 19}};
+    bool has_flush = _i >= 4;
+    begin_as(LOOKER);
+    if (has_flush)
+        krc_set_flush(handle, flush, NULL);
+    expect_all(1, 0, cases[_i % 4].read);
+    if (cases[_i % 4].read == 20)
+        idle();
+    for (int i = 0; i < 2; i++)
+        (void)!krc_ack(handle, "t", 1, cases[_i % 4].next_offset, &error);
+    expect_lines(!has_flush, "krc_set_flush, or use krc_poll");
+}
+END_TEST
+
+START_TEST(acknowledging_the_last_or_the_previous_record_is_sound)
+{
+    int64_t previous = -1;
+    set("batch.merge.records", _i & 2 ? "500" : "0");
+    for (int i = 0; i < 4; i++)
+        LOCKED((put_txn(&p[1], 7, 2), put_commit(&p[1], 7), put_txn(&p[1], 8, 1),
+                put_abort(&p[1], 8)));
+    assign(1, KRC_STORED);
+    for (int i = 0; i < 8; i++, previous = m.record.offset) {
+        ck_assert_int_eq(read_within(SOON_MS), 1);
+        if (_i & 1 || previous >= 0)
+            (void)!krc_ack(handle, "t", 1, (_i & 1 ? m.record.offset : previous) + 1, &error);
+    }
+    idle();
+    (void)!krc_ack(handle, "t", 1, previous + 1, &error);
+    stop_cleanly();
+    expect_lines(0, NULL);
+}
+END_TEST
+
+/* ---- Runs without progress ---- */
+
+START_TEST(closing_after_catching_up_warns_despite_a_flush)
+{
+    bool leaves = _i > ASSIGNED;
+    begin_as(_i % (ASSIGNED + 1));
+    krc_set_flush(handle, flush, NULL);
+    while (read_within(KRC_CATCH_UP) == 1)
+        continue;
+    if (leaves)
+        OK(krc_leave(handle, &error));
+    expect_lines(!leaves, "call krc_leave first");
+    ck_assert_int_eq(committed(1), leaves ? 20 : -1);
+}
+END_TEST
+
+START_TEST(an_attached_database_needs_a_commit)
+{
+    enum { POLLS = 1, COMMITS = 2, IS_EMPTY = 4 };
+    sqlite3 *db;
+    ck_assert_int_eq(sqlite3_open(":memory:", &db), SQLITE_OK);
+    if (_i != IS_EMPTY)
+        fill();
+    open_consumer();
+    OK(krc_store_sqlite_attach(handle, db, &error));
+    consume_assign(handle, "t", 1, KRC_STORED, KRC_NO_END);
+    if (_i & POLLS)
+        krc_done(next_batch(1, 0));
+    else
+        ck_assert_int_eq(read_within(KRC_CATCH_UP), _i != IS_EMPTY);
+    if (_i & COMMITS)
+        OK(krc_commit(handle, &error));
+    expect_lines(_i < COMMITS, "call krc_commit in each transaction");
+    sqlite3_close(db);
+}
+END_TEST
+
+START_TEST(commits_need_a_finished_record)
+{
+    enum { NEVER, LATER, BY_A_WORKER };
+    begin_as(ASSIGNED);
+    OK(krc_commit(handle, &error));
+    krc_batch *first = next_batch(1, 0), *second = next_batch(1, 10);
+    if (_i != BY_A_WORKER)
+        krc_release(first);
+    OK(krc_commit(handle, &error));
+    OK(krc_commit(handle, &error));
+    if (_i == LATER)
+        OK(krc_ack(handle, "t", 1, 20, &error));
+    if (_i == BY_A_WORKER)
+        krc_done(first);
+    krc_release(second);
+    expect_lines(_i == NEVER, "the program has finished none");
+}
+END_TEST
+
+START_TEST(a_running_program_hears_that_its_commits_are_in_vain)
+{
+    set("max.poll.interval.ms", "10");
+    begin_as(ASSIGNED);
+    krc_release(next_batch(1, 0));
+    OK(krc_commit(handle, &error));
+    krc_release(next_batch(1, 10));
+    UNTIL(stderr_lines() > 0, poll_once());
+    expect_lines(1, "the program has finished none");
+}
+END_TEST
+
+static int slow_flushes;
+
+/* Meanwhile, the coordinator expels the member. */
+static bool flush_slowly(void *arg)
+{
+    usleep(350000);
+    serve_lock();
+    for (int number = 1; number <= GROUP_MEMBERS; number++)
+        if (group_m(number)->is_there)
+            group_remove(number);
+    serve_unlock();
+    slow_flushes++;
+    return arg == NULL;
+}
+
+START_TEST(a_flush_that_keeps_outlasting_the_session_is_an_error)
+{
+    int rc;
+    slow_flushes = 0;
+    use_classic_protocol(true);
+    set("session.timeout.ms", "300");
+    set("auto.commit.interval.ms", "1");
+    begin_as(MEMBER);
+    krc_set_flush(handle, flush_slowly, NULL);
+    while ((rc = read_within(10)) >= 0)
+        ck_assert_int_lt(slow_flushes, 10);
+    ck_assert(rc == KRC_E_TIMEOUT && committed(1) == -1);
+    check_says(error.message, "krc_set_flush takes");
+}
+END_TEST
+
+START_TEST(an_end_that_is_a_mistake_gets_a_warning)
+{
+    fill();
+    subscribe(KRC_EARLIEST, _i ? KRC_CATCH_UP : -10);
+    ck_assert_int_eq(read_within(_i ? -1 : SOON_MS), !_i);
+    expect_lines(1, "KRC_PRESENT_END");
+}
+END_TEST
+
+int main(void)
+{
+    TCase *tc = begin_tests("consumer/read/surprises", set_up, tear_down);
+    tcase_add_loop_test(tc, config_file_makes_commits_manual_and_warns_if_none_comes, 0, 7);
+    tcase_add_loop_test(tc, code_overrides_config_file_wherever_it_stands, 0, 2);
+    tcase_add_test(tc, a_file_cannot_turn_commits_on_or_name_another_file);
+    tcase_add_loop_test(tc, a_loaded_file_that_is_overruled_gets_a_warning_at_once, 0, 6);
+    tcase_add_loop_test(tc, the_properties_of_producers_are_ignored_unless_misspelt, 0, 3);
+    tcase_add_loop_test(tc, storing_offsets_is_explained, 0, 3);
+    tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
+    tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
+    tcase_add_loop_test(tc, closing_after_catching_up_warns_despite_a_flush, 0, 6);
+    tcase_add_loop_test(tc, an_attached_database_needs_a_commit, 0, 5);
+    tcase_add_loop_test(tc, commits_need_a_finished_record, 0, 3);
+    tcase_add_test(tc, a_running_program_hears_that_its_commits_are_in_vain);
+    tcase_add_test(tc, a_flush_that_keeps_outlasting_the_session_is_an_error);
+    tcase_add_loop_test(tc, an_end_that_is_a_mistake_gets_a_warning, 0, 2);
+    return end_tests("consumer/read/surprises", tc);
+}
