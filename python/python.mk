@@ -34,6 +34,7 @@ python: $(PYTHON_NEEDS) ## the tests of the package for Python, and its types
 	@KRC=$(BUILD)/krc PYTHONPATH=$(abspath $(BUILD)/python) \
 	    scripts/tally -j python \
 	    $(if $(call in_part,mypy),"mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)") \
+	    $(if $(call in_part,mypy),"python3 -B tests/tooling/typed_manual.py $(BUILD)/typed-manual") \
 	    $(patsubst %,"pytest-3 %",$(call in_part,$(PYTHON_TESTS))) \
 	    $(if $(call in_part,tests/tooling/pip/quick.sh),"KRC_PACKAGE=$(PACKAGE) sh tests/tooling/pip/quick.sh")
 

@@ -14,7 +14,7 @@ from ._admin_types import (AdminProgress, Change, Committed, Comparison, Group, 
                            RestoreFinding, Severity)
 from ._calls import Config, Path, Properties, call, integer, partition_of, whole
 from ._findings import Findings
-from ._handle import Handle, exclusive
+from ._handle import Handle, Self, exclusive
 from ._types import EARLIEST, LATEST, STORED
 
 OnProgress = Callable[[AdminProgress], object]
@@ -52,7 +52,7 @@ class Admin(Handle):
         InterruptError."""
         super().close()
 
-    def __enter__(self) -> "Admin":
+    def __enter__(self: Self) -> Self:  # noqa: PYI019 (typing.Self needs Python 3.11)
         return self
 
     @exclusive

@@ -12,11 +12,12 @@ from ._findings import Findings
 from ._freeing import when_freed
 from ._native import lib
 from ._trace import Trace
-from ._types import Account, Event, EventType, Kind
+from ._types import STORED, Account, Event, EventType, Kind, until_time
 
 Path = str | os.PathLike[str]
-# Settings by the names in docs/reference/properties.md.
-Properties = Mapping[str, Path | int | bool]
+# Settings by the names in docs/reference/properties.md.  A value is a str, an int, a bool or a path.
+# The type says `object`, because type checkers infer that for a dict with several of these.
+Properties = Mapping[str, object]
 # Returns an OAuth token, alone or with the time at which it expires.
 TokenSource = Callable[[], str | tuple[str, float]]
 
@@ -70,6 +71,14 @@ def whole(value: Any, what: str) -> int:
     if isinstance(value, bool) or not hasattr(value, "__index__"):
         raise TypeError(f"{what} must be an int, not {value!r}")
     return int(value.__index__())
+
+
+def start_or_end(value: int, name: str) -> int:
+    """libkrc would take any other negative number for a time in the distant future."""
+    if until_time(2**62) < value < STORED:
+        raise errors.InvalidError(f"{name}={value} is not an offset: offsets do not count from the "
+                                  "end, which Consumer.log_offsets() returns")
+    return value
 
 
 def partition_of(pair: object, expected: str) -> tuple[str, int]:

@@ -22,10 +22,10 @@ from ._arrow import Builder
 from ._backlog import Outcome, Turns, in_thread, is_in_turn
 from ._batch import NO_TOPIC_ID, Batch
 from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
-                     logged_event, text, texts, topic_names, values_of)
+                     logged_event, start_or_end, text, texts, topic_names, values_of)
 from ._checkpoints import Checkpoint, native_checkpoint, take_checkpoint
 from ._findings import Findings
-from ._handle import Handle, closed_at_exit, exclusive
+from ._handle import Handle, Self, closed_at_exit, exclusive
 from ._lists import Record, monotonic
 from ._native import lib
 from ._lookups import load_and_call
@@ -66,6 +66,8 @@ class Consumer(Handle):
     needs a consumer of its own.
     """
     _noun, _handlers = "consumer", "a signal handler or a logging handler"
+    __closed_by: object = None  # the thread that has called close()
+    __exited_by: object = None  # the thread or task that has left the `with`
 
     def __init__(self, properties: Properties, *, config_file: Path | None = None,
                  on_event: Callable[[Event], object] | None = None,
@@ -95,6 +97,7 @@ class Consumer(Handle):
         """Leaves the group, and commits nothing; under "enable.auto.commit" it logs a warning if that
         drops finished work.  Batches stay valid.  A poll that waits returns None, and other calls
         that wait raise InterruptError; a commit gets three more seconds."""
+        self.__closed_by = threading.get_ident()
         super().close()
 
     def stop(self) -> None:
@@ -109,15 +112,27 @@ class Consumer(Handle):
             finally:
                 self._lock.release()
 
-    def __enter__(self) -> "Consumer":
+    def __enter__(self: Self) -> Self:  # noqa: PYI019 (typing.Self needs Python 3.11)
         return self
 
-    async def __aenter__(self) -> "Consumer":
+    def __exit__(self, *_: object) -> None:
+        self.__exited_by = threading.get_ident()
+        self.close()
+
+    async def __aenter__(self: Self) -> Self:  # noqa: PYI019
         return self
 
     async def __aexit__(self, *_: object) -> None:
         import asyncio
+        self.__exited_by = asyncio.current_task()
         await asyncio.to_thread(self.close)
+
+    def __warn_if_closed(self, closer: object, reader: object) -> None:
+        """Closing is a way to end the loop of another thread or task, but not to end one's own."""
+        if closer == reader and not self._handle and not self.__reader._is_stopped:
+            self.__closed_by = self.__exited_by = None
+            log.warning("nothing more is read, because the consumer is closed; a generator must "
+                        "contain the `with` statement, instead of being returned out of it")
 
     def _unless_committing(self, action: Callable[[], None]) -> None:
         """An event loop must not wait for commit_async(), so that commit's thread takes the action
@@ -211,6 +226,8 @@ class Consumer(Handle):
         that are created later, and a leading ^ makes a topic a regular expression."""
         if not (topics := topic_names(names)):
             raise errors.InvalidError("subscribe() needs at least one topic")
+        start_or_end(start or 0, "start")
+        start_or_end(until, "until")
         if self._config.has("bootstrap.servers"):
             for topic in topics:
                 self._subscribe(topic, start, until)
@@ -336,6 +353,8 @@ class Consumer(Handle):
                 if found := self.__reader._quick_poll(this_poll, left if left < longest else longest):
                     return found
                 if found is None and ((batch := self._take(this_poll)) is not None or self.ended):
+                    if batch is None:
+                        self.__warn_if_closed(self.__exited_by, threading.get_ident())
                     return batch
                 if (left := deadline - monotonic()) <= 0:
                     return None
@@ -389,6 +408,8 @@ class Consumer(Handle):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
                         if found is not None or self.ended or monotonic() >= deadline:
+                            if self.__exited_by is not None:
+                                self.__warn_if_closed(self.__exited_by, asyncio.current_task())
                             return found
                         descriptor, seconds = stack.enter_context(self._waiting(deadline))
                 if not isinstance(found, Event):
@@ -403,6 +424,7 @@ class Consumer(Handle):
                     self.__reader._handler = None
 
     def __iter__(self) -> Iterator[Batch]:
+        self.__warn_if_closed(self.__closed_by, threading.get_ident())
         return iter(self.poll, None)
 
     def __aiter__(self) -> AsyncIterator[Batch]:
@@ -519,7 +541,7 @@ class Consumer(Handle):
 
     def commit(self, done: Finished | None = None) -> None:
         """Acknowledges `done`, and commits all that is acknowledged: to "offset.store.file", or
-        else to the group.
+        else to the group.  Without `done`, it acknowledges nothing.
 
         A mapping has the next offset to read in assigned partitions: {("orders", 0): 1000}.  Before
         a partition's first batch that may be any offset, and reading begins there.  Later it must

@@ -1,6 +1,6 @@
 """A range of records as one table."""
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 
 from . import _native, errors
@@ -15,6 +15,8 @@ from ._window import WAIT, bound, is_time, wait_ms, window_starts
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
 FILL_MS = 100  # then Python handles signals
+# Properties that a service shares must not make a read commit, or warn that it finishes no records.
+NO_COMMITS = {"enable.auto.commit": False, "commit.manual": True}
 
 
 def read(properties: Properties, *topics: str | Iterable[str], config_file: Path | None = None,
@@ -47,6 +49,8 @@ class Range:
                  findings: Findings | None = None) -> None:
         self.accounts: dict[tuple[str, int], Account] = {}  # of the last use that reached the end
         self._start, self._until, self._allow_loss = start, until, allow_loss
+        if isinstance(properties, Mapping):  # Consumer explains any other type
+            properties = {**properties, **NO_COMMITS}
         with Consumer(properties, config_file=config_file) as consumer:
             self._properties, self._config_file = dict(properties), config_file
             self._topics, self._partitions = topics, consumer.partitions(*topics)

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 
 from . import _native
-from ._calls import Config, text, whole
+from ._calls import Config, start_or_end, text, whole
 from ._consumer import Consumer
 from ._handle import exclusive
 from ._native import lib
@@ -18,7 +18,7 @@ OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
 def bound(value: int | datetime, name: str) -> int:
     """An offset, or a time in the form of until_time(), rounded up to a millisecond."""
     if not isinstance(value, datetime):
-        return whole(value, f"{name}, if not a datetime,")
+        return start_or_end(whole(value, f"{name}, if not a datetime,"), name)
     epoch = datetime.fromtimestamp(0, timezone.utc)
     moment = datetime.combine(value.date(), value.timetz()).astimezone()  # pandas refuses if naive
     return until_time(max(0, -((epoch - moment) // timedelta(milliseconds=1))))

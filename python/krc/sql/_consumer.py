@@ -21,6 +21,7 @@ from .. import (
     errors,
 )
 from .. import Consumer as KafkaConsumer
+from .._handle import Self
 from ._bad_records import Handler, OnBad
 from ._failures import WrongFunction
 from ._fetching import Fetching
@@ -126,13 +127,13 @@ class Consumer(Generic[Connection]):
             caught_up_events=on_event is not None,
         )
 
-    def __enter__(self) -> "Consumer[Connection]":
+    def __enter__(self: Self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    async def __aenter__(self) -> "Consumer[Connection]":
+    async def __aenter__(self: Self) -> Self:
         return self
 
     async def __aexit__(self, *_: object) -> None:
