@@ -243,10 +243,10 @@ header: ## compile each public header as C11 and C++17
 hardening: all ## check the protections of a release build
 	@scripts/tally hardening $(foreach file,krc libkrc.so libkrc.a,"scripts/hardening $(BUILD)/$(file)")
 
-# A consumer that only polls, and README.md's program, linked statically.  Their brokers are in $BROKERS.
+# A consumer that only polls, and README.md's program, linked statically.  The first reads $BROKERS.
 $(BUILD)/readme/reader.c: README.md
 	@mkdir -p $(@D)
-	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d; s/"kafka1:9092"/getenv("BROKERS")/' >$@
+	@sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@
 $(BUILD)/readme/plain: tests/tooling/plain_consumer.c $(BUILD)/libkrc.a
 $(BUILD)/readme/reader: $(BUILD)/readme/reader.c $(BUILD)/libkrc.a
 $(BUILD)/readme/plain $(BUILD)/readme/reader:

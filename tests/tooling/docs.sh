@@ -22,19 +22,21 @@ for page in README.md docs/*/*.md; do
     grep -v '^docs: .* 0 failed$' "$dir/out" >&2
 done
 
-# readme LOGS STATUS: the README's program, reading a log directory instead of a cluster
+sed -n '/^```c$/,/^```$/p' README.md | sed '/^```/d' >"$dir/reader.c"
+same "the README's program has under 30 lines" 1 "$(($(wc -l <"$dir/reader.c") < 30))"
+# shellcheck disable=SC2046
+${CC:-cc} -std=c11 -Wall -Wextra -Wpedantic -Werror "$dir/reader.c" -o "$dir/reader" \
+    $(pkg-config --cflags --libs krc)
+
+# readme LOGS STATUS [TOPIC]: the README's program, reading a log directory instead of a cluster
 readme() {
-    sed -n '/^```c$/,/^```$/p' README.md | sed '/^```/d' |
-        sed "s#\"bootstrap.servers\", \"[^\"]*\"#\"log.dirs\", \"$1\"#" >"$dir/reader.c"
-    grep -q "$1" "$dir/reader.c" || exit 1
-    # shellcheck disable=SC2046
-    ${CC:-cc} -std=c11 -Wall -Wextra -Wpedantic -Werror "$dir/reader.c" -o "$dir/reader" \
-        $(pkg-config --cflags --libs krc)
-    "$dir/reader" >"$dir/out" 2>"$dir/err"
+    echo "log.dirs=$1" >"$dir/reader.properties"
+    "$dir/reader" "$dir/reader.properties" "${3:-txns}" >"$dir/out" 2>"$dir/err"
     same "the README's program with $1" "$2 $(($2 > 0))" "$? $(grep -c -m 1 . "$dir/err")"
 }
 damaged_logs
 readme "$LOGS" 0
+readme "$LOGS" 1 misspelt
 readme "$dir/corrupt" 1
 readme "$dir/short" 3
 

@@ -20,7 +20,7 @@ MEMBER = "bootstrap.servers={address} group.id={name}"
 # A file, or PAGE#NAME for the block under that file name, or PAGE#c for a page's first block of C;
 # and its arguments.  Add a new program here.  tests/sql has those that need a database server.
 PROGRAMS = {
-    "README.md#c": "",
+    "README.md#c": "client.properties {topic}",
     "docs/consume/c.md#cache.c": "{address}",
     "docs/consume/c.md#consumer.c": "{address}",
     "docs/consume/librdkafka.md#port.c": "bootstrap.servers {address} group.id {name}",
@@ -54,6 +54,7 @@ class Program:
         self.source, self.name = source, re.sub(r"\W", "-", source)
         self.folder = folder / self.name
         self.folder.mkdir()
+        self.address = address
         text = re.sub(r'"(kafka1|localhost):9092"', f'"{address}"', text_of(source))
         text = re.sub(r'"(greetings|orders|payments|txns)"', f'"{TOPIC}"', text)
         text = re.sub(r'("group\.id"[,:] *)"[\w-]+"', rf'\1"{self.name}"', text)
@@ -65,6 +66,8 @@ class Program:
             (self.folder / "program.py").write_text(text)
             return sys.executable, "-Bu", HERE / "secure_python.py", "program.py"
         flags = "-D_GNU_SOURCE", "-w", "-Iinclude", "-Iexamples", "-include", HERE / "secure.h"
+        if self.source == "README.md#c":  # it loads the credentials itself
+            flags = flags[:-2]
         libraries = f"-L{BUILD}", f"-Wl,-rpath,{BUILD}", "-lkrc", "-lsqlite3", "-luv", "-pthread"
         program = self.folder / "program"
         command = "cc", *flags, "-xc", "-", "-o", program, *libraries
@@ -72,6 +75,8 @@ class Program:
         return "stdbuf", "-oL", program
 
     def start(self, security):
+        properties = f"bootstrap.servers={self.address}\n{Path(security).read_text()}"
+        (self.folder / "client.properties").write_text(properties)
         paths = os.environ["PYTHONPATH"].split(":")
         more = {"SECURITY": str(security), "PYTHONPATH": ":".join(map(os.path.abspath, paths))}
         with open(self.folder / "out", "wb") as out, open(self.folder / "err", "wb") as err:
