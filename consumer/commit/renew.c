@@ -26,8 +26,7 @@ static bool is_idle(const struct krc_assigned_partition *assigned)
 static int by_topic(const void *left, const void *right)
 {
     const struct krc_commit_entry *a = left, *b = right;
-    int order = strcmp(a->topic->name, b->topic->name);
-    return order != 0 ? order : (a->partition > b->partition) - (a->partition < b->partition);
+    return strcmp(a->topic->name, b->topic->name);
 }
 
 /* Runs the event loop once, unless the deadline has passed.  An interrupt does not end the wait, because

@@ -87,8 +87,9 @@ static void take_end(struct krc_assigned_partition *assigned)
     struct krc_partition_query *query = reading->end_query;
     query->state = KRC_QUERY_IDLE;
     if (query->rc >= 0) {
-        if (reading->first_end < 0 || query->offset < reading->first_end)
-            reading->first_end = query->offset;
+        bool is_first = reading->first_end < 0;
+        reading->first_end =
+            is_first ? query->offset : krc_least(reading->first_end, query->offset);
         return;
     }
     krc_error why;
@@ -164,17 +165,18 @@ static bool has_reached_fetched_ends(const krc *handle)
 /*
  * Returns whether to give up a wait for records.  A program that refreshes its data must be able to
  * continue with the old data.  A program that is still loading has none, so it keeps waiting.
+ * Each response restarts the timeout, but only once all ends are known.
  */
 static bool has_timed_out(krc *handle)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
     const struct krc_link *link = &handle->client->cluster.link;
-    if (link->now_ms < c->deadline_ms)
-        return false;
-    bool is_silent = c->deadline_ms != 0 && (link->answers == c->responses || awaits_end(handle));
-    c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
+    bool restarts = c->deadline_ms == 0 || (link->answers != c->responses && !awaits_end(handle));
     c->responses = link->answers;
-    return is_silent && (c->has_succeeded || has_reached_fetched_ends(handle));
+    if (!restarts && link->now_ms < c->deadline_ms)
+        return false;
+    c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
+    return !restarts && (c->has_succeeded || has_reached_fetched_ends(handle));
 }
 
 /* ---- Beginning and ending -------------------------------------------------------------------- */
@@ -198,8 +200,6 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
     c->deadline_ms = 0;
-    if (c->is_running)
-        return KRC_OK;
     KRC_TRY(ask_for_ends(handle, error));
     if (c->query_count > 0 && handle->subscriptions != NULL)
         handle->assigner->refresh(handle); /* partitions may have been added */

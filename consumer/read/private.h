@@ -66,8 +66,7 @@ void krc_free_losses(krc *handle);
 
 /* ---- catch_up.c ----------------------------------------------------------------------------- */
 
-/* Begins to catch up with the current ends, unless that is in progress.  Call it in each krc_read with
- * KRC_CATCH_UP that polls. */
+/* Begins to catch up with the current ends, or ends that. */
 int krc_begin_catching_up(krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_end_catching_up(krc *handle);
 

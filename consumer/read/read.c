@@ -132,6 +132,15 @@ static int wait_for_records(krc *handle, int64_t deadline_ms, bool has_waited, k
     return KRC_OK;
 }
 
+/* A call with another timeout ends catching up, so that the next one asks for newer ends. */
+KRC_COLD static int begin_or_end_catching_up(krc *handle, krc_error *error)
+{
+    if (!handle->reader.catching_up.is_running)
+        return krc_begin_catching_up(handle, error);
+    krc_end_catching_up(handle);
+    return KRC_OK;
+}
+
 KRC_COLD static int interrupt_catching_up(krc *handle, krc_error *error)
 {
     krc_end_catching_up(handle);
@@ -158,10 +167,8 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
     /* The clock is read only later, because a record that is ready needs no deadline. */
     int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
     bool catches_up = timeout_ms == KRC_CATCH_UP;
-    if (catches_up)
-        KRC_TRY(krc_begin_catching_up(handle, error));
-    else if (handle->reader.catching_up.is_running)
-        krc_end_catching_up(handle);
+    if (catches_up != handle->reader.catching_up.is_running)
+        KRC_TRY(begin_or_end_catching_up(handle, error));
     KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
     for (bool has_waited = false;; has_waited = true) {
         int rc = krc_is_stopped(handle) ? krc_check_flushed(&handle->reader, error)

@@ -44,8 +44,8 @@ struct krc_catching_up {
     int64_t examined_ms; /* the event loop's time when all partitions were last examined */
     /* The time of the heartbeat that has brought an empty assignment, or 0. */
     int64_t empty_since_ms;
-    /* When the present wait for a record times out, or 0 before it begins; and the number of
-     * responses that the client had received at its beginning. */
+    /* When waiting for the brokers times out, or 0 before the first wait; and the number of
+     * responses that the client had received at the last wait. */
     int64_t deadline_ms;
     uint64_t responses;
 };

@@ -205,7 +205,7 @@ START_TEST(a_late_result_does_not_apply_to_a_newer_position)
     finished = 5;
     RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 1, "");
     RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_ALL, &error), KRC_OK, "chosen; committed 5");
-    ck_assert(!a->tracker.commits_later);
+    ck_assert(!a->tracker.commits_later && a->was_committed);
     RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_NAMED, &error), KRC_OK, "named");
     ck_assert(a->tracker.commits_later);
     if (_i == 0)

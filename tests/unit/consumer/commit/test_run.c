@@ -281,6 +281,8 @@ START_TEST(a_fence_names_the_cure_for_a_slow_record)
     join_group();
     SAYS(refusal_after(KRC_E_FENCED, 199), "a record took 199 ms: set heartbeat.thread=true");
     SAYS(refusal_after(KRC_E_FENCED, 200), "a record took 200 ms: raise max.poll.interval.ms");
+    krc_pace_flushed(&handle.pace, 150);
+    SAYS(refusal_after(KRC_E_FENCED, 160), "a flush took 150 ms: set heartbeat.thread=true");
 }
 END_TEST
 

@@ -10,7 +10,7 @@ static struct krc_commit_job timed = {.scope = KRC_COMMIT_ACKNOWLEDGED}, asked;
 static struct krc_delivery delivery, *holder;
 static struct krc_choice choice = {.mark.offset = -1};
 static bool is_held, is_overdue;
-static int watches, collections;
+static int watches, collections, renewals, last_acknowledgements;
 
 FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
 
@@ -53,6 +53,11 @@ FAKE(void, krc_batches_take_back, krc *h)
     member.polled_ms = now_ms;
 }
 
+FAKE(void, krc_renew_idle_offsets, krc *h)
+{
+    renewals++;
+}
+
 static void advance(krc *h)
 {
     ck_assert(h == &handle);
@@ -67,7 +72,7 @@ static int acknowledge(krc *h, enum krc_last_record last, krc_error *why)
 
 static void after_commits(krc *h)
 {
-    ck_assert(h == &handle);
+    last_acknowledgements += h == &handle;
 }
 
 /* Makes the consumer one that uses krc_read. */
@@ -131,7 +136,7 @@ START_TEST(without_timed_commits_it_only_watches_unfinished_work)
     choice.mark.offset = 5;
     DOES(krc_note_unfinished(&handle), "");
     DOES(handle.commits.timer.close(&handle), "");
-    ck_assert(collections == 0);
+    ck_assert(collections == 0 && renewals == 0);
 }
 END_TEST
 
@@ -146,6 +151,7 @@ START_TEST(a_program_that_only_releases_gets_one_warning)
     DOES(poll_after(INTERVAL_MS), "begin");
     delivery.holder = &holder;
     DOES(poll_after(INTERVAL_MS), "note; begin");
+    SAYS(note.message, "enable.auto.commit");
     delivery.holder = NULL;
     DOES(poll_after(INTERVAL_MS), "begin");
     DOES(krc_note_unfinished(&handle), "");
@@ -184,6 +190,7 @@ START_TEST(closing_names_the_call_that_would_have_committed)
     SAYS(closing_note(), "call krc_leave first");
     handle.joining = KRC_NOT_JOINED;
     SAYS(closing_note(), "call krc_leave first");
+    ck_assert(renewals == 3 && last_acknowledgements == 2);
 }
 END_TEST
 
@@ -248,6 +255,68 @@ START_TEST(only_a_member_with_no_other_way_to_commit_is_warned)
     DOES(poll_after(MAX_POLL_MS), "");
     join_group();
     DOES(poll_after(MAX_POLL_MS), "note");
+}
+END_TEST
+
+START_TEST(a_database_or_a_file_expects_commits_once_resumed_reading_has_delivered)
+{
+    never_commit();
+    handle.joining = KRC_NOT_JOINED;
+    krc_commits_expect_work(&handle);
+    handle.is_attached = _i == 0;
+    if (_i == 1)
+        use_reader();
+    handle.reader.is_manual_by_file = true;
+    a->resumes = true;
+    DOES(handle.commits.timer.close(&handle), "");
+    a->resumes = false;
+    a->work.has_delivered = true;
+    DOES(handle.commits.timer.close(&handle), "");
+    a->resumes = true;
+    handle.reader.is_manual_by_file = false;
+    if (_i == 1)
+        DOES(handle.commits.timer.close(&handle), "");
+    handle.reader.is_manual_by_file = true;
+    SAYS(closing_note(), _i == 0 ? "attached database" : "config.file");
+}
+END_TEST
+
+/* The application holds a batch, and asks for a commit. */
+static void commit_in_vain(void)
+{
+    config.auto_commit = false;
+    config.max_poll_interval_ms = MAX_POLL_MS;
+    krc_watch_asked_commit(&handle);
+    ck_assert(handle.commits.timer.tick == NULL);
+    a->work.current = &delivery;
+    delivery.holder = &holder;
+    krc_watch_asked_commit(&handle);
+}
+
+START_TEST(vain_commits_get_a_warning_after_a_while_if_a_batch_is_released)
+{
+    commit_in_vain();
+    RETURNS(poll_after(3999), 1000, "");
+    krc_watch_asked_commit(&handle);
+    delivery.holder = _i == 0 ? NULL : &holder;
+    DOES(poll_after(_i == 2 ? 1001 : 1000), "");
+    delivery.holder = NULL;
+    handle.commits.timer.watch_ms = 0;
+    DOES(poll_after(1), "note");
+    SAYS(note.message, "has finished none, so");
+    RETURNS(poll_after(1000), INT32_MAX, "");
+}
+END_TEST
+
+START_TEST(closing_warns_of_vain_commits_unless_a_record_was_finished)
+{
+    commit_in_vain();
+    if (_i == 1)
+        krc_commits_expect_work(&handle);
+    DOES(handle.commits.timer.close(&handle), _i == 1 ? "" : "note");
+    handle.commits.timer.vain_commit_ms = 0;
+    krc_watch_asked_commit(&handle);
+    ck_assert(handle.commits.timer.vain_commit_ms == 0);
 }
 END_TEST
 
@@ -339,6 +408,10 @@ int main(void)
     tcase_add_test(tc, a_member_that_never_commits_is_warned_a_poll_interval_after_its_first_work);
     tcase_add_test(tc, closing_warns_a_member_that_has_work_and_has_never_committed);
     tcase_add_test(tc, only_a_member_with_no_other_way_to_commit_is_warned);
+    tcase_add_loop_test(tc, a_database_or_a_file_expects_commits_once_resumed_reading_has_delivered,
+                        0, 2);
+    tcase_add_loop_test(tc, vain_commits_get_a_warning_after_a_while_if_a_batch_is_released, 0, 3);
+    tcase_add_loop_test(tc, closing_warns_of_vain_commits_unless_a_record_was_finished, 0, 2);
     tcase_add_test(tc, reading_records_commits_only_in_polls_and_watches_no_holds);
     tcase_add_test(tc, a_failed_flush_prevents_a_timed_commit_without_a_note);
     tcase_add_test(tc, a_running_timer_can_be_switched_unless_offsets_are_staged);

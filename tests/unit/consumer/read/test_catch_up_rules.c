@@ -5,6 +5,44 @@ static struct krc_source sources[2];
 static struct krc_log_offsets logs[2];
 static struct krc_membership member;
 
+static int64_t *const now_ms = &client.cluster.link.now_ms;
+static int allocations;
+
+FAKE_VALUE(int64_t, krc_loop_now_ms, *now_ms)
+
+FAKE(void *, calloc, size_t count, size_t size)
+{
+    allocations++;
+    return fails("calloc") ? NULL : __real_calloc(count, size);
+}
+
+FAKE(void, krc_query_ask, struct krc_queries *queries, struct krc_partition_query *q)
+{
+    ck_assert(q->timestamp == KRC_TIMESTAMP_LATEST);
+    q->state = KRC_QUERY_SENT;
+    step(NULL, "ask %d@%d%s", (int)q->partition, (int)q->position, q->read_committed ? "" : " all");
+}
+
+FAKE(void, krc_query_put_off, struct krc_partition_query *q, int64_t at_ms)
+{
+    step(NULL, "later");
+}
+
+FAKE(void, krc_query_drop, struct krc_partition_query *q)
+{
+    step(NULL, "drop %d", (int)q->partition);
+}
+
+FAKE(int, krc_query_explain, const struct krc_partition_query *q, krc_error *why)
+{
+    return krc_fail(why, q->rc, "refused");
+}
+
+FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, const char *text)
+{
+    step(NULL, "note");
+}
+
 static void tell_offsets(const struct krc_source *source, struct krc_log_offsets *log)
 {
     *log = logs[source - sources];
@@ -19,6 +57,8 @@ static void set_up(void)
 {
     static const struct krc_source_ops ops = {.log_offsets = tell_offsets};
     build_consumer();
+    config.api_timeout_ms = 100;
+    allocations = 0;
     for (int i = 0; i < 2; i++) {
         sources[i] = (struct krc_source){.ops = &ops, .config = &config};
         parts[i].tracker = (struct krc_tracker){.source = &sources[i], .reported_end = -1};
@@ -170,6 +210,172 @@ START_TEST(an_empty_assignment_needs_an_empty_target_in_the_same_epoch)
 }
 END_TEST
 
+/* ---- Later ends ---- */
+
+static void refresh(krc *consumer)
+{
+    (void)consumer;
+    step(NULL, "refresh");
+}
+
+static int begin(void)
+{
+    return krc_begin_catching_up(&handle, &error);
+}
+
+static void answer(int rc, int64_t end)
+{
+    *parts[0].reading.end_query =
+        (struct krc_partition_query){.state = KRC_QUERY_DONE, .rc = rc, .offset = end};
+    client.cluster.link.answers++;
+}
+
+/* Partition 0 is the only one, and has reached the end that a fetch has shown. */
+static void begin_at(int64_t end)
+{
+    parts[0].next = NULL;
+    handle.assigned_count = 1;
+    set_end(0, end);
+    parts[0].tracker.offsets.position = parts[0].tracker.reported_end = end;
+    ck_assert_int_eq(begin(), KRC_OK);
+    steps[0] = '\0';
+}
+
+START_TEST(only_partitions_with_a_source_in_a_cluster_need_a_query)
+{
+    static const struct krc_assigner assigner = {.refresh = refresh};
+    static const struct krc_log_place folder;
+    set_end(0, 5);
+    set_end(1, -1);
+    fail_at("calloc", KRC_E_NOMEM);
+    RETURNS(begin(), KRC_E_NOMEM, "");
+    RETURNS(begin(), KRC_OK, "ask 0@5; ask 1@0");
+    ck_assert(allocations == 2 && handle.reader.catching_up.is_running);
+    DOES(krc_end_catching_up(&handle), "drop 1; drop 0");
+    ck_assert(!handle.reader.catching_up.is_running);
+    handle.assigner = &assigner;
+    handle.subscriptions = (void *)parts;
+    parts[0].state = KRC_ASSIGNED_WAITING;
+    parts[1].log = &folder;
+    RETURNS(begin(), KRC_OK, "");
+    parts[0].suspended = (void *)parts;
+    config.read_uncommitted = true;
+    RETURNS(begin(), KRC_OK, "ask 0@0 all; refresh");
+    krc_end_catching_up(&handle);
+}
+END_TEST
+
+START_TEST(the_end_of_the_query_counts_instead_of_an_old_one)
+{
+    begin_at(0);
+    RETURNS(has_caught_up_at(0), false, "");
+    answer(KRC_OK, _i * 8);
+    RETURNS(has_caught_up_at(0), _i == 0, _i == 0 ? "drop 0" : "ask 0@0; later");
+    if (_i == 0)
+        return;
+    RETURNS(has_caught_up_at(0), false, "");
+    set_end(0, 12);
+    answer(KRC_OK, 12);
+    RETURNS(has_caught_up_at(7), false, "");
+    RETURNS(has_caught_up_at(8), true, "drop 0");
+}
+END_TEST
+
+START_TEST(a_second_query_finds_a_truncation)
+{
+    begin_at(5);
+    answer(KRC_OK, 8);
+    RETURNS(has_caught_up_at(5), false, "ask 0@5; later");
+    set_end(0, -1);
+    answer(KRC_OK, 5);
+    RETURNS(has_caught_up_at(5), true, "drop 0");
+}
+END_TEST
+
+START_TEST(an_end_of_0_is_known)
+{
+    begin_at(0);
+    parts[0].reading.first_end = 0;
+    answer(KRC_OK, 3);
+    RETURNS(has_caught_up_at(0), true, "drop 0");
+}
+END_TEST
+
+START_TEST(a_failed_query_gets_a_warning)
+{
+    begin_at(5);
+    answer(KRC_E_REFUSED, 9);
+    RETURNS(has_caught_up_at(5), true, "note; drop 0");
+}
+END_TEST
+
+static bool has_caught_up_after(int64_t ms, uint64_t responses)
+{
+    *now_ms += ms;
+    client.cluster.link.answers += responses;
+    return krc_has_caught_up(&handle, NULL);
+}
+
+START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
+{
+    begin_at(5);
+    RETURNS(has_caught_up_after(1000, 0), false, "");
+    RETURNS(has_caught_up_after(99, 1), false, "");
+    *now_ms += 1;
+    RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
+    RETURNS(has_caught_up_after(0, 1), true, "note; drop 0");
+    ck_assert(handle.reader.catching_up.has_succeeded);
+    RETURNS(begin(), KRC_OK, "ask 0@5");
+    RETURNS(has_caught_up_after(1000, 0), false, "");
+    krc_end_catching_up(&handle);
+}
+END_TEST
+
+START_TEST(each_response_extends_the_wait_for_records)
+{
+    enum { KNOWN, PAUSED, ENDED, WITHOUT_QUERY };
+    handle.reader.catching_up.has_succeeded = true;
+    begin_at(0);
+    if (_i == KNOWN)
+        answer(KRC_OK, 0);
+    parts[0].paused = _i == PAUSED;
+    parts[0].state = _i == ENDED ? KRC_ASSIGNED_DONE : KRC_ASSIGNED_OPEN;
+    if (_i == WITHOUT_QUERY) {
+        parts[0].reading.end_query = NULL;
+        set_end(0, -1);
+    }
+    parts[0].next = &parts[1];
+    parts[1].state = KRC_ASSIGNED_WAITING;
+    RETURNS(has_caught_up_after(1, 0), false, "");
+    RETURNS(has_caught_up_after(100, 1), false, "");
+    RETURNS(has_caught_up_after(60, 1), false, "");
+    RETURNS(has_caught_up_after(60, 0), false, "");
+    RETURNS(has_caught_up_after(40, 0), true, "note; drop 0");
+}
+END_TEST
+
+START_TEST(a_first_load_outlasts_silent_brokers)
+{
+    enum { BEHIND, WAITING, UNASSIGNED, PAUSED, ENDED };
+    begin_at(5);
+    parts[0].next = &parts[1];
+    set_end(1, 9);
+    parts[1].tracker.reported_end = _i == WAITING ? 9 : -1;
+    parts[1].tracker.offsets.position = _i == WAITING ? 9 : 0;
+    parts[1].state = _i == WAITING ? KRC_ASSIGNED_WAITING
+                     : _i == ENDED ? KRC_ASSIGNED_DONE
+                                   : KRC_ASSIGNED_OPEN;
+    parts[1].paused = _i == PAUSED;
+    if (_i == UNASSIGNED) {
+        handle.assigned = NULL;
+        handle.assigned_count = 0;
+    }
+    RETURNS(has_caught_up_after(1, 0), false, "");
+    RETURNS(has_caught_up_after(100, 0), _i >= PAUSED, _i >= PAUSED ? "note; drop 0" : "");
+    krc_end_catching_up(&handle);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/catch_up", set_up, build_consumer);
@@ -182,5 +388,13 @@ int main(void)
     tcase_add_loop_test(tc, a_member_needs_a_stable_assignment, 0, 4);
     tcase_add_test(tc, an_empty_assignment_must_outlast_a_heartbeat);
     tcase_add_test(tc, an_empty_assignment_needs_an_empty_target_in_the_same_epoch);
+    tcase_add_test(tc, only_partitions_with_a_source_in_a_cluster_need_a_query);
+    tcase_add_loop_test(tc, the_end_of_the_query_counts_instead_of_an_old_one, 0, 2);
+    tcase_add_test(tc, a_second_query_finds_a_truncation);
+    tcase_add_test(tc, an_end_of_0_is_known);
+    tcase_add_test(tc, a_failed_query_gets_a_warning);
+    tcase_add_test(tc, other_responses_do_not_extend_the_wait_for_an_end);
+    tcase_add_loop_test(tc, each_response_extends_the_wait_for_records, 0, 4);
+    tcase_add_loop_test(tc, a_first_load_outlasts_silent_brokers, 0, 5);
     return end_tests("consumer/read/catch_up", tc);
 }

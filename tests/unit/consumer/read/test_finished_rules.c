@@ -49,6 +49,22 @@ FAKE(int, krc_commit_now, krc *consumer, enum krc_commit_scope scope, krc_error 
     return step(why, "commit");
 }
 
+FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, const char *text)
+{
+    step(NULL, "note");
+}
+
+FAKE(const char *, krc_config_given, const krc_config *given, const char *prefix)
+{
+    return fails("given") ? prefix : NULL;
+}
+
+/* A batch has records only at even offsets. */
+FAKE(int64_t, krc_count_records, const void *records, int64_t from, int64_t to)
+{
+    return (to + 1) / 2 - (from + 1) / 2;
+}
+
 static bool flush_output(void *arg)
 {
     (void)arg;
@@ -193,6 +209,59 @@ START_TEST(a_paused_batch_is_fetched_again_if_memory_is_short)
     DOES(sort_out(), "");
     handle.client = &client;
     DOES(sort_out(), "ack 0@4!; retry 0");
+    parts[0].reading.batch = &batches[0];
+    frames = (struct krc_frames){.held = 10, .expected = 90};
+    DOES(sort_out(), "");
+    frames.expected++;
+    DOES(sort_out(), "ack 0@4!; retry 0");
+}
+END_TEST
+
+START_TEST(a_file_is_overruled_only_by_commits_that_code_has_not_asked_for)
+{
+    handle.has_stored_start = true;
+    DOES(krc_note_overruled_file(&handle), "");
+    config.ignores_manual_commits = true;
+    config.auto_commit = false;
+    DOES(krc_note_overruled_file(&handle), "");
+    config.auto_commit = true;
+    fail_at("given", KRC_OK);
+    DOES(krc_note_overruled_file(&handle), "");
+    handle.has_stored_start = false;
+    DOES(krc_note_overruled_file(&handle), "");
+    handle.has_stored_start = _i == 0;
+    handle.joining = _i == 0 ? KRC_NOT_JOINED : KRC_JOINED;
+    DOES(krc_note_overruled_file(&handle), "note");
+    DOES(krc_note_overruled_file(&handle), "");
+}
+END_TEST
+
+static bool is_late(int64_t next_offset)
+{
+    reader->noted_late_ack = false;
+    krc_note_late_ack(&parts[0], next_offset);
+    return reader->noted_late_ack;
+}
+
+START_TEST(an_acknowledgement_is_late_if_a_finished_record_follows_it)
+{
+    parts[0].reading.last_offset = 2;
+    parts[0].tracker.offsets.position = 5;
+    ck_assert(is_late(2) && !is_late(3));
+    parts[0].tracker.offsets.position = 2; /* after a truncation */
+    ck_assert(!is_late(2));
+    open_batch(0, 8);
+    reader->batch = &batches[1];
+    reader->offset = 8;
+    ck_assert(!is_late(3)); /* krc_read has returned nothing of this batch */
+    hold(8);
+    ck_assert(is_late(6) && !is_late(7));
+    parts[0].reading.last_offset = 8;
+    ck_assert(!is_late(8) && is_late(7));
+    steps[0] = '\0';
+    DOES(krc_note_late_ack(&parts[0], 7), "");
+    krc_set_flush(&handle, flush_output, NULL);
+    ck_assert(!is_late(7));
 }
 END_TEST
 
@@ -209,5 +278,7 @@ int main(void)
     tcase_add_loop_test(tc, a_revocation_acknowledges_only_for_automatic_commits, 0, 2);
     tcase_add_test(tc, finished_and_dropped_batches_are_released);
     tcase_add_test(tc, a_paused_batch_is_fetched_again_if_memory_is_short);
+    tcase_add_loop_test(tc, a_file_is_overruled_only_by_commits_that_code_has_not_asked_for, 0, 2);
+    tcase_add_test(tc, an_acknowledgement_is_late_if_a_finished_record_follows_it);
     return end_tests("consumer/read/finished", tc);
 }
