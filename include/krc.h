@@ -2167,10 +2167,10 @@ KRC_API void krc_arrow_report(krc_arrow *arrow);
 /* Check the versions of the header and the library. */
 
 /* The version of this header. */
-#define KRC_VERSION "0.9.0"
+#define KRC_VERSION "0.10.0"
 
 /* Returns the version of the library, with the optional parts that it was built with, such as
- * "0.9.0 (ISA-L, no libcurl, Kerberos)". */
+ * "0.10.0 (ISA-L, no libcurl, Kerberos)". */
 KRC_API const char *krc_version(void);
 
 /* ---- Static linking ------------------------------------------------------------------------- */

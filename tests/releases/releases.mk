@@ -1,6 +1,6 @@
 # The tests of the releases, against today's build: tests/releases/README.md.
 
-ALL_RELEASES := a43ab9e3 6632b9bf c7e29447 414b8e9b c47c2c46 81b824fe 5d67ca49 0cad0dc9
+ALL_RELEASES := a43ab9e3 6632b9bf c7e29447 414b8e9b c47c2c46 81b824fe 5d67ca49 0cad0dc9 09e06b4e
 RELEASES     ?= $(ALL_RELEASES)
 SUITES       ?= command c python examples
 
