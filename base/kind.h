@@ -8,6 +8,14 @@
 #include <krc.h>
 
 /*
+ * Whoever writes a note decides by its kind whether `krc -q` may hide it, and scripts/layers refuses a
+ * note without that decision.  Choose a specific kind if there is one.  Otherwise choose
+ * KRC_KIND_REMARK if the result can still be exactly what was asked for, and else
+ * KRC_KIND_NOT_AS_ASKED.
+ */
+#define KRC_KIND_REMARK KRC_KIND_OTHER
+
+/*
  * These set the kind; call them after the message is written.  krc_error_set_kind returns `rc`, and its
  * `error` may be NULL.
  */
@@ -32,6 +40,7 @@ struct krc_path_span krc_event_path(const struct krc_event *event);
 /* A callback that receives a note.  The topic is "" if the note is not about a topic. */
 typedef void krc_noted_fn(void *arg, enum krc_kind kind, const char *topic, const char *text);
 
+/* Creates a note.  Nothing else may, so that each note has a kind. */
 struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const char *text);
 
 /* Like krc_make_printable, but preserves the event's kind and path span. */

@@ -32,8 +32,8 @@ static void show_saved(void *line, const struct krc_progress *progress)
 /* The library limits its own waits after a stop, so it is not blocked as long as it keeps asking. */
 static bool is_backup_stopped(void *arg)
 {
-    const struct backup *b = arg;
-    cmd_stop_goes_on(b->source.messages.quiet ? NULL : "saving what was read");
+    (void)arg;
+    cmd_stop_goes_on("saving what was read");
     return cmd_stop_asked();
 }
 
@@ -43,8 +43,8 @@ static int back_up(void *arg)
     krc_error error;
     cmd_stop_allow_backlog();
     cmd_stop_begin();
-    krc_config_set_interrupt(b->source.config, is_backup_stopped, b);
-    cmd_progress_begin(&b->progress, !b->source.messages.quiet);
+    krc_config_set_interrupt(b->source.config, is_backup_stopped, NULL);
+    cmd_progress_begin(&b->progress, true);
     krc_options_set_progress(b->options, show_saved, &b->progress);
     int rc = krc_run_backup(b->source.config, b->archive, b->options, &error);
     cmd_wipe_progress();

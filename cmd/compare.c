@@ -263,13 +263,11 @@ static int compare(struct comparing *c, krc_comparison_list **list, krc_error *e
     if (rc < 0)
         return rc;
     krc_options_set_progress(m->options, show_progress, c);
-    cmd_progress_begin(&c->progress, !m->from.source.messages.quiet);
+    cmd_progress_begin(&c->progress, true);
     cmd_hold_findings();
     rc = krc_admin_compare(m->from.admin, m->to.admin, m->options, list, error);
     cmd_wipe_progress();
-    return rc < 0 || m->json || m->from.source.messages.quiet
-               ? rc
-               : print_table(*list, c->allows_cleanup, error);
+    return rc < 0 || m->json || cmd_is_quiet() ? rc : print_table(*list, c->allows_cleanup, error);
 }
 
 static void suggest_cleanup(const krc_comparison_list *list)
@@ -278,8 +276,7 @@ static void suggest_cleanup(const krc_comparison_list *list)
     for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++)
         if (c->is_in_source && c->is_in_target && c->aborted == 0 &&
             c->before_start + c->missing + c->extra > c->duplicates) {
-            cmd_log(&(struct cmd_log_line){.level = "info"},
-                    "if these topics expire or are compacted, add --allow-cleanup");
+            cmd_remark("if these topics expire or are compacted, add --allow-cleanup");
             return;
         }
 }
@@ -299,7 +296,7 @@ static int run(void *arg)
         rc = krc_in_side(KRC_SOURCE, select_partitions(m, &error), &error);
     if (rc == KRC_OK && !cmd_has_failed())
         rc = compare(c, &list, &error);
-    if (!c->allows_cleanup && !m->json && !m->from.source.messages.quiet)
+    if (!c->allows_cleanup && !m->json)
         suggest_cleanup(list);
     krc_comparison_list_free(list);
     krc_admin_close(m->from.admin);
@@ -316,7 +313,6 @@ static int check(void *arg)
     if (status != CMD_DONE)
         return status;
     migrate_find_servers(m);
-    m->to.source.messages.quiet = m->from.source.messages.quiet;
     if (m->from.servers == NULL && m->from.source.log_dir == NULL)
         return cmd_usage("compare: no source: name a cluster with -b, or a log directory with -d");
     if ((m->to.servers == NULL) == (m->to.source.log_dir == NULL))

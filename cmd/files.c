@@ -80,9 +80,8 @@ static int print_files(const struct listing *l, const krc_archive_file_list *arc
         else
             add_row(&table, file);
     }
-    int rc = l->json || l->only_finished || l->source.messages.quiet
-                 ? KRC_OK
-                 : cmd_table_print(&table, stdout, error);
+    int rc = l->json || l->only_finished || cmd_is_quiet() ? KRC_OK
+                                                           : cmd_table_print(&table, stdout, error);
     cmd_table_free(&table);
     return rc;
 }

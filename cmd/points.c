@@ -91,8 +91,8 @@ static int run(void *arg)
         print_json(list);
     else if (rc >= 0)
         rc = print_table(list, &error);
-    if (rc >= 0 && krc_restore_point_count(list) == 0 && !a->source.messages.quiet)
-        cmd_say("%s has no restore points: krc backup saves them", a->archive);
+    if (rc >= 0 && krc_restore_point_count(list) == 0)
+        cmd_remark("%s has no restore points: krc backup saves them", a->archive);
     krc_restore_point_list_free(list);
     return rc < 0 ? cmd_fail(&error) : CMD_DONE;
 }

@@ -91,14 +91,12 @@ static void summarise(const struct prune *p, const krc_pruning *result)
 
 static int report(const struct prune *p, const krc_pruning *result, krc_error *error)
 {
-    bool is_quiet = p->source.messages.quiet;
     if (p->json)
         print_json(p, result);
-    else if (krc_pruning_count(result) > 0 && !(is_quiet && p->execute))
+    else if (krc_pruning_count(result) > 0 && !(cmd_is_quiet() && p->execute))
         KRC_TRY(print_table(result, error));
     cmd_release_findings();
-    if (!is_quiet)
-        summarise(p, result);
+    summarise(p, result);
     return KRC_OK;
 }
 
@@ -135,7 +133,7 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
     KRC_TRY(cmd_filter_and_match(&p->matches, selects, &p->source, *options, error));
     cmd_set_finding_style(CMD_MARKED);
     cmd_hold_findings();
-    cmd_progress_begin(&p->progress, !p->source.messages.quiet);
+    cmd_progress_begin(&p->progress, true);
     krc_options_set_progress(*options, show_progress, &p->progress);
     int rc = krc_prune(p->source.config, p->archive, p->before.number, *options, result, error);
     cmd_wipe_progress();

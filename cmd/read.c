@@ -334,9 +334,9 @@ static int follow(struct reading *r, krc_error *error)
         int rc = KRC_OK;
         if (cmd_selects_all_of(selection, i))
             rc = krc_subscribe(r->krc, topic, start, until, error);
-        else if (topic[0] == '^' && !source->messages.quiet)
-            cmd_say("partitions are named, so new topics that match \"%s\" will not be read",
-                    topic);
+        else if (topic[0] == '^')
+            cmd_remark("partitions are named, so new topics that match \"%s\" will not be read",
+                       topic);
         if (rc < 0)
             return rc;
     }

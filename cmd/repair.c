@@ -59,7 +59,7 @@ static int run_repair(void *arg)
         krc_options_free(options);
         return cmd_fail(&error);
     }
-    cmd_progress_begin(&a->progress, !a->source.messages.quiet);
+    cmd_progress_begin(&a->progress, true);
     rc = krc_repair(a->source.config, a->archive, options, &error);
     cmd_wipe_progress();
     krc_options_free(options);

@@ -128,7 +128,7 @@ static int run(struct arguments *arguments, krc_error *error)
         options->wants = on_found;
     if (options->follow)
         krc_config_set_caught_up(arguments->source.config, on_caught_up);
-    cmd_progress_begin(&arguments->progress, !arguments->source.messages.quiet);
+    cmd_progress_begin(&arguments->progress, true);
     arguments->last_data_ms = cmd_clock_ms();
     int rc = arguments->with_groups ? krc_back_up(arguments->source.config, options, error)
                                     : krc_replay(arguments->source.config, options, error);
@@ -453,8 +453,9 @@ static int check_follow(struct arguments *arguments)
 {
     const struct cmd_source *source = &arguments->source;
     if (!arguments->options.follow && !arguments->options.join && cmd_awaits_time(source) &&
-        cmd_selects_unknown(&source->selection) && !source->messages.quiet)
-        cmd_say("partitions that are created while the replay runs will not be read: add --follow");
+        cmd_selects_unknown(&source->selection))
+        cmd_remark(
+            "partitions that are created while the replay runs will not be read: add --follow");
     if (!arguments->options.follow)
         return CMD_DONE;
     if (!cmd_source_is_cluster(source))

@@ -89,7 +89,7 @@ void replay_explain_passed_end(const struct cmd_source *source, krc *handle,
                                const struct replay_accounts *accounts)
 {
     const struct cmd_offset_spec *until = &source->until;
-    if (source->messages.quiet || (until->kind != CMD_OFFSET && until->kind != CMD_TIME))
+    if (until->kind != CMD_OFFSET && until->kind != CMD_TIME)
         return;
     struct krc_offset_query *ends = find_ends(until, handle, accounts);
     for (size_t i = 0; ends != NULL && i < accounts->count; i++) {
@@ -97,7 +97,7 @@ void replay_explain_passed_end(const struct cmd_source *source, krc *handle,
         if (ends[i].error.code < 0 || ends[i].offset < 0 || account->to <= ends[i].offset ||
             account->delivered == 0)
             continue;
-        CMD_FIND(NOTE, KRC_NOWHERE,
+        CMD_FIND(WARNING, KRC_NOWHERE,
                  "the output already goes beyond --until: %s-%" PRId32
                  " continues at offset %" PRId64 "; to end at %" PRId64
                  ", replay into a new output",

@@ -135,15 +135,14 @@ static void summarise(const struct restore *r)
             groups += last == NULL || strcmp(last, c->group) != 0;
             last = c->group;
         }
-    if (!r->source.messages.quiet)
-        report_changed_offsets(r);
+    report_changed_offsets(r);
     int64_t records = r->execute ? sum_up(r->plan).records : sum_up(r->plan).total_offsets;
     char what[80];
     snprintf(what, sizeof what, "%" PRId64 " record%s and %zu group%s", records,
              records == 1 ? "" : "s", groups, groups == 1 ? "" : "s");
     if (!r->execute)
         cmd_say_dry_run("dry run: nothing changed; use --execute to restore %s", what);
-    else if (!r->source.messages.quiet)
+    else
         cmd_log(&info, "restored %s", what);
 }
 
@@ -199,7 +198,7 @@ static int execute(struct restore *r, krc_admin *target, krc_error *error)
     if (options == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     krc_options_set_filter(options, cmd_wants, &r->source);
-    cmd_progress_begin(&r->progress, !r->source.messages.quiet);
+    cmd_progress_begin(&r->progress, true);
     if (r->progress.wanted)
         krc_options_set_progress(options, show_progress, r);
     int rc = krc_admin_restore(target, r->plan, options, error);
@@ -217,9 +216,9 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     KRC_TRY(cmd_filter_and_match(&r->matches, cmd_wants, &r->source, r->options, error));
     KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
     cmd_report_unmatched(&r->matches, KRC_FOUND_RESTORE_UNPROVEN);
-    if (!r->json && !(r->execute && r->source.messages.quiet))
+    if (!r->json && !(r->execute && cmd_is_quiet()))
         KRC_TRY(print_plan(r->plan, error));
-    if (krc_restore_point_id(r->plan) >= 0 && !r->source.messages.quiet)
+    if (krc_restore_point_id(r->plan) >= 0)
         name_point(r->plan);
     cmd_release_findings();
     if (cmd_has_failed())

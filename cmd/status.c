@@ -162,7 +162,7 @@ static int run_status(void *arg)
     free(a->matches.found);
     if (a->json)
         print_status_json(result);
-    else if (rc >= 0 && !a->source.messages.quiet)
+    else if (rc >= 0 && !cmd_is_quiet())
         print_status(result);
     fflush(stdout);
     krc_backup_status_free(result);

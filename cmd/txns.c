@@ -30,14 +30,14 @@ static void take_transaction(void *arg, const struct krc_progress *progress)
 }
 
 /* A cluster leaves out transactional ids without the DESCRIBE permission, and does not say so. */
-static void report_doubt(const struct txns *t, const struct krc_transaction *transaction)
+static void report_doubt(const struct krc_transaction *transaction)
 {
-    if (!t->source.messages.quiet && transaction->state == KRC_TRANSACTION_HANGING &&
-        transaction->id == NULL)
-        cmd_say("producer %" PRId64
-                " has no transactional id that krc is allowed to see: its transaction may not be "
-                "hanging if the DESCRIBE permission is missing",
-                transaction->producer_id);
+    if (transaction->state == KRC_TRANSACTION_HANGING && transaction->id == NULL)
+        cmd_remark(
+            "producer %" PRId64
+            " has no transactional id that krc is allowed to see: its transaction may not be "
+            "hanging if the DESCRIBE permission is missing",
+            transaction->producer_id);
 }
 
 /* If a partition or the ids cannot be read, the rest is still listed.  On a terminal, a cluster's
@@ -58,7 +58,7 @@ static void add_partitions(struct txns *t, const krc_transaction_list *list)
         else
             t->rows.left_out++;
         for (size_t n = s->first; n < s->first + s->count; n++)
-            report_doubt(t, krc_transaction_at(list, n));
+            report_doubt(krc_transaction_at(list, n));
     }
 }
 

@@ -207,8 +207,7 @@ static void report_left_out(const struct verifying *v)
     for (size_t i = 0; v->source.selection.count == 0 && krc_source_partition(v->krc, i, &p); i++)
         if (strncmp(p.topic, "__", 2) == 0)
             cmd_leave_out(&left_out, p.topic);
-    if (!v->source.messages.quiet)
-        cmd_report_left_out(&left_out, "name internal topics with -t to check them");
+    cmd_report_left_out(&left_out, cmd_remark, "name internal topics with -t to check them");
 }
 
 static int verify(struct verifying *v, krc_error *error)
@@ -239,8 +238,7 @@ static int run(void *arg)
     struct krc_scan scan = {0};
     krc_error error;
     cmd_set_finding_style(v->json ? CMD_JSON : CMD_PLAIN);
-    cmd_progress_begin(&v->progress,
-                       !v->source.messages.quiet && v->options.dump == KRC_DUMP_NOTHING);
+    cmd_progress_begin(&v->progress, v->options.dump == KRC_DUMP_NOTHING);
     v->options.out = stdout;
     v->options.findings = v->findings.parent = cmd_findings();
     int rc = verify(v, &error);

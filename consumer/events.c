@@ -120,11 +120,6 @@ void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char 
     handle->config->note(handle->config->note_arg, &event);
 }
 
-void krc_note_topic(void *handle, const char *topic, const char *text)
-{
-    krc_note_kind(handle, KRC_KIND_OTHER, topic, text);
-}
-
 KRC_COLD void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...)
 {
     char text[sizeof handle->events->message - 2];

@@ -19,7 +19,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     const krc_config *config = handle->config;
     if (config->log_dir_count > 0) {
         KRC_TRY(krc_places_open(&handle->places, config, error));
-        krc_log_places_report(&handle->places, krc_note_topic, handle);
+        krc_log_places_report(&handle->places, krc_note_kind, handle);
         return KRC_OK;
     }
     return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);

@@ -232,7 +232,7 @@ static void note_lack_of_times(krc *handle, const struct krc_log_place *place)
         return;
     handle->noted_lack_of_times = true;
     snprintf(text, sizeof text, "partition %d: %s", (int)place->partition, KRC_LACKS_TIMES);
-    krc_note_topic(handle, place->topic, text);
+    krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, place->topic, text);
 }
 
 /*

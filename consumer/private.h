@@ -76,8 +76,6 @@ void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...) KRC
 
 /* Reports a note about a topic ("": no topic), to the configured callback or else as an event. */
 krc_noted_fn krc_note_kind;
-/* Like krc_note_kind, with the kind KRC_KIND_OTHER. */
-void krc_note_topic(void *handle, const char *topic, const char *text);
 
 /* Counts a poll's error in the metrics, and logs it. */
 void krc_count_error(krc *handle, const krc_error *error);

@@ -567,7 +567,9 @@ enum krc_level {
     X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")             \
     X(KRC_KIND_GAP_UNPROVEN, KRC_LEVEL_WARNING, "a gap counts as compacted, without proof")      \
     X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")      \
-    X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")
+    X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")        \
+    X(KRC_KIND_NOT_AS_ASKED, KRC_LEVEL_WARNING, "the result differs from what was asked for")    \
+    X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_WARNING, "a run has ended, but has left records out")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,

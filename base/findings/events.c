@@ -4,6 +4,7 @@
 #include "base/findings/findings.h"
 #include "base/kind.h"
 
+/* The switch has no default, so the compiler asks for a decision about each new kind. */
 static enum krc_found found_of_note(const struct krc_event *event)
 {
     switch (krc_event_kind(event)) {
@@ -25,13 +26,42 @@ static enum krc_found found_of_note(const struct krc_event *event)
         return KRC_FOUND_NULL_FIELDS;
     case KRC_KIND_COLUMNS_CHANGED:
         return KRC_FOUND_COLUMNS_CHANGED;
+    case KRC_KIND_END_INCOMPLETE:
+        return KRC_FOUND_LEFT_OUT;
+    case KRC_KIND_IDLE: /* a topic is idle only because a transaction hangs */
+        return *event->topic != '\0' ? KRC_FOUND_STALLED : KRC_FOUND_NOTE;
+    case KRC_KIND_REMARK:
     case KRC_KIND_PROPERTY_IGNORED: /* one file of properties may serve several programs */
+    case KRC_KIND_NO_TOPIC_ID:
     case KRC_KIND_BEYOND_END:
-    case KRC_KIND_IDLE:
+    case KRC_KIND_OPEN_TRANSACTION:
         return KRC_FOUND_NOTE;
-    default:
-        return krc_event_level(event) <= KRC_LEVEL_WARNING ? KRC_FOUND_WARNING : KRC_FOUND_NOTE;
+    case KRC_KIND_MEMBER_REJECTED:
+    case KRC_KIND_POLL_LATE:
+    case KRC_KIND_SESSION_EXPIRED:
+    case KRC_KIND_COMMIT_FAILED:
+    case KRC_KIND_NOT_RENEWED:
+    case KRC_KIND_EVENTS_DROPPED:
+    case KRC_KIND_SMALL_FILES:
+    case KRC_KIND_NO_SCHEMAS:
+    case KRC_KIND_UNPROVEN:
+    case KRC_KIND_LEFT_OUT:
+    case KRC_KIND_FILE_MISSING:
+    case KRC_KIND_MANIFEST_OUTDATED:
+    case KRC_KIND_FINDING:
+    case KRC_KIND_OTHER_START:
+    case KRC_KIND_PASSED_OVER:
+    case KRC_KIND_NOT_ATOMIC:
+    case KRC_KIND_OTHER_CLUSTER:
+    case KRC_KIND_UNUSABLE_SCHEMA:
+    case KRC_KIND_SCHEMA_WARNING:
+    case KRC_KIND_LIKELY_BUG:
+    case KRC_KIND_DELIMITER_IN_VALUE:
+    case KRC_KIND_NO_TIME:
+    case KRC_KIND_NOT_AS_ASKED:
+        break;
     }
+    return KRC_FOUND_WARNING;
 }
 
 enum krc_found krc_found_in_archive(enum krc_kind kind)

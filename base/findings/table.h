@@ -9,11 +9,11 @@
 /* clang-format off */
 #define KRC_FINDING_TABLE(X) \
     X(NOTE, "note", NOTE, \
-      "krc says what it does, or why.", \
+      "krc says what it does, or why. The result is still what was asked for.", \
       "No action is needed. -q hides notes.") \
     \
     X(WARNING, "warning", WARNING, \
-      "Something is unusual, and no more specific finding applies. Nothing is missing.", \
+      "The result may differ from what was asked for, and no more specific finding applies.", \
       "Read the message.") \
     X(STALLED, "stalled", WARNING, \
       "krc cannot make progress, and keeps trying. A broker may be down, a permission may be " \
@@ -35,13 +35,14 @@
       "An earlier release wrote the file, and stored no checksum for it.", \
       "No action is needed. New files get checksums.") \
     X(LEFT_OUT, "left-out", WARNING, \
-      "Something is left out on purpose, such as an internal topic, an earlier history, a " \
-      "transaction that has not ended, or the column of a field.", \
-      "If you want it, select it as the message says.") \
+      "Something is left out, such as an internal, missing or denied topic, an earlier history, " \
+      "the records behind a transaction that has not ended, or the column of a field.", \
+      "If you want it, do what the message says.") \
     X(OFFSETS_PURGED, "offsets-purged", WARNING, \
       "A repartition topic has missing offsets. Kafka Streams deletes the records of such a " \
       "topic as soon as it has processed them.", \
-      "No action is needed. If a group still needs those records, krc also reports a loss.") \
+      "No action is needed, so -q hides this warning. If a group still needs those records, krc " \
+      "also reports a loss.") \
     X(TARGET_DIFFERS, "target-differs", WARNING, \
       "A restored topic will differ from the original in its settings or layout, or the target " \
       "limits how safely krc can write it. All records are restored.", \

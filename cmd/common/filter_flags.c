@@ -79,7 +79,7 @@ static void explain_key(const char *type, const char *key)
                 "%.*s; use -X record.filter=key=%s",
                 (int)strcspn(key, "&"), key, escaped);
     else if (key[0] != '%' || strncmp(key, "%22", 3) == 0) /* not given as bytes */
-        CMD_FIND(NOTE, KRC_NOWHERE,
+        CMD_FIND(WARNING, KRC_NOWHERE,
                  "--key compares the bytes before --decode; to select by the "
                  "decoded key, pipe krc read -J into jq 'select(.key == ...)'");
 }
@@ -160,5 +160,5 @@ void cmd_explain_no_match(const krc_config *config, const struct cmd_account *ac
         cure = cure_for_term(term);
     }
     if (cure != NULL)
-        CMD_FIND(NOTE, KRC_NOWHERE, "no record matched: %s", cure);
+        CMD_FIND(WARNING, KRC_NOWHERE, "no record matched: %s", cure);
 }

@@ -21,10 +21,10 @@ void cmd_leave_out(struct cmd_left_out *left_out, const char *topic)
                  topic);
 }
 
-void cmd_report_left_out(const struct cmd_left_out *left_out, const char *why)
+void cmd_report_left_out(const struct cmd_left_out *left_out, cmd_say_fn *say, const char *why)
 {
     if (left_out->more > 0)
-        cmd_say("left out %s and %d more: %s", left_out->names, left_out->more, why);
+        say("left out %s and %d more: %s", left_out->names, left_out->more, why);
     else if (left_out->names[0] != '\0')
-        cmd_say("left out %s: %s", left_out->names, why);
+        say("left out %s: %s", left_out->names, why);
 }

@@ -2,6 +2,8 @@
 #ifndef KRC_CMD_LEFT_OUT_H
 #define KRC_CMD_LEFT_OUT_H
 
+#include "cmd/common/report.h"
+
 struct cmd_left_out {
     /* The topics' names, separated by commas. */
     char names[300];
@@ -13,6 +15,6 @@ struct cmd_left_out {
 void cmd_leave_out(struct cmd_left_out *left_out, const char *topic);
 
 /* Prints "left out a, b: WHY", unless no topic was left out. */
-void cmd_report_left_out(const struct cmd_left_out *left_out, const char *why);
+void cmd_report_left_out(const struct cmd_left_out *left_out, cmd_say_fn *say, const char *why);
 
 #endif

@@ -16,10 +16,10 @@ enum { EVERY_MS = 200, LINE_SIZE = 160 };
 void cmd_progress_begin(struct cmd_progress *progress, bool wanted)
 {
     int64_t now = cmd_clock_ms();
-    *progress =
-        (struct cmd_progress){.wanted = wanted && !cmd_log_is_json() && isatty(STDERR_FILENO),
-                              .begun_ms = now,
-                              .next_ms = now + EVERY_MS};
+    *progress = (struct cmd_progress){.wanted = wanted && !cmd_is_quiet() && !cmd_log_is_json() &&
+                                                isatty(STDERR_FILENO),
+                                      .begun_ms = now,
+                                      .next_ms = now + EVERY_MS};
 }
 
 void cmd_format_bytes(double bytes, char text[32])

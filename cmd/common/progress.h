@@ -14,7 +14,7 @@ struct cmd_progress {
     int64_t begun_ms, next_ms;
 };
 
-/* Shows the line only if `wanted`, and stderr is a terminal. */
+/* Shows the line only if it is `wanted`, -q is not given, and stderr is a terminal. */
 void cmd_progress_begin(struct cmd_progress *progress, bool wanted);
 void cmd_progress_show(struct cmd_progress *progress, const struct krc_replay_progress *numbers);
 void cmd_progress_count(struct cmd_progress *progress, size_t done, size_t total, const char *what);

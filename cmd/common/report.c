@@ -17,6 +17,7 @@
 
 static atomic_bool closed;
 static bool is_json;
+static atomic_bool is_quiet;
 static atomic_bool shows_progress; /* any thread may wipe it */
 static _Thread_local bool (*listener)(void *arg, const char *text);
 static _Thread_local void *listener_arg;
@@ -25,6 +26,16 @@ void cmd_listen(bool (*listen)(void *arg, const char *text), void *arg)
 {
     listener = listen;
     listener_arg = arg;
+}
+
+void cmd_set_quiet(bool quiet)
+{
+    is_quiet = quiet;
+}
+
+bool cmd_is_quiet(void)
+{
+    return is_quiet;
 }
 
 void cmd_set_json_log(bool json)
@@ -145,6 +156,8 @@ void cmd_draw_progress(const char *line)
 KRC_PRINTF(2, 0)
 static void print_line(const struct cmd_log_line *line, const char *format, va_list args)
 {
+    if (is_quiet && strcmp(line->level, "info") == 0)
+        return;
     char *text = printable(format, args);
     const char *message = text == NULL ? "out of memory for a message" : text;
     bool prints = listener == NULL || listener(listener_arg, message);
@@ -184,6 +197,14 @@ void cmd_say(const char *format, ...)
     va_list args;
     va_start(args, format);
     print_line(&(struct cmd_log_line){.level = "warn"}, format, args);
+    va_end(args);
+}
+
+void cmd_remark(const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    print_line(&(struct cmd_log_line){.level = "info"}, format, args);
     va_end(args);
 }
 

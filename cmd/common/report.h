@@ -20,7 +20,18 @@ enum cmd_status {
  * Prints one line on stderr that begins with "krc: ".  All text for stderr goes through here, so
  * that whatever comes from brokers, files and users is escaped.
  */
-void cmd_say(const char *format, ...) KRC_PRINTF(1, 2);
+typedef void cmd_say_fn(const char *format, ...) KRC_PRINTF(1, 2);
+cmd_say_fn cmd_say;
+
+/* Like cmd_say, but -q hides the line.  Use it only if the result is exactly what was asked for. */
+cmd_say_fn cmd_remark;
+
+/*
+ * With -q, lines of the level "info" are dropped.  Commands ask cmd_is_quiet only about tables and
+ * progress lines, and never about a message.
+ */
+void cmd_set_quiet(bool quiet);
+bool cmd_is_quiet(void);
 
 /* --log-format json: each line on stderr is a JSON object.  Set it before any thread starts. */
 void cmd_set_json_log(bool json);

@@ -97,8 +97,10 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
             char **argv)
 {
     int status = cmd_source_init(source);
+    cmd_hold_findings(); /* a later flag may be -q */
     if (status == CMD_DONE)
         status = obeying(source, cmd_parse(self, arguments, argc, argv));
+    cmd_release_findings();
     if (status == CMD_DONE)
         status = obeying(source, self->check(arguments));
     if (status == CMD_DONE) {

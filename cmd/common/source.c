@@ -131,7 +131,7 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
         CMD_DONE)
         return CMD_USAGE;
     if (needless != NULL && *needless != '\0')
-        cmd_say("%s %s is not needed: %s", typed, value, needless);
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s %s is not needed: %s", typed, value, needless);
     int status = needless != NULL ? CMD_DONE : cmd_configure(source->config, value, equals + 1);
     if (status == CMD_DONE)
         status = name_source(source, value, equals + 1);
@@ -192,7 +192,8 @@ int cmd_load_properties(void *target, const struct cmd_flag *flag, const char *t
     int rc = load_file(config, path, &ignored, &error);
     keep_secrets(config);
     if (ignored.out != NULL && fclose(ignored.out) == 0 && ignored.len > 0)
-        cmd_say("%s: these properties do not apply and are ignored: %s", path, ignored.names);
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s: these properties do not apply and are ignored: %s", path,
+                 ignored.names);
     free(ignored.names);
     return rc < 0 ? refuse(&error) : CMD_DONE;
 }
@@ -438,7 +439,8 @@ const struct cmd_flag cmd_message_flags[] = {
     {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
      .set = set_log_format_or_07},
     CMD_TRACE_FLAG,
-    {'q', "quiet", NULL, "print no notes and no table; errors and losses are always reported",
+    {'q', "quiet", NULL,
+     "print no notes and no table; warnings, losses and errors are always reported",
      .set = cmd_set_true, AT(messages.quiet)},
     {0},
 };

@@ -119,9 +119,9 @@ void cmd_stop_goes_on(const char *doing)
         return;
     alarm(allowed_s);
     progress_ms = cmd_clock_ms();
-    if (doing != NULL && is_past(LONG_MS) && !atomic_exchange(&reported, true))
-        cmd_say("still %s; a second Ctrl-C exits at once, and the next run does what is left",
-                doing);
+    if (is_past(LONG_MS) && !atomic_exchange(&reported, true))
+        cmd_remark("still %s; a second Ctrl-C exits at once, and the next run does what is left",
+                   doing);
 }
 
 bool cmd_stop_is_late(void)

@@ -36,7 +36,7 @@ void cmd_stop_watch(void);
 
 /*
  * Reports that stopping takes longer, and restarts its time limit.  Call it after a stop signal,
- * when a necessary step (`doing`) has made progress.  If `doing` is NULL, it prints nothing.
+ * when a necessary step (`doing`) has made progress.
  */
 void cmd_stop_goes_on(const char *doing);
 

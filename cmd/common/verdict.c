@@ -58,6 +58,7 @@ void cmd_obey(const struct cmd_messages *flags, const krc_config *config)
 {
     pthread_mutex_lock(&mutex);
     messages = *flags;
+    cmd_set_quiet(flags->quiet);
     is_strict = config != NULL && strcasecmp(krc_config_get(config, "strict"), "true") == 0;
     pthread_mutex_unlock(&mutex);
 }
@@ -189,12 +190,19 @@ static void log_finding(const struct krc_finding *f)
     cmd_log(&line, "%s%s", is_marked ? "warning: " : "", f->message);
 }
 
+/* Kafka Streams purges a repartition topic all the time.  The warning stays in JSON on stdout. */
+static bool is_routine(const struct krc_finding *f)
+{
+    return f->severity == KRC_FINDING_NOTE ||
+           (f->kind == KRC_FOUND_OFFSETS_PURGED && style != CMD_JSON);
+}
+
 static void print_finding(void *arg, const struct krc_finding *f)
 {
     bool is_plain = f->event == NULL && f->error == NULL, is_reported = is_plain && is_report();
     (void)arg;
     cmd_note_misjudged(f->event);
-    if (f->severity == KRC_FINDING_NOTE && messages.quiet && !is_reported)
+    if (messages.quiet && is_routine(f) && !is_reported)
         return;
     if (f->error != NULL && f->error->code == KRC_E_INTERRUPTED && cmd_output_was_closed())
         return;

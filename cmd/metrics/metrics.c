@@ -102,26 +102,25 @@ static int start_thread(struct exporter *e, void *(*work)(void *arg))
     return number == 0 ? CMD_DONE : fail_to_start(number);
 }
 
-static int start_server(struct exporter *e, bool quiet)
+static int start_server(struct exporter *e)
 {
     const char *host = e->options->host;
     bool is_v6 = strchr(host, ':') != NULL;
     int port = e->options->port;
     if ((e->server = metrics_server_open(host, &port)) == NULL)
         return CMD_FAILED;
-    if (!quiet)
-        cmd_log(&(struct cmd_log_line){.level = "info"}, "metrics are at http://%s%s%s:%d/metrics",
-                is_v6 ? "[" : "", host, is_v6 ? "]" : "", port);
+    cmd_remark("metrics are at http://%s%s%s:%d/metrics", is_v6 ? "[" : "", host, is_v6 ? "]" : "",
+               port);
     return start_thread(e, serve);
 }
 
-static int start(struct exporter *e, bool quiet)
+static int start(struct exporter *e)
 {
     krc_error error;
     if ((e->stats = krc_stats_new()) == NULL)
         return fail_to_start(ENOMEM);
     krc_stats_set_findings(e->stats, cmd_findings());
-    int status = e->options->host[0] != '\0' ? start_server(e, quiet) : CMD_DONE;
+    int status = e->options->host[0] != '\0' ? start_server(e) : CMD_DONE;
     if (status != CMD_DONE || e->options->file == NULL)
         return status;
     if (metrics_write_file(e->stats, e->options->file, &error) < 0)
@@ -147,7 +146,7 @@ int metrics_run(const struct metrics_options *options, const struct cmd_source *
         return run(arguments);
     if (krc_pipe(e.stop) != 0)
         return fail_to_start(errno);
-    int status = start(&e, source->messages.quiet);
+    int status = start(&e);
     if (status == CMD_DONE) {
         krc_config_set_stats(source->config, e.stats);
         status = run(arguments);

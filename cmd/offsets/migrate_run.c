@@ -55,7 +55,7 @@ static int report_unselected(const struct migrate *m, const krc_committed_list *
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(topics, i)) != NULL; i++)
         cmd_leave_out(&left_out, row->topic);
     cmd_report_left_out(
-        &left_out,
+        &left_out, cmd_say,
         migrate_only_group(m) != NULL
             ? "-t and -p do not select all partitions for which the group has offsets"
             : "-t and -p do not select all partitions for which the groups have offsets");

@@ -84,8 +84,7 @@ static int print_table(const krc_translation *translation, krc_error *error)
 static int print_verdicts(const struct translate *t, krc_error *error)
 {
     const struct krc_translated *row;
-    bool is_quiet = t->sides.from.source.messages.quiet;
-    if (!t->sides.json && !is_quiet && !cmd_log_is_json())
+    if (!t->sides.json && !cmd_is_quiet() && !cmd_log_is_json())
         return print_table(t->translation, error);
     for (size_t i = 0; (row = krc_translation_at(t->translation, i)) != NULL; i++) {
         const struct krc_migration *m = row->migration;
@@ -94,7 +93,7 @@ static int print_verdicts(const struct translate *t, krc_error *error)
                       m->passed != 0 || m->reprocessed > 0;
         if (t->sides.json)
             print_json(row);
-        else if (is_bad || !is_quiet)
+        else
             cmd_log(&(struct cmd_log_line){is_bad ? "warn" : "info", .topic = m->topic,
                                            .partition = m->partition},
                     "%s: %s-%" PRId32 ", offset %" PRId64 ": %s: %s", row->place, m->topic,
@@ -150,7 +149,7 @@ static int translate(struct translate *t, krc_error *error)
                     {"allow-beyond-end", CMD_IF(t->allows_beyond_end), "--allow-beyond-end"}),
         error));
     krc_options_set_progress(m->options, show_progress, &t->progress);
-    cmd_progress_begin(&t->progress, !m->from.source.messages.quiet);
+    cmd_progress_begin(&t->progress, true);
     int rc = krc_admin_translate(m->from.admin, m->to.admin, t->translation, t->to_file, m->options,
                                  error);
     cmd_wipe_progress();
@@ -191,7 +190,6 @@ static int check(void *arg)
     struct translate *t = arg;
     struct migrate *m = &t->sides;
     migrate_find_servers(m);
-    m->to.source.messages.quiet = m->from.source.messages.quiet;
     if (t->to_file != NULL && strcmp(t->to_file, "-") == 0)
         t->to_file = NULL;
     if (t->from_file == NULL)

@@ -31,7 +31,7 @@ static void free_sole_member(struct krc_sole_member *alone)
 /* ---- Topics --------------------------------------------------------------------------------- */
 
 /*
- * Marks the partitions of all topics.  A missing topic is only a note, unless all are missing,
+ * Marks the partitions of all topics.  A missing topic is only a warning, unless all are missing,
  * because a test need not write every topic that a service reads.
  */
 static int want_all_folders(krc *handle, struct krc_sole_member *alone, const char *const *topics,
@@ -48,7 +48,7 @@ static int want_all_folders(krc *handle, struct krc_sole_member *alone, const ch
             continue;
         if (rc != KRC_E_NOT_FOUND || (!any && i + 1 == count))
             return rc;
-        krc_note_topic(handle, "", error->message);
+        krc_note_kind(handle, KRC_KIND_END_INCOMPLETE, "", error->message);
     }
     return KRC_OK;
 }

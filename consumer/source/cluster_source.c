@@ -196,6 +196,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
              "the broker's list of aborted transactions was incomplete: %llu more batches were "
              "left out because their markers show that they were aborted",
              (unsigned long long)s->fates.unlisted);
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return true;
 }
 

@@ -416,6 +416,7 @@ static bool remark_tail(const struct krc_folder_source *s, struct krc_event *eve
     if (krc_reader_tail_is_torn(s->reader))
         event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message, "%s", krc_reader_tail(s->reader));
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return event->message[0] != '\0';
 }
 
@@ -426,6 +427,7 @@ static bool remark_beyond_high_watermark(const struct krc_folder_source *s, stru
              "%lld records are at or beyond the checkpointed high watermark %lld: the broker may "
              "not have delivered them to consumers yet (--until hwm stops before them)",
              (long long)s->beyond_high_watermark, (long long)event->from);
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return s->beyond_high_watermark > 0;
 }
 

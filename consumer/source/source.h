@@ -151,8 +151,8 @@ struct krc_source_ops {
 
     /*
      * Gets the i-th note about the end of the log, or returns false if there are no more.  Sets
-     * `from` and `message`.  The event is preset as a NOTE up to the position; the source may
-     * change `type` and `to`.
+     * `from` and `message`.  The event is preset as a warning up to the position; the source may
+     * change `type`, `to` and the kind.
      */
     bool (*remark)(const struct krc_source *source, int i, struct krc_event *event);
 

@@ -94,7 +94,7 @@ int krc_time_scan_files(struct krc_time_scan *scan, struct krc_source *source, c
         rc = scan_next_item(scan, source, &scratch, error);
         if (krc_monotonic_ms() < note_ms)
             continue;
-        struct krc_event note = krc_note_event(KRC_KIND_OTHER, topic, "");
+        struct krc_event note = krc_note_event(KRC_KIND_REMARK, topic, "");
         krc_time_scan_describe(scan, partition, note.message, sizeof note.message);
         krc_log_event(source->config, &note);
         if (source->config->note != NULL)

@@ -161,7 +161,7 @@ static void note_search_progress(const struct krc_time_search *search,
         return;
     queries->search_note_ms = now_ms + KRC_SCAN_NOTES_APART_MS;
     krc_time_scan_describe(&search->scan, query->partition, text, sizeof text);
-    krc_note(queries->link, KRC_KIND_OTHER, query->topic->name, text);
+    krc_note(queries->link, KRC_KIND_REMARK, query->topic->name, text);
 }
 
 static void note_search_blocked(const struct krc_time_search *search,
@@ -171,7 +171,7 @@ static void note_search_blocked(const struct krc_time_search *search,
     char text[240];
     if (query->rc < 0 && query->last_error == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED) {
         if (queries->unsearchable != query->topic)
-            krc_note(queries->link, KRC_KIND_OTHER, query->topic->name,
+            krc_note(queries->link, KRC_KIND_REMARK, query->topic->name,
                      "using the broker's offsets for the time, which may be those of transaction "
                      "markers before older records: to check that, krc needs Read on the topic");
         queries->unsearchable = query->topic;
@@ -181,7 +181,7 @@ static void note_search_blocked(const struct krc_time_search *search,
              "partition %d: the search for the time stops at offset %lld, which is lost or cannot "
              "be read, so older records may be included",
              (int)query->partition, (long long)search->scan.next);
-    krc_note(queries->link, KRC_KIND_OTHER, query->topic->name, text);
+    krc_note(queries->link, KRC_KIND_NOT_AS_ASKED, query->topic->name, text);
 }
 
 /* ---- Steps ----------------------------------------------------------------------------------- */

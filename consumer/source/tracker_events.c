@@ -19,14 +19,22 @@ static struct krc_event event_at(const struct krc_tracker *t, enum krc_event_typ
                               .to = to};
 }
 
-KRC_PRINTF(5, 6)
-static void report(struct krc_tracker *t, enum krc_event_type type, int64_t from, int64_t to,
-                   const char *format, ...)
+static struct krc_event note_at(const struct krc_tracker *t, enum krc_kind kind, int64_t from,
+                                int64_t to)
 {
-    struct krc_event event = event_at(t, type, from, to);
+    struct krc_event note = krc_note_event(kind, t->place->topic, "");
+    note.partition = t->place->partition;
+    note.from = from;
+    note.to = to;
+    return note;
+}
+
+KRC_PRINTF(3, 4)
+static void report(struct krc_tracker *t, struct krc_event event, const char *format, ...)
+{
     va_list args;
     va_start(args, format);
-    vsnprintf(event.message, sizeof event.message, format, args);
+    vsnprintf(event.message, sizeof event.message - 1, format, args);
     va_end(args);
     t->on_event(t->arg, &event, NULL);
 }
@@ -81,13 +89,14 @@ KRC_COLD void krc_tracker_report_reset(struct krc_tracker *t, const struct krc_o
         [KRC_CAUSE_NONE] = KRC_EVENT_RESET,           [KRC_CAUSE_BELOW_START] = KRC_EVENT_RESET,
         [KRC_CAUSE_BEYOND_END] = KRC_EVENT_TRUNCATED, [KRC_CAUSE_TRUNCATED] = KRC_EVENT_TRUNCATED,
         [KRC_CAUSE_REPLACED] = KRC_EVENT_TRUNCATED,   [KRC_CAUSE_RECREATED] = KRC_EVENT_RECREATED,
-        [KRC_CAUSE_UNDELETED] = KRC_EVENT_NOTE,
     };
     char loss[300];
     if (u->cause == KRC_CAUSE_RECREATED)
         t->place->topic_id = t->source->topic_id;
     describe_loss(u, loss, sizeof loss);
-    struct krc_event event = event_at(t, types[u->cause], u->from, u->to);
+    struct krc_event event = u->cause == KRC_CAUSE_UNDELETED
+                                 ? note_at(t, KRC_KIND_REMARK, u->from, u->to)
+                                 : event_at(t, types[u->cause], u->from, u->to);
     if (u->new_history)
         event.account = t->left.account;
     snprintf(event.message, sizeof event.message, "%s: reset from %lld to %lld; %s",
@@ -102,7 +111,7 @@ void krc_tracker_report_returned(struct krc_tracker *t)
     if (log.log_start_offset < 0 || log.log_start_offset >= t->lost_to)
         return;
     int64_t from = log.log_start_offset > t->lost_from ? log.log_start_offset : t->lost_from;
-    report(t, KRC_EVENT_NOTE, from, t->lost_to,
+    report(t, note_at(t, KRC_KIND_REMARK, from, t->lost_to),
            "offsets %lld to %lld, which were counted as lost, are available again: the log start "
            "offset went back to %lld, for example because a new leader has deleted less; to read "
            "them, start at %lld",
@@ -115,13 +124,11 @@ void krc_tracker_report_returned(struct krc_tracker *t)
 KRC_COLD static void report_gap(struct krc_tracker *t, const struct krc_item *item)
 {
     bool is_lost = item->fate == KRC_LOST;
-    struct krc_event event =
-        event_at(t, is_lost ? KRC_EVENT_LOST : KRC_EVENT_NOTE, item->from, item->to);
+    struct krc_event event = is_lost ? event_at(t, KRC_EVENT_LOST, item->from, item->to)
+                                     : note_at(t, KRC_KIND_GAP_UNPROVEN, item->from, item->to);
     memcpy(event.message, item->why, strlen(item->why) + 1);
     if (item->missing.length > 0)
         krc_event_misses_file(item->missing, &event);
-    else
-        krc_event_set_kind(is_lost ? KRC_KIND_OTHER : KRC_KIND_GAP_UNPROVEN, &event);
     if (!is_lost)
         *item->was_warned = true;
     t->on_event(t->arg, &event, NULL);
@@ -132,24 +139,27 @@ void krc_tracker_report_passed(struct krc_tracker *t, const struct krc_item *ite
     if (item->fate == KRC_LOST || (item->why[0] != '\0' && item->was_warned != NULL))
         report_gap(t, item);
     else if (item->fate == KRC_SKIPPED)
-        report(t, KRC_EVENT_SKIPPED, item->from, item->to, "skipped up to offset %lld: %s",
-               (long long)item->to, item->why);
+        report(t, event_at(t, KRC_EVENT_SKIPPED, item->from, item->to),
+               "skipped up to offset %lld: %s", (long long)item->to, item->why);
     else if (item->is_misjudged)
-        report(t, KRC_EVENT_MISJUDGED, item->misjudged_from, item->from, "%s", item->why);
+        report(t, event_at(t, KRC_EVENT_MISJUDGED, item->misjudged_from, item->from), "%s",
+               item->why);
     else if (item->why[0] != '\0')
-        report(t, KRC_EVENT_NOTE, item->from, item->to, "%s", item->why);
+        report(t, note_at(t, KRC_KIND_REMARK, item->from, item->to), "%s", item->why);
 }
 
 KRC_COLD void krc_tracker_report_end(struct krc_tracker *t)
 {
     int64_t at = t->offsets.position;
-    struct krc_event event = event_at(t, KRC_EVENT_NOTE, at, at);
+    struct krc_event event = note_at(t, KRC_KIND_NOT_AS_ASKED, at, at);
     if (t->reported_end == at)
         return;
     t->reported_end = at;
     for (int i = 0; t->source->ops->remark(t->source, i, &event); i++) {
+        if (event.type != KRC_EVENT_NOTE && krc_event_kind(&event) == KRC_KIND_NOT_AS_ASKED)
+            krc_event_set_kind(KRC_KIND_OTHER, &event);
         t->on_event(t->arg, &event, NULL);
-        event = event_at(t, KRC_EVENT_NOTE, at, at);
+        event = note_at(t, KRC_KIND_NOT_AS_ASKED, at, at);
     }
     /* This event has no formatted message, because it follows each batch of a live topic. */
     event = event_at(t, KRC_EVENT_CAUGHT_UP, at, at);
@@ -159,7 +169,7 @@ KRC_COLD void krc_tracker_report_end(struct krc_tracker *t)
 
 KRC_COLD void krc_tracker_report_recreated(struct krc_tracker *t)
 {
-    report(t, KRC_EVENT_RECREATED, -1, -1,
+    report(t, event_at(t, KRC_EVENT_RECREATED, -1, -1),
            "the topic was recreated: the seek is in the new topic, and a new history "
            "begins (see krc --help)");
 }

@@ -435,8 +435,7 @@ static void find_remote_storage(struct krc_log_places *places)
         places->list[i].has_remote_storage = places->has_remote_storage;
 }
 
-void krc_log_places_report(const struct krc_log_places *places,
-                           void (*note)(void *arg, const char *topic, const char *text), void *arg)
+void krc_log_places_report(const struct krc_log_places *places, krc_noted_fn *note, void *arg)
 {
     char text[480];
     if (places->left_out[0] == '\0')
@@ -444,7 +443,7 @@ void krc_log_places_report(const struct krc_log_places *places,
     snprintf(text, sizeof text,
              "ignored directory \"%s\", and others like it: not a valid topic name",
              places->left_out);
-    note(arg, "", text);
+    note(arg, KRC_KIND_REMARK, "", text);
 }
 
 int krc_log_places_find(struct krc_log_places *places, const char *const *paths, size_t count,

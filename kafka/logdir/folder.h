@@ -8,6 +8,7 @@
 #ifndef KRC_KAFKA_LOGDIR_FOLDER_H
 #define KRC_KAFKA_LOGDIR_FOLDER_H
 
+#include "base/kind.h"
 #include "base/interrupt.h"
 #include "base/topic_partition.h"
 #include "kafka/logdir/lost_folders.h"
@@ -61,8 +62,7 @@ int krc_log_places_sort(struct krc_log_places *places, krc_error *error) KRC_MUS
 
 /* Reports the first directory that was skipped because of an invalid topic name, if there is
  * one. */
-void krc_log_places_report(const struct krc_log_places *places,
-                           void (*note)(void *arg, const char *topic, const char *text), void *arg);
+void krc_log_places_report(const struct krc_log_places *places, krc_noted_fn *note, void *arg);
 
 /* Reads the cleaner-offset-checkpoint again, because a running broker may have changed it. -1: not
  * listed. */

@@ -114,6 +114,8 @@ class Kind(enum.Enum):
     GAP_UNPROVEN = 37
     DELIMITER_IN_VALUE = 38
     NO_TIME = 39
+    NOT_AS_ASKED = 40
+    END_INCOMPLETE = 41
 
 
 @dataclass(frozen=True)

@@ -50,14 +50,14 @@ int krc_admin_event_next(krc_admin *admin, struct krc_event *event)
     return 1;
 }
 
-void krc_admin_note(const krc_config *config, const char *format, ...)
+void krc_admin_note(const krc_config *config, enum krc_kind kind, const char *format, ...)
 {
-    struct krc_event event = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
+    struct krc_event event = krc_note_event(kind, "", "");
     va_list args;
     va_start(args, format);
-    vsnprintf(event.message, sizeof event.message, format, args);
+    vsnprintf(event.message, sizeof event.message - 1, format, args);
     va_end(args);
-    krc_make_printable(event.message, sizeof event.message);
+    krc_event_make_printable(&event);
     config->note(config->note_arg, &event);
 }
 

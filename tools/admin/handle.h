@@ -70,7 +70,8 @@ int krc_admin_logs(krc_admin *admin, enum krc_isolation isolation, krc_refresh_f
                    const krc_committed_list *needed, krc **logs, krc_error *error) KRC_MUST_USE;
 
 /* Sends a note to the application, through a handle's configuration. */
-void krc_admin_note(const krc_config *config, const char *format, ...) KRC_PRINTF(2, 3);
+void krc_admin_note(const krc_config *config, enum krc_kind kind, const char *format, ...)
+    KRC_PRINTF(3, 4);
 
 /*
  * Adds a finding to the configuration's list, and repeats it as a note for programs that have no

@@ -128,7 +128,7 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
     struct krc_strbuf text = {0};
     KRC_TRY(note_variants(
         out, topic, layout,
-        news->change == KRC_SAME_COLUMNS ? KRC_KIND_OTHER : KRC_KIND_COLUMNS_CHANGED, error));
+        news->change == KRC_SAME_COLUMNS ? KRC_KIND_REMARK : KRC_KIND_COLUMNS_CHANGED, error));
     if (news->change == KRC_SAME_COLUMNS)
         return KRC_OK;
     krc_build(&text,
@@ -170,5 +170,5 @@ void krc_note_foreign_type(const struct krc_output *out, const char *topic,
              "most %ss in a commit of \"%s\" get no columns, because the archive began with "
              "another type; if the topic's type has changed for good, replay it into a new archive",
              side_names[which], topic);
-    owner->note(owner->arg, KRC_KIND_OTHER, topic, text);
+    owner->note(owner->arg, KRC_KIND_REMARK, topic, text);
 }

@@ -205,7 +205,7 @@ static void note_long_reading(const struct sampling *s)
              "columns; -X columns.read.ahead=false skips this",
              offsets);
     if (offsets >= NOTED_OFFSETS)
-        owner->note(owner->arg, KRC_KIND_OTHER, s->commit->topic, text);
+        owner->note(owner->arg, KRC_KIND_REMARK, s->commit->topic, text);
 }
 
 static int read_unwritten(struct sampling *s, krc_error *error)

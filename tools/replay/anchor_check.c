@@ -185,8 +185,8 @@ static int fetch_last_anchor(struct krc_partition_writer *w, int64_t position, k
     if (rc <= 0)
         return rc;
     if (refusal == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED && w->health == NULL)
-        krc_run_event(w->run, KRC_EVENT_NOTE, &w->place, 0, 0,
-                      "it is not compared with its backup: grant Read on the topic");
+        krc_run_note(w->run, KRC_KIND_NOT_AS_ASKED, &w->place, 0, 0,
+                     "it is not compared with its backup: grant Read on the topic");
     pass_anchor(w, position);
     bool is_split = last->last >= position; /* no truncation does that */
     if (is_split ||

@@ -151,12 +151,12 @@ static int read_on(struct krc_partition_writer *writer, struct krc_client *clien
 static void report_unfound(struct krc_partition_writer *writer, size_t count)
 {
     int64_t end = writer->tracker.offsets.position;
-    krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, end, end,
-                  "the segments end inside %zu committed %s not found: readers see %s as open "
-                  "until the replay continues",
-                  count,
-                  count == 1 ? "transaction whose marker was" : "transactions whose markers were",
-                  count == 1 ? "it" : "these transactions");
+    krc_run_note(writer->run, KRC_KIND_NOT_AS_ASKED, &writer->place, end, end,
+                 "the segments end inside %zu committed %s not found: readers see %s as open "
+                 "until the replay continues",
+                 count,
+                 count == 1 ? "transaction whose marker was" : "transactions whose markers were",
+                 count == 1 ? "it" : "these transactions");
 }
 
 static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *codecs,

@@ -119,8 +119,8 @@ static void let_go_of(struct krc_replay_job *job, struct krc_health *h)
         h->topic->is_wanted = h->topic->was_asked = false;
         h->topic->error_code = KRC_TOPIC_UNANSWERED;
     }
-    krc_run_event(job->run, KRC_EVENT_NOTE, &h->place, 0, 0,
-                  "the topic was deleted; what is archived of it stays");
+    krc_run_note(job->run, KRC_KIND_REMARK, &h->place, 0, 0,
+                 "the topic was deleted; what is archived of it stays");
     if (h->writer == NULL)
         return;
     int64_t from = h->writer->tracker.offsets.position,

@@ -108,7 +108,7 @@ enum krc_health_doing krc_health_step(struct krc_health *h, enum krc_health_even
     if (move.doing == KRC_HEALTH_DO_back_off || move.doing == KRC_HEALTH_DO_warn)
         warn_of_setback(h, why);
     else if (move.doing == KRC_HEALTH_DO_recover)
-        krc_run_event(h->run, KRC_EVENT_NOTE, &h->place, 0, 0, "archiving has resumed");
+        krc_run_note(h->run, KRC_KIND_REMARK, &h->place, 0, 0, "archiving has resumed");
     else if (move.doing == KRC_HEALTH_DO_end_run)
         krc_run_end(h->run);
     return move.doing;

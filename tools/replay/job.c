@@ -75,8 +75,8 @@ static int conclude(struct krc_replay_job *job, struct krc_partition_writer *wri
         leave_health(writer, &result);
     if (h != NULL && rc == KRC_E_INTERRUPTED && writer->run->state == KRC_RUN_STOPPED &&
         result.result.topic != NULL)
-        krc_run_event(
-            writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
+        krc_run_note(
+            writer->run, KRC_KIND_REMARK, &writer->place, 0, 0,
             "stopped before all fetched records were committed; the next run writes the rest");
     if (krc_health_step(h, event_of_end(writer, rc), error) == KRC_HEALTH_DO_back_off)
         return KRC_OK;

@@ -53,9 +53,9 @@ static inline int krc_writer_identify_topic(struct krc_partition_writer *w, stru
     KRC_TRY(continues);
     krc_writer_continue_if(continues, w, start);
     if (!continues)
-        krc_run_event(w->run, KRC_EVENT_NOTE, &w->place, 0, 0,
-                      "its topic id is not saved, and its records do not prove that it is the same "
-                      "topic, so it counts as recreated");
+        krc_run_note(w->run, KRC_KIND_REMARK, &w->place, 0, 0,
+                     "its topic id is not saved, and its records do not prove that it is the same "
+                     "topic, so it counts as recreated");
     return KRC_OK;
 }
 

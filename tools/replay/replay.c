@@ -210,8 +210,8 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
     if (run->config->ignored[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_PROPERTY_IGNORED, "", run->config->ignored);
     if (krc_cluster_id_here(&here)[0] == '\0')
-        krc_run_note(
-            run, "",
+        krc_run_note_kind(
+            run, KRC_KIND_REMARK, "",
             "the logs do not say which cluster they are of (there is no cluster.id in a "
             "meta.properties): only topic ids can show whether a later run reads the same cluster");
     return KRC_OK;
@@ -319,7 +319,7 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
         return krc_replay_connect(run, &run->client, error);
     krc_use_archives();
     KRC_TRY(krc_places_open(&run->places, config, error));
-    krc_log_places_report(&run->places, krc_run_note, run);
+    krc_log_places_report(&run->places, krc_run_note_kind, run);
     return krc_find_deleted_starts(run, error);
 }
 

@@ -81,5 +81,5 @@ void krc_note_reported_losses(struct krc_replay_run *run)
     if (rc >= 0 || !run->config->new_losses_only)
         return;
     krc_error_in(&error, "the next run will report these losses again");
-    krc_run_note(run, "", error.message);
+    krc_run_note_kind(run, KRC_KIND_NOT_AS_ASKED, "", error.message);
 }

@@ -36,6 +36,21 @@ void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
     krc_run_report(run, &event);
 }
 
+void krc_run_note(struct krc_replay_run *run, enum krc_kind kind,
+                  const struct krc_topic_partition *place, int64_t from, int64_t to,
+                  const char *format, ...)
+{
+    struct krc_event note = krc_note_event(kind, place->topic, "");
+    va_list args;
+    note.partition = place->partition;
+    note.from = from;
+    note.to = to;
+    va_start(args, format);
+    vsnprintf(note.message, sizeof note.message - 1, format, args);
+    va_end(args);
+    krc_run_report(run, &note);
+}
+
 void krc_run_note_kind(void *run, enum krc_kind kind, const char *topic, const char *text)
 {
     struct krc_event event = krc_note_event(kind, topic, text);
@@ -46,11 +61,11 @@ static void report_base64(struct krc_replay_run *run, const struct krc_sink *sin
                           const char *name)
 {
     if (krc_run_is_first(run, sink->encoder.base64_fields & field))
-        krc_run_event(run, KRC_EVENT_NOTE, sink->place, 0, 0,
-                      "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
-                      "forms may be mixed, and jq and DuckDB show a missing field as null; read "
-                      "both fields, or replay to a new target with --encoding base64",
-                      name, name, name);
+        krc_run_note(run, KRC_KIND_REMARK, sink->place, 0, 0,
+                     "a %s is not UTF-8, so its line has \"%sBase64\" instead of \"%s\": the two "
+                     "forms may be mixed, and jq and DuckDB show a missing field as null; read "
+                     "both fields, or replay to a new target with --encoding base64",
+                     name, name, name);
 }
 
 void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *sink)
@@ -62,11 +77,6 @@ void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *
                           "a value contains the delimiter, so the raw files cannot be split into "
                           "their records; replay to a new target with --format jsonl, or with "
                           "another delimiter (-D)");
-}
-
-void krc_run_note(void *run, const char *topic, const char *text)
-{
-    krc_run_note_kind(run, KRC_KIND_OTHER, topic, text);
 }
 
 int64_t krc_replay_filtered(const struct krc_replay_result *result)

@@ -140,9 +140,13 @@ void krc_run_event(struct krc_replay_run *run, enum krc_event_type type,
                    const struct krc_topic_partition *place, int64_t from, int64_t to,
                    const char *format, ...) KRC_PRINTF(6, 7);
 
+/* Like krc_run_event, for a note. */
+void krc_run_note(struct krc_replay_run *run, enum krc_kind kind,
+                  const struct krc_topic_partition *place, int64_t from, int64_t to,
+                  const char *format, ...) KRC_PRINTF(6, 7);
+
 /* Reports a note about a topic, or a general note if `topic` is ""; `run` is a struct
  * krc_replay_run. */
-void krc_run_note(void *run, const char *topic, const char *text);
 krc_noted_fn krc_run_note_kind;
 
 /* Reports the failure of a partition, and keeps the first; an interrupt only ends the run. */

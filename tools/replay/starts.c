@@ -55,7 +55,7 @@ static void explain_ignored_start(const struct krc_partition_writer *w, int64_t 
             from, next, asked, from - 1);
     else if (w->start > log_start && asked != next)
         tell_of_start(w, asked > next ? KRC_ONCE_START_IGNORED : KRC_ONCE_START_PASSED,
-                      asked > next ? KRC_KIND_OTHER_START : KRC_KIND_OTHER,
+                      asked > next ? KRC_KIND_OTHER_START : KRC_KIND_REMARK,
                       "the start (-o) is ignored in each partition that the output already has: "
                       "this partition began at offset %lld and continues at %lld; to start at "
                       "%lld, replay into a new output",
@@ -101,7 +101,7 @@ static bool may_ignore_group(const struct krc_partition_writer *w)
 static void explain_ignored_group(const struct krc_partition_writer *w, int64_t log_start)
 {
     if (w->group_offset > log_start)
-        tell_of_start(w, KRC_ONCE_GROUP_IGNORED, KRC_KIND_OTHER,
+        tell_of_start(w, KRC_ONCE_GROUP_IGNORED, KRC_KIND_REMARK,
                       "group %.100s is at offset %lld, but a replay keeps its own offsets, so it "
                       "starts %s; to start at the group's offsets, copy the group with krc offsets "
                       "export and krc offsets import -g COPY, and replay with -g COPY --join into "

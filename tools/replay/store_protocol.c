@@ -33,10 +33,10 @@ static void note_group(struct krc_partition_writer *writer, const struct krc_com
     writer->cannot_note = true; /* a retry at each commit would take long... */
     if (rc == KRC_E_TIMEOUT || rc == KRC_E_IO)
         writer->run->group_unreachable = true; /* ...and of each partition */
-    krc_run_event(writer->run, KRC_EVENT_NOTE, &writer->place, 0, 0,
-                  "offsets of this run are no longer committed to group %s: %.300s%s",
-                  writer->run->config->group_id, error.message,
-                  writer->health != NULL ? "; krc tries again later" : "");
+    krc_run_note(writer->run, KRC_KIND_COMMIT_FAILED, &writer->place, 0, 0,
+                 "offsets of this run are no longer committed to group %s: %.300s%s",
+                 writer->run->config->group_id, error.message,
+                 writer->health != NULL ? "; krc tries again later" : "");
 }
 
 const struct krc_commit_ops krc_store_protocol = {

@@ -85,7 +85,7 @@ static int enter_backup(struct krc_backup_window *w, const struct krc_log_place 
     if (rc < 0) {
         krc_backup_window_free(w);
         krc_error_in(&why, "cannot check whether the backup has all of the range of time");
-        const struct krc_event note = krc_note_event(KRC_KIND_OTHER, "", why.message);
+        const struct krc_event note = krc_note_event(KRC_KIND_NOT_AS_ASKED, "", why.message);
         w->report(w->arg, &note);
     }
     return 1;
@@ -180,7 +180,7 @@ static void check_later_histories(const struct krc_backup_window *w,
                            "records; otherwise, read it with"
                          : "to get its records, read the range into a new output with",
                  (int)h->number);
-        remark_on_window(w, repeats ? KRC_KIND_OTHER : w->kind, h, text);
+        remark_on_window(w, repeats ? KRC_KIND_REMARK : w->kind, h, text);
     }
 }
 
@@ -217,7 +217,7 @@ static void check_end_of_log(const struct krc_backup_window *w,
     } else if (is_deleted_at(newest, h)) {
         /* The topic may have been idle, and no later run could tell, so this is only a note. */
         if (!is_deleted_at(&w->points[KRC_BEFORE_START], h))
-            remark_on_window(w, KRC_KIND_OTHER, h,
+            remark_on_window(w, KRC_KIND_REMARK, h,
                              "the topic was deleted, and its last restore point is from before "
                              "the end time, so the range may lack the topic's last records");
     } else if (newest->omits_topics || (newest->id > 0 && h->file_count > 0)) {

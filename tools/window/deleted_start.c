@@ -150,7 +150,7 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
     for (const struct krc_window_start *s = starts; rc >= 0 && s < starts + c.count; s++) {
         bool is_known = s->retention.is_known;
         const struct krc_event note = krc_deleted_start_note(
-            is_known ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_OTHER, s->topic->name, s->partition,
+            is_known ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK, s->topic->name, s->partition,
             s->log_start,
             is_known
                 ? "to get them, read the range from an archive into a new output"
@@ -159,7 +159,7 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
     }
     if (rc >= 0 && c.failure.code < 0) {
         krc_error_in(&c.failure, "cannot check whether records after the start time were deleted");
-        const struct krc_event note = krc_note_event(KRC_KIND_OTHER, "", c.failure.message);
+        const struct krc_event note = krc_note_event(KRC_KIND_NOT_AS_ASKED, "", c.failure.message);
         report(arg, &note);
     }
     free(c.queries);

@@ -204,7 +204,7 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
         KRC_TRY(verdict);
         bool warns = verdict == KRC_OVERDUE_YES && handle->config->replay_start_ms < 0;
         const struct krc_event note =
-            krc_deleted_start_note(warns ? window->kind : KRC_KIND_OTHER, q->topic, q->partition,
+            krc_deleted_start_note(warns ? window->kind : KRC_KIND_REMARK, q->topic, q->partition,
                                    q->offset, KRC_BACKUP_START_ADVICE);
         if (warns || (verdict == KRC_OVERDUE_UNKNOWN && unknown++ == 0))
             tell_of_window(handle, &note);
@@ -233,7 +233,7 @@ int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t
 {
     KRC_HOLD(handle);
     krc_error why = {0};
-    enum krc_kind doubt = krc_until_is_time(until) ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_OTHER;
+    enum krc_kind doubt = krc_until_is_time(until) ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK;
     return krc_return(list_window_starts(handle, queries, count, until, doubt, &why), &why, error);
 }
 
@@ -241,5 +241,5 @@ int krc_list_relative_window_starts(krc *handle, struct krc_offset_query *querie
                                     int64_t until, krc_error *error)
 {
     KRC_HOLD(handle);
-    return list_window_starts(handle, queries, count, until, KRC_KIND_OTHER, error);
+    return list_window_starts(handle, queries, count, until, KRC_KIND_REMARK, error);
 }

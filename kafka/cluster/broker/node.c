@@ -179,7 +179,7 @@ static void note_bad_address(struct krc_nodes *nodes, int32_t id, const char *ho
              "broker %d advertises \"%.200s\", port %d, which is not a valid address; not "
              "connecting to it (advertised.listeners)",
              (int)id, host, (int)port);
-    krc_note(nodes->link, KRC_KIND_OTHER, "", text);
+    krc_note(nodes->link, KRC_KIND_REMARK, "", text);
 }
 
 struct krc_node *krc_node_learn(struct krc_nodes *nodes, int32_t id, struct krc_bytes host,

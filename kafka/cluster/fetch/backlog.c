@@ -60,7 +60,7 @@ static void note_small_buffer(struct krc_fetching *fetching, int32_t node_id, in
              "broker %d sends only %d KB in a round trip of %d ms; if the link can carry more, set "
              "the broker's socket.send.buffer.bytes to -1",
              (int)node_id, (int)(bytes / 1000), (int)round_trip_ms);
-    krc_note(fetching->link, KRC_KIND_OTHER, "", text);
+    krc_note(fetching->link, KRC_KIND_REMARK, "", text);
 }
 
 void krc_backlog_answered(struct krc_session *session, const struct krc_response *answer,

@@ -144,7 +144,7 @@ static void note_missing_partitions(struct krc_metadata *metadata, struct krc_to
                  "the topic was recreated with %d partitions, without partition %d, which was "
                  "being read",
                  (int)count, (int)i);
-        krc_note(metadata->link, KRC_KIND_OTHER, topic->name, text);
+        krc_note(metadata->link, KRC_KIND_NOT_AS_ASKED, topic->name, text);
     }
 }
 
@@ -220,7 +220,7 @@ static void note_many_brokers(struct krc_metadata *metadata, int32_t count)
              "the cluster lists %d brokers; ignoring all after the first %d, so their partitions "
              "cannot be read",
              (int)count, BROKERS_MAX);
-    krc_note(metadata->link, KRC_KIND_OTHER, "", text);
+    krc_note(metadata->link, KRC_KIND_NOT_AS_ASKED, "", text);
 }
 
 static void take_brokers(struct krc_metadata *metadata, const struct krc_metadata_response *from)

@@ -155,7 +155,7 @@ bool krc_topic_name_is_valid(struct krc_metadata *metadata, struct krc_bytes nam
              "the cluster lists a topic \"%s\", which is not a valid topic name; ignoring it and "
              "others like it",
              printable);
-    krc_note(metadata->link, KRC_KIND_OTHER, "", text);
+    krc_note(metadata->link, KRC_KIND_REMARK, "", text);
     return false;
 }
 

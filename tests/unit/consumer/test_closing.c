@@ -185,7 +185,7 @@ CLOSED_DURING(unread_events)
     teardown_assign(0, KRC_NO_END);
     teardown_read();
     for (int i = 0; i < KRC_EVENTS_KEPT + 3; i++)
-        krc_note_topic(teardown.handle, "t", "a note");
+        krc_note_kind(teardown.handle, KRC_KIND_REMARK, "t", "a note");
 }
 
 /* ---- Closing in callbacks ------------------------------------------------------------------- */

@@ -93,7 +93,7 @@ static int open_store(struct krc_store **store, const struct krc_committed_place
                 ? krc_store_open_adding_tables(store, place->store, mode, interrupt, error)
                 : krc_store_open_offsets(store, place->store, mode, interrupt, error));
     if (config != NULL && krc_store_was_upgraded(*store, note))
-        krc_admin_note(config, "%s", note);
+        krc_admin_note(config, KRC_KIND_STORE_UPGRADED, "%s", note);
     return KRC_OK;
 }
 

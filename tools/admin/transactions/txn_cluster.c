@@ -406,7 +406,7 @@ static int allow_for_offline_coordinator(struct listing *a)
              KRC_COORDINATOR_OFFLINE
              "; until it is back, transactions without a transactional id count as open",
              (int)partition);
-    krc_note_topic(a->handle, "", note);
+    krc_note_kind(a->handle, KRC_KIND_NOT_AS_ASKED, "", note);
     return KRC_OK;
 }
 

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "base/kind.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/http_session.h"
@@ -176,7 +177,7 @@ static void watch(void *arg)
 {
     struct krc_s3 *s3 = arg;
     const krc_config *config = s3->config;
-    struct krc_event note = {.type = KRC_EVENT_NOTE, .topic = "", .partition = -1};
+    struct krc_event note = krc_note_event(KRC_KIND_REMARK, "", "");
     krc_error why;
     if (krc_check_interrupt(&config->interrupt, "waiting for the bucket", &why) < 0)
         pass_interrupt_on(s3, &why);

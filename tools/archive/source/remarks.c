@@ -75,6 +75,7 @@ static bool remark_expired_history(const struct archive_source *s, struct krc_ev
              krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY
                  ? "it is the newest full copy; archive.history chooses an earlier one"
                  : "the earlier histories have expired");
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return s->copies.newest->is_default_history && h->cause != KRC_HISTORY_FIRST &&
            s->course.first == s->copies.count;
 }
@@ -86,7 +87,8 @@ static bool remark_tombstones(const struct archive_source *s, struct krc_event *
              "keys as present; to get the current keys, read again from the beginning, without an "
              "end",
              (long long)s->course.missed_tombstones);
-    event->type = s->base.config->is_strict ? KRC_EVENT_LOST : KRC_EVENT_NOTE;
+    if (s->base.config->is_strict)
+        event->type = KRC_EVENT_LOST;
     krc_event_set_kind(KRC_KIND_UNPROVEN, event);
     return s->course.missed_tombstones > 0;
 }
@@ -107,6 +109,7 @@ static bool remark_filter(const struct archive_source *s, struct krc_event *even
     const struct krc_manifest *m = s->copies.newest->history->manifest;
     snprintf(event->message, sizeof event->message,
              "%.400s has only the records that a filter has selected", m->storage->location);
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return m->settings.is_filtered;
 }
 
@@ -118,6 +121,7 @@ static bool remark_expired(const struct archive_source *s, struct krc_event *eve
     snprintf(event->message, sizeof event->message,
              "before offset %lld, some files have expired and some are kept",
              (long long)e->list[e->count - 1].to);
+    krc_event_set_kind(KRC_KIND_REMARK, event);
     return true;
 }
 

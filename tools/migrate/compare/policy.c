@@ -98,7 +98,7 @@ static int infer_policy(struct krc_cleanup_policy *policy, struct krc_comparing 
     else if (policy->origin == KRC_SETTINGS_UNKNOWN)
         return KRC_OK;
     else
-        krc_admin_note(c->admins[KRC_ORIGINAL]->config,
+        krc_admin_note(c->admins[KRC_ORIGINAL]->config, KRC_KIND_REMARK,
                        "the source has no settings for topic %s, so krc assumes the cleanup.policy "
                        "of the copy",
                        row->topic);

@@ -101,7 +101,10 @@ static int take_event(void *arg, void *owner, const struct krc_event *event, krc
     if (krc_event_kind(event) == KRC_KIND_GAP_UNPROVEN)
         config->note(config->note_arg, event);
     else if (event->type == KRC_EVENT_NOTE)
-        krc_admin_note(config, "%s", event->message);
+        krc_admin_note(config,
+                       krc_found_of_event(event) == KRC_FOUND_NOTE ? KRC_KIND_REMARK
+                                                                   : KRC_KIND_NOT_AS_ASKED,
+                       "%s", event->message);
     else if (event->type == KRC_EVENT_INCOMPLETE)
         krc_admin_report(config, krc_found_of_event(event), krc_spot_of_event(event), "%s-%d: %s",
                          event->topic, (int)event->partition, event->message);

@@ -116,7 +116,7 @@ int krc_catalog_use_store(struct krc_catalog *c, struct krc_store *store, krc_er
 static void note(const struct krc_catalog *c, const krc_error *text)
 {
     const struct krc_field_decoder_owner *owner = c->source.registry.owner;
-    owner->note(owner->arg, KRC_KIND_OTHER, "", text->message);
+    owner->note(owner->arg, KRC_KIND_REMARK, "", text->message);
 }
 
 /* ---- A schema and its references ----------------------------------------------------------- */

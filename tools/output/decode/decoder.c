@@ -41,7 +41,7 @@ int krc_field_decoder_open(struct krc_field_decoder **decoder,
     *d = (struct krc_field_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
     pthread_mutex_init(&d->mutex, NULL);
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
-        owner->note(owner->arg, KRC_KIND_OTHER, "",
+        owner->note(owner->arg, KRC_KIND_REMARK, "",
                     "protobuf shows only the schema id and message indexes: to decode the message, "
                     "use protobuf:registry or protobuf:FILE");
     KRC_TRY(krc_rule_set(d, &d->key, key, error));
@@ -296,19 +296,19 @@ void krc_field_decoder_report(struct krc_field_decoder *d)
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that could not be decoded; those are null",
                  nulls);
-        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
+        d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
     }
     if (partial > 0) {
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that their schema lacks; those are not decoded",
                  partial);
-        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
+        d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
     }
     if (keys + values == 0)
         return;
     snprintf(text, sizeof text, "%lld key%s and %lld value%s could not be decoded, and stay bytes",
              keys, keys == 1 ? "" : "s", values, values == 1 ? "" : "s");
-    d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
+    d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
 }
 
 enum topic_warning { WARNED_OF_VALUES, WARNED_OF_FIELDS, WARNED_OF_SCHEMAS };
@@ -355,7 +355,7 @@ void krc_field_decoder_count_null_fields(struct krc_field_decoder *d, enum krc_r
     if (++rule->null_fields <= DECODER_NOTES_MAX) {
         (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s",
                        place->topic, (int)place->partition, (long long)record->offset, why);
-        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text.message);
+        d->owner.note(d->owner.arg, KRC_KIND_REMARK, "", text.message);
     }
     count_nulls(d, which, place, WARNED_OF_FIELDS, fields);
 }
@@ -372,6 +372,20 @@ void krc_field_decoder_note_unschemed(struct krc_field_decoder *d, enum krc_reco
              "schemas.enable to true",
              (which == KRC_RECORD_KEY ? &d->key : &d->value)->name);
     d->owner.note(d->owner.arg, KRC_KIND_NO_SCHEMAS, place->topic, text);
+}
+
+/* A run that follows its topics may never come to krc_field_decoder_report. */
+static void warn_of_unknown_fields(const struct krc_field_decoder *d,
+                                   const struct krc_decode_rule *rule,
+                                   const struct krc_topic_partition *place,
+                                   const struct krc_record *record)
+{
+    char text[200];
+    snprintf(text, sizeof text,
+             "the %s at offset %lld of partition %d has fields that are not in its schema, so they "
+             "are not decoded: use a newer schema",
+             rule->name, (long long)record->offset, (int)place->partition);
+    d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, place->topic, text);
 }
 
 int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
@@ -403,8 +417,8 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     field->writer_id = t.frame.bytes == NULL ? t.frame.id : krc_schema_id_number(&t.frame);
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     end_task(&t);
-    if ((field->is_partial = t.is_partial))
-        rule->partial++;
+    if ((field->is_partial = t.is_partial) && rule->partial++ == 0)
+        warn_of_unknown_fields(d, rule, place, record);
     field->outcome = rc == KRC_OK ? KRC_DECODED : KRC_UNDECODABLE;
     if (rc == KRC_OK)
         return KRC_OK;
@@ -417,7 +431,8 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     if (rc != KRC_E_CORRUPT)
         return rc;
     if (failures <= DECODER_NOTES_MAX)
-        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", error->message);
+        d->owner.note(d->owner.arg, failures == 1 ? KRC_KIND_NOT_AS_ASKED : KRC_KIND_REMARK, "",
+                      error->message);
     if (visitor->is_typed != NULL)
         count_nulls(d, which, place, WARNED_OF_VALUES, 1);
     return KRC_OK;

@@ -47,11 +47,11 @@ void krc_registry_free(struct krc_registry *r)
 
 /* ---- Waiting ------------------------------------------------------------------------------- */
 
-static void note_wait(struct krc_registry *r, const char *why)
+static void note_wait(struct krc_registry *r, enum krc_kind kind, const char *why)
 {
     krc_error note;
     (void)krc_fail(&note, KRC_E_TIMEOUT, "waiting for the schema registry: %s", why);
-    r->owner->note(r->owner->arg, KRC_KIND_OTHER, "", note.message);
+    r->owner->note(r->owner->arg, kind, "", note.message);
     r->note_at_ms = krc_monotonic_ms() + NEXT_NOTE_MS;
 }
 
@@ -59,7 +59,7 @@ static bool stops_waiting(void *arg)
 {
     struct krc_registry *r = arg;
     if (krc_monotonic_ms() >= r->note_at_ms)
-        note_wait(r, r->urls);
+        note_wait(r, KRC_KIND_STALLED, r->urls);
     r->is_stopped |= krc_is_interrupted(&r->owner->config->interrupt);
     return r->is_stopped;
 }
@@ -244,7 +244,7 @@ int krc_registry_get(struct krc_registry *r, const struct krc_registry_query *qu
         if (!retries)
             return rc;
         if (rc < 0 && failures++ == 0)
-            note_wait(r, error->message);
+            note_wait(r, KRC_KIND_REMARK, error->message);
         krc_retry_pause(&retry, end_ms);
     }
     return krc_fail(error, KRC_E_INTERRUPTED, "stopped while waiting for the schema registry");

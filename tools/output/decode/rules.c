@@ -21,7 +21,7 @@ void krc_field_decoder_note_once(struct krc_field_decoder *d, enum krc_field_dec
                                  const char *text)
 {
     if ((atomic_fetch_or(&d->notes, 1U << which) >> which & 1) == 0)
-        d->owner.note(d->owner.arg, KRC_KIND_OTHER, "", text);
+        d->owner.note(d->owner.arg, KRC_KIND_REMARK, "", text);
 }
 
 /* ---- Types --------------------------------------------------------------------------------- */

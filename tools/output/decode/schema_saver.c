@@ -121,7 +121,7 @@ static void count_miss(const struct krc_schema_saver *s, struct saved_field *fie
                        name, q->topic);
     else
         return;
-    s->owner.note(s->owner.arg, KRC_KIND_OTHER, "", note.message);
+    s->owner.note(s->owner.arg, KRC_KIND_REMARK, "", note.message);
 }
 
 static bool may_do_without(const struct krc_schema_saver *s, int failure)
@@ -167,7 +167,7 @@ static int copy_schema(struct krc_schema_saver *s, const struct krc_schema_query
     krc_error_in(error, "cannot save a schema of topic %s", q->topic);
     if (rc != KRC_E_CORRUPT)
         return rc;
-    s->owner.note(s->owner.arg, KRC_KIND_OTHER, "", error->message);
+    s->owner.note(s->owner.arg, KRC_KIND_NO_SCHEMAS, "", error->message);
     return SCHEMA_EXISTS;
 }
 

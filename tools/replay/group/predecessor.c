@@ -32,7 +32,7 @@ static void remove_member(struct krc_replay_run *run, const char *value)
         "the member of the last run is still in group %.100s, which may wait until its session "
         "times out (session.timeout.ms): %.200s",
         run->config->group_id, why.message);
-    krc_run_note(run, "", text);
+    krc_run_note_kind(run, KRC_KIND_REMARK, "", text);
 }
 
 int krc_predecessor_remove(struct krc_replay_run *run, krc_error *error)

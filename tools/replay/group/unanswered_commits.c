@@ -207,8 +207,8 @@ static void report_wait(struct krc_replay_run *run, const struct krc_topic_parti
                         const krc_error *why)
 {
     const char *name_end = strstr(why->message, ": ");
-    krc_run_event(run, KRC_EVENT_NOTE, place, 0, 0, "%s",
-                  name_end == NULL ? why->message : name_end + 2);
+    krc_run_note(run, KRC_KIND_REMARK, place, 0, 0, "%s",
+                 name_end == NULL ? why->message : name_end + 2);
 }
 
 /* With --follow, asks until the coordinator answers. */
@@ -241,11 +241,11 @@ static void report(struct krc_replay_run *run, const struct commit *l)
     const struct krc_pending *p = &l->pending;
     int64_t from = krc_pending_from(p);
     struct krc_topic_partition place = {.topic = p->topic, .partition = p->partition};
-    krc_run_event(run, KRC_EVENT_NOTE, &place, from, p->to,
-                  l->rc > 0 ? "the group has the commit of offsets %lld to %lld: they stay"
-                            : "the group does not have the commit of offsets %lld to %lld: they "
-                              "are removed from this output",
-                  (long long)from, (long long)p->to);
+    krc_run_note(run, KRC_KIND_REMARK, &place, from, p->to,
+                 l->rc > 0 ? "the group has the commit of offsets %lld to %lld: they stay"
+                           : "the group does not have the commit of offsets %lld to %lld: they "
+                             "are removed from this output",
+                 (long long)from, (long long)p->to);
 }
 
 /* Returns the first that could not be resolved. */

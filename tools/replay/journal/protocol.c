@@ -69,10 +69,10 @@ static void note_group(struct krc_replay_job *job)
     if (rc >= 0 || rc == KRC_E_FENCED || rc == KRC_E_INTERRUPTED)
         return;
     run->group_unreachable = !run->options->join;
-    krc_run_event(
-        run, KRC_EVENT_NOTE, &(struct krc_topic_partition){"", .partition = -1}, 0, 0,
-        "the offsets of group %s could not be updated, and stay behind the bucket: %.300s",
-        run->config->group_id, error.message);
+    krc_run_note(run, KRC_KIND_COMMIT_FAILED, &(struct krc_topic_partition){"", .partition = -1}, 0,
+                 0,
+                 "the offsets of group %s could not be updated, and stay behind the bucket: %.300s",
+                 run->config->group_id, error.message);
 }
 
 static bool has_group(const struct krc_replay_job *job)

@@ -109,8 +109,8 @@ static void report_file(struct krc_partition_writer *w, const struct krc_missing
     const struct krc_stored_file *row = &file->row;
     int64_t from = row->first_offset, last = row->last_offset > from ? row->last_offset : from;
     if (file->is_replaced && file->lost == 0) {
-        krc_run_event(w->run, KRC_EVENT_NOTE, &w->place, from, last + 1,
-                      "wrote %s again, because its upload could not be completed", row->name);
+        krc_run_note(w->run, KRC_KIND_REMARK, &w->place, from, last + 1,
+                     "wrote %s again, because its upload could not be completed", row->name);
         return;
     }
     krc_stats_set(w->tracker.stats, KRC_STAT_LOSS_TIME, krc_now_ms());

@@ -292,8 +292,9 @@ END_TEST
 static int notes;
 static char noted[512];
 
-static void note(void *arg, const char *topic, const char *text)
+static void note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
+    ck_assert_int_eq(kind, KRC_KIND_REMARK);
     ck_assert_ptr_null(arg);
     ck_assert_str_eq(topic, "");
     snprintf(noted, sizeof noted, "%s", text);

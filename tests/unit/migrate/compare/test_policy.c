@@ -69,7 +69,8 @@ FAKE(int, krc_saved_topic_get, struct krc_saved_topic *saved, struct krc_storage
     return source.policy != NULL;
 }
 
-FAKE_VARIADIC(void, krc_admin_note, const krc_config *config, const char *format)
+FAKE_VARIADIC(void, krc_admin_note, const krc_config *config, enum krc_kind kind,
+              const char *format)
 {
     step(NULL, "note");
 }
