@@ -30,7 +30,7 @@ enum krc_gap_setting { KRC_GAPS_AUTO, KRC_GAPS_COMPACTED, KRC_GAPS_LOST };
     X(DELETE, "`cleanup.policy` is `delete`")                                                  \
     X(REFUSED, "the broker does not report `cleanup.policy`")                                  \
     X(BACKUP, "the reader is a backup")                                                        \
-    X(CLEANED, "this gap or another one lies within a segment, or at the log start offset")    \
+    X(CLEANED, "a gap lies within a segment, or at the log start offset before a key")         \
     X(KEYLESS, "a record next to the gap has no key")                                          \
     X(ORPHAN, "an index without its segment lies in the gap")                                  \
     X(UNCLEANED, "the gap ends where a segment begins, beyond the cleaner's checkpoint")       \

@@ -4,8 +4,9 @@
  *
  * A broker fills a response from one segment, so a gap between two of its batches is not a missing
  * segment.  Neither is a gap at the log start offset, because a broker that loads a log raises this
- * offset to the first segment's base offset, which the cleaner keeps.  On the other hand, a
- * compacted topic accepts no record without a key.
+ * offset to the first segment's base offset, which the cleaner keeps.  But a broker that recovers a
+ * damaged log may leave that segment empty, so the next record must have a key: a compacted topic
+ * accepts no record without one.
  *
  * If the reader's own response shows nothing, krc fetches the start of the log, and the batch before
  * the gap.  So the verdict does not depend on where the reader has started, and nothing is stored.
@@ -69,7 +70,8 @@ static bool examine_sample(const struct krc_partition_query *query,
     if (!krc_split_off_batch(&rest, &batch))
         return false;
     bool begins_with_gap = query->position == p->log_start_offset && batch.header.count >= 0 &&
-                           batch.header.base_offset > query->position;
+                           batch.header.base_offset > query->position &&
+                           !begins_keyless(s, p->records);
     if (reads_one_segment(s, query->position) &&
         (begins_with_gap || krc_has_gap_between_batches(p->records)))
         inquiry->cleaned_from = query->position;
@@ -120,8 +122,10 @@ static int examine_own_response(struct krc_cluster_source *s, int64_t from)
     struct krc_gap_inquiry *inquiry = &s->gaps.inquiry;
     const struct krc_bytes after = s->fetch->completed[0].records;
     bool has_previous = s->previous_offset >= 0;
+    bool is_at_start = from == s->fetch->log_start_offset;
     if (reads_one_segment(s, from) &&
-        (has_previous || from == s->fetch->log_start_offset || krc_has_gap_between_batches(after)))
+        (is_at_start ? !begins_keyless(s, after)
+                     : has_previous || krc_has_gap_between_batches(after)))
         inquiry->cleaned_from = from;
     else
         inquiry->is_keyless =

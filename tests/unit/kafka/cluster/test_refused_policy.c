@@ -81,6 +81,19 @@ START_TEST(a_gap_at_the_log_start_is_compaction)
 }
 END_TEST
 
+/* A broker that has recovered a damaged log may keep an empty first segment. */
+START_TEST(but_not_before_a_record_without_a_key)
+{
+    expect(read_log(".......... nnnnnnnnnn", 0), "0-20: delivered 10, lost 10", 0);
+}
+END_TEST
+
+START_TEST(and_such_a_gap_excuses_no_later_one)
+{
+    expect(read_log(".......... nnnnnnnnnk .......... k", 20), "20-31: delivered 1, absent 10", 1);
+}
+END_TEST
+
 START_TEST(a_reader_that_starts_later_looks_at_the_log_start)
 {
     expect(read_log(".kkkkkkkkk kkkkkkkkk. kk", 19), "19-22: delivered 2, absent 1", 0);
@@ -188,6 +201,8 @@ int main(void)
         and_the_earlier_gap_of_its_response,
         but_not_that_of_an_earlier_response,
         a_gap_at_the_log_start_is_compaction,
+        but_not_before_a_record_without_a_key,
+        and_such_a_gap_excuses_no_later_one,
         a_reader_that_starts_later_looks_at_the_log_start,
         and_at_the_batch_before_the_gap,
         small_fetches_cause_one_denied_request_and_no_warning,
