@@ -1465,7 +1465,7 @@ enum krc_transaction_state {
     KRC_TRANSACTION_ABORTED,
     KRC_TRANSACTION_DOUBTFUL, /* its marker may be in a corrupt batch that was skipped */
     /* The transaction is open, and no coordinator will end it.  A transaction also looks like this
-     * if krc is not authorized to describe its transactional id. */
+     * if its records are over 15 minutes old, and krc may not describe its transactional id. */
     KRC_TRANSACTION_HANGING,
 };
 

@@ -202,10 +202,6 @@ int krc_admin_list_transactions(krc_admin *admin, const krc_options *options,
 
 /* ---- Aborting -------------------------------------------------------------------------------- */
 
-/* The longest time that a coordinator gives a transaction: the broker's default of
- * transaction.max.timeout.ms. */
-enum { TRANSACTION_MAX_MS = 900000 };
-
 /* Why a producer may have a transactional id although none is listed; NULL: it has none. */
 static const krc_error *hidden_ids(krc_admin *admin, krc *logs)
 {
@@ -231,20 +227,17 @@ static int refuse_alive(const struct listing *l, const struct krc_transaction *t
  * rights are not kept in ACLs. */
 static int check_hanging(const struct listing *l, const struct krc_transaction *t)
 {
-    int64_t since_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
     const krc_error *hidden = t->id == NULL ? hidden_ids(l->admin, l->logs) : NULL;
     if (hidden != NULL && concerns_all(hidden->code))
         return krc_return(hidden->code, hidden, l->error);
     if (hidden != NULL)
         return refuse_alive(l, t, "it may be alive, because ", hidden->message);
-    if (t->state != KRC_TRANSACTION_HANGING)
-        return refuse_alive(l, t, "its coordinator is going to end it", "");
-    if (t->id != NULL)
-        return KRC_OK;
-    if (since_ms < 0 || krc_now_ms() - since_ms <= TRANSACTION_MAX_MS)
+    if (t->id == NULL && krc_has_recent_records(t))
         return refuse_alive(
             l, t, "it has records of the last 15 minutes, and no transactional id that krc can see",
             "");
+    if (t->state != KRC_TRANSACTION_HANGING)
+        return refuse_alive(l, t, "its coordinator is going to end it", "");
     return KRC_OK;
 }
 

@@ -171,6 +171,8 @@ static int take_failure(struct listing *a, const struct krc_request *call)
     q->partition->is_denied = call->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
     krc_fail(&q->partition->error, why.code, "%s-%d: %.900s", q->partition->topic,
              (int)q->partition->partition, why.message);
+    krc_error_at(&q->partition->error, q->partition->topic, q->partition->partition, -1, -1);
+    krc_error_set_kind(krc_error_kind(&why), why.code, &q->partition->error);
     return KRC_OK;
 }
 
@@ -391,6 +393,18 @@ static size_t mark_unlisted(struct listing *a, enum krc_transaction_state state)
     return count;
 }
 
+/* A cluster hides the transactional ids that krc may not describe, and does not say so. */
+static void allow_for_hidden_ids(struct listing *a)
+{
+    for (size_t i = 0; i < a->count; i++)
+        for (size_t n = 0; n < a->partitions[i].count; n++) {
+            struct krc_transaction *t = &a->partitions[i].list[n];
+            if (t->state == KRC_TRANSACTION_HANGING && krc_has_recent_records(t) &&
+                krc_transactional_id(a->ids, t->producer_id) == NULL)
+                t->state = KRC_TRANSACTION_OPEN;
+        }
+}
+
 /* A coordinator that is offline lists nothing, but will end its transactions when it is back. */
 static int allow_for_offline_coordinator(struct listing *a)
 {
@@ -519,6 +533,7 @@ int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partit
     KRC_TRY(describe_ids(&a));
     read_times(&a);
     KRC_TRY(describe_producers(&a));
+    allow_for_hidden_ids(&a);
     KRC_TRY(allow_for_offline_coordinator(&a));
     return request_offsets(&a);
 }
