@@ -189,6 +189,8 @@ static int poll(struct reading *r, int timeout_ms, krc_batch **batch)
 {
     int rc = krc_poll(r->krc, timeout_ms, batch);
     report_events(r);
+    if (r->watches_file && rc >= 0)
+        r->watches_file = !read_explain_group_of_file(r, false);
     if (r->watches_group && rc >= 0)
         r->watches_group = !read_explain_empty_group(r);
     return rc == KRC_E_INTERRUPTED ? 0 : rc;
@@ -273,6 +275,7 @@ static int read_records(struct reading *r, krc_error *error)
             if (rc == KRC_E_NOMEM)
                 return rc;
             r->failed |= rc != KRC_E_INCOMPLETE;
+            r->was_refused |= rc == KRC_E_REFUSED;
             krc_findings_add_error(cmd_findings(), error);
             if (is_denial(r, rc, error))
                 return KRC_OK;
@@ -426,12 +429,14 @@ static void mention_later_history(const struct reading *r)
 static int end(struct reading *r, krc_error *error)
 {
     mention_later_history(r);
+    if (r->watches_file)
+        read_explain_group_of_file(r, true);
     int rc = acknowledge_rest(r, error);
     if (rc == KRC_OK && r->options->latest_per_key)
         rc = read_print_latest(r, error);
     if (rc == KRC_OK && r->options->output == READ_DIGEST)
         rc = read_print_digests(r, error);
-    if (rc == KRC_OK && r->options->output == READ_COUNT)
+    if (rc == KRC_OK && r->options->output == READ_COUNT && !r->was_refused)
         rc = read_print_count(r, error);
     if (rc == KRC_OK)
         rc = commit(r, error);
@@ -481,9 +486,12 @@ int read_all(void *arg)
             strtoll(krc_config_get(source->config, "auto.commit.interval.ms"), NULL, 10),
     };
     r.watches_start = source->from.kind == CMD_OFFSET;
+    r.watches_file = read_starts_at_group_of_file(options);
     r.watches_group = r.is_group_store && source->from.kind == CMD_STORED;
     r.last_data_ms = cmd_clock_ms();
     r.commit_at_ms = r.last_data_ms + r.commit_interval_ms;
+    cmd_advise_for(r.commits && (r.is_group_store || options->commits) ? KRC_API_OFFSET_COMMIT
+                                                                       : KRC_API_FETCH);
     cmd_stop_begin();
     krc_config_set_interrupt(source->config, is_to_end, &r);
     int rc = begin(&r, &error);

@@ -9,8 +9,6 @@
 #include "cmd/common/verdict.h"
 #include "cmd/read.h"
 
-enum { HINT_QUERY_MS = 2000 };
-
 /* Whether the flags show that the user only wants to look at the group. */
 static bool is_inspection(const struct read_options *options)
 {
@@ -26,7 +24,7 @@ static bool ask_group(struct reading *r, struct krc_committed_query *queries)
     for (size_t i = 0; i < r->count; i++)
         queries[i] = (struct krc_committed_query){.topic = r->parts[i].topic,
                                                   .partition = r->parts[i].partition};
-    r->hint_deadline_ms = began_ms + HINT_QUERY_MS;
+    r->hint_deadline_ms = began_ms + READ_HINT_QUERY_MS;
     int rc = krc_list_committed(r->krc, queries, r->count, NULL);
     r->hint_deadline_ms = 0;
     r->last_data_ms += cmd_clock_ms() - began_ms;

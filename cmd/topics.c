@@ -258,6 +258,7 @@ static int list(void *arg)
 {
     struct listing *l = arg;
     krc_error error;
+    cmd_advise_for(KRC_API_METADATA);
     int rc = krc_open(&l->krc, l->source.config, &error);
     if (rc == KRC_OK)
         rc = cmd_load_partitions(&l->source, l->krc, &l->count, &error);

@@ -1,6 +1,6 @@
 /*
- * Keeps events in a ring buffer until the application reads them.  Losses and slips are urgent: if the
- * application ignores them, they are printed.
+ * Keeps events in a ring buffer until the application reads them.  Losses, slips and
+ * incomplete ends are urgent: if the application ignores them, they are printed.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -14,14 +14,17 @@ bool krc_is_loss(const struct krc_event *event)
     return event->type != KRC_EVENT_NOTE && krc_event_level(event) == KRC_LEVEL_ERROR;
 }
 
-static bool is_slip(const struct krc_event *event)
+static bool is_urgent_note(const struct krc_event *event)
 {
-    return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_LIKELY_BUG;
+    enum krc_kind kind = krc_event_kind(event);
+    return event->type == KRC_EVENT_NOTE &&
+           (kind == KRC_KIND_LIKELY_BUG || kind == KRC_KIND_END_INCOMPLETE);
 }
 
 static bool is_minor(const struct krc_event *event)
 {
-    return event->type == KRC_EVENT_CAUGHT_UP || (event->type == KRC_EVENT_NOTE && !is_slip(event));
+    return event->type == KRC_EVENT_CAUGHT_UP ||
+           (event->type == KRC_EVENT_NOTE && !is_urgent_note(event));
 }
 
 static void drop_oldest(krc *handle)
@@ -73,7 +76,7 @@ void krc_push_event(krc *handle, const struct krc_event *event)
     *last = *event;
     handle->minor_events += is_minor(event);
     krc_event_make_printable(last);
-    if (is_minor(event) || !(is_slip(event) || krc_is_loss(event)))
+    if (is_minor(event) || !(is_urgent_note(event) || krc_is_loss(event)))
         return;
     if (handle->reader.hooks == NULL)
         handle->urgency = KRC_URGENT_RAISED;
@@ -95,7 +98,7 @@ void krc_tell_urgent(krc *handle)
         return;
     for (; handle->events_told < handle->event_count; handle->events_told++) {
         const struct krc_event *event = krc_unread_event(handle, handle->events_told);
-        if (handle->config->logger.write == NULL && (is_slip(event) || krc_is_loss(event)))
+        if (handle->config->logger.write == NULL && (is_urgent_note(event) || krc_is_loss(event)))
             krc_print_event(event);
     }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)

@@ -12,6 +12,7 @@
 #include "consumer/origin.h"
 #include "consumer/pace.h"
 #include "consumer/read/state.h"
+#include "consumer/source/ending.h"
 #include "consumer/source/folder_source.h"
 #include "consumer/source/history.h"
 #include "offsets/work.h"
@@ -210,7 +211,9 @@ struct krc {
     const struct krc_assigner *assigner; /* NULL without a subscription or a group */
     struct krc_commits commits;
     struct krc_record_reader reader;
-    bool has_polled; /* krc_poll was called, so krc_read is refused */
+    bool has_polled;  /* krc_poll was called, so krc_read is refused */
+    bool is_of_tool;  /* krc_open_for_tool has opened it */
+    bool is_scanning; /* a tool reads for its own purposes, and not for the application */
     /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {
         int (*take)(void *scan, const struct krc_topic_partition *place,
@@ -288,6 +291,7 @@ struct krc {
 
     /* The state for reading from a cluster. */
     struct krc_topic_subscription *subscriptions;
+    struct krc_ending ending;
     /* The metadata generation that was last processed; 0: process the metadata again. */
     uint64_t seen_generation;
     /* The member's count of assignment `changes` that polls have fully processed. */

@@ -13,6 +13,11 @@ int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
 /* ---- Open and close ------------------------------------------------------------------------- */
 
+static void warn_of_end(void *handle, const struct krc_event *warning)
+{
+    krc_push_event(handle, warning);
+}
+
 static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void *handle),
                        krc_error *error)
 {
@@ -22,7 +27,10 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
         krc_log_places_report(&handle->places, krc_note_kind, handle);
         return KRC_OK;
     }
-    return krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error);
+    KRC_TRY(krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error));
+    handle->ending =
+        (struct krc_ending){&handle->client->cluster, config, warn_of_end, .arg = handle};
+    return KRC_OK;
 }
 
 /* A program that sets enable.auto.offset.store=false expects to mark finished records itself. */
@@ -107,6 +115,7 @@ int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
 {
     KRC_TRY(open_polled(out, config, error));
     (*out)->config->expects_stored_offsets = false; /* the tools acknowledge by themselves */
+    (*out)->is_of_tool = true;
     if ((*out)->client != NULL)
         (*out)->client->cluster.link.settings.address_check = KRC_REFUSE_OTHER_CLUSTER;
     return KRC_OK;
@@ -158,6 +167,7 @@ static void close_reading(krc *handle)
     krc_commits_close(handle);
     if (handle->assigner != NULL)
         handle->assigner->close(handle);
+    krc_ending_free(&handle->ending);
     krc_tell_urgent(handle);
     free_batches(handle);
     krc_free_assigned(handle);

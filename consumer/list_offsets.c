@@ -22,8 +22,10 @@ static int load_topics(krc *handle, const char *const *topics, size_t count, krc
 {
     if (handle->client == NULL)
         return KRC_OK;
-    return handle->is_embedded ? refuse_waiting(error)
-                               : krc_client_load_topics(handle->client, topics, count, error);
+    if (handle->is_embedded)
+        return refuse_waiting(error);
+    int rc = krc_client_load_topics(handle->client, topics, count, error);
+    return handle->is_of_tool ? rc : krc_advise_for(KRC_API_FETCH, rc, error);
 }
 
 int krc_load_topics(krc *handle, const char *const *topics, size_t count, krc_error *error)

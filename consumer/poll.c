@@ -141,6 +141,26 @@ KRC_INLINE bool krc_may_deliver(const krc *handle)
            (assigner == NULL || assigner->withholds == NULL || !assigner->withholds(handle));
 }
 
+/* Reading has not ended while a subscription waits for metadata, or a group may assign more
+ * partitions. */
+static bool have_all_ended(const krc *handle)
+{
+    return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
+           (handle->client == NULL || handle->assigned_count > 0) &&
+           (handle->assigner == NULL || handle->assigner->is_complete(handle));
+}
+
+KRC_COLD static void end_in_cluster(struct krc_assigned_partition *assigned, int rc)
+{
+    krc *handle = assigned->krc;
+    if (rc == KRC_ITEM_END && assigned->until == KRC_PRESENT_END && !handle->is_scanning)
+        krc_doubt_present_end(&handle->ending, assigned->tracker.source,
+                              assigned->tracker.offsets.position);
+    krc_assigned_end(assigned);
+    if (handle->unfinished == 0 && handle->assigner != NULL && handle->assigner->ended != NULL)
+        handle->assigner->ended(handle);
+}
+
 static KRC_INLINE int next_of_cluster(krc *handle, struct krc_batch *batch, krc_error *error)
 {
     struct krc_partition_fetch *fetch;
@@ -160,12 +180,12 @@ static KRC_INLINE int next_of_cluster(krc *handle, struct krc_batch *batch, krc_
                 krc_loop_run(handle->client->loop, 0);
             return 1;
         }
-        krc_assigned_end(assigned);
-        if (handle->unfinished == 0 && handle->assigner != NULL && handle->assigner->ended != NULL)
-            handle->assigner->ended(handle);
+        end_in_cluster(assigned, rc);
         if (rc < 0)
             return rc;
     }
+    if (handle->ending.unsettled > 0 && have_all_ended(handle))
+        krc_judge_end(&handle->ending);
     return 0;
 }
 
@@ -184,15 +204,9 @@ KRC_INLINE int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
     return rc;
 }
 
-/* Reading has not ended while a subscription waits for metadata, or a group may assign more
- * partitions. */
 bool krc_has_read_all(const krc *handle)
 {
-    if (krc_is_stopped(handle))
-        return true;
-    return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
-           (handle->client == NULL || handle->assigned_count > 0) &&
-           (handle->assigner == NULL || handle->assigner->is_complete(handle));
+    return krc_is_stopped(handle) || (have_all_ended(handle) && handle->ending.unsettled == 0);
 }
 
 bool krc_ended(const krc *handle)
@@ -260,7 +274,7 @@ KRC_INLINE int krc_poll_follow(krc *handle, krc_error *error)
 
 int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *error)
 {
-    if (has_waited)
+    if (has_waited && !krc_is_judging_end(handle))
         KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
     until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);
     krc_loop_iterate(handle->client->loop, until_ms, krc_may_deliver(handle));
@@ -298,6 +312,8 @@ static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *e
             return 0;
         if (deadline_ms == 0 && timeout_ms > 0)
             deadline_ms = krc_loop_now_ms() + timeout_ms;
+        if (timeout_ms > 0)
+            deadline_ms = krc_greatest(deadline_ms, krc_ending_grace_ms(&handle->ending));
         int64_t until_ms = has_nothing_to_wait_for(handle) ? 0 : deadline_ms;
         if (has_run && krc_loop_now_ms() >= until_ms)
             return 0;

@@ -340,6 +340,12 @@ static inline bool krc_is_stopped(const krc *handle)
 /* Returns false after a stop, and while a member may have lost its partitions. */
 bool krc_may_deliver(const krc *handle);
 
+/* Returns whether the end is being judged, which timeouts and interrupts do not cut short. */
+static inline bool krc_is_judging_end(const krc *handle)
+{
+    return handle->ending.began_ms != 0 && krc_loop_now_ms() < krc_ending_grace_ms(&handle->ending);
+}
+
 /* Returns whether polls have nothing more to deliver. */
 bool krc_has_read_all(const krc *handle);
 

@@ -52,6 +52,8 @@ static int follow(krc *handle, krc_error *error)
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
         KRC_TRY(krc_discovery_run(&s->discovery, assign_found, s, error));
         krc_discovery_note_unmatched(&s->discovery);
+        if (s->discovery.topic != NULL && s->discovery.is_current)
+            krc_doubt_named_topic(&handle->ending, s->discovery.topic);
     }
     return KRC_OK;
 }

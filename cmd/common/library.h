@@ -26,6 +26,7 @@
 #include "base/uuid.h"
 #include "consumer/config/property_help.h"
 #include "consumer/scan.h"
+#include "kafka/protocol/rights.h"
 #include "output/decode/decoder.h"
 #include "output/decode/iso_time.h"
 #include "output/formats.h"

@@ -156,7 +156,7 @@ void cmd_draw_progress(const char *line)
 KRC_PRINTF(2, 0)
 static void print_line(const struct cmd_log_line *line, const char *format, va_list args)
 {
-    if (is_quiet && strcmp(line->level, "info") == 0)
+    if (is_quiet && !line->is_report && strcmp(line->level, "info") == 0)
         return;
     char *text = printable(format, args);
     const char *message = text == NULL ? "out of memory for a message" : text;

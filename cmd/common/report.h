@@ -52,6 +52,7 @@ struct cmd_log_line {
     /* The finding to log, which replaces `topic`.  If it is NULL, a generic finding is derived from
      * `level`. */
     const struct krc_finding *finding;
+    bool is_report; /* the line is part of the result, so -q does not hide it */
 };
 void cmd_log(const struct cmd_log_line *line, const char *format, ...) KRC_PRINTF(2, 3);
 

@@ -195,6 +195,8 @@ int cmd_load_properties(void *target, const struct cmd_flag *flag, const char *t
         CMD_FIND(NOTE, KRC_NOWHERE, "%s: these properties do not apply and are ignored: %s", path,
                  ignored.names);
     free(ignored.names);
+    if (rc < 0)
+        cmd_release_findings(); /* so that the error is the last line */
     return rc < 0 ? refuse(&error) : CMD_DONE;
 }
 

@@ -28,6 +28,7 @@ static struct cmd_messages messages;
 static bool is_strict;
 static enum cmd_finding_style style;
 static char summary[200];
+static enum krc_api_name advised_api = KRC_API_COUNT; /* KRC_API_COUNT: the refused request */
 
 static struct {
     int64_t period_ends_ms, in_period;
@@ -63,6 +64,11 @@ void cmd_obey(const struct cmd_messages *flags, const krc_config *config)
     pthread_mutex_unlock(&mutex);
 }
 
+void cmd_advise_for(enum krc_api_name api)
+{
+    advised_api = api;
+}
+
 bool cmd_is_strict(void)
 {
     return is_strict;
@@ -94,26 +100,37 @@ bool cmd_sums_up(void)
            (style != CMD_REPORT || isatty(STDOUT_FILENO));
 }
 
-/* Whether the same note was just reported: several handles may use one cluster or folder. */
-static bool is_repeated(const struct krc_event *event)
+/* Remembers a text, and returns whether it was already seen in the last period. */
+static bool was_just_seen(const char *text)
 {
-    enum { NOTES = 16 };
+    enum { TEXTS = 16 };
     static struct {
-        char sentence[sizeof event->message];
-        int64_t reported_ms;
-    } notes[NOTES];
+        char text[sizeof(struct krc_event){0}.message];
+        int64_t seen_ms;
+    } seen[TEXTS];
     static size_t next;
     int64_t now_ms = cmd_clock_ms();
-    if (event == NULL || event->type != KRC_EVENT_NOTE || event->topic[0] != '\0')
-        return false;
-    for (size_t i = 0; i < NOTES; i++)
-        if (notes[i].reported_ms + PERIOD_MS > now_ms &&
-            strcmp(notes[i].sentence, event->message) == 0)
+    for (size_t i = 0; i < TEXTS; i++)
+        if (seen[i].seen_ms + PERIOD_MS > now_ms && strcmp(seen[i].text, text) == 0)
             return true;
-    memcpy(notes[next].sentence, event->message, sizeof notes[next].sentence);
-    notes[next].reported_ms = now_ms;
-    next = (next + 1) % NOTES;
+    snprintf(seen[next].text, sizeof seen[next].text, "%s", text);
+    seen[next].seen_ms = now_ms;
+    next = (next + 1) % TEXTS;
     return false;
+}
+
+/* Several handles may use one cluster or folder, and a missing ACL fails each partition. */
+static bool is_repeated(const struct krc_finding *f)
+{
+    if (f->event != NULL)
+        return f->event->type == KRC_EVENT_NOTE && f->event->topic[0] == '\0' &&
+               was_just_seen(f->event->message);
+    if (f->error == NULL || style == CMD_JSON || cmd_log_is_json())
+        return false;
+    enum krc_kind kind = krc_error_kind(f->error);
+    if (kind == KRC_KIND_TOPIC_DENIED && f->error->topic[0] != '\0')
+        return was_just_seen(f->error->topic);
+    return kind == KRC_KIND_GROUP_DENIED && was_just_seen(f->error->message);
 }
 
 static int64_t count_in_period(enum krc_found kind)
@@ -164,7 +181,7 @@ void cmd_report_line(const char *text)
     if (is_report())
         print_in_report("", text);
     else if (style != CMD_JSON)
-        cmd_log(&(struct cmd_log_line){.level = "info"}, "%s", text);
+        cmd_log(&(struct cmd_log_line){.level = "info", .is_report = true}, "%s", text);
 }
 
 static bool counts_as_missing(const struct krc_finding *f)
@@ -197,10 +214,9 @@ static bool is_routine(const struct krc_finding *f)
            (f->kind == KRC_FOUND_OFFSETS_PURGED && style != CMD_JSON);
 }
 
-static void print_finding(void *arg, const struct krc_finding *f)
+static void print_advised(const struct krc_finding *f)
 {
     bool is_plain = f->event == NULL && f->error == NULL, is_reported = is_plain && is_report();
-    (void)arg;
     cmd_note_misjudged(f->event);
     if (messages.quiet && is_routine(f) && !is_reported)
         return;
@@ -212,7 +228,7 @@ static void print_finding(void *arg, const struct krc_finding *f)
         if (held.count > count)
             return;
     }
-    if (is_repeated(f->event) || is_one_too_many(f))
+    if (is_repeated(f) || is_one_too_many(f))
         return;
     if (style == CMD_JSON)
         cmd_print_finding(f, stdout);
@@ -223,6 +239,20 @@ static void print_finding(void *arg, const struct krc_finding *f)
                         f->message);
     else if (style != CMD_JSON || f->error != NULL)
         log_finding(f);
+}
+
+static void print_finding(void *arg, const struct krc_finding *f)
+{
+    (void)arg;
+    if (f->error == NULL || advised_api == KRC_API_COUNT) {
+        print_advised(f);
+        return;
+    }
+    krc_error error = *f->error;
+    struct krc_finding advised = *f;
+    krc_advise_for(advised_api, error.code, &error);
+    advised.message = error.message;
+    print_advised(&advised);
 }
 
 void cmd_hold_findings(void)

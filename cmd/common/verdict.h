@@ -7,6 +7,7 @@
 
 #include "base/findings/findings.h"
 #include "cmd/common/account.h"
+#include "cmd/common/library.h"
 
 krc_findings *cmd_findings(void);
 
@@ -21,6 +22,9 @@ krc_findings *cmd_findings_of_table(void);
 
 /* Reports an error in one line, unless a closed output caused it.  Returns CMD_FAILED. */
 int cmd_fail(const krc_error *error);
+
+/* Makes all later refusals advise the permissions of this request, the command's most demanding one. */
+void cmd_advise_for(enum krc_api_name api);
 
 /* Adds a consumer's event to the command's findings. */
 void cmd_report_event(const struct krc_event *event);

@@ -219,6 +219,7 @@ int offsets_at(const struct offsets_options *options)
         status = cmd_configure(options->source.config, "isolation.level", "read_uncommitted");
     if (status != CMD_DONE)
         return status;
+    cmd_advise_for(KRC_API_METADATA);
     int rc = krc_open(&l.krc, options->source.config, &error);
     if (rc == KRC_OK)
         rc = cmd_list_partitions(&options->source, l.krc, &l.parts, &l.count, &error);

@@ -48,6 +48,7 @@ int offsets_delete(const struct offsets_options *options)
     krc_admin *admin = NULL;
     krc_error error;
     bool is_missing = false;
+    cmd_advise_for(selects_all(options) ? KRC_API_DELETE_GROUPS : KRC_API_OFFSET_DELETE);
     if (options->group == NULL)
         return cmd_usage("offsets delete: no group: name one with -g");
     if (options->execute && options->dry_run)

@@ -129,6 +129,8 @@ static void report_imported(const krc_plan *plan)
     const struct import_totals t = count_imported(plan);
     const struct krc_change *c = t.last_moved;
     const struct cmd_log_line line = {.level = "info"};
+    if (t.committed > 0)
+        offsets_report_range(plan);
     if (t.committed < krc_plan_count(plan))
         return; /* the error says what was committed */
     char effect[120] = "";
@@ -160,11 +162,11 @@ static int import(const struct offsets_options *options, krc_admin *admin,
         rc = check_readable(options, plan, error);
     if (rc == KRC_OK && !offsets_have_log(options))
         offsets_report_unchecked();
-    if (rc == KRC_OK) {
+    if (rc == KRC_OK && options->dry_run)
         offsets_report_range(plan);
+    if (rc == KRC_OK)
         rc =
             offsets_carry_out(admin, &plan, 1, options->dry_run ? "nothing imported" : NULL, error);
-    }
     if (rc == KRC_OK && !options->dry_run)
         report_imported(plan);
     krc_plan_free(plan);
@@ -176,6 +178,7 @@ int offsets_import(const struct offsets_options *options)
     krc_committed_list *rows = NULL;
     krc_admin *admin;
     krc_error error;
+    cmd_advise_for(options->store == NULL ? KRC_API_OFFSET_COMMIT : KRC_API_METADATA);
     int rc = offsets_open(options, &admin, &error);
     if (rc == KRC_OK)
         rc = offsets_read(options, admin, options->file != NULL ? options->file : "-", "import",

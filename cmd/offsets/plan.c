@@ -2,6 +2,7 @@
  * Prints and applies the plans of krc offsets reset, import and delete.
  */
 #include <inttypes.h>
+#include <string.h>
 
 #include "cmd/common/report.h"
 #include "cmd/common/table.h"
@@ -23,13 +24,16 @@ int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_
 void offsets_report_range(const krc_plan *plan)
 {
     const struct krc_change *c;
-    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
-        if (c->warning != NULL)
+    const char *last = ""; /* a refusal is the same for all partitions of its topic */
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        if (c->warning != NULL && strcmp(c->warning, last) != 0)
             cmd_say("%s-%" PRId32 ": cannot check offset %" PRId64 " against the log: %s", c->topic,
                     c->partition, c->new_offset, c->warning);
         else if (c->new_offset != c->wanted_offset)
             cmd_say("%s-%" PRId32 ": offset %" PRId64 " is out of range; using %" PRId64, c->topic,
                     c->partition, c->wanted_offset, c->new_offset);
+        last = c->warning != NULL && strstr(c->warning, "not authorized") != NULL ? c->warning : "";
+    }
 }
 
 void offsets_report_unchecked(void)

@@ -193,6 +193,8 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
             return 1;
         if (deadline_ms == 0 && timeout_ms > 0)
             deadline_ms = krc_loop_now_ms() + timeout_ms;
+        if (timeout_ms > 0)
+            deadline_ms = krc_greatest(deadline_ms, krc_ending_grace_ms(&handle->ending));
         if (has_waited && krc_loop_now_ms() >= deadline_ms)
             return 0;
         int64_t until_ms = catches_up && handle->client != NULL

@@ -87,11 +87,13 @@ static unsigned facts_inside(const struct krc_cluster_source *s, int64_t from, i
            (fits ? KRC_FACT_FENCES : 0) | (is_keyless ? KRC_FACT_KEYLESS : 0);
 }
 
-/* Only the topic's first unproven gap gets a warning. */
-static void limit_warnings(struct krc_topic *topic, struct krc_item *item)
+/* Only the topic's first unproven gap gets a warning.  A look-ahead must not use that warning up. */
+static void limit_warnings(const struct krc_cluster_source *s, struct krc_item *item)
 {
-    item->was_warned = &topic->has_gap_warning;
-    if (topic->has_gap_warning)
+    struct krc_topic *topic = s->fetch->topic;
+    item->was_warned =
+        s->base.is_look_ahead ? &topic->has_gap_warning_ahead : &topic->has_gap_warning;
+    if (*item->was_warned)
         item->why[0] = '\0';
 }
 
@@ -120,7 +122,7 @@ int krc_cluster_source_gap(struct krc_source *source, struct krc_item *item, int
         s->fates.gap_end = to;
     krc_pass_gap(item, to, rule, "are missing on", "the broker");
     if (rule->verdict == KRC_GAP_UNPROVEN)
-        limit_warnings(s->fetch->topic, item);
+        limit_warnings(s, item);
     return KRC_ANSWERED;
 }
 

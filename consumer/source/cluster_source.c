@@ -17,15 +17,27 @@ static const struct krc_cluster_source *net_of(const struct krc_source *source)
 
 /* ---- Questions ------------------------------------------------------------------------------ */
 
+/* The message is the same for all partitions.  Whoever starts at a group's offsets usually commits. */
+KRC_COLD static int refuse_group(const struct krc_cluster_source *s, int rc, krc_error *error)
+{
+    int16_t code = KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
+    (void)krc_fail(error, rc, "cannot fetch the offsets of group %s: %s (%s)",
+                   s->base.config->group_id, krc_kafka_error_name(code),
+                   krc_refusal_text(KRC_API_OFFSET_COMMIT, code));
+    return krc_error_set_kind(KRC_KIND_GROUP_DENIED, rc, error);
+}
+
 KRC_COLD static int stored(struct krc_source *source, struct krc_start *start, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     if (!source->asks_group)
         return KRC_ANSWERED;
     int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_COMMITTED}, error);
+    const struct krc_partition_query *q = &s->fetch->query;
+    if (rc < 0 && q->last_error == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED)
+        return refuse_group(s, rc, error);
     if (rc <= 0)
         return rc;
-    const struct krc_partition_query *q = &s->fetch->query;
     *start = (struct krc_start){.found = q->offset >= 0,
                                 .offset = q->offset,
                                 .epoch = q->found_epoch,

@@ -94,6 +94,7 @@ struct krc_cluster_source {
     /* The value of fetch->fetch_generation when `completed` and `bytes` were set. */
     uint32_t fetch_generation;
     int64_t end;         /* the offset at which reading stops, or -1 if not known yet */
+    int64_t end_high;    /* the high watermark when KRC_PRESENT_END was looked up, or 0 */
     int64_t earlier_end; /* the value of `end` before the leader changed, or KRC_NO_END */
     /* With KRC_UNTIL_TIME, the log's end offset once the end time has passed, and -1 until then. */
     int64_t present_end;

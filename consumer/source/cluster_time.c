@@ -162,12 +162,14 @@ int krc_source_find_end(struct krc_cluster_source *s, int64_t position, krc_erro
         s->end = s->fetch->high_watermark = -1; /* the last fetch may be older than the end time */
     }
     s->watches_time = false;
-    if (s->base.until == KRC_PRESENT_END)
+    if (s->base.until == KRC_PRESENT_END) {
         rc = krc_source_find_present_end(s, &s->end, error);
-    else if (krc_until_is_time(s->base.until))
+        s->end_high = s->fetch->high_watermark;
+    } else if (krc_until_is_time(s->base.until)) {
         rc = find_end_by_time(s, position, error);
-    else
+    } else {
         s->end = s->base.until;
+    }
     if (rc == KRC_ANSWERED)
         s->fetch->until = s->end = krc_sooner(s->end, s->earlier_end);
     s->fetch->end_kind = s->end < 0 || s->end == KRC_NO_END ? KRC_END_NONE

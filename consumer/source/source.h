@@ -59,6 +59,7 @@ struct krc_source {
     struct krc_uuid topic_id; /* the topic's current id, or all zero if unknown */
     int64_t until;            /* where to stop reading, as passed to krc_assign */
     bool is_sated;            /* the reader wants no more records, so it ends where it is */
+    bool is_look_ahead;       /* the records are not delivered to the application */
     bool asks_group;          /* the committed offset is in the group, not in a store */
     struct krc_resumption {
         bool is_stored;         /* the reader continues at a committed offset of this log */

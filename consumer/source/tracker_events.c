@@ -66,8 +66,10 @@ KRC_COLD static void describe_detour(const struct krc_offset_update *u, char *te
 KRC_COLD static void describe_loss(const struct krc_offset_update *u, char *text, size_t size)
 {
     if (u->cause == KRC_CAUSE_BELOW_START)
-        snprintf(text, size, "offsets %lld to %lld are lost", (long long)u->from,
-                 (long long)u->to - 1);
+        snprintf(
+            text, size, "offsets %lld to %lld are lost%s", (long long)u->from, (long long)u->to - 1,
+            u->to - u->from == 1 ? ", but a single offset may have been only a transaction marker"
+                                 : "");
     else if (u->cause == KRC_CAUSE_TRUNCATED && u->to != u->divergence)
         describe_detour(u, text, size);
     else if (u->cause == KRC_CAUSE_TRUNCATED)

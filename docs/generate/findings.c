@@ -12,7 +12,8 @@ static const char *const introduction[] = {
     "The worst finding decides the exit status, and `krc help FINDING` prints its cause and how to "
     "fix it.\n\n"
     "| severity | meaning | exit status |\n|---|---|---|\n"
-    "| `note`, `warning` | nothing is missing; `-q` hides only notes | 0 |\n"
+    "| `note` | the result is what was asked for; `-q` hides it | 0 |\n"
+    "| `warning` | the result may not be what you expect; `-q` hides only `offsets-purged` | 0 |\n"
     "| `unproven` | krc cannot tell | 0, or 3 with `--strict` (property `strict`) |\n"
     "| `incomplete` | there is evidence that something is missing or wrong | 3 |\n"
     "| `failed` | the job was not done | 1 |\n\n",

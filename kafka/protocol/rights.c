@@ -4,6 +4,9 @@
  */
 #include "kafka/protocol/rights.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #define DENIED(resource, operation) \
     "not authorized for this " resource ": grant " operation " on it"
 
@@ -60,4 +63,27 @@ enum krc_kind krc_refusal_kind(int16_t error_code)
     return error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED   ? KRC_KIND_TOPIC_DENIED
            : error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ? KRC_KIND_GROUP_DENIED
                                                                 : KRC_KIND_OTHER;
+}
+
+/* Replaces the first occurrence of `old` in the error's message. */
+static void replace_advice(krc_error *error, const char *old, const char *advice)
+{
+    char rest[sizeof error->message], *at = strstr(error->message, old);
+    if (at == NULL)
+        return;
+    snprintf(rest, sizeof rest, "%s", at + strlen(old));
+    /* The last byte of the message is the error's kind. */
+    snprintf(at, (size_t)(error->message + sizeof error->message - 1 - at), "%s%.*s", advice,
+             (int)sizeof rest / 2, rest);
+}
+
+int krc_advise_for(enum krc_api_name api, int rc, krc_error *error)
+{
+    if (rc != KRC_E_REFUSED || error == NULL)
+        return rc;
+    replace_advice(error, DENIED("topic", "Describe"), topic_refusal(api));
+    replace_advice(error, DENIED("topic", "Read"), topic_refusal(api));
+    replace_advice(error, DENIED("group", "Describe"), group_refusal(api));
+    replace_advice(error, DENIED("group", "Read"), group_refusal(api));
+    return rc;
 }

@@ -10,8 +10,8 @@ from ._calls import ROUTINE, Config, Path, Properties, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
 from ._native import lib
-from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, until_time
-from ._window import WAIT, bound, is_time, wait_ms, window_starts
+from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, LogOffsets, until_time
+from ._window import WAIT, announce_future, bound, is_time, wait_ms, window_starts
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
 FILL_MS = 100  # then Python handles signals
@@ -29,7 +29,9 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  If
     offsets are lost or skipped, reading fails; with `allow_loss`, that is only logged, and is in
     Range.accounts and in `findings`.  A window of time waits up to a minute for open transactions.
-    If it may still lack records, that is logged, and is the finding "window-unproven".
+    If it may still lack records, that is logged, and is the finding "window-unproven".  In a
+    cluster, an `until` in the future waits for that time.  If reading stops at a transaction that
+    has been open for over 16 minutes, that is logged, and is the finding "left-out".
     """
     names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
     if not names:
@@ -58,6 +60,7 @@ class Range:
             self._absent = absent_partitions(consumer, topics, until, findings)
             self._builder = Builder(Config(properties, config_file, None, findings))
             self._properties[WAIT] = wait_ms(self._builder.config)
+            announce_future(self._builder.config, until)
             level = lib.krc_config_get(self._builder.config.pointer, b"isolation.level")
             self._reads_committed = level.lower() == b"read_committed"
             if lib.krc_arrow_needs_preview(self._builder.pointer):
@@ -66,18 +69,39 @@ class Range:
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         return self._builder.stream(Reading(self).fill)
 
-    def _assign(self, consumer: Consumer, starts: list[int]) -> None:
-        would_wait = self._until >= 0 and consumer._config.has("bootstrap.servers")
+    def _assign(self, consumer: Consumer, starts: list[int], is_sample: bool = False) -> None:
+        """libkrc would wait for an offset beyond the end, and a sample must not warn of its end."""
+        needs_offset = self._until >= 0 or (is_sample and self._until == PRESENT_END)
+        needs_offset &= consumer._config.has("bootstrap.servers")
+        early_ends = {}
         for (topic, partition), start in zip(self._partitions, starts, strict=True):
-            until = self._end(consumer, topic, partition) if would_wait else self._until
+            until = self._until
+            if needs_offset:
+                log = consumer.log_offsets(topic, partition)
+                until = self._end_of(log)
+                if not is_sample and until < min(self._until, log.high_watermark or 0):
+                    early_ends[topic, partition] = until
             if is_time(start):
                 start = consumer.offset_for_time(topic, partition, start - until_time(0))
             consumer.assign(topic, partition, start=start, until=until)
+        if early_ends:
+            self._judge(early_ends)
+
+    def _judge(self, ends: dict[tuple[str, int], int]) -> None:
+        """Lets libkrc warn of the old transactions that keep partitions from reaching `until`."""
+        with Consumer(self._properties, config_file=self._config_file,
+                      findings=self._findings) as consumer:
+            for (topic, partition), end in ends.items():
+                consumer.assign(topic, partition, start=end, until=PRESENT_END)
+            for _ in consumer:
+                pass
 
     def _end(self, consumer: Consumer, topic: str, partition: int) -> int:
         if is_time(self._until):
             return consumer.offset_for_time(topic, partition, self._until - until_time(0))
-        log = consumer.log_offsets(topic, partition)
+        return self._end_of(consumer.log_offsets(topic, partition))
+
+    def _end_of(self, log: LogOffsets) -> int:
         end = log.last_stable_offset if self._reads_committed else log.high_watermark
         if end is None:
             return self._until
@@ -86,7 +110,7 @@ class Range:
     def _sample(self, consumer: Consumer) -> None:
         """The newest version of a schema is at the end of a partition."""
         seen: Counter[tuple[str, int]] = Counter()
-        self._assign(consumer, [self._start] * len(self._partitions))
+        self._assign(consumer, [self._start] * len(self._partitions), is_sample=True)
         for batch in consumer:
             place = batch.topic, batch.partition
             batch._pass_to(lib.krc_arrow_preview, self._builder)

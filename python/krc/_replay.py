@@ -13,7 +13,7 @@ from ._lists import monotonic
 from ._native import lib
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult, until_time
-from ._window import WAIT, bound, is_time, wait_ms, window_starts
+from ._window import WAIT, announce_future, bound, is_time, wait_ms, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
@@ -50,7 +50,11 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         if until < start:
             raise errors.InvalidError("start is after until")
         properties = {**properties, "replay.start.ms": start - until_time(0)}
-    patience_ms = wait_ms(Config(properties, config_file, None)) if is_time(until) else 0
+    patience_ms = 0
+    if is_time(until):
+        patience_ms = wait_ms(config := Config(properties, config_file, None))
+        if not follow:
+            announce_future(config, until)
     properties, began = {**properties, WAIT: patience_ms}, monotonic()
     if join and (start, until) != (EARLIEST, NO_END):
         raise errors.InvalidError("join cannot be combined with start or until: "

@@ -1,10 +1,11 @@
 """The bounds of read() and replay(), which may be times."""
 
+import time
 from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
 
 from . import _native
-from ._calls import Config, start_or_end, text, whole
+from ._calls import Config, log, start_or_end, text, whole
 from ._consumer import Consumer
 from ._handle import exclusive
 from ._native import lib
@@ -12,6 +13,7 @@ from ._types import STORED, until_time
 
 WAIT = "window.wait.ms"
 WAIT_MS = 60_000
+FUTURE_SECONDS = 10  # an earlier end is waited for in silence
 OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
 
 
@@ -26,6 +28,17 @@ def bound(value: int | datetime, name: str) -> int:
 
 def is_time(bound: int) -> bool:
     return bound < STORED
+
+
+def announce_future(config: Config, until: int) -> None:
+    """A call that looks as if it reads what exists would otherwise seem to hang."""
+    seconds = (until - until_time(0)) / 1000 - time.time()
+    if is_time(until) and seconds > FUTURE_SECONDS and config.has("bootstrap.servers"):
+        log.warning(
+            "until is in the future, so reading waits for new records for %d more seconds; to stop "
+            "at the present end, leave it out",
+            seconds,
+        )
 
 
 def wait_ms(config: Config) -> int:

@@ -39,8 +39,9 @@ expect 0 txns '' read -q -d "$LOGS" -F "$file" -t txns -c 1 -f '%t'
 
 # ---- What does not apply is said in one line; what is wrong, with its line
 printf 'acks=all\nenable.auto.commit=true\nvalue.deserializer=x\n' >"$file"
-expect 0 txns "$ignored acks, enable.auto.commit, value.deserializer" \
-    read -q -F "$file" -d "$LOGS" -t txns -c 1 -f '%t'
+expect 0 txns '' read -q -F "$file" -d "$LOGS" -t txns -c 1 -f '%t'
+run 0 read -F "$file" -d "$LOGS" -t txns -c 1 -f '%t'
+same "the ignored names" 1 "$(grep -c "are ignored: acks, enable.auto.commit, value.deserializer$" "$dir/err")"
 printf 'acks=all\n\nisolaton.level=read_committed\n' >"$file"
 expect 2 '' "$ignored acks
 krc: DIR/client.properties, line 3: unknown property \"isolaton.level\"; the nearest is isolation.level$more" \
@@ -66,7 +67,7 @@ expect 2 '' "krc: unknown property \"Group id\"; the nearest is group.id$more" \
 expect 2 '' "krc: the property config.file is for programs: load the file with -F$more" \
     read -X config.file="$file" -d "$LOGS"
 for needless in check.crcs=true enable.auto.commit=false key.deserializer=x; do
-    run 0 read -q -X $needless -d "$LOGS" -t txns -c 1 -f ''
+    run 0 read -X $needless -d "$LOGS" -t txns -c 1 -f ''
     same "$needless" 1 "$(grep -c "^krc: -X ${needless%=*} is not needed: " "$dir/err")"
 done
 expect 2 '' "krc: enable.auto.commit does not apply to krc: krc commits only when asked$more" \

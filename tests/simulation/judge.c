@@ -66,6 +66,8 @@ void judge_event(void *unused, const struct krc_event *e)
     trace("p%d: t-%d %s: %s", self, (int)e->partition, krc_event_name(e->type), e->message);
     if (krc_event_kind(e) == KRC_KIND_GAP_UNPROVEN)
         take_gap_warning(e);
+    if (krc_event_kind(e) == KRC_KIND_END_INCOMPLETE)
+        ending_take_warning(e);
     if (e->type == KRC_EVENT_NOTE || e->type == KRC_EVENT_CAUGHT_UP)
         return;
     if (e->type == KRC_EVENT_LOST) {

@@ -70,6 +70,8 @@ static void encode_records(struct world_partition *to, const struct batch *b, in
     build_batch(&to->log, &(struct build_batch){.base_offset = b->base,
                                                 .last_delta = b->count - 1,
                                                 .leader_epoch = b->epoch,
+                                                .base_timestamp = b->time_ms,
+                                                .max_timestamp = b->time_ms,
                                                 .transactional = b->kind == IN_TXN,
                                                 .producer_id = b->producer,
                                                 .records = records,
@@ -127,6 +129,7 @@ static void append(int p, struct batch b)
     b.base = log->end;
     b.count = b.kind == MARKER ? 1 : 1 + any(OFFSETS / BATCHES);
     b.epoch = partition_at(p)->epoch;
+    b.time_ms = b.producer == 1 ? run.now_ms + run.utc_offset_ms : 0; /* all others look old */
     batches[b.id] = b;
     log->open[b.producer] = b.kind == IN_TXN ? &batches[b.id] : NULL;
     log->batches[log->count++] = &batches[b.id];

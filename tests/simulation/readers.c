@@ -63,6 +63,11 @@ void check_error(const krc_error *error)
         violated("an error without a fault: %s", error->message);
 }
 
+static bool is_job(void)
+{
+    return run.plan->has_jobs && self == 1;
+}
+
 static int configure(krc_config *config, krc_error *error)
 {
     uint64_t random = run.plan->seed << 32;
@@ -91,7 +96,7 @@ static int configure(krc_config *config, krc_error *error)
         KRC_TRY(krc_config_set(config, "s3.missing.files", "reread", error));
     KRC_TRY(krc_config_set(config, "heartbeat.thread", "false", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
-    if (run.plan->uses_read)
+    if (run.plan->uses_read && !is_job())
         KRC_TRY(configure_reading(config, error));
     if (!run.plan->commits)
         return KRC_OK;
@@ -143,7 +148,11 @@ static int replay(const krc_config *config, krc_error *error)
                                   .topic_count = joins,
                                   .event = judge_event,
                                   .failure = on_failure};
-    return krc_replay(config, &options, error);
+    ending_begin(joins ? world.topics[0].count : named);
+    KRC_TRY(krc_replay(config, &options, error));
+    if (!joins && !options.follow && !process_is_interrupted(NULL))
+        ending_judge();
+    return KRC_OK;
 }
 
 /* ---- Polling, pauses and seeks ---- */
@@ -408,9 +417,10 @@ void reader_main(void)
     memset(known[self], 0, sizeof known[self]);
     pool_open();
     late_restart();
-    for (int p = 0; p < PARTITIONS; p++)
+    for (int p = 0; !is_job() && p < PARTITIONS; p++)
         judge_start(p);
-    if (configure(config, &error) < 0 || readers[run.plan->reader](config, &error) < 0)
+    if (configure(config, &error) < 0 ||
+        (is_job() ? run_job : readers[run.plan->reader])(config, &error) < 0)
         check_error(&error);
     krc_config_free(config);
 }

@@ -44,6 +44,7 @@ struct plan {
     bool grows;       /* the topic begins with one partition */
     bool has_workers; /* members that are consumers hand their batches to a pool */
     bool uses_read;   /* consumers call krc_read instead of krc_poll */
+    bool has_jobs;    /* beside a consumer, a second process runs short jobs */
     bool follows;     /* otherwise replays end at the present end, and are started again */
     struct action {
         int64_t at_ms;
@@ -59,7 +60,8 @@ struct outcome {
     int64_t extra_fetches;                /* on such connections */
     int64_t missing_lost, missing_warned; /* offsets of lost segments, by how they were reported */
     int64_t objects, damaged_uploads;
-    char violation[1200]; /* "law: details"; "": none */
+    int64_t jobs, stuck_ends; /* short jobs that have ended; warnings of an old transaction */
+    char violation[1200];     /* "law: details"; "": none */
 };
 
 extern struct run {
@@ -90,6 +92,7 @@ struct batch {
     enum { PLAIN, IN_TXN, MARKER } kind;
     int id; /* unique among all replicas; the value of its records */
     int partition, base, count, epoch, producer;
+    int64_t time_ms;
     bool is_aborted;
     bool is_hidden;      /* a MARKER that begins a transaction, and that no broker returns */
     bool was_compacted;  /* in some replica */
@@ -206,6 +209,13 @@ int insert_record(krc *consumer, int partition, const struct krc_record *record,
 int configure_reading(krc_config *config, krc_error *error);
 int insert_records(krc *consumer, sqlite3 *db, krc_error *error);
 int process_records(krc *consumer, krc_error *error);
+
+/* ---- endings.c: short jobs, and the law of a run's end ---- */
+
+void ending_begin(int partitions); /* a run begins that reads these to their present ends */
+void ending_take_warning(const struct krc_event *warning);
+void ending_judge(void); /* it has ended without an error */
+int run_job(const krc_config *config, krc_error *error);
 
 /* ---- pool.c: workers that are slow, fail, and finish in any order ---- */
 

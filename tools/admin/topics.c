@@ -91,8 +91,15 @@ int krc_refresh_named_topics(krc *source, const krc_committed_list *needed, krc_
 int krc_explain_missing(int rc, krc *source, const krc_committed_list *needed, krc_error *error)
 {
     krc_error why;
-    if (rc != KRC_E_NOT_FOUND || source == NULL || krc_committed_count(needed) == 0 ||
-        krc_refresh_named_topics(source, needed, &why) >= 0)
+    if (rc != KRC_E_NOT_FOUND || source == NULL || source->client == NULL ||
+        krc_committed_count(needed) == 0)
+        return rc;
+    /* The list of all topics leaves out those that are denied, so they are requested by name. */
+    bool *wants_all = &source->client->cluster.metadata.all_wanted, wanted_all = *wants_all;
+    *wants_all = false;
+    int loaded = krc_refresh_named_topics(source, needed, &why);
+    *wants_all = wanted_all;
+    if (loaded >= 0)
         return rc;
     *error = why;
     return why.code;

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "base/system.h"
+#include "output/stored_topics.h"
 
 static int compare_without_case(const void *a, const void *b)
 {
@@ -33,32 +34,9 @@ int krc_spellings_admit(struct krc_topic_spellings *s, const char *topic, krc_er
                     *known, topic, s->location);
 }
 
-struct stored_spellings {
-    struct krc_topic_spellings *spellings;
-    krc_error *error;
-};
-
-static int admit_stored_topic(void *arg, const char *group, const char *topic, int32_t partition,
-                              const struct krc_stored *stored)
+static int admit_stored_topic(void *spellings, const char *topic, krc_error *error)
 {
-    const struct stored_spellings *walk = arg;
-    (void)group, (void)partition, (void)stored;
-    return krc_spellings_admit(walk->spellings, topic, walk->error);
-}
-
-static int admit_journal_topics(struct krc_topic_spellings *s, struct krc_storage *storage,
-                                krc_error *error)
-{
-    struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS};
-    struct krc_file_id id;
-    int rc = krc_storage_list(storage, &l, error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++) {
-        const char *stem = l.entries[i].name + strlen(KRC_COMMITS);
-        if (krc_parse_stem(stem, strlen(stem) - 1, &id))
-            rc = krc_spellings_admit(s, id.topic, error);
-    }
-    krc_listing_free(&l);
-    return rc;
+    return krc_spellings_admit(spellings, topic, error);
 }
 
 int krc_spellings_load(struct krc_topic_spellings *s, const struct krc_output *out,
@@ -73,10 +51,7 @@ int krc_spellings_load(struct krc_topic_spellings *s, const struct krc_output *o
     if (ignores_case <= 0)
         return ignores_case;
     s->location = storage->location;
-    if (out->journals != NULL)
-        return admit_journal_topics(s, storage, error);
-    return krc_store_each(out->db, NULL, admit_stored_topic, &(struct stored_spellings){s, error},
-                          error);
+    return krc_output_each_topic(out, admit_stored_topic, s, error);
 }
 
 void krc_spellings_free(struct krc_topic_spellings *s)

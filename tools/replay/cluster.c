@@ -8,6 +8,7 @@
 #include "kafka/cluster/cluster.h"
 #include "output/policy.h"
 #include "replay/added.h"
+#include "replay/left_out.h"
 #include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
@@ -37,7 +38,7 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
     free(names);
     if (rc >= 0 && count > 0 && count < given)
         rc = krc_client_load_topics(client, NULL, 0, error);
-    return rc;
+    return krc_advise_for(KRC_API_FETCH, rc, error);
 }
 
 static int refuse_unknown_partition(const struct krc_replay_partition *p, krc_error *error)
@@ -184,10 +185,12 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         krc_fetch_not_ready(fetch);
     if (rc >= 0 && item.type != KRC_ITEM_END)
         return true;
-    if (rc >= 0)
+    if (rc >= 0) {
+        krc_job_doubt_end(job, writer);
         krc_job_end_soon(job, writer);
-    else
+    } else {
         krc_job_end(job, writer, rc, &error);
+    }
     return false;
 }
 
@@ -452,10 +455,13 @@ void krc_replay_cluster(struct krc_replay_job *job)
     end_run(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         job->opened_ms = job->swept_ms = krc_loop_now_ms();
+        job->ending =
+            (struct krc_ending){&job->client->cluster, run->config, krc_run_report, .arg = run};
         begin_partitions(job);
         run->begun_jobs++;
         read_partitions(job);
         end_partitions(job);
+        krc_job_judge_end(job);
         krc_discovery_close(&job->discovery);
         set_caught_up(job, true);
     }

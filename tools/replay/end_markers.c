@@ -129,6 +129,7 @@ static int read_on(struct krc_partition_writer *writer, struct krc_client *clien
     KRC_TRY(krc_cluster_source_new(&source, &client->cluster, topic, place.partition,
                                    client->config, codecs, NULL, error));
     source->until = KRC_PRESENT_END;
+    source->is_look_ahead = true;
     krc_tracker_open(&tracker, &place, source, no_event, NULL);
     int rc = krc_tracker_assign(&tracker, writer->tracker.offsets.position, NULL, error);
     while (rc >= 0 && open->count > 0 && item.type != KRC_ITEM_END &&

@@ -4,6 +4,7 @@
 #ifndef KRC_REPLAY_JOB_H
 #define KRC_REPLAY_JOB_H
 
+#include "consumer/source/ending.h"
 #include "replay/partition.h"
 
 struct krc_replay_job {
@@ -23,6 +24,7 @@ struct krc_replay_job {
     bool is_caught_up;         /* each of the job's partitions is caught up or has ended */
     struct krc_health *health; /* when following: a list of all partitions that were ever begun */
     struct krc_index begun;    /* the entries of `health`, by krc_partition_key */
+    struct krc_ending ending;  /* only for a cluster */
     /* Finds new partitions, if the replay looks for them. */
     struct krc_discovery discovery;
     uint64_t seen_changes;        /* the metadata's change count when `discovery` last ran */

@@ -101,6 +101,7 @@ enum krc_run_once {
     KRC_ONCE_GROUP_IGNORED = 1 << 5,
     KRC_ONCE_GROUP_MOVED_BACK = 1 << 6,
     KRC_ONCE_DELIMITER = 1 << 7,
+    KRC_ONCE_GROUP_REFUSES = 1 << 8,
 };
 
 static inline bool krc_run_is_first(struct krc_replay_run *run, int note)

@@ -33,6 +33,10 @@ static void note_group(struct krc_partition_writer *writer, const struct krc_com
     writer->cannot_note = true; /* a retry at each commit would take long... */
     if (rc == KRC_E_TIMEOUT || rc == KRC_E_IO)
         writer->run->group_unreachable = true; /* ...and of each partition */
+    bool concerns_all = krc_error_kind(&error) != KRC_KIND_TOPIC_DENIED;
+    if (concerns_all && writer->health == NULL &&
+        !krc_run_is_first(writer->run, KRC_ONCE_GROUP_REFUSES))
+        return;
     krc_run_note(writer->run, KRC_KIND_COMMIT_FAILED, &writer->place, 0, 0,
                  "offsets of this run are no longer committed to group %s: %.300s%s",
                  writer->run->config->group_id, error.message,

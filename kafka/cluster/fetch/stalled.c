@@ -165,7 +165,8 @@ static const struct patience {
     const char *text;
 } patiences[] = {
     {30 * 1000, KRC_KIND_OPEN_TRANSACTION, "half a minute"},
-    {16 * 60 * 1000, KRC_KIND_IDLE, "longer than Kafka's default transaction.max.timeout.ms"},
+    {KRC_STUCK_TRANSACTION_MS, KRC_KIND_IDLE,
+     "longer than Kafka's default transaction.max.timeout.ms"},
 };
 
 enum { PATIENCES = sizeof patiences / sizeof *patiences };

@@ -1,5 +1,6 @@
 /* Metadata requests, and their responses, which update the topics and the brokers. */
 #include "kafka/cluster/metadata/metadata.h"
+#include "kafka/protocol/rights.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -498,7 +499,7 @@ static void look_for_topics(const struct krc_metadata *metadata, struct krc_stal
         else
             krc_stall_found(scan, &topic->absence, topic->name, "%s (%s); waiting for the topic",
                             krc_kafka_error_name(topic->error_code),
-                            krc_kafka_error_text(topic->error_code));
+                            krc_refusal_text(KRC_API_FETCH, topic->error_code));
     }
 }
 

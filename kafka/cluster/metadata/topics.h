@@ -53,12 +53,13 @@ struct krc_topic {
     uint8_t recreations; /* counts how often the topic was recreated, and wraps around */
     bool is_known;       /* some Metadata response has listed the topic */
     bool is_internal;
-    bool is_tiered;       /* some of its records were found in remote storage */
-    bool has_gap_warning; /* a gap of unknown cause was reported */
-    bool is_wanted;       /* the topic is to be requested by name */
-    bool was_asked;       /* the newest Metadata request has named the topic */
-    bool is_answered;     /* the response that is being handled includes the topic */
-    bool is_omitted;      /* missing from the last response, which listed all topics */
+    bool is_tiered;             /* some of its records were found in remote storage */
+    bool has_gap_warning;       /* a gap of unknown cause was reported */
+    bool has_gap_warning_ahead; /* the same, for readers that only look ahead */
+    bool is_wanted;             /* the topic is to be requested by name */
+    bool was_asked;             /* the newest Metadata request has named the topic */
+    bool is_answered;           /* the response that is being handled includes the topic */
+    bool is_omitted;            /* missing from the last response, which listed all topics */
     char name[];
 };
 

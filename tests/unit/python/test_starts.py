@@ -87,7 +87,8 @@ def test_a_group_in_a_file(topic, tmp_path):
     words = "read", *topic, "-eF", file
     done = krc(*words)
     assert len(done.stdout.split()) == 5 and "a properties file sets group.id" in done.stderr
-    for more in "-q", "-gg", "-ostored", "--from-beginning", "--commit":
+    assert "a properties file sets group.id" in krc(*words, "-q").stderr
+    for more in "-gg", "-ostored", "--from-beginning", "--commit":
         assert "group.id" not in krc(*words, more).stderr
 
 

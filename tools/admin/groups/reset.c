@@ -303,6 +303,25 @@ static int keep_inside(krc_plan *plan, struct krc_planned *p, const struct krc_l
     return KRC_OK;
 }
 
+/* A topic that seems to be missing may be denied. */
+static int explain_unchecked(krc *logs, const krc_committed_list *offsets, krc_plan *plan,
+                             krc_error *error)
+{
+    krc_error why = {0};
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
+        if (krc_source_has(logs, p->change.topic, 0, NULL))
+            continue;
+        if (why.code == 0)
+            why.code =
+                krc_advise_read(krc_explain_missing(KRC_E_NOT_FOUND, logs, offsets, &why), &why);
+        if (why.code == KRC_E_REFUSED && strcmp(why.topic, p->change.topic) == 0) {
+            p->change.warning = why.message;
+            KRC_TRY(krc_plan_keep_text(plan, &p->change.warning, error));
+        }
+    }
+    return KRC_OK;
+}
+
 static int keep_all_inside(krc *logs, const krc_committed_list *offsets, krc_plan *plan,
                            krc_error *error)
 {
@@ -311,7 +330,7 @@ static int keep_all_inside(krc *logs, const krc_committed_list *offsets, krc_pla
     for (size_t i = 0; rc >= 0 && i < plan->count; i++)
         rc = keep_inside(plan, &plan->list[i], krc_lag_at(lags, i), error);
     krc_lag_list_free(lags);
-    return rc;
+    return rc < 0 ? rc : explain_unchecked(logs, offsets, plan, error);
 }
 
 /* The groups come first: that a store is of another cluster explains why topic ids differ. */

@@ -1,0 +1,163 @@
+"""A run that ends warns of what it has left out, and -q hides only what leaves the result whole."""
+
+import functools
+import json
+import logging
+import time
+from datetime import datetime, timedelta
+
+import krc
+import logs
+import pytest
+from logs import TIME, Record, write_log
+from scripted import Scripted
+
+command = functools.partial(logs.krc, text=True)
+STUCK = "t-0: reading has stopped at offset 10, because 11 offsets wait behind an open transaction"
+
+
+def produce(brokers, count, producer=0, ms=TIME, topic="t", key="k"):
+    brokers.tell("produce", topic, 0, producer, ms, *[key, "v"] * count)
+
+
+def block(brokers, ms=TIME):
+    """Ten records are stable, and ten more are behind an open transaction."""
+    brokers.tell("create t 1")
+    produce(brokers, 10)
+    produce(brokers, 1, 7, ms)
+    produce(brokers, 10)
+    return "-q", "-b", brokers.address, "-t", "t"
+
+
+def consume(brokers, *topics):
+    """Returns the number of records, and the warnings."""
+    events = []
+    with krc.Consumer({"bootstrap.servers": brokers.address}, on_event=events.append) as consumer:
+        consumer.subscribe(*topics, start=krc.EARLIEST, until=krc.PRESENT_END)
+        count = sum(map(len, consumer))
+    return count, [event for event in events if event.level >= logging.WARNING]
+
+
+# ---- The end of a run
+
+
+def test_an_old_transaction_gets_one_warning(brokers, tmp_path):
+    source = block(brokers)
+    for job in ("replay", "--to", tmp_path / "out"), ("read", "-e", "--tail", 3):
+        (line,) = command(*job, *source, "--strict", "--timeout-ms", 700).stderr.splitlines()
+        assert STUCK in line
+
+
+def test_its_warning_names_the_offsets_that_wait(brokers):
+    done = command("read", "-e", *block(brokers), "--log-format=json")
+    said = json.loads(done.stderr)
+    assert [said[name] for name in ("finding", "partition", "from", "to")] == ["left-out", 0, 10, 21]
+
+
+@pytest.mark.parametrize("minutes", [0, 15])
+def test_a_young_transaction_gets_no_warning(brokers, minutes):
+    block(brokers, int(time.time() * 1000) - minutes * 60_000)
+    assert consume(brokers, "t") == (10, [])
+
+
+def test_an_old_transaction_that_ends_gets_no_warning(brokers):
+    block(brokers)
+    events = []
+    with krc.Consumer({"bootstrap.servers": brokers.address}, on_event=events.append) as consumer:
+        consumer.subscribe("t", start=krc.EARLIEST, until=krc.PRESENT_END)
+        for _ in consumer:
+            brokers.tell("mark t 0 7 1")
+    assert all(event.level < logging.WARNING for event in events)
+
+
+@pytest.mark.parametrize("end", [("--until", 10), ("-e", "-c", 10)])
+def test_a_run_that_has_all_it_asked_for_gets_no_warning(brokers, end):
+    assert command("read", *block(brokers), *end).stderr == ""
+
+
+@pytest.mark.parametrize("denial", [None, "deny Describe other"])
+def test_a_topic_is_missing_or_denied(brokers, denial):
+    brokers.tell("create t 1")
+    produce(brokers, 3)
+    if denial:
+        brokers.tell(denial)
+    count, (warning,) = consume(brokers, "t", "other")
+    assert (count, warning.topic, warning.kind) == (3, "other", krc.Kind.END_INCOMPLETE)
+    assert ("grant Read" if denial else "does not exist") in warning.message
+
+
+def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
+    for topic in "t1", "t2", "t3":
+        brokers.tell("create", topic, 1)
+        produce(brokers, 3, topic=topic)
+    replay = functools.partial(command, "replay", "-qb", brokers.address, "--to", tmp_path / "out")
+    assert replay("-t", "^t").stderr == ""
+    brokers.tell("delete t3")
+    assert replay("-t", "^t").stderr == ""
+    brokers.tell("deny Describe t2")
+    (line,) = replay("-t", "^t").stderr.splitlines()
+    assert line.startswith("krc: t2: the output contains this topic")
+    assert replay("-t", "^t[13]").stderr == replay("-t", "t1").stderr == ""
+
+
+def test_a_future_end_is_announced(brokers, caplog):
+    brokers.tell("create t 1")
+    properties = {"bootstrap.servers": brokers.address}
+    krc.read(properties, "t", until=datetime.now())
+    assert caplog.messages == []
+    krc.read(properties, "t", until=datetime.now() + timedelta(days=1))
+    assert ["is in the future" in message for message in caplog.messages] == [True]
+
+
+def test_the_search_for_a_tail_leaves_a_gap_its_warning():
+    with Scripted(logs.BUILD / "tests/fault/cluster", "none", "none") as cluster:
+        cluster.tell("spoil hidden-gap")
+        words = "read", "-qeb", cluster.address, "-t", "t:0", "--tail", 10, "--strict"
+        assert "a segment may be missing" in command(*words, status=3).stderr
+
+
+# ---- What -q hides
+
+
+@pytest.mark.parametrize("form", ["-J", "--csv", "-f%s"])
+def test_values_that_cannot_be_decoded(tmp_path, form):
+    folder = write_log(tmp_path, [Record(b"abc")] * 20)
+    lines = command("read", "-qd", folder, "--decode", "value=>q", form).stderr.splitlines()
+    assert "offset 0" in lines[0] and "20 values could not be decoded" in lines[-1]
+
+
+def test_a_pattern_that_grep_takes_for_text(tmp_path):
+    read = "read", "-qd", write_log(tmp_path, [Record(b"order-15")]), "--grep"
+    assert "takes plain text" in command(*read, "order-.*5").stderr
+    assert command(*read, "order-2").stderr == ""
+
+
+def test_an_output_beyond_its_end(tmp_path):
+    folder = write_log(tmp_path / "logs", [Record(b"v")] * 9, per_batch=3)
+    for form in "jsonl", "segment":
+        replay = "replay", "-qd", folder, "--to", tmp_path / form, "--format", form, "--until"
+        assert command(*replay, 4).stderr == command(*replay, 4).stderr == ""
+        assert command(*replay, 9).stderr == ""
+        assert "already goes beyond --until" in command(*replay, 4).stderr
+
+
+def test_ignored_properties_and_changes_of_form(tmp_path):
+    (file := tmp_path / "app.properties").write_text("acks=all\nkey.deserializer=x\n")
+    folder = write_log(tmp_path / "logs", [Record(b"\xff")])
+    replay = "replay", "-F", file, "-d", folder, "--to"
+    assert command(*replay, tmp_path / "quiet", "-q").stderr == ""
+    said = command(*replay, tmp_path / "loud").stderr
+    assert "acks, key.deserializer" in said and "valueBase64" in said
+
+
+def test_a_group_in_a_file_that_skips_nothing(brokers, tmp_path):
+    brokers.tell("create t 1")
+    produce(brokers, 10)
+    brokers.tell("trim t 0 4")
+    (file := tmp_path / "app.properties").write_text("group.id=g\n")
+    read = "read", "-qeF", file, "-b", brokers.address, "-t", "t"
+    assert command(*read).stderr == ""
+    brokers.tell("commit t 0 4")
+    assert command(*read).stderr == ""
+    brokers.tell("commit t 0 5")
+    assert "a properties file sets group.id" in command(*read).stderr

@@ -1,0 +1,91 @@
+/* Finds the topics that a replay by pattern no longer sees, and waits for the verdict on its end. */
+#include "replay/left_out.h"
+
+#include "base/pattern.h"
+#include "kafka/cluster/cluster.h"
+#include "output/policy.h"
+#include "output/stored_topics.h"
+
+/* A backup saves the records behind an open transaction in its restore point. */
+void krc_job_doubt_end(struct krc_replay_job *job, const struct krc_partition_writer *writer)
+{
+    const struct krc_tracker *tracker = &writer->tracker;
+    if (writer->until == KRC_PRESENT_END && !tracker->source->is_sated &&
+        job->run->config->policy == NULL)
+        krc_doubt_present_end(&job->ending, tracker->source, tracker->offsets.position);
+}
+
+struct former_topics {
+    struct krc_replay_job *job;
+    krc_pattern **patterns;
+    size_t count;
+};
+
+static bool matches_any_pattern(const struct former_topics *f, const char *topic)
+{
+    for (size_t i = 0; i < f->count; i++)
+        if (krc_pattern_matches(f->patterns[i], topic))
+            return true;
+    return false;
+}
+
+/* The cluster leaves a denied topic out of the list of all topics, so krc asks for it by name. */
+static int doubt_if_unseen(void *arg, const char *name, krc_error *error)
+{
+    const struct former_topics *f = arg;
+    struct krc_metadata *metadata = &f->job->client->cluster.metadata;
+    struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(name));
+    if ((topic != NULL && topic->is_known) || !matches_any_pattern(f, name))
+        return KRC_OK;
+    metadata->all_wanted = false;
+    if ((topic = krc_topic_want(metadata, name)) == NULL)
+        return krc_fail_nomem(error, strlen(name));
+    krc_doubt_former_topic(&f->job->ending, topic);
+    return KRC_OK;
+}
+
+static int doubt_former_topics(struct krc_replay_job *job, krc_error *error)
+{
+    struct krc_replay_run *run = job->run;
+    const krc_replay_options *options = run->options;
+    struct former_topics f = {job, calloc(options->topic_count + 1, sizeof *f.patterns), 0};
+    int rc = f.patterns == NULL ? krc_fail_nomem(error, options->topic_count) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < options->topic_count; i++)
+        if (options->topics[i][0] == '^' &&
+            (rc = krc_pattern_new(&f.patterns[f.count], options->topics[i], error)) >= 0)
+            f.count++;
+    if (rc >= 0 && f.count > 0) {
+        krc_committer_pause(&run->committer);
+        rc = krc_output_each_topic(&run->output, doubt_if_unseen, &f, error);
+        krc_committer_resume(&run->committer);
+    }
+    while (f.count > 0)
+        krc_pattern_free(f.patterns[--f.count]);
+    free(f.patterns);
+    return rc;
+}
+
+/* A backup compares the cluster's topics with its restore points instead. */
+static bool looks_for_former_topics(const struct krc_replay_job *job)
+{
+    const struct krc_replay_run *run = job->run;
+    return job->number == 0 && !run->options->follow && run->config->policy == NULL &&
+           run->partitions == run->options->partitions;
+}
+
+void krc_job_judge_end(struct krc_replay_job *job)
+{
+    struct krc_replay_run *run = job->run;
+    krc_error error;
+    if (run->state == KRC_RUN_GOES_ON && looks_for_former_topics(job) &&
+        doubt_former_topics(job, &error) < 0) {
+        krc_error_in(&error, "cannot check whether the cluster denies a topic of the output");
+        krc_run_note_kind(run, KRC_KIND_NOT_AS_ASKED, "", error.message);
+    }
+    while (run->state == KRC_RUN_GOES_ON && !krc_judge_end(&job->ending)) {
+        int64_t now_ms = krc_loop_now_ms();
+        if (now_ms < krc_ending_grace_ms(&job->ending) || !krc_run_is_stopped(run))
+            krc_loop_run(job->client->loop, now_ms + KRC_REPLAY_LOOK_MS);
+    }
+    krc_ending_free(&job->ending);
+}
