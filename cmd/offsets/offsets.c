@@ -355,8 +355,8 @@ static const struct cmd_flag targets[] = {
     {0, "to-latest", NULL, "move to the end" LOG, .set = set_target, .least = TO_LATEST},
     {0, "to-offset", "N", "move to offset N", .set = set_target, .least = TO_OFFSET},
     {0, "shift-by", "N", "move by N offsets: 10 or -10", .set = set_target, .least = SHIFT_BY},
-    {0, "to-current", NULL, "commit the current offset again", .set = set_target,
-     .least = TO_CURRENT},
+    {0, "to-current", NULL, "commit the current offset again, even if it is out of range",
+     .set = set_target, .least = TO_CURRENT},
     {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm]" LOG,
      .set = set_target, .least = TO_DATETIME},
     {0, "by-duration", "PnDTnHnMnS", "move back by a duration from now" LOG, .set = set_target,
@@ -384,7 +384,9 @@ const struct offsets_action cmd_offsets_reset = {
     .command = {.name = "offsets reset",
                 .summary = "reset a group's offsets, for example to a time",
                 .usage = "TARGET --store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
-                .text = "Show a plan of new offsets; --execute commits it. " INSIDE "\n",
+                .text = "Show a plan of new offsets; --execute commits it. Without -t, only "
+                        "partitions with a committed offset are reset. " INSIDE
+                        " --to-current only warns of an offset that is out of range.\n",
                 .common = "-b|--store|-g|-t|--to-earliest|--to-latest|--to-offset|--to-datetime|--"
                           "shift-by|--execute|-F",
                 .examples =

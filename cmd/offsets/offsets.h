@@ -128,6 +128,10 @@ void offsets_explain_shift(const struct offsets_options *options, krc_plan *cons
 void offsets_report_uncounted(const struct offsets_options *options, krc_admin *admin,
                               const krc_committed_list *list);
 
+/* Warns if a reset leaves out partitions of its topics, because they have no committed offset. */
+void offsets_report_unreset(const struct offsets_options *options, krc_admin *admin,
+                            const krc_committed_list *chosen);
+
 /* Reports the errors of individual groups.  Returns whether any group had an error. */
 bool offsets_report_failures(const struct offsets_rows *rows);
 

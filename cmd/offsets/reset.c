@@ -166,6 +166,16 @@ static void explain_open_transactions(const struct planning *planning, const krc
     free(ends);
 }
 
+/* Warns of what a reset leaves as it is, although its user may expect otherwise. */
+static void report_unchanged(struct planning *planning)
+{
+    enum offsets_target target = planning->options->target;
+    if (target == TO_CURRENT)
+        (void)!offsets_mark(planning->admin, planning->current.list, planning->error);
+    else if (target != SHIFT_BY && target != FROM_FILE)
+        offsets_report_unreset(planning->options, planning->admin, planning->chosen);
+}
+
 static int plan_group(struct planning *planning, krc_plan **plan)
 {
     KRC_TRY(choose_all(planning));
@@ -174,6 +184,8 @@ static int plan_group(struct planning *planning, krc_plan **plan)
                 : plan_target(planning, plan));
     if (offsets_have_log(planning->options))
         offsets_report_range(*plan);
+    if (offsets_have_log(planning->options))
+        report_unchanged(planning);
     if (planning->options->target == TO_LATEST && planning->options->store == NULL)
         explain_open_transactions(planning, *plan);
     if (krc_committed_count(planning->current.all) > 0)
@@ -325,6 +337,8 @@ int offsets_reset(const struct offsets_options *options)
     if (options->execute && options->dry_run)
         return cmd_usage("offsets reset: --execute and --dry-run exclude each other");
     struct resetting r = {.options = options, .now_ms = cmd_now_ms()};
+    if (options->store == NULL)
+        cmd_advise_for(KRC_API_OFFSET_COMMIT);
     int rc = reset(&r);
     for (size_t i = 0; i < r.count; i++)
         krc_plan_free(r.plans[i]);

@@ -1,5 +1,5 @@
 /*
- * Reports the partitions that a group's lag does not include.
+ * Reports the partitions that a group's lag or a reset does not include.
  *
  * A partition without a committed offset has no row, so a group may seem to have read all of a topic.
  */
@@ -27,37 +27,63 @@ static int list_without_row(const struct cmd_selection *selection, const krc *lo
     return rc;
 }
 
-static void report_unless_empty(const krc_lag_list *logs)
+struct left_out {
+    krc_committed_list *rows;
+    krc_lag_list *logs;
+    size_t count;                /* the partitions without a row, unless they are empty */
+    const struct krc_lag *first; /* NULL if there are none */
+};
+
+/* A failure only costs the message. */
+static struct left_out find_left_out(const struct offsets_options *options, krc_admin *admin,
+                                     const krc_committed_list *list)
 {
-    const struct krc_lag *row, *example = NULL;
-    size_t count = 0;
-    for (size_t i = 0; (row = krc_lag_at(logs, i)) != NULL; i++)
+    struct left_out l = {.rows = krc_committed_list_new()};
+    const struct krc_lag *row;
+    if (l.rows == NULL ||
+        list_without_row(&options->source.selection, krc_admin_source(admin), list, l.rows) < 0 ||
+        krc_committed_count(l.rows) == 0 ||
+        krc_admin_measure_lag(admin, l.rows, NULL, &l.logs, NULL) < 0)
+        return l;
+    for (size_t i = 0; (row = krc_lag_at(l.logs, i)) != NULL; i++)
         if ((row->error.code < 0 || row->log.high_watermark != row->log.log_start_offset) &&
-            count++ == 0)
-            example = row;
-    if (example != NULL)
-        CMD_FIND(NOTE, KRC_IN_GROUP(example->group),
-                 "the lag leaves out %zu partition%s without a committed offset, first in topic %s "
-                 "of group \"%s\"; krc read -g GROUP -t TOPIC --count counts all unread records",
-                 count, count == 1 ? "" : "s", example->topic, example->group);
+            l.count++ == 0)
+            l.first = row;
+    return l;
+}
+
+static void free_left_out(struct left_out *l)
+{
+    krc_lag_list_free(l->logs);
+    krc_committed_list_free(l->rows);
 }
 
 void offsets_report_uncounted(const struct offsets_options *options, krc_admin *admin,
                               const krc_committed_list *list)
 {
-    const krc *source = krc_admin_source(admin);
     bool is_lag_in_cluster =
         strcmp(options->action->command.name, "offsets lag") == 0 && options->source.has_servers;
     /* Elsewhere, released scripts expect an empty stderr. */
-    if (source == NULL || options->file != NULL || !(is_lag_in_cluster || isatty(STDERR_FILENO)))
+    if (krc_admin_source(admin) == NULL || options->file != NULL ||
+        !(is_lag_in_cluster || isatty(STDERR_FILENO)))
         return;
-    krc_committed_list *without = krc_committed_list_new();
-    krc_lag_list *logs = NULL;
-    if (without != NULL &&
-        list_without_row(&options->source.selection, source, list, without) == KRC_OK &&
-        krc_committed_count(without) > 0 &&
-        krc_admin_measure_lag(admin, without, NULL, &logs, NULL) == KRC_OK)
-        report_unless_empty(logs);
-    krc_lag_list_free(logs);
-    krc_committed_list_free(without);
+    struct left_out l = find_left_out(options, admin, list);
+    if (l.first != NULL)
+        CMD_FIND(NOTE, KRC_IN_GROUP(l.first->group),
+                 "the lag leaves out %zu partition%s without a committed offset, first in topic %s "
+                 "of group \"%s\"; krc read -g GROUP -t TOPIC --count counts all unread records",
+                 l.count, l.count == 1 ? "" : "s", l.first->topic, l.first->group);
+    free_left_out(&l);
+}
+
+void offsets_report_unreset(const struct offsets_options *options, krc_admin *admin,
+                            const krc_committed_list *chosen)
+{
+    struct left_out l = find_left_out(options, admin, chosen);
+    if (l.first != NULL)
+        CMD_FIND(WARNING, KRC_IN_GROUP(l.first->group),
+                 "the reset leaves out %zu partition%s in which group \"%s\" has no committed "
+                 "offset, first in topic %s; to reset all partitions of that topic, add -t %s",
+                 l.count, l.count == 1 ? "" : "s", l.first->group, l.first->topic, l.first->topic);
+    free_left_out(&l);
 }
