@@ -327,7 +327,7 @@ brokers: judges $(ARCHIVE) $(BROKERS)/avro/libs
 check-brokers: brokers $(BUILD)/krc $(PROTOBUF) $(EXAMPLES) ## with Kafka's broker, clients and tools: SCENARIOS=NAME
 	@$(BROKER_RUN) $(SCENARIOS)
 
-check-brokers: $(if $(filter service reading migrate confluent sound truncations,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
+check-brokers: $(if $(filter service reading migrate confluent sound jobs truncations,$(or $(SCENARIOS),service)),$(BUILD)/python/krc/_lists.abi3.so)
 
 check-brokers: $(if $(filter drill,$(or $(SCENARIOS),drill)),$(BROKERS)/streams/classes)
 

@@ -112,6 +112,7 @@ SCENARIOS = {
     "sql": check_sql,
     "frameworks": lambda: check_with_package("frameworks/scenario.py"),
     "sound": lambda: check_with_package("sound/scenario.py"),
+    "jobs": lambda: check_with_package("jobs/scenario.py"),
     "ledger": check_ledger,
     "versions": check_versions,
     "mirror": check_mirror,

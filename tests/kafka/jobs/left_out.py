@@ -1,0 +1,135 @@
+"""Jobs that end with status 0, but have left something out.  Each must warn, even with -q."""
+
+import functools
+import json
+import sqlite3
+
+import krc
+import krc.sql
+from common import same
+from confluent_kafka import Consumer
+from processes import PATIENCE, wait_until
+from workplace import DAY_MS, expect_line
+
+
+def warnings_of(findings):
+    return [(found.name, found.topic) for found in findings if found.name != "note"]
+
+
+def a_topic_is_misspelt_or_denied(place):
+    for topic in "app-orders", "salaries":
+        place.helper("create", topic, 1)
+        place.send(topic, "abc")
+    for other in "app-paymnets", "salaries":
+        findings = krc.Findings()
+        with krc.Consumer(place.properties(), findings=findings) as consumer:
+            consumer.subscribe("app-orders", other, start=krc.EARLIEST, until=krc.PRESENT_END)
+            same(f"records beside {other}", 3, sum(map(len, consumer)))
+        same(f"findings of {other}", [("left-out", other)], warnings_of(findings))
+
+        findings = krc.Findings()
+        properties = place.properties() | {"group.id": f"app-{other}"}
+        connect = functools.partial(sqlite3.connect, place.folder / f"{other}.db")
+        with krc.sql.Consumer(properties, connect, findings=findings) as service:
+            service.subscribe("app-orders", other, until=krc.PRESENT_END)
+            service.run(lambda db, batches: None)
+        same(f"krc.sql's findings of {other}", [("left-out", other)], warnings_of(findings))
+
+
+def a_transaction_is_stuck(place):
+    place.helper("create", "app-stuck", 2)
+    place.send("app-stuck", "a" * 10)
+    producer = place.begin_transaction("stuck")
+    place.send("app-stuck", "t", age_ms=3 * DAY_MS, producer=producer)
+    place.send("app-stuck", "a" * 39)
+    warning = "app-stuck-0: reading has stopped at offset 10, because 40 offsets wait"
+    for job in (
+        "replay {app} --to {dir}/stuck --strict",
+        "replay {app} --to {dir}/stuck-member -g app-stuck --join",
+        "read {app} -e --strict --timeout-ms 900",
+        "read {app} -e --tail 3",
+    ):
+        expect_line(place.run(f"{job} -t app-stuck -q"), 0, warning, "3 days old")
+    for until in krc.PRESENT_END, 30:
+        findings = krc.Findings()
+        table = krc.read(place.properties(), "app-stuck", until=until, findings=findings)
+        same(f"rows until {until}", 10, place.count_rows(table))
+        same(f"findings until {until}", [("left-out", "app-stuck")], warnings_of(findings))
+    expect_line(place.run("backup {operator} -t app-stuck -q --to {dir}/stuck-backup"), 0)
+    for flags in "-p 0 --until 10", "-e --isolation-level read_uncommitted":
+        expect_line(place.run(f"read {{app}} -t app-stuck -q {flags}"), 0)
+    place.end_transaction(producer, "app-stuck")
+    expect_line(place.run("replay {app} -t app-stuck -q --to {dir}/stuck --strict"), 0)
+    same("the next night", 50, len((place.folder / "stuck/app-stuck-0.jsonl").read_text().split()))
+
+
+def a_pattern_has_lost_an_acl(place):
+    for topic in "lake-a", "lake-b", "lake-c":
+        place.helper("create", topic, 1)
+        place.helper("acls", f"app,ALLOW,Read,TOPIC,{topic}")
+        place.send(topic, "abc")
+    jobs = "replay {app} -q --to {dir}/lake", "replay {app} -q --to {dir}/pond -g app-lake --join"
+    for job in jobs:
+        expect_line(place.run(f"{job} -t ^lake-"), 0)
+    place.helper("delete-acls", "app,ALLOW,Read,TOPIC,lake-b")
+    place.helper("delete", "lake-c")
+    for job in jobs:
+        expect_line(place.run(f"{job} -t ^lake-"), 0, "lake-b: ", "a narrower pattern")
+        expect_line(place.run(f"{job} -t ^lake-[ac]"), 0)
+
+
+def a_replay_cannot_commit(place):
+    place.helper("create", "app-busy", 3)
+    for partition in range(3):
+        place.send("app-busy", "ab", partition)
+    member = Consumer(place.settings | {"group.id": "app-busy", "enable.auto.commit": False})
+    member.subscribe(["app-busy"])
+    wait_until("the member", lambda: (member.poll(0.1), member.assignment())[1], PATIENCE)
+    job = "replay {app} -q -t app-busy --commit"
+    expect_line(place.run(job + " -g app-busy --to {dir}/busy"), 0, "has active members")
+    member.close()
+    expect_line(place.run(job + " -g other --to {dir}/other"), 0, "group other", "grant Read")
+
+
+def a_reset_covers_a_part(place):
+    place.helper("create", "app-partly", 4)
+    for partition in range(3):
+        place.send("app-partly", "abc", partition)
+    place.helper("commit", "app-partly", "app-partly", 0, 1)
+    reset = "offsets reset {app} -g app-partly --execute"
+    expect_line(place.run(reset + " --to-earliest"), 0, "leaves out 2 partitions", "-t app-partly")
+    place.helper("trim", "app-partly", 0, 2)
+    expect_line(place.run(reset + " --to-current"), 0, "app-partly-0: offset 0 is")
+    expect_line(place.run(reset + " --to-earliest -t app-partly"), 0)
+
+
+def only_a_marker_has_expired(place):
+    place.helper("create", "app-idle", 1)
+    producer = place.begin_transaction("idle")
+    place.send("app-idle", "abc", producer=producer)
+    place.end_transaction(producer, "app-idle")
+    place.helper("commit", "app-idle", "app-idle", 0, 3)
+    place.helper("trim", "app-idle", 0, 4)
+    done = place.run("read {app} -q -e -t app-idle -g app-idle")
+    expect_line(done, 3, "offsets 3 to 3 are lost", "may have been only a transaction marker")
+
+
+def a_hidden_transaction_is_young(place):
+    place.helper("create", "app-hidden", 2)
+    for partition, age_ms in enumerate((0, DAY_MS)):
+        producer = place.begin_transaction(f"hidden-{partition}")
+        place.send("app-hidden", "t", partition, age_ms, producer)
+    rows = map(json.loads, place.run("txns {app} -t app-hidden -J -q").expect(0).out.splitlines())
+    states = [row["state"] for row in rows if "state" in row]
+    same("the states without Describe on the ids", ["open", "hanging"], states)
+
+
+PARTS = (
+    a_topic_is_misspelt_or_denied,
+    a_transaction_is_stuck,
+    a_pattern_has_lost_an_acl,
+    a_replay_cannot_commit,
+    a_reset_covers_a_part,
+    only_a_marker_has_expired,
+    a_hidden_transaction_is_young,
+)
