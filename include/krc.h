@@ -192,7 +192,11 @@ enum {
 /* As `until`, keeps reading new records as they arrive. */
 #define KRC_NO_END INT64_MAX
 
-/* As `until`, stops at the end offset that is visible when reading starts. */
+/*
+ * As `until`, stops at the end offset that is visible when reading starts.  Before reading ends, a
+ * note of the kind KRC_KIND_END_INCOMPLETE warns of each topic that is missing or denied, and of each
+ * partition that stops at a transaction that has been open for over 16 minutes.
+ */
 #define KRC_PRESENT_END KRC_LATEST
 
 /* Borrowed bytes.  A null value has `data` NULL.  An empty value has `len` 0, and `data` is not
@@ -228,7 +232,7 @@ struct krc_message {
  * As the timeout of krc_read, makes it return 0 once each partition has reached the end that it had
  * when this catching up began.  Paused, revoked and failed partitions do not count, and a member
  * first waits for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first,
- * krc_read returns KRC_E_INTERRUPTED.
+ * krc_read returns KRC_E_INTERRUPTED.  It warns of what it leaves out, as for KRC_PRESENT_END.
  *
  * Reading does not end there, so nothing is committed: call krc_commit or krc_leave if you close
  * the consumer next.  The next KRC_CATCH_UP asks the brokers for the current ends.  If they do not

@@ -116,6 +116,8 @@ static int assign_discovered(krc *handle, struct krc_sole_member *alone, krc_err
     for (size_t i = 0; i < alone->count; i++) {
         KRC_TRY(krc_discovery_run(&alone->discoveries[i], accept_found, handle, error));
         krc_discovery_note_unmatched(&alone->discoveries[i]);
+        if (alone->discoveries[i].topic != NULL && alone->discoveries[i].is_current)
+            krc_doubt_named_topic(&handle->ending, alone->discoveries[i].topic);
     }
     return KRC_OK;
 }

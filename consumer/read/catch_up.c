@@ -218,7 +218,7 @@ void krc_end_catching_up(krc *handle)
         krc_query_drop(&c->queries[--c->query_count]);
     free(c->queries);
     c->queries = NULL;
-    c->is_running = false;
+    c->is_running = c->has_doubts = false;
 }
 
 bool krc_has_caught_up(krc *handle, const krc_batch *next)
@@ -236,6 +236,8 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
         krc_note_kind(handle, KRC_KIND_STALLED, "",
                       "catching up ends, but newer records may exist: the brokers did not respond "
                       "within default.api.timeout.ms");
+    } else if (!krc_judge_catching_up(handle)) {
+        return false;
     }
     krc_end_catching_up(handle);
     c->has_succeeded = true;

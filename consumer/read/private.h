@@ -7,6 +7,7 @@
  *
  *     finished.c   which records are finished, and when they are acknowledged and committed
  *     losses.c     turns the events about losses into errors
+ *     left_out.c   what a catching up has left out
  *     catch_up.c   whether all partitions have caught up
  *     read.c       the loop
  */
@@ -63,6 +64,11 @@ int krc_take_loss(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Marks the pending losses, because most of them will recur after the rollback. */
 void krc_doubt_losses(krc *handle);
 void krc_free_losses(krc *handle);
+
+/* ---- left_out.c ----------------------------------------------------------------------------- */
+
+/* Call it when all partitions have caught up, until it returns true.  It warns of what is left out. */
+bool krc_judge_catching_up(krc *handle);
 
 /* ---- catch_up.c ----------------------------------------------------------------------------- */
 

@@ -38,6 +38,7 @@ struct krc_partition_reading {
 /* The state of KRC_CATCH_UP. */
 struct krc_catching_up {
     bool is_running;
+    bool has_doubts;    /* all partitions have caught up, and the end is being judged */
     bool has_succeeded; /* an earlier catching up has ended with 0 */
     struct krc_partition_query *queries;
     size_t query_count;
