@@ -21,7 +21,6 @@ from .. import (
     errors,
 )
 from .. import Consumer as KafkaConsumer
-from .._handle import Self
 from ._bad_records import Handler, OnBad
 from ._failures import WrongFunction
 from ._fetching import Fetching
@@ -40,6 +39,7 @@ if TYPE_CHECKING:
     from ._bridge import Bridge
 
 Connection = TypeVar("Connection")
+Self = TypeVar("Self")  # typing.Self needs Python 3.11
 
 
 class Consumer(Generic[Connection]):
