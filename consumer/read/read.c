@@ -90,6 +90,13 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
 
 /* ---- Finding the next record ---------------------------------------------------------------- */
 
+/* Each batch asks twice, so the usual answer needs no call. */
+static inline bool has_loss(krc *handle)
+{
+    const struct krc_record_reader *reader = &handle->reader;
+    return (reader->losses != NULL || reader->has_unlisted_loss) && krc_has_loss(handle);
+}
+
 /* Commits if that is due, and follows the group until it needs nothing more from the reader. */
 static int follow(krc *handle, krc_error *error)
 {
@@ -111,7 +118,7 @@ static int find_batch(krc *handle, krc_batch **next, krc_error *error)
     KRC_TRY(follow(handle, error));
     KRC_TRY(krc_check_flushed(&handle->reader, error));
     KRC_TRY(krc_sort_out_batches(handle, &open, error));
-    if (open != NULL || handle->close_asked || krc_has_loss(handle)) {
+    if (open != NULL || handle->close_asked || has_loss(handle)) {
         *next = krc_may_deliver(handle) ? open : NULL;
         return KRC_OK;
     }
@@ -156,7 +163,7 @@ KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
     if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
                                         : commit_last(handle, error));
-    if (krc_has_loss(handle))
+    if (has_loss(handle))
         return krc_take_loss(handle, error);
     return is_early ? interrupt_catching_up(handle, error) : 0;
 }
@@ -175,9 +182,9 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
                                         : find_batch(handle, next, error);
         if (handle->close_asked)
             return krc_refuse_closed(error);
-        if (rc < 0 && krc_has_loss(handle))
+        if (rc < 0 && has_loss(handle))
             krc_queue_failure(handle, error);
-        if (krc_has_loss(handle))
+        if (has_loss(handle))
             return krc_take_loss(handle, error);
         KRC_TRY(rc);
         /* Look at `woken` first: krc_stop sets both flags, and must not pass for a wakeup. */
