@@ -95,11 +95,27 @@ static inline int scan(struct krc_txn_fates *f, const struct krc_partition_fetch
 
 /* ---- Deciding -------------------------------------------------------------------------------- */
 
-/* Encodes a value of `unseen`: the transaction's first offset, or the offset's complement if its
- * records were left out. */
-static int64_t pack(int64_t first, bool dropped)
+/* What krc has done with a transaction's records on the word of the broker's list. */
+struct guess {
+    enum krc_txn_fate fate; /* KRC_TXN_UNDECIDED: the producer has no such transaction */
+    int64_t from;           /* the first offset that was delivered or left out */
+};
+
+/* `unseen` has one number per producer: `from`, or its complement if the fate is "aborted". */
+static int put_guess(struct krc_txn_fates *f, int64_t producer_id, struct guess guess,
+                     krc_error *error)
 {
-    return dropped ? ~first : first;
+    int64_t number = guess.fate == KRC_TXN_ABORTED ? ~guess.from : guess.from;
+    return krc_index_put_number(&f->unseen, producer_id, number, error);
+}
+
+static struct guess guess_of(const struct krc_txn_fates *f, int64_t producer_id)
+{
+    const int64_t *number = krc_index_number(&f->unseen, producer_id);
+    if (number == NULL)
+        return (struct guess){.fate = KRC_TXN_UNDECIDED};
+    return *number < 0 ? (struct guess){KRC_TXN_ABORTED, ~*number}
+                       : (struct guess){KRC_TXN_COMMITTED, *number};
 }
 
 int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
@@ -111,7 +127,7 @@ int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     bool is_decided =
         krc_aborted_drops(&f->aborted, h->producer_id, h->last_offset) ||
         krc_markers_fate(&f->markers, h->producer_id, h->last_offset) != KRC_TXN_UNDECIDED ||
-        krc_index_number(&f->unseen, h->producer_id) != NULL;
+        guess_of(f, h->producer_id).fate != KRC_TXN_UNDECIDED;
     if (is_decided)
         return KRC_OK;
     r->until = INT64_MAX; /* the marker may be after the end that was asked for */
@@ -124,19 +140,25 @@ int krc_txn_fates_await(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     return r->awaited;
 }
 
-/* Remembers a decision that relied on the broker's list, so that the marker can confirm it. */
-static int decide_unseen(struct krc_txn_fates *f, const struct krc_batch_header *h, bool dropped,
-                         krc_error *error)
+/* Decides without a marker, and remembers the decision, so that the marker can confirm it. */
+static int guess_fate(struct krc_txn_fates *f, const struct krc_batch_header *h, bool is_listed,
+                      krc_error *error)
 {
-    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
-    if (unseen != NULL && (dropped || *unseen >= 0))
-        return KRC_OK;
+    struct guess earlier = guess_of(f, h->producer_id);
+    /* The aborted list of a later response may omit a transaction that an earlier list had.  But
+     * that transaction's marker may have been in a gap, and then this is another transaction. */
+    bool is_still_aborted = earlier.fate == KRC_TXN_ABORTED && earlier.from >= f->gap_end;
+    enum krc_txn_fate fate = is_listed || is_still_aborted ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    /* Delivered records stay on record, because an abort marker has to report them. */
+    if (earlier.fate == fate || earlier.fate == KRC_TXN_COMMITTED)
+        return (int)fate;
     if (f->unseen.count >= UNSEEN_MAX)
         return krc_fail(error, KRC_E_TOO_LARGE,
                         "more than %d transactions are open at offset %lld: transaction markers "
                         "are missing",
                         UNSEEN_MAX, (long long)h->base_offset);
-    return krc_index_put_number(&f->unseen, h->producer_id, pack(h->base_offset, dropped), error);
+    KRC_TRY(put_guess(f, h->producer_id, (struct guess){fate, h->base_offset}, error));
+    return (int)fate;
 }
 
 int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
@@ -148,32 +170,26 @@ int krc_txn_fates_of(struct krc_txn_fates *f, struct krc_partition_fetch *r,
     f->unlisted += fate == KRC_TXN_ABORTED && !is_listed;
     if (fate == KRC_TXN_COMMITTED || fate == KRC_TXN_ABORTED)
         return (int)fate;
-    /* Keep an earlier decision, because the aborted list of a later response may omit a transaction
-     * that an earlier list had. */
-    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
-    bool drops = is_listed || (unseen != NULL && *unseen < 0 && ~*unseen >= f->gap_end);
-    KRC_TRY(decide_unseen(f, h, drops, error));
-    return drops ? KRC_TXN_ABORTED : KRC_TXN_COMMITTED;
+    return guess_fate(f, h, is_listed, error);
 }
 
 void krc_txn_fates_marker(struct krc_txn_fates *f, struct krc_item *item)
 {
     const struct krc_batch_header *h = &item->batch.header;
-    const int64_t *unseen = krc_index_number(&f->unseen, h->producer_id);
+    struct guess guess = guess_of(f, h->producer_id);
     krc_aborted_marker(&f->aborted, h->producer_id, h->base_offset);
     krc_markers_forget_below(&f->markers, h->base_offset + 1);
-    if (unseen == NULL)
+    if (guess.fate == KRC_TXN_UNDECIDED)
         return;
-    bool dropped = *unseen < 0, commit = item->control_type == KRC_CONTROL_COMMIT;
-    int64_t first = dropped ? ~*unseen : *unseen;
     krc_index_remove(&f->unseen, h->producer_id);
-    if (dropped != commit)
+    bool commit = item->control_type == KRC_CONTROL_COMMIT;
+    if (guess.fate == (commit ? KRC_TXN_COMMITTED : KRC_TXN_ABORTED))
         return;
     item->is_misjudged = true;
-    item->misjudged_from = first;
+    item->misjudged_from = guess.from;
     snprintf(item->why, sizeof item->why,
              "the marker at offset %lld %s the transaction of producer %lld, but its records from "
              "offset %lld on were %s: the broker's list of aborted transactions was wrong",
              (long long)h->base_offset, commit ? "commits" : "aborts", (long long)h->producer_id,
-             (long long)first, commit ? "left out" : "delivered");
+             (long long)guess.from, commit ? "left out" : "delivered");
 }

@@ -1,8 +1,8 @@
 # Mutation testing: see README.md.  Only the library has AddressSanitizer's checks, to save time.
 
 WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit consumer/read
-# These need a log or a cluster, so the tests of consumer/ and the simulation cover them.
-NOT_MUTATED     := txnfilter/lookahead.c txnfilter/txn_fates.c consumer/read/read.c
+# This loop needs a log or a cluster, so tests of whole consumers cover it.
+NOT_MUTATED     := consumer/read/read.c
 # Of the other modules, only the files below.  FILE chooses any other one.
 MUTATED_MODULES := $(WHOLE_MODULES) consumer consumer/source kafka/cluster/fetch examples/saver_src \
                    $(addprefix tools/,admin/settings archive backup/points backup/prune backup/restore migrate migrate/compare)
