@@ -2,29 +2,26 @@
 
 B := $(BUILD)/bench
 PEERS := $(BUILD)/peers
-BENCH_BIN := $(addprefix $B/,generate bare escape wall measure delay wire krc_reader krc_records commits assign)
+BENCH_BIN := $(addprefix $B/,generate wall measure delay wire krc_reader krc_records assign)
 WHEEL := confluent-kafka==2.16.1
 JARS  := $(BROKERS)/$(NEWEST)/libs
 
 $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
-$B/bare $B/wall: $B/%: $B/%.o $B/decode.o $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS) $(if $(filter wall,$*),-lssl -lcrypto)
-$B/krc_reader $B/krc_records $B/commits $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
+$B/wall: $B/wall.o $B/decode.o $(BUILD)/libkrc.a
+	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS) -lssl -lcrypto
+$B/krc_reader $B/krc_records $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc_reader-core: $B/krc_reader.o $(BUILD)/libkrc-core.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CORE_LIBS)
-$B/escape: $B/escape.o $(BUILD)/libkrc.a
-	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc-unchecked: $B/no_checksum.o $(CMD_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -pie -Wl,--wrap=krc_crc64 $^ -o $@ $(LIBS)
 $B/measure $B/delay $B/wire: %: %.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
 # The other clients.  Each may be missing if its library, its language or the network is.
-RDKAFKA = $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread \
-          $(BUILD)/libkrc.a -Wl,--as-needed $(LIBS)
-RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h $(BUILD)/libkrc.a
+RDKAFKA = $(CC) -std=c11 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread
+RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h
 $(PEERS)/wheel/$(subst =,-,$(WHEEL)):
 	@rm -rf $(PEERS)/wheel
 	@python3 -m pip install -q --root-user-action=ignore --no-deps --only-binary :all: \
@@ -54,7 +51,7 @@ $B/krc_reader-before: $B/krc_reader.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $< $(BENCH_BEFORE)/libkrc.a -o $@ $(LIBS)
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
-# are listed here; such a target appends its sections to BENCH_APPEND.  The others guide development.
+# are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
 BENCH_PARTS := headlines programs workers size sql bad-records decoding habits latency distance tiered connect archives restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
@@ -79,18 +76,14 @@ $B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
 	+@$(MAKE) -s wheel >&2
 	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
 
-.PHONY: $(addprefix bench-,prepare headlines quick production traffic distance readers first latency folders regressions)
-bench-prepare bench-quick bench-production: $(READERS_NEED) $B/krc_reader-core $(LOGS_MADE)
-bench-prepare: $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
+.PHONY: $(addprefix bench-,prepare headlines production distance first latency)
+bench-prepare bench-production: $(READERS_NEED) $(LOGS_MADE)
+bench-prepare: $B/krc_reader-core $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
 	+@$(MAKE) -s static BUILD=build/static >&2
-bench-headlines: bench-prepare ## the README's tables, the core, the wheel and the static command
+bench-headlines: bench-prepare ## production traffic, full and small batches, the core, the wheel and the static command
 	@$(BENCH_PYTHON) bench/headlines.py all $(BENCH_OUT)
-bench-quick: ## the same without Java, the wheel and the commands; BENCH_BEFORE=DIR compares two builds
-	@$(BENCH_PYTHON) bench/headlines.py quick
-bench-production: ## only its production traffic, and krc_read
-	@$(BENCH_PYTHON) bench/headlines.py production
-bench-traffic: $(READERS_NEED) ## more kinds of small batches, in C and Python
-	@$(BENCH_PYTHON) bench/traffic.py
+bench-production: ## only its production traffic, with the README's table; BENCH_BEFORE=DIR compares two builds
+	@$(BENCH_PYTHON) bench/headlines.py production $(BENCH_OUT)
 bench-distance: $(READERS_NEED) ## a broker that is 40 ms away, as root
 	@$(if $(BENCH_APPEND),env -u BENCH_BEFORE) $(BENCH_PYTHON) bench/distance.py $(BENCH_OUT)
 
@@ -111,20 +104,10 @@ bench-tiered: $(READERS_NEED) $(PEERS)/JavaReader.class ## remote storage that t
 bench-habits: $(BENCH_NEEDS) $(PEERS)/rdkafka-wheel ## programs that sleep or commit often, on krc.confluent and confluent-kafka
 	@$(BENCH_PYTHON) bench/habits.py $(BENCH_OUT)
 
-bench-readers: $(BENCH_NEEDS) ## codecs, sizes, TLS, latency and many partitions, beside other clients
-	@$(MAKE) -k -s bench-peers || echo "bench: continues without the clients that could not be built" >&2
-	@$(BENCH_PYTHON) bench/peers.py $(BENCH_OUT)
-bench-first: ## only its round trips until the first record, and of some commands
-	@$(MAKE) -s bench-readers BENCH_SECTIONS=first
-bench-latency: ## only its time from a commit to the reader
-	@$(MAKE) -s bench-readers BENCH_SECTIONS=latency
-
-bench-folders: $(BENCH_BIN) $(BUILD)/krc $(BUILD)/examples/checksum ## reading and replaying log directories
-	@$(BENCH_PYTHON) bench/folders.py $(BENCH_OUT)
-
-bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 20 jobs' times since the build in BENCH_BEFORE=DIR
-	$(if $(BENCH_BEFORE),,$(error name the build folder of another commit with BENCH_BEFORE=DIR))
-	@$(BENCH_PYTHON) bench/regressions.py
+bench-first: $(READERS_NEED) ## round trips until the first record, and of some commands
+	@$(BENCH_PYTHON) bench/peers.py first
+bench-latency: $(READERS_NEED) $(PEERS)/Committer.class ## the time from a commit to the reader
+	@$(BENCH_PYTHON) bench/peers.py latency $(BENCH_OUT)
 
 .PHONY: bench-sql
 bench-sql: $B/measure $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed \
@@ -153,7 +136,7 @@ bench-growth: $B/measure $B/assign $(BUILD)/krc ## the cost of a partition, from
 	@BUILD=$(BUILD) python3 -B bench/growth.py $(BENCH_OUT)
 
 .PHONY: bench-size
-bench-size: $(BUILD)/readme/plain $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of a plain consumer; fails above 640 KB
+bench-size: $(BUILD)/readme/plain $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/classes ## the code and memory of a plain consumer
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/size.py $(BENCH_OUT)
 
 .PHONY: bench-compacted

@@ -1,8 +1,7 @@
-"""Measures the first sections of RESULTS.md and the tables of the README, in one run on one broker.
+"""Measures the first sections of RESULTS.md and the table of the README, in one run on one broker.
 
     headlines.py prepare    writes the broker's logs, which all later runs reuse
-    headlines.py production prints only the section on production traffic
-    headlines.py quick      prints Markdown, without Java, kcat, the wheel and the static command
+    headlines.py production prints only the section on production traffic, and the README's table
     headlines.py all        prints Markdown
 
 With BENCH_BEFORE=DIR, a comparison with that build of krc goes to standard error.
@@ -32,10 +31,6 @@ FULL_BATCHES = {PLAIN: Topic(), "lz4": Topic(codec="lz4"), "zstd": Topic(codec="
                 TLS: Topic(), "records of 1 KB": builds.TOPICS["1 KB", "none"],
                 "records of 10 KB": builds.TOPICS["10 KB", "none"],
                 "100 partitions": Topic(RECORDS // 2, 100)}
-SMALL_BATCHES = {"1 record": "1", "5, lz4": "5, with lz4",
-                 traffic.LIVE: f"1, live at {traffic.RATE} a second"}
-IN_README = {KRC: "krc in C", "librdkafka": "librdkafka", "krc.Consumer": "`krc.Consumer`",
-             "krc.confluent": "`krc.confluent`", "confluent-kafka": "confluent-kafka"}
 
 Full = dict[str, dict[str, Runs]]
 
@@ -49,10 +44,10 @@ def prepare(work: str) -> None:
         production.fill(broker)
 
 
-def measure_full_batches(broker: Broker, work: str, has_java: bool) -> Full:
+def measure_full_batches(broker: Broker, work: str) -> Full:
     taken = {}
     for what, topic in FULL_BATCHES.items():
-        names = [*RIVALS, *[JAVA] * (has_java and what == PLAIN)]
+        names = [*RIVALS, *[JAVA] * (what == PLAIN)]
         commands = readers(broker.secure if what == TLS else broker.bootstrap, topic, names)
         if what == TLS:
             trust = ["env", f"BENCH_CA={work}/certificates/authority.crt"]
@@ -83,18 +78,6 @@ The peers are {", ".join(versions)}, and Kafka's own Java consumer.
 {table(["topic", "client", "CPU s", "its range", "wall s", "peak MB"], rows)}"""
 
 
-def readme_tables(served: production.Taken, full: Full, small: traffic.Costs) -> str:
-    names = {JAVA: "Java client, with the start of its JVM"}
-    first = [[names.get(name, name), f"{median(runs.cpu):.2f} s", f"{median(runs.peak):.0f} MB"]
-             for name, runs in full[PLAIN].items() if name not in BEFORE]
-    second = [[title, *(traffic.cell(small, key, name) for name in IN_README)]
-              for key, title in SMALL_BATCHES.items()]
-    lead = [production.READ, production.BEST, production.USUAL, "franz-go"]
-    return (f"## Speed\n\n{production.seconds_table(served, lead)}\n"
-            f"{table(['', 'CPU', 'memory'], first)}\n"
-            f"{table(['records in a batch', *IN_README.values()], second)}")
-
-
 def changes(full: Full, small: traffic.Costs) -> str:
     pairs = {f"{what}: CPU s": (median(it["krc before"].cpu), median(it[KRC].cpu))
              for what, it in full.items()}
@@ -106,7 +89,6 @@ def changes(full: Full, small: traffic.Costs) -> str:
 
 
 def measure(work: str, scope: str) -> None:
-    is_whole = scope == "all"
     broker = Broker(f"{work}/broker", {}, Certificates(f"{work}/certificates").path("server.pem"))
     os.symlink(LOGS, broker.logs)
     broker.begin()
@@ -116,6 +98,7 @@ def measure(work: str, scope: str) -> None:
     served = production.measure(broker, work, ROUNDS)
     counted = production.instructions(broker, work)
     print(production.section(served, counted, ROUNDS), flush=True)
+    print(production.readme_section(served), flush=True)
     if BEFORE:
         print(table(["reader", "instructions per batch"], counted.items()), file=sys.stderr)
     if scope == "production":
@@ -123,15 +106,12 @@ def measure(work: str, scope: str) -> None:
             print(changes(served, {}), file=sys.stderr)
         broker.stop()
         return
-    full = measure_full_batches(broker, work, is_whole)
+    full = measure_full_batches(broker, work)
     print(full_batch_section(full), flush=True)
-    others = [traffic.WHEEL] * is_whole + [it for it in traffic.READERS if it.endswith("before")]
-    small = traffic.measure_traffic(broker, [*IN_README, *others], SMALL_BATCHES, ROUNDS)
+    small = traffic.measure_traffic(broker, list(traffic.READERS), ROUNDS)
     print(traffic.traffic_section(small, ROUNDS), flush=True)
     print(builds.core_section(broker.bootstrap, work, 2 * ROUNDS + 1), flush=True)
-    if is_whole:
-        print(builds.command_section(broker.bootstrap, work, ROUNDS))
-        print(readme_tables(served, full, small))
+    print(builds.command_section(broker.bootstrap, work, ROUNDS))
     if BEFORE:
         print(changes(served | full, small), file=sys.stderr)
     broker.stop()

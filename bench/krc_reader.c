@@ -3,7 +3,6 @@
  *
  *     krc_reader                                        prints the version of krc
  *     krc_reader HOST:PORT TOPIC PARTITIONS             "N records, checksum X"
- *     krc_reader HOST:PORT TOPIC PARTITIONS asleep      sleeps for 2 s after the first batch
  *     krc_reader HOST:PORT TOPIC PARTITIONS SECONDS     follows it for SECONDS (bench/arrival.h)
  *
  * With BENCH_CA in the environment it uses TLS, and trusts that CA.  With BENCH_USER too, it logs
@@ -12,8 +11,6 @@
 #include <krc.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "bench/arrival.h"
 #include "bench/checksum.h"
@@ -60,15 +57,12 @@ static int open_topic(krc **consumer, char **argv, int partitions, int64_t until
     return rc;
 }
 
-static int read_all(krc *consumer, struct checksum *partitions, int count, unsigned sleep_s)
+static int read_all(krc *consumer, struct checksum *partitions, int count)
 {
     krc_batch *batch;
     int rc;
     while ((rc = krc_poll(consumer, -1, &batch)) == 1) {
         add_batch(partitions, batch);
-        if (sleep_s > 0)
-            sleep(sleep_s);
-        sleep_s = 0;
         krc_release(batch);
     }
     checksum_print(partitions, count);
@@ -104,11 +98,11 @@ int main(int argc, char **argv)
     struct checksum *partitions = calloc((size_t)count, sizeof *partitions);
     if (partitions == NULL)
         return 1;
-    bool asleep = argc == 5 && strcmp(argv[4], "asleep") == 0, follows = argc == 5 && !asleep;
+    bool follows = argc == 5;
     int rc = open_topic(&consumer, argv, count, follows ? KRC_NO_END : KRC_PRESENT_END, &error);
     if (rc >= 0) {
         rc = follows ? follow(consumer, start, atof(argv[4]))
-                     : read_all(consumer, partitions, count, asleep ? 2 : 0);
+                     : read_all(consumer, partitions, count);
         error = *krc_last_error(consumer);
     }
     if (rc < 0)

@@ -122,9 +122,6 @@ class Broker(Server):
         for path in os.listdir(source):
             shutil.move(f"{source}/{path}", partition)
 
-    def segments(self, topic):
-        return sorted(glob.glob(f"{self.logs}/{topic}-0/*.log"))
-
     def cpu(self):
         """CPU seconds used so far."""
         clock = ctypes.c_int()

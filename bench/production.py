@@ -127,6 +127,15 @@ def seconds_table(taken: Taken, names: list[str]) -> str:
     return table(["records", *(TITLES[name] for name in names)], rows)
 
 
+def readme_section(taken: Taken) -> str:
+    """Shows the first job, and the two others in which krc's lead is smallest and largest."""
+    first, *others = taken
+    others.sort(key=lambda title: seconds(taken[title], BEST) / seconds(taken[title], READ))
+    cases = {"production": first, "worst": others[0], "best": others[-1]}
+    rows = {f"{case}: {title}": taken[title] for case, title in cases.items()}
+    return f"## Speed\n\n{seconds_table(rows, [READ, BEST, USUAL, 'franz-go'])}"
+
+
 def section(taken: Taken, counted: dict[str, int], rounds: int) -> str:
     shares = [[title, best_setup(it), *(f"{seconds(it, one) / seconds(it, other):.2f}"
                                         for one, other in ((KRC, BEST), (KRC, BARE), (READ, KRC)))]
@@ -135,7 +144,7 @@ def section(taken: Taken, counted: dict[str, int], rounds: int) -> str:
     return f"""## Production traffic
 
 These are the CPU seconds of whole processes, as medians of {rounds * MORE_ROUNDS} runs for the \
-first two topics, and of {rounds} for the others (`make bench-headlines`).
+first two topics, and of {rounds} for the others (`make bench-production`).
 The first two topics have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
 JSON-like text, each with a key and three headers.
 The others are described in the next two sections.

@@ -35,8 +35,6 @@ FORMATS = "jsonl", "raw", "segment", "parquet"
 COMMANDS = ["read -e", "read -e --store DIR/db", "read -e --commit -g GROUP",
             *(f"replay --to DIR/out --format {it}" for it in FORMATS),
             "replay --to sqlite:DIR/db"]
-IN_README = ("`own_database.c`", "`worker_service.py`", "Avro in `decode.md`",
-             "the README's `krc.sql`, on SQLite")
 
 
 class Bench:
@@ -148,7 +146,6 @@ def programs_section(bench: Bench) -> str:
     seconds = [[f"`krc {it}`", *(bench.command_seconds(it, shape) for shape in SHAPES)]
                for it in COMMANDS]
     live_rate, lag = bench.live_lag()
-    headlines = [row[:3] for row in rates if row[0] in IN_README]
     return f"""## The manual's programs
 
 Each program catches up with {TOTAL:,} records of about 200 bytes in {PARTITIONS} partitions \
@@ -169,10 +166,7 @@ While a producer writes {live_rate:,.0f} single records a second for {LIVE_SECON
 The command commits by time or by size, so it needs no merging. It takes these seconds for the \
 same topics:
 
-{table(["command", *SHAPES.values()], seconds)}
-## Speed
-
-{table(["program", "krc", "the usual loop"], headlines)}"""
+{table(["command", *SHAPES.values()], seconds)}"""
 
 
 if __name__ == "__main__":

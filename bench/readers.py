@@ -24,8 +24,7 @@ READERS = {
     "franz-go": [f"{BUILD}/peers/franz"],
     "Java": [*JAVA, "JavaReader"],
 }
-LIBRDKAFKA = ("librdkafka",)
-PEERS = (*LIBRDKAFKA, "franz-go")
+PEERS = ("librdkafka", "franz-go")
 NATIVE = (KRC, *PEERS)
 RIVALS = (KRC, *BEFORE, *PEERS)
 BUILT = {"Java": f"{BUILD}/peers/JavaReader.class"}  # where it is not the command

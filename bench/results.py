@@ -2,8 +2,8 @@
 
     results.py FILE
 
-A section replaces the one of RESULTS.md that has its title, or else is added at the end.  Each
-table of the section "Speed" replaces the README's table that has the same first cell.  BENCH_PAGES
+A section replaces the one of RESULTS.md that has its title, or else is added at the end.  The
+table of the section "Speed" replaces the one in that section of the README.  BENCH_PAGES
 names another checkout.
 """
 import os
@@ -36,15 +36,10 @@ def replace_section(path: Path, title: str, text: str) -> None:
     path.write_text("\n\n".join((sections(path) | {title: text}).values()) + "\n")
 
 
-def first_cell(table: str) -> str:
-    return table.split("|")[1].strip()
-
-
 def write_readme(measured: str) -> None:
-    tables = {first_cell(table): table for table in TABLE.findall(measured)}
-    text = ORIGIN.sub("", sections(README)[SPEED])
-    text = TABLE.sub(lambda old: tables.get(first_cell(old[0]), old[0]), text)
-    replace_section(README, SPEED, f"{text.rstrip()}\n\n{origin()}")
+    (table,) = TABLE.findall(measured)
+    text = TABLE.sub(lambda _: table, sections(README)[SPEED])
+    replace_section(README, SPEED, ORIGIN.sub(origin(), text))
 
 
 def main(measured: Path) -> None:

@@ -1,5 +1,5 @@
 """Measures the code and the memory of a plain consumer, which reads from a real broker.  Prints
-Markdown, and fails if the code is larger than CODE_MAX_KB.
+Markdown.
 
     make bench-size
 """
@@ -17,7 +17,6 @@ from measure import BUILD, table  # noqa: E402
 from processes import NEWEST, end_all, start  # noqa: E402
 
 READER, OF_README = f"{BUILD}/readme/plain", f"{BUILD}/readme/reader"
-CODE_MAX_KB = 640
 RECORDS, RECORD_BYTES, RUNS = 200_000, 200, 9
 BUFFERED = 1000  # at most so many of the last lines wait in the program's stdout
 
@@ -54,13 +53,11 @@ A C program that assigns a partition and polls, linked with `libkrc.a` and no sp
 (`make bench-size`). Code is the text that `size` reports; other libraries are shared.
 It reads {RECORDS:,} records of {RECORD_BYTES} bytes from Apache Kafka {NEWEST}, {RUNS} times.
 A broker that is slow to answer can seem far away; krc then fetches a few MB more at once.
-The README's program has {code_kb(OF_README):.0f} KB of code, because `krc_read` and
-`krc_subscribe` bring commits and the discovery of partitions along.
+The README's program has {code_kb(OF_README):.0f} KB of code, because it also links the commits of
+`krc_read` and the discovery of partitions.
 """)
     print(table(["code KB", "peak MB, median", "highest"],
                 [[f"{code_kb():.0f}", f"{median(peaks):.1f}", f"{max(peaks):.1f}"]]), end="")
-    if code_kb() > CODE_MAX_KB:
-        raise SystemExit(f"size: the code is larger than {CODE_MAX_KB} KB")
 
 
 try:

@@ -1,36 +1,27 @@
-"""The traffic of services: a few records in a batch, with headers.  Prints Markdown.
-
-make bench-traffic; BENCH_BEFORE=DIR adds another build of krc.  The arguments select READERS.
-"""
+"""Measures the traffic of services for headlines.py: a few records in a batch, with headers."""
 
 import os
 import random
 import struct
 import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Collection
 from pathlib import Path
 from statistics import mean, median
 
-sys.path.insert(0, f"{os.path.dirname(os.path.abspath(__file__))}/../tests/kafka")
-
-from confluent_kafka import Producer  # noqa: E402
-from kafka import Broker, Helper  # noqa: E402
-from loaded import LOAD_SECONDS  # noqa: E402
-from measure import BUILD, table  # noqa: E402
-from processes import end_all, start, wait_until  # noqa: E402
-from readers import RUNS, in_turns  # noqa: E402
+from confluent_kafka import Producer
+from kafka import Broker, Helper
+from loaded import LOAD_SECONDS
+from measure import BUILD, table
+from processes import start, wait_until
+from readers import in_turns
 
 PARTITIONS, SAMPLE, REPEATS = 6, 600, 500
 RATE, LIVE_TURNS, WARM_TURNS, TURN_RECORDS = 300, 20, 6, 30
 LIVE, BOUND, WHEEL = "live", "the lower limit", "krc.Consumer in the wheel"
 WALL, LIVE_TOPICS = f"{BUILD}/bench/wall", [f"live{number}" for number in range(12)]
 # The topic, the records in a batch, and the codec.
-ROWS = {"1 record": ("one", 1, "none"), "1, zstd": ("zstd", 1, "zstd"),
-        "1 in each transaction": ("txn", 1, "none"), "5, lz4": ("five", 5, "lz4"),
-        "100": ("hundred", 100, "none")}
+ROWS = {"1 record": ("one", 1, "none"), "5, lz4": ("five", 5, "lz4")}
 
 Costs = dict[str, dict[str, float]]  # microseconds for a record, by batches and reader
 
@@ -40,13 +31,10 @@ def in_python(path: str, way: str, python: str = sys.executable) -> list[str]:
 
 
 READERS = {"krc": [f"{BUILD}/bench/krc_reader"], "librdkafka": [f"{BUILD}/peers/rdkafka-wheel"],
-           "franz-go": [f"{BUILD}/peers/franz"],
            "krc.Consumer": in_python(f"{BUILD}/python", "done"),
-           WHEEL: in_python("", "done", f"{BUILD}/bench/wheel/bin/python"),
-           "unmerged": in_python(f"{BUILD}/python", "unmerged"),
-           "with acks": in_python(f"{BUILD}/python", "ack"),
            "krc.confluent": in_python(f"{BUILD}/python:{BUILD}/peers/wheel", "krc.confluent"),
-           "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent_kafka")}
+           "confluent-kafka": in_python(f"{BUILD}/peers/wheel", "confluent_kafka"),
+           WHEEL: in_python("", "done", f"{BUILD}/bench/wheel/bin/python")}
 if before := os.environ.get("BENCH_BEFORE"):
     READERS |= {"krc before": [f"{BUILD}/bench/krc_reader-before"],
                 "krc.Consumer before": in_python(f"{before}/python", "done")}
@@ -59,18 +47,13 @@ def send(producer: Producer, topic: str, partition: int, size: int = 200) -> Non
 
 
 def produce(servers: str, topic: str, size: int, codec: str, records: int = SAMPLE) -> None:
-    properties = {"bootstrap.servers": servers, "compression.type": codec, "linger.ms": 1000,
-                  "log_level": 3}
-    producer = Producer(properties | ({"transactional.id": "t"} if topic == "txn" else {}))
+    producer = Producer({"bootstrap.servers": servers, "compression.type": codec, "linger.ms": 1000,
+                         "log_level": 3})
     producer.list_topics(topic)
-    if topic == "txn":
-        producer.init_transactions()
     for number in range(records // size):
-        if topic == "txn":
-            producer.begin_transaction()
         for _ in range(size):
             send(producer, topic, number % PARTITIONS)
-        (producer.commit_transaction if topic == "txn" else producer.flush)()
+        producer.flush()
 
 
 def repeat_log(folder: Path, repeats: int = REPEATS) -> None:
@@ -151,14 +134,12 @@ def fill(broker: Broker) -> None:
     wait_until("a broker that has loaded its logs", broker.listening, LOAD_SECONDS)
 
 
-def measure_traffic(broker: Broker, names: list[str], titles: Collection[str],
-                    rounds: int) -> Costs:
+def measure_traffic(broker: Broker, names: list[str], rounds: int) -> Costs:
     costs, records = {}, SAMPLE * REPEATS
     starts = seconds_of(broker, names, "start", PARTITIONS, rounds)
     for title, (topic, *_) in ROWS.items():
-        if title in titles:
-            took = seconds_of(broker, names, topic, records, rounds)
-            costs[title] = {it: (took[it] - starts[it]) / records * 1e6 for it in took}
+        took = seconds_of(broker, names, topic, records, rounds)
+        costs[title] = {it: (took[it] - starts[it]) / records * 1e6 for it in took}
     return costs | {LIVE: live(broker.bootstrap, names)}
 
 
@@ -184,17 +165,3 @@ advises, and calls `done` for each.
 The lower limit is a bare loop of system calls, CRC and codec.
 
 {traffic_table(costs, [name for name in costs[LIVE] if not name.endswith("before")])}"""
-
-
-def main(names: list[str]) -> None:
-    with tempfile.TemporaryDirectory() as work, Broker(work) as broker:
-        fill(broker)
-        costs = measure_traffic(broker, names, ROWS, RUNS)
-    print(f"CPU microseconds for a record:\n\n{traffic_table(costs, [*names, BOUND])}", end="")
-
-
-if __name__ == "__main__":
-    try:
-        main(sys.argv[1:] or [name for name in READERS if name != WHEEL])
-    finally:
-        end_all()

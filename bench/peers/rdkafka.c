@@ -4,17 +4,13 @@
  *
  *     rdkafka                                         says which librdkafka it is
  *     rdkafka HOST:PORT TOPIC PARTITIONS [SECONDS]    as krc_reader
- *     rdkafka HOST:PORT TOPIC PARTITIONS crcs         with check.crcs=true
- *     rdkafka HOST:PORT TOPIC 1 digest                "RECORDS CRC", as krc read --digest
  */
-#include <endian.h>
 #include <librdkafka/rdkafka.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/crc.h"
 #include "bench/arrival.h"
 #include "bench/checksum.h"
 
@@ -56,7 +52,7 @@ static void load_metadata(rd_kafka_t *consumer, const char *name)
     rd_kafka_topic_destroy(topic);
 }
 
-static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end, bool checks_crcs)
+static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end)
 {
     char why[256];
     rd_kafka_conf_t *conf = rd_kafka_conf_new();
@@ -64,7 +60,6 @@ static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end, bool
     set(conf, "group.id", "bench");
     set(conf, "enable.auto.commit", "false");
     set(conf, "enable.partition.eof", "true");
-    set(conf, "check.crcs", checks_crcs ? "true" : "false");
     if (getenv("BENCH_CA") != NULL) {
         set(conf, "security.protocol", "ssl");
         set(conf, "ssl.ca.location", getenv("BENCH_CA"));
@@ -95,7 +90,6 @@ static rd_kafka_t *open_topic(char **argv, int partitions, bool to_the_end, bool
 struct reading {
     struct checksum *partitions;
     int ended;
-    uint32_t digest;
 };
 
 static void take(rd_kafka_message_t *m, void *arg)
@@ -108,32 +102,6 @@ static void take(rd_kafka_message_t *m, void *arg)
         reading->ended++;
     else
         die(rd_kafka_message_errstr(m));
-}
-
-static uint8_t *put_field(uint8_t *to, const void *bytes, size_t len)
-{
-    uint32_t length = htobe32(bytes == NULL ? UINT32_MAX : (uint32_t)len);
-    to = mempcpy(to, &length, sizeof length);
-    return bytes == NULL ? to : mempcpy(to, bytes, len);
-}
-
-/* Uses krc's CRC-32C, because librdkafka does not export its own. */
-static void take_digest(rd_kafka_message_t *m, void *arg)
-{
-    struct reading *reading = arg;
-    if (m->err != RD_KAFKA_RESP_ERR_NO_ERROR) {
-        take(m, arg);
-        return;
-    }
-    uint8_t bytes[4096];
-    uint64_t numbers[] = {htobe64((uint64_t)m->offset),
-                          htobe64((uint64_t)rd_kafka_message_timestamp(m, NULL))};
-    if (m->key_len + m->len > sizeof bytes / 2)
-        die("the record is too large for the digest");
-    uint8_t *end = mempcpy(bytes, numbers, sizeof numbers);
-    end = put_field(put_field(end, m->key, m->key_len), m->payload, m->len);
-    reading->digest = krc_crc32c(reading->digest, bytes, (size_t)(end - bytes));
-    reading->partitions->count++;
 }
 
 static void poll_one(rd_kafka_t *consumer, struct reading *reading)
@@ -168,7 +136,7 @@ static void poll_event(rd_kafka_queue_t *queue, struct reading *reading)
     rd_kafka_event_destroy(event);
 }
 
-static void read_all(rd_kafka_t *consumer, struct checksum *partitions, int count, bool digests)
+static void read_all(rd_kafka_t *consumer, struct checksum *partitions, int count)
 {
     struct reading reading = {.partitions = partitions};
     rd_kafka_queue_t *queue = rd_kafka_queue_get_consumer(consumer);
@@ -181,14 +149,10 @@ static void read_all(rd_kafka_t *consumer, struct checksum *partitions, int coun
             poll_batch(queue, &reading);
         else if (interface == 'e')
             poll_event(queue, &reading);
-        else if (rd_kafka_consume_callback_queue(queue, 1000, digests ? take_digest : take,
-                                                 &reading) < 0)
+        else if (rd_kafka_consume_callback_queue(queue, 1000, take, &reading) < 0)
             die("consume");
     rd_kafka_queue_destroy(queue);
-    if (digests)
-        printf("%llu %08x\n", (unsigned long long)partitions->count, reading.digest);
-    else
-        checksum_print(partitions, count);
+    checksum_print(partitions, count);
 }
 
 static void follow(rd_kafka_t *consumer, double start, double seconds)
@@ -213,13 +177,12 @@ int main(int argc, char **argv)
     struct checksum *partitions = calloc((size_t)count, sizeof *partitions);
     if (partitions == NULL)
         return 1;
-    const char *mode = argc == 5 ? argv[4] : "";
-    double seconds = atof(mode);
-    rd_kafka_t *consumer = open_topic(argv, count, seconds <= 0, strcmp(mode, "crcs") == 0);
+    double seconds = argc == 5 ? atof(argv[4]) : 0;
+    rd_kafka_t *consumer = open_topic(argv, count, seconds <= 0);
     if (seconds > 0)
         follow(consumer, start, seconds);
     else
-        read_all(consumer, partitions, count, strcmp(mode, "digest") == 0);
+        read_all(consumer, partitions, count);
     rd_kafka_consumer_close(consumer);
     rd_kafka_destroy(consumer);
     free(partitions);

@@ -1,6 +1,6 @@
 """A service's loop: it reads key, value and headers of each record, and finishes the work.
 
-service.py done|ack|unmerged|MODULE HOST:PORT TOPIC PARTITIONS RECORDS    prints a sum of lengths
+service.py done|MODULE HOST:PORT TOPIC PARTITIONS RECORDS    prints a sum of lengths
 
 MODULE is confluent_kafka or krc.confluent.
 """
@@ -10,7 +10,7 @@ import sys
 import uuid
 
 
-def with_krc(properties: dict[str, str], topic: str, left: int, acks: bool) -> int:
+def with_krc(properties: dict[str, str], topic: str, left: int) -> int:
     import krc
 
     total = 0
@@ -19,10 +19,7 @@ def with_krc(properties: dict[str, str], topic: str, left: int, acks: bool) -> i
         for batch in consumer:
             for record in batch:
                 total += len(record.key) + len(record.value) + len(record.headers)  # type: ignore
-                if acks:
-                    consumer.ack(record)
-            if not acks:
-                consumer.done(batch)
+            consumer.done(batch)
             if (left := left - len(batch)) <= 0:
                 break
         consumer.commit()
@@ -47,9 +44,7 @@ def main(way: str, servers: str, topic: str, partitions: str, records: str) -> i
                   "auto.offset.reset": "earliest", "enable.auto.commit": "true"}
     if "confluent" in way:
         return with_confluent(way, properties, topic, int(partitions), int(records))
-    if way != "unmerged":
-        properties["batch.merge.records"] = "500"
-    return with_krc(properties, topic, int(records), way == "ack")
+    return with_krc(properties | {"batch.merge.records": "500"}, topic, int(records))
 
 
 print(main(*sys.argv[1:]))

@@ -1,4 +1,4 @@
-// The same with franz-go and its defaults: franz HOST:PORT TOPIC PARTITIONS [SECONDS | digest], as
+// The same with franz-go and its defaults: franz HOST:PORT TOPIC PARTITIONS [SECONDS], as
 // rdkafka.c; without arguments it says which franz-go it is.
 package main
 
@@ -7,9 +7,7 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 	"os"
 	"runtime/debug"
 	"strconv"
@@ -36,30 +34,6 @@ func (c *checksum) add(r *kgo.Record) {
 		c.mix(0)
 	}
 	c.count++
-}
-
-// What krc read --digest computes.
-type digest struct {
-	crc   uint32
-	count uint64
-	bytes []byte
-}
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-func appendField(to, field []byte) []byte {
-	if field == nil {
-		return binary.BigEndian.AppendUint32(to, 0xffffffff)
-	}
-	return append(binary.BigEndian.AppendUint32(to, uint32(len(field))), field...)
-}
-
-func (d *digest) add(r *kgo.Record) {
-	bytes := binary.BigEndian.AppendUint64(d.bytes[:0], uint64(r.Offset))
-	bytes = binary.BigEndian.AppendUint64(bytes, uint64(r.Timestamp.UnixMilli()))
-	d.bytes = appendField(appendField(bytes, r.Key), r.Value)
-	d.crc = crc32.Update(d.crc, castagnoli, d.bytes)
-	d.count++
 }
 
 func version() {
@@ -126,12 +100,6 @@ func printChecksum(client *kgo.Client, count int) {
 	fmt.Printf("%d records, checksum %016x\n", all.count, all.sum)
 }
 
-func printDigest(client *kgo.Client) {
-	var d digest
-	read(client, 1, d.add)
-	fmt.Printf("%d %08x\n", d.count, d.crc)
-}
-
 func follow(client *kgo.Client, seconds int) {
 	out := bufio.NewWriter(os.Stdout)
 	defer out.Flush()
@@ -159,9 +127,8 @@ func main() {
 	defer client.Close()
 	if len(os.Args) == 4 {
 		printChecksum(client, count)
-	} else if seconds, err := strconv.Atoi(os.Args[4]); err == nil {
-		follow(client, seconds)
 	} else {
-		printDigest(client)
+		seconds, _ := strconv.Atoi(os.Args[4])
+		follow(client, seconds)
 	}
 }
