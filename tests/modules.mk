@@ -52,7 +52,8 @@ TESTS_python/krc               := make/python
 TESTS_python/krc/sql           := py/sql%
 TESTS_python/krc/sql/stacks    := py/sql py/sql_fence py/sql_transaction
 TESTS_replay/journal           := backup/runs backup/page
-TESTS_txnfilter                := $(addprefix unit/consumer/test_,cases corrupt fixtures merge% online)
+TESTS_txnfilter                := $(addprefix unit/consumer/test_,cases corrupt fixtures merge% missing online) \
+                                  unit/kafka/cluster/test_fates
 TESTS_window                   := py/%windows py/times py/starts
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.
@@ -64,7 +65,7 @@ MORE_python/krc/sql/stacks := check-brokers SCENARIOS=sql
 
 # These have no quick tests.
 UNTESTED_MODULES := bench bench/peers docs/site packaging python/krc/confluent scripts
-MORE_bench       := bench-quick
+MORE_bench       := bench-production
 MORE_bench/peers := bench-peers
 MORE_docs/site   := site
 MORE_packaging   := tooling
@@ -98,6 +99,7 @@ test: $(if $(filter tests/backup/%,$(MODULE_TESTS)),$(BUILD)/krc $(BUILD)/tests/
 test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the quick tests of one directory of sources: MODULE=kafka/cluster
 	$(if $(TESTED),,$(error test: $(if $(MODULE),there is no module $(MODULE); )set MODULE to one of: $(ALL_MODULES)))
 	$(if $(strip $(MORE_TESTS)),@printf 'test: more tests are in: %s\n' $(MORE_TESTS) | sort -u)
+	$(if $(strip $(MODULE_TESTS) $(OWN_SUITES)),,@echo 'test: $(MODULE) has no $(TESTED_PART) tests' >&2; false)
 	$(if $(filter $(PYTHON_FILES),$(MODULE_TESTS)),+@$(MAKE) -s $(BUILD)/krc $(PYTHON_NEEDS))
 	$(if $(MODULE_TESTS),@$(COMMAND_ENV) PYTHONPATH=$(abspath $(BUILD)/python) scripts/tally -j $(MODULE) \
 	    $(filter $(UNIT_BIN),$(MODULE_TESTS)) $(patsubst %,"sh %",$(filter %.sh,$(MODULE_TESTS))) \

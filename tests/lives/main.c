@@ -145,7 +145,7 @@ static bool try_seeds(uint64_t first, uint64_t count)
         }
     }
     printf("%" PRIu64 " lives, %" PRIu64 " failed: ", count, failed);
-    return report_tallies(sums, count) && failed == 0;
+    return report_tallies(sums, count) && failed == 0 && count > 0;
 }
 
 static uint64_t number(const char *text)

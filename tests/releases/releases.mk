@@ -8,7 +8,7 @@ SUITES       ?= command c python examples
 check-releases: all $(PACKAGE)/_lists.abi3.so $(ASSIGN) $(COMPARISONS) ## the releases' own tests: RELEASES=newest ONLY=%/read.sh
 	+@TODAY=$(abspath $(BUILD)) SUITES='$(SUITES)' NEWEST_RELEASE=$(lastword $(ALL_RELEASES)) ONLY='$(ONLY)' CC='$(CC)' CXX='$(CXX)' \
 	    FLAGS='$(DEPS_CFLAGS) $(CHECK_CFLAGS)' LIBS='$(UNIT_LDFLAGS) $(CHECK_LIBS) $(LIBS)' \
-	    TALLY_NEEDS_TESTS=check-releases scripts/tally check-releases $(patsubst %,"sh tests/releases/run.sh %", \
+	    scripts/tally check-releases $(patsubst %,"sh tests/releases/run.sh %", \
 	        $(patsubst newest,$(lastword $(ALL_RELEASES)),$(RELEASES)))
 
 check-releases: $(if $(filter formats all weekly,$(SUITES)),$(JUDGES)/ReadParquet.class judges $(SPARK)/installed)

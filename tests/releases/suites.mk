@@ -119,7 +119,7 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .PHONY: check
 check: $(C_BIN) $(BROKERS) $(JOBS) $(LIVES) $(if $(filter %/check.sh,$(SCRIPTS))$(SCENARIOS),$(EXAMPLES)) \
        $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES) $(SAVERS))
-	@$(HARNESS)/../../scripts/tally -j $(RELEASE) \
+	@TALLY_MAY_BE_EMPTY=$(RELEASE) $(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
 	    $(call judged,$(SQL),BROKERS=build/brokers $(CURDIR)/build/sql/bin/python -m pytest -p go_on $(SQL)) \

@@ -162,7 +162,7 @@ static bool try_seeds(uint64_t first, uint64_t count)
            sum.missing_lost, sum.missing_warned);
     printf("%" PRId64 " short jobs have ended; runs have warned of %" PRId64 " old transactions\n",
            sum.jobs, sum.stuck_ends);
-    return failed == 0 && has_effects(&sum, count);
+    return failed == 0 && count > 0 && has_effects(&sum, count);
 }
 
 static uint64_t number(const char *text)

@@ -16,6 +16,9 @@ same 'directories of sources that are no module' '' "$(
         sed 's#^[.]/##; s#^tools/##; s#/[^/]*$##' | sort -u |
         while read -r module; do case $modules in *" $module "*) ;; *) echo "$module" ;; esac; done
 )"
+same 'a module without tests fails' 'test: bench has no quick tests' "$(
+    make test MODULE=bench 2>&1 >/dev/null | grep '^test:'
+)"
 same 'stale entries of tests/parts.mk' '' "$(make --no-print-directory stale-long-tests)"
 
 tests_in() {

@@ -26,11 +26,13 @@ tally 1 '5 passed, 1 failed' "$closing; exit 1"
 tally 0 '3 passed, 0 failed' 'echo "a script: 2 passed, 0 failed"; echo "that: 3 passed, 0 failed"'
 tally 1 '3 passed, 4 failed' "$closing; echo 'all: 3 passed, 4 failed'; echo more"
 tally 1 '7 passed, 1 failed' 'echo "7 passed, 0 failed"; exit 2'
-tally 0 '0 passed, 0 failed'
-export TALLY_NEEDS_TESTS=it
+tally 1 '0 passed, 1 failed'
+tally 1 '0 passed, 1 failed' 'echo "100%: Checks: 0, Failures: 0, Errors: 0"'
+tally 1 '1 passed, 1 failed' 'scripts/tally inner' true
+export TALLY_MAY_BE_EMPTY=inner
 tally 1 '0 passed, 1 failed' 'scripts/tally inner'
 tally 0 '1 passed, 0 failed' 'scripts/tally inner' true
-unset TALLY_NEEDS_TESTS
+unset TALLY_MAY_BE_EMPTY
 
 # ---- several at the same time, and then those that have to be alone
 scripts/tally -j it "until [ -s '$dir/out' ]; do sleep 0.05; done; echo first" 'echo second' \
