@@ -47,7 +47,8 @@ $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,
                                                 -Wl,--wrap=strdup,--wrap=strndup
 
 # The same with tests/support/no_memory.h, and in the compression libraries.
-NO_MEMORY := %/txnfilter/test_markers %/records/test_finder %/records/test_memory %/consumer/test_merge
+NO_MEMORY := %/txnfilter/test_markers %/txnfilter/test_lookahead %/records/test_finder %/records/test_memory \
+             %/consumer/test_merge
 $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 %/records/test_memory: ALL_LDFLAGS += -Wl,--wrap=ZSTD_createDCtx,--wrap=ZSTD_createCCtx \
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \
@@ -256,6 +257,10 @@ $(BUILD)/readme/plain $(BUILD)/readme/reader:
 .PHONY: footprint
 footprint: $(BUILD)/readme/plain ## check that a plain consumer links no code of tools
 	@tests/tooling/footprint $(BUILD) $(LIB_OBJ)
+
+.PHONY: check-size
+check-size: $(BUILD)/readme/plain $(BUILD)/readme/reader core ## check the size of a plain consumer, and the sizes in the README
+	@tests/tooling/size $(BUILD)
 
 $(BUILD)/examples/raii.o: examples/raii.cc
 	@mkdir -p $(@D)

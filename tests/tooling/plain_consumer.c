@@ -1,6 +1,6 @@
 /*
  * A plain consumer, which assigns a partition and polls.  `make footprint` checks what it links, and
- * `make bench-size` how large it is.
+ * `make check-size` how large it is.
  */
 #include <err.h>
 #include <krc.h>
