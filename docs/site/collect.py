@@ -54,6 +54,12 @@ def with_index(page: Path, text: str) -> str:
     return re.sub(r"(?m)^# .*\n", lambda title: title[0] + entries, text, count=1)
 
 
+def front_matter(file: Path) -> str:
+    """The sources of tests contain every error and flag, and would bury the manual's pages."""
+    is_test_source = file.parts[0] == "tests" and file.suffix != ".md"
+    return "---\nnosearch: true\n---\n" * is_test_source
+
+
 def menu(pages: list[Path], caption: str = "") -> str:
     lines = [":hidden:", *[f":caption: {caption}"] * bool(caption), ""]
     return "\n".join(["\n```{toctree}", *lines, *(f"/{place_of(it)}" for it in pages), "```\n"])
@@ -84,7 +90,8 @@ def main(site: Path) -> None:
             if not target.exists():
                 sys.exit(f"{file} has a link to {target}, which does not exist")
             files += [target] * (target not in files)
-        copy.write_text(with_index(file, LINK.sub(relink, text)) + "".join(menus_of(file)))
+        page = with_index(file, LINK.sub(relink, text))
+        copy.write_text(front_matter(file) + page + "".join(menus_of(file)))
     if KEYWORDS:
         sys.exit(f"docs/site/keywords.txt names {min(KEYWORDS)}, which is not in the site")
 

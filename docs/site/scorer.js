@@ -4,7 +4,7 @@ var Scorer = {
   title: 15, partialTitle: 7, term: 5, partialTerm: 2,
 
   // A heading that contains the whole query beats a page that contains its words.  Guides come
-  // before the reference, and both before internals, tests and sources.
+  // before the reference, and both before internals, examples and pages about tests.
   score: ([page, , , , score, , kind]) => {
     if (kind === "title") score *= 3;
     if (page.startsWith("docs/reference/")) return score;

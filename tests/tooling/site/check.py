@@ -1,7 +1,8 @@
 """Opens the site in Chromium: check.py SITE.
 
 Each search of searches.txt must find its page among the first three results, and no table or
-program of the manual may be clipped at any of the widths.
+program of the manual may be clipped at any of the widths.  The search must leave out the sources
+of tests.
 """
 import html
 import json
@@ -33,6 +34,13 @@ def in_chromium(**constants):
     return json.loads(html.unescape(re.search("<body>(.*)</body>", done.stdout, re.S)[1]))
 
 
+def searchable_test_sources(site):
+    index = json.loads((site / "searchindex.js").read_text().split("(", 1)[1][:-1])
+    lists = ([it] if isinstance(it, int) else it for it in index["terms"].values())
+    names = {index["docnames"][page] for pages in lists for page in pages}
+    return sorted(name for name in names if name.startswith("tests/") and Path(name).is_file())
+
+
 def main(site):
     searches = dict(re.findall(r"(?m)^([^#\n].*): +(\S+)$", (HERE / "searches.txt").read_text()))
     pages = ["index.html", *sorted(str(it.relative_to(site)) for it in site.glob("docs/**/*.html"))]
@@ -45,6 +53,9 @@ def main(site):
         failed += page not in found
         print(f"{query:22}", f"{found.index(page) + 1}. {page}" if page in found else
               f"FAILED: no {page} in {found}")
+    for name in searchable_test_sources(site):
+        failed += 1
+        print(f"the search includes {name}")
     for page, width, text in report["clipped"]:
         print(f"{page} is clipped at {width} pixels: {text!r}")
     print(f"site: {len(searches)} searches and {len(pages)} pages, {failed} failed")
