@@ -196,6 +196,8 @@ class Observer:
             savepoints.append(Savepoint(name, *counts, self._complaint))
         elif places := [i for i, it in enumerate(savepoints) if it.name == name]:
             savepoint = savepoints[places[-1]]
+            if verb == "RELEASE" and any(it.is_pinned for it in savepoints[places[-1] :]):
+                self.pin(places[-1])
             del savepoints[places[-1] :]
             if verb != "RELEASE":
                 self._return_to(savepoint)
@@ -219,13 +221,23 @@ class Observer:
         for savepoint in self._savepoints:
             savepoint.has_early_writes = True
 
-    def keep_writes(self, since: int, pinned: int) -> None:
+    def pin(self, depth: int) -> None:
+        """Pins the innermost of the first `depth` savepoints."""
+        for savepoint in self._savepoints[:depth][-1:]:
+            savepoint.is_pinned = True
+
+    def unpin_from(self, depth: int) -> None:
+        for savepoint in self._savepoints[depth:]:
+            savepoint.is_pinned = False
+
+    def keep_writes(self, since: int) -> None:
         """Moves the open savepoints past the writes that an inner scope has committed.  A savepoint
-        stays if it protects earlier writes, and so do the first `pinned` savepoints."""
-        for index, savepoint in enumerate(self._savepoints):
-            savepoint.holds_commit = True
-            savepoint.is_pinned |= index < pinned
-        if names := [it.name for it in self._savepoints if it.writes == since and not it.is_pinned]:
+        stays if it protects earlier writes, or is pinned; so do those outside it."""
+        names: list[str] = []
+        for it in self._savepoints:
+            it.holds_commit = True
+            names = [*names, it.name] if it.writes == since and not it.is_pinned else []
+        if names:
             self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {names[0]}")
             for name in names:
                 self._connection.exec_driver_sql(f"SAVEPOINT {name}")

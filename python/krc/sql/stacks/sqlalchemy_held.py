@@ -107,11 +107,11 @@ class HeldObjects:
         for held in self._held:
             held.forget_flush()
 
-    def drop_flushed(self, depth: int = 0) -> int:
-        """Forgets the objects that a flush has written.  Returns their greatest depth, or 0."""
-        deepest = max((it.depth for it in self._held if not it.is_out()), default=0)
+    def drop_flushed(self, depth: int = 0) -> set[int]:
+        """Forgets the objects that a flush has written, and returns their depths."""
+        depths = {it.depth for it in self._held if not it.is_out()}
         self._held = [it for it in self._held if it.depth < depth or it.is_out()]
-        return deepest
+        return depths
 
     def _add(self, some: Iterable[Held]) -> None:
         for held in filter(Held.is_out, some):

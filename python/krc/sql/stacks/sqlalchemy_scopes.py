@@ -109,10 +109,12 @@ class Nested(Plain):
         observer, since = self._observer, self._observer.writes_at_savepoint(self._depth)
         if observer.writes > since and observer.own_writes > self._own_writes:
             self._savepoint._new.clear()  # or the caller's rollback would make them transient
+            observer.unpin_from(self._depth)
             self._savepoint.commit()
-            if pinned := self._held.drop_flushed():
+            for depth in self._held.drop_flushed():
+                observer.pin(depth)
                 observer.note_early_writes()
-            observer.keep_writes(since, pinned)
+            observer.keep_writes(since)
         else:
             self._release()
         if self.session.expire_on_commit:
