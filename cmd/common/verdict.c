@@ -40,12 +40,23 @@ krc_findings *cmd_findings(void)
     return &all;
 }
 
+/* A plan reports each partition of a group that it leaves alone, but the verdict counts groups. */
+static bool repeats_missing_group(const struct krc_finding *finding)
+{
+    static char last[512];
+    if (finding->kind != KRC_FOUND_GROUPS_MISSING || finding->group == NULL)
+        return false;
+    bool is_same = all.counts[finding->kind] > 0 && strcmp(last, finding->group) == 0;
+    snprintf(last, sizeof last, "%s", finding->group);
+    return is_same;
+}
+
 static void pass_on_untabulated(void *arg, const struct krc_finding *finding)
 {
     (void)arg;
     if (finding->topic == NULL || cmd_log_is_json())
         krc_findings_add(&all, finding->kind, *finding);
-    else
+    else if (!repeats_missing_group(finding))
         all.counts[finding->kind]++;
 }
 

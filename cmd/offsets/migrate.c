@@ -57,6 +57,17 @@ static int set_group(void *target, const struct cmd_flag *flag, const char *type
     return add_group(target, value);
 }
 
+static int load_target_properties(void *source, const struct cmd_flag *flag, const char *typed,
+                                  char *path)
+{
+    struct migrate_place *to = (void *)((char *)source - offsetof(struct migrate_place, source));
+    krc_error error;
+    if (KRC_GROW(to->config_files, to->config_file_count, &error) < 0)
+        return cmd_fail(&error);
+    to->config_files[to->config_file_count++] = path;
+    return cmd_load_properties(source, flag, typed, path);
+}
+
 #define AT(field) .at = offsetof(struct migrate, field)
 
 static const struct cmd_flag from_flags[] = {
@@ -79,7 +90,7 @@ static const struct cmd_flag to_log_flags[] = {
     {0, "to-log-dir", "DIR", "find the logs in a log directory or an archive; repeatable",
      .set = cmd_add_log_dir},
     {0, "to-command-config", "FILE", "load a Java properties file for the target",
-     .set = cmd_load_properties},
+     .set = load_target_properties},
     {0},
 };
 
@@ -256,15 +267,29 @@ static int check_undo(const struct migrate *m)
     return cmd_limit_timeout(m->to.source.config, m->from.source.timeout_ms);
 }
 
+static bool is_set(const char *variable)
+{
+    const char *value = getenv(variable);
+    return value != NULL && value[0] != '\0';
+}
+
+static int refuse_without_source(void)
+{
+    return cmd_usage(COMMAND ": no source: name a cluster with -b, a log directory with -d or a "
+                             "store with --store%s",
+                     is_set("KRC_CONFIG") || is_set("KRC_BOOTSTRAP")
+                         ? "; this command has two sides, so it ignores KRC_CONFIG and "
+                           "KRC_BOOTSTRAP: pass the source's properties file with -F"
+                         : "");
+}
+
 static int check(struct migrate *m)
 {
     migrate_find_servers(m);
     if (m->execute && m->dry_run)
         return cmd_usage(COMMAND ": --execute and --dry-run exclude each other");
     if (!has_source(m) && m->undo == NULL)
-        return cmd_usage(
-            COMMAND
-            ": no source: name a cluster with -b, a log directory with -d or a store with --store");
+        return refuse_without_source();
     if (m->to.store == NULL && m->to.servers == NULL)
         return cmd_usage(COMMAND
                          ": no target: name a cluster with --to-bootstrap-server or a store "
@@ -293,6 +318,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
     if (status == CMD_DONE)
         status = m.undo != NULL ? migrate_undo(&m) : migrate_run(&m);
     free(m.groups);
+    free(m.to.config_files);
     krc_options_free(m.options);
     cmd_source_free(&m.from.source);
     cmd_source_free(&m.to.source);

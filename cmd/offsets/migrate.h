@@ -15,6 +15,9 @@ struct migrate_place {
     struct cmd_source source;
     /* The cluster that has the logs; NULL: they are in directories, or there are no logs. */
     const char *servers;
+    /* The values of --to-command-config, for the commands that warnings suggest. */
+    const char **config_files;
+    size_t config_file_count;
     krc_admin *admin;
 };
 

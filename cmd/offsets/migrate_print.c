@@ -19,6 +19,17 @@ static bool needs_attention(const struct krc_migration *r)
     return !is_found || r->is_incomplete || r->is_partial || r->passed != 0 || r->aborted > 0;
 }
 
+/* Returns why the group of an offset that was found cannot be changed, or NULL. */
+static const char *obstacle_of(const krc_plan *plan, const struct krc_change *c)
+{
+    const struct krc_group *there = krc_group_find(krc_plan_groups(plan), c->group);
+    if (c->status == KRC_CHANGE_SKIPPED)
+        return c->warning;
+    if (c->status == KRC_CHANGE_PLANNED && there != NULL && there->member_count > 0)
+        return "it has active members in the target";
+    return NULL;
+}
+
 /* "orders-3", or with several groups "orders-3 of group billing". */
 static void name_partition(const struct migrate *m, const struct krc_migration *r, char *text,
                            size_t size)
@@ -31,7 +42,7 @@ static void name_partition(const struct migrate *m, const struct krc_migration *
 /* ---- The table ------------------------------------------------------------------------------- */
 
 static void add_migration_row(const struct migrate *m, const struct krc_migration *r,
-                              struct cmd_table *table)
+                              const char *verdict, struct cmd_table *table)
 {
     if (migrate_only_group(m) == NULL)
         cmd_table_add_text(table, r->group);
@@ -41,16 +52,22 @@ static void add_migration_row(const struct migrate *m, const struct krc_migratio
     cmd_table_add_number(table, r->partition);
     cmd_table_add_number(table, r->committed);
     cmd_table_add_number(table, r->offset);
-    cmd_table_add_text(table, krc_verdict_name(r->verdict));
+    cmd_table_add_text(table, verdict);
     cmd_table_add_number(table, r->reprocessed);
 }
 
 static void add_rows_with_evidence(const struct migrate *m, const krc_plan *plan,
                                    struct cmd_table *table)
 {
-    for (size_t i = 0; i < krc_plan_count(plan); i++) {
-        add_migration_row(m, krc_plan_at(plan, i)->migration, table);
-        cmd_table_add_text(table, krc_plan_at(plan, i)->migration->evidence);
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        const char *obstacle = obstacle_of(plan, c);
+        add_migration_row(m, c->migration, krc_verdict_name(c->migration->verdict), table);
+        if (obstacle == NULL)
+            cmd_table_add_text(table, c->migration->evidence);
+        else
+            cmd_table_add(table, "%s; the group is left alone: %s", c->migration->evidence,
+                          obstacle);
     }
 }
 
@@ -86,9 +103,13 @@ static int print_for_terminal(const struct migrate *m, const krc_plan *plan,
     const struct krc_change *c;
     size_t explained = 0;
     for (int pass = 0; pass < 2; pass++)
-        for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
-            if (needs_attention(c->migration) == (pass == 1))
-                add_migration_row(m, c->migration, table);
+        for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+            bool stays = c->status == KRC_CHANGE_AHEAD || obstacle_of(plan, c) != NULL;
+            if ((stays || needs_attention(c->migration)) == (pass == 1))
+                add_migration_row(m, c->migration,
+                                  stays ? "left alone" : krc_verdict_name(c->migration->verdict),
+                                  table);
+        }
     int rc = cmd_table_print(table, stdout, error);
     cmd_table_free(table);
     for (size_t i = 0; rc == KRC_OK && (c = krc_plan_at(plan, i)) != NULL; i++)
@@ -145,6 +166,23 @@ static void count_groups(const struct migrate *m, const krc_plan *plan)
             verdicts[KRC_VERDICT_NOT_FOUND]);
 }
 
+/* The table of one group looks the same with and without --execute. */
+static void count_commits(const krc_plan *plan)
+{
+    size_t count = krc_plan_count(plan), now = 0, earlier = 0;
+    char more[64] = "";
+    for (size_t i = 0; i < count; i++) {
+        now += krc_plan_at(plan, i)->status == KRC_CHANGE_APPLIED;
+        earlier += krc_plan_at(plan, i)->status == KRC_CHANGE_APPLIED_EARLIER;
+    }
+    if (earlier > 0)
+        snprintf(more, sizeof more, "; %zu %s already committed", earlier,
+                 earlier == 1 ? "was" : "were");
+    if (now + earlier > 0)
+        cmd_log(&(struct cmd_log_line){.level = "info"}, "committed %zu of %zu offset%s%s", now,
+                count, count == 1 ? "" : "s", more);
+}
+
 static void name_those_in_doubt(const struct migrate *m, const krc_plan *plan)
 {
     enum { NAMES_BYTES = 300 };
@@ -171,6 +209,8 @@ void migrate_summarize(const struct migrate *m, const krc_plan *plan)
 {
     if (migrate_only_group(m) == NULL)
         count_groups(m, plan);
+    else if (m->execute)
+        count_commits(plan);
     if (!m->json)
         name_those_in_doubt(m, plan);
 }

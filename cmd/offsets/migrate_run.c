@@ -36,6 +36,10 @@ int migrate_open(struct migrate_place *place, krc_error *error)
     krc_config_set_note(config, add_note_of_side, place);
     if (rc == KRC_OK)
         rc = cmd_open_admin(config, place->store, has_log, &place->admin, error);
+    if (rc == KRC_OK) {
+        place->admin->config_files = place->config_files;
+        place->admin->config_file_count = place->config_file_count;
+    }
     return krc_in_side(place->side, rc, error);
 }
 
@@ -63,7 +67,24 @@ static int report_unselected(const struct migrate *m, const krc_committed_list *
     return rc;
 }
 
-/* Fails if a selected topic has no committed offset: then nothing is moved. */
+/* Removes the topics from `unknown` that the source has, and that merely have no committed offset. */
+static int keep_missing(const struct migrate *m, size_t *unknown, size_t *count, krc_error *error)
+{
+    const struct cmd_known logs = {.handle = krc_admin_source(m->from.admin)};
+    size_t *missing, missing_count, kept = 0;
+    if (logs.handle == NULL || *count == 0)
+        return KRC_OK;
+    int rc = cmd_find_unknown(&logs, &m->from.source.selection, &missing, &missing_count, error);
+    for (size_t i = 0; i < *count; i++)
+        for (size_t k = 0; k < missing_count; k++)
+            if (missing[k] == unknown[i])
+                unknown[kept++] = missing[k];
+    free(missing);
+    *count = kept;
+    return rc;
+}
+
+/* Fails if a selected topic is probably misspelt, or if no offset is selected. */
 static int check_selected(const struct migrate *m, const krc_committed_list *all, krc_error *error)
 {
     char has_no[400] = "no selected group has a committed offset of";
@@ -78,7 +99,9 @@ static int check_selected(const struct migrate *m, const krc_committed_list *all
         snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of",
                  migrate_only_group(m));
     int rc = cmd_find_unknown(&known, selection, &unknown, &unknown_count, error);
-    if (unknown_count > 0)
+    if (rc == KRC_OK && count > 0)
+        rc = keep_missing(m, unknown, &unknown_count, error);
+    if (rc == KRC_OK && unknown_count > 0)
         rc = cmd_missing_selected(&known, selection, unknown[0], error);
     free(unknown);
     if (rc < 0 || count > 0)

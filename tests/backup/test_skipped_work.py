@@ -3,6 +3,7 @@
 import base64
 import json
 import random
+import re
 import struct
 
 import pytest
@@ -53,7 +54,9 @@ class Move(Scene):
         return "-b", self.source.address, "--to-bootstrap-server", self.target.address
 
     def migrate(self, *more, status=0):
-        return krc("offsets", "migrate", "-g", "g", *self.sides(), *more, status=status).stderr
+        """Returns the messages, without the count of commits."""
+        done = krc("offsets", "migrate", "-g", "g", *self.sides(), *more, status=status)
+        return re.sub(r"(?m)^krc: committed \d+ of .*\n", "", done.stderr)
 
     def export(self, brokers):
         return krc("offsets", "export", "-b", brokers.address, "-g", "g", "-J", status=0).stdout

@@ -26,6 +26,8 @@ store with --store$more"
 expect 2 '' "krc: offsets migrate: no target: name a cluster with --to-bootstrap-server or a store \
 with --to-store$more" -d "$LOGS" --to-log-dir "$LOGS"
 expect 2 '' "krc: offsets migrate: no group: name one with -g$more" -d "$LOGS" --to-store x
+KRC_CONFIG=/dev/null "$KRC" offsets migrate -g g --to-store x 2>"$dir/err"
+said 'ignores KRC_CONFIG'
 logs="needs the logs on both sides to find the records: name"
 expect 2 '' "krc: offsets migrate: $logs --to-bootstrap-server or --to-log-dir, or use \
 --same-offsets$more" -d "$LOGS" -g g --to-store x
@@ -101,7 +103,7 @@ earlier='an earlier run has committed it, and this run has not checked the targe
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $found
-txns 1 33 33 exact 0 $found" '' $from $to --report "$dir/report" --execute
+txns 1 33 33 exact 0 $found" 'krc: committed 2 of 3 offsets' $from $to --report "$dir/report" --execute
 sql "$dir/to.db" 'SELECT group_id, topic, partition, offset FROM offsets ORDER BY partition' \
     'billing|txns|0|58
 billing|txns|1|33'
@@ -111,7 +113,7 @@ sqlite3 "$dir/to.db" 'UPDATE offsets SET offset = 40 WHERE partition = 0'
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $earlier
-txns 1 33 33 exact 0 $earlier" '' $from $to --report "$dir/report" --execute
+txns 1 33 33 exact 0 $earlier" 'krc: committed 0 of 3 offsets; 2 were already committed' $from $to --report "$dir/report" --execute
 sql "$dir/to.db" 'SELECT offset FROM offsets ORDER BY partition' '40
 33'
 
@@ -142,9 +144,11 @@ txns 0 72 72 exact 0 $found" 'krc: txns-0 stays at offset 100 in the target, bey
 'that is right if the group has already read the records in between; otherwise --force moves it back, so that it reads them' $from -t txns:0 $to --execute
 run 3 offsets migrate $from -t txns:0 $to
 same 'a dry run says so, too' 1 "$(grep -c 'stays at offset 100' "$dir/err")"
+on_terminal 80 offsets migrate $from -t txns:0 $to
+same 'so does its row' 1 "$(grep -c '^txns .* left alone ' "$dir/out")"
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 100
 expect 0 "$title
-txns 0 72 72 exact 0 $found" '' $from -t txns:0 $to --execute --force
+txns 0 72 72 exact 0 $found" 'krc: committed 1 of 1 offset' $from -t txns:0 $to --execute --force
 sql "$dir/to.db" 'SELECT offset FROM offsets WHERE partition = 0' 72
 sql "$dir/to.db" "SELECT DISTINCT reason FROM resets" 'migrated by the user'
 

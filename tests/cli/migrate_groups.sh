@@ -101,3 +101,21 @@ migrate 0 -g nul --report "$dir/nul" --execute
 metadata 'after the move' '"new\u0000"'
 undo 0 nul --execute
 metadata 'after the undo' '"\u0000o\u0000\u0000ld"'
+
+# A topic that no group reads may be named, but not one that does not exist.
+migrate 0 -g c -t txns -t trimmed --map-topic trimmed=other
+same 'no word of an unread topic' 0 "$(grep -c trimmed "$dir/err")"
+migrate 1 -g c -t txns -t trimed
+migrate 1 -g c -t trimmed
+
+# An undo names the offsets that the report does not have, but not old ones of other topics.
+import from 'd,txns,0,57\n'
+import to 'd,own,0,9\n'
+migrate 0 -g d --report "$dir/d" --execute
+undo 0 d
+same 'no word of an old offset' 0 "$(grep -c own "$dir/err")"
+import to 'd,txns,1,40\n'
+undo 0 d --execute
+said 'group d keeps its offsets of txns:1,'
+PATH=$(dirname "$KRC"):$PATH sh -c "$(sed -n 's/.*remove them with //p' "$dir/err")" >"$dir/out"
+same 'after the suggested command' own,0,9 "$("$KRC" offsets export --store "$dir/to.db" -g d)"

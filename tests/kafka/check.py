@@ -22,6 +22,7 @@ from gaps import check_gaps
 from groups import check_groups
 from kerberos import check_kerberos
 from ledger.scenario import check_ledger
+from logins import check_logins
 from lookups import check_lookups
 from metrics import check_metrics
 from mature.scenario import check_mature
@@ -98,6 +99,7 @@ SCENARIOS = {
     "views": check_views,
     "offsets": check_offsets,
     "migrate": check_migrate,
+    "logins": check_logins,
     "restore": check_restore,
     "restore-kills": check_restore_kills,
     "restore-policy": check_restore_policy,

@@ -16,10 +16,21 @@ REHEARSE, END_REHEARSAL, COMPARE, PLAN, MOVE, OLD_LAG, NEW_LAG, MOVE_BACK, UNDO 
     r"^\$ (.*)", PAGE, re.M
 )
 TO_LOG_END, TO_LOG_START = re.findall(r"^    (krc .*)", PAGE + VERDICTS, re.M)
+ACLS = re.findall(r"^\| (both|old|new) \| (\w+) \| (\w+) \|", PAGE, re.M)
 
 
-def type_in(command, folder, clusters):
+def for_topics(command, topics):
+    """The guide's only topic is "orders"."""
+
+    def repeat(flag):
+        return " ".join(flag[0].replace("orders", name) for name in topics)
+
+    return re.sub(r"(-t|--map-topic) \S*orders(?= )", repeat, command)
+
+
+def type_in(command, folder, clusters, logins=(os.devnull, os.devnull)):
     variables = {"OLD": clusters[0].bootstrap, "NEW": clusters[1].bootstrap}
+    variables |= {"OLD_LOGIN": logins[0], "NEW_LOGIN": logins[1]}
     variables["PATH"] = f"{os.path.dirname(os.path.abspath(KRC))}:{os.environ['PATH']}"
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
     shell = start("sh", "-ec", command, cwd=folder, env=os.environ | variables, **pipes)

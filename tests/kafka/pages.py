@@ -61,6 +61,7 @@ def check_pages(folder, old, new, helper):
     mirror_orders(folder, old, new, helper)
     check_several_groups(folder, old)
     variables = {"OLD": old, "NEW": new, "KAFKA": old}
+    variables |= {"OLD_LOGIN": os.devnull, "NEW_LOGIN": os.devnull}
     variables |= with_pkg_config(folder) | {"PYTHONPATH": f"{BUILD}/python"}
     for page in PAGES:
         command = sys.executable, "-B", "tests/tooling/docs.py", KRC, page

@@ -28,6 +28,9 @@ struct krc_admin {
     krc_config *config;
     /* The path of the offset store, or NULL if the handle has no store. */
     char *store;
+    /* The properties files that suggested commands need.  Only the command sets and owns them. */
+    const char **config_files;
+    size_t config_file_count;
     enum krc_isolation isolation; /* the level that the application has configured */
     /* The consumer for `isolation` is opened at once, the other on demand. */
     krc *logs[KRC_ISOLATIONS];

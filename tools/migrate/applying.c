@@ -5,10 +5,12 @@
 #include "migrate/applying.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "admin/groups/groups.h"
 #include "base/check.h"
 #include "base/side.h"
+#include "migrate/match/settings.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
 
@@ -106,10 +108,45 @@ void krc_migration_add_doubts(const krc_plan *plan, krc_findings *findings)
     }
 }
 
+static void advise_log_end(const struct krc_suggested *s, const struct krc_target_flags *target,
+                           krc_findings *findings)
+{
+    char command[KRC_COMMAND_SIZE];
+    if (s->group != NULL)
+        krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+                 "group %s has read everything, but would read the whole copy in %s:%s again, "
+                 "because the source has no record left to search for; if only the copier has "
+                 "written to the target, run this after the move: %s",
+                 s->group, s->topic, s->partitions, krc_suggest_log_end(s, target, command));
+}
+
+/* A group that is further on in the target has followed this advice, or has started there. */
+static bool rereads_copy(const struct krc_change *c)
+{
+    bool is_moved = c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_APPLIED ||
+                    (c->status == KRC_CHANGE_APPLIED_EARLIER && c->old_offset <= c->new_offset);
+    return is_moved && strstr(c->migration->evidence, KRC_LOG_END_IS_RIGHT) != NULL;
+}
+
+static void name_rereading(const krc_plan *plan, krc_findings *findings)
+{
+    const struct krc_migration_state *m = plan->state;
+    struct krc_suggested s = {0};
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
+        while (rereads_copy(c) && !krc_suggested_add(&s, c->group, c->topic, c->partition)) {
+            advise_log_end(&s, &m->target, findings);
+            s.group = NULL;
+        }
+    advise_log_end(&s, &m->target, findings);
+}
+
 static void sum_up_plan(const krc_plan *plan, krc_findings *findings)
 {
     const struct krc_migration_state *m = plan->state;
     krc_sum_up_migration(findings, plan, m->skips_active, &m->advice);
+    if (!m->is_of_file)
+        name_rereading(plan, findings);
     krc_migration_add_doubts(plan, findings);
 }
 

@@ -6,11 +6,13 @@
 
 #include "admin/groups/plan.h"
 #include "migrate/match/report.h"
+#include "migrate/suggestions.h"
 #include "migrate/summary.h"
 
 struct krc_migration_state {
     struct krc_report report;
     struct krc_advice advice;
+    struct krc_target_flags target;
     /* The reasons why a consumer may skip work although its offset was found. */
     krc_findings doubts;
     bool forces, skips_active;

@@ -36,12 +36,22 @@ struct planning {
     krc_error *error;
 };
 
+/* The same flags may describe all copied topics, whether or not the groups read them. */
+static bool maps_topic_of_source(const struct planning *p, const char *pair)
+{
+    const krc *logs = krc_admin_source(p->source);
+    char topic[KRC_TARGET_NAME_SIZE];
+    struct krc_uuid id;
+    snprintf(topic, sizeof topic, "%.*s", (int)strcspn(pair, "="), pair);
+    return logs != NULL && krc_source_has(logs, topic, 0, &id);
+}
+
 static void note_unused_pairs(const struct planning *p)
 {
     size_t count;
     const char *const *pairs = krc_option_values(p->options, KRC_OPTION_MAP_TOPIC, &count);
     for (size_t i = 0; i < count; i++) {
-        bool is_used = false;
+        bool is_used = maps_topic_of_source(p, pairs[i]);
         for (size_t e = 0; !is_used && e < p->plan->count; e++) {
             const char *topic = p->m->entries[e].found.topic;
             is_used = krc_mapped_name(pairs[i], topic, strlen(topic)) != NULL;
@@ -470,6 +480,7 @@ static int plan_migration(struct planning *p)
     KRC_TRY(check(p));
     KRC_TRY(begin_plan(p));
     p->m->advice = krc_advice_of(p->options);
+    KRC_TRY(krc_describe_target(p->target, p->plan, &p->m->target, p->error));
     p->m->forces = krc_option_number(p->options, KRC_OPTION_FORCE);
     p->m->skips_active =
         p->only_group == NULL || krc_option_number(p->options, KRC_OPTION_SKIP_ACTIVE);

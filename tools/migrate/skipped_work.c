@@ -125,12 +125,15 @@ static int check_leftover(struct leftover_check *l, const struct krc_committed *
                  : lacks_offset_in_source(l, &m->entries[moved->offset].found, old->partition);
     if (rc <= 0)
         return rc;
+    struct krc_suggested s = {0};
+    char command[KRC_COMMAND_SIZE];
+    (void)krc_suggested_add(&s, old->group, old->topic, old->partition);
     return DOUBT(m, old, l->error,
                  "group %s is at offset %lld of %s-%d in the target, but has no offset for that "
                  "partition in the source; if a rehearsal has left it, the group will skip the "
-                 "earlier records: remove it with krc offsets delete -t %s:%d",
-                 old->group, (long long)old->offset, old->topic, (int)old->partition, old->topic,
-                 (int)old->partition);
+                 "earlier records: remove it with %s",
+                 old->group, (long long)old->offset, old->topic, (int)old->partition,
+                 krc_suggest_delete(&s, &m->target, command));
 }
 
 int krc_check_rehearsal(krc_admin *source, const krc_admin *target, const krc_plan *plan,

@@ -16,6 +16,7 @@
 #include "admin/groups/plan.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
+#include "migrate/suggestions.h"
 #include "migrate/summary.h"
 
 /* The state of its plan, which has a change for each partition of the moves. */
@@ -24,6 +25,8 @@ struct undo {
     struct krc_reported_move *moves; /* by group, topic and partition; then the newest first */
     size_t count;
     struct krc_advice advice;
+    struct krc_target_flags target;
+    krc_committed_list *leftovers; /* offsets that the groups have got since, outside the report */
     bool forces;
 };
 
@@ -116,6 +119,94 @@ static void decide_undo(const krc_plan *plan, const krc *logs, struct moves move
         c->status = KRC_CHANGE_PLANNED;
 }
 
+/* ---- Offsets that the report does not have --------------------------------------------------- */
+
+#define ANY_TOPIC "any"
+
+/* Sets of names, each as partition 0: a topic with the group "", and a group with ANY_TOPIC. */
+struct undone {
+    krc_committed_list *topics, *groups;
+    krc_committed_list *advanced; /* the groups that have committed since the migration */
+};
+
+static int add_name(krc_committed_list *set, const char *group, const char *topic, krc_error *error)
+{
+    const struct krc_committed row = krc_committed_of(group, topic, 0, 0);
+    return krc_committed_add(set, &row, error);
+}
+
+static int index_moves(const krc_plan *plan, const struct undone *undone, krc_error *error)
+{
+    const struct undo *u = plan->state;
+    struct moves moves = {.end = u->moves};
+    for (const struct krc_planned *p = plan->list; next_moves(u, &moves); p++) {
+        const struct krc_change *c = &p->change;
+        KRC_TRY(add_name(undone->topics, "", c->topic, error));
+        if (c->status != KRC_CHANGE_SKIPPED)
+            KRC_TRY(add_name(undone->groups, c->group, ANY_TOPIC, error));
+        if (c->old_offset != c->new_offset && trace_back(moves, c->old_offset) == NULL)
+            KRC_TRY(add_name(undone->advanced, c->group, ANY_TOPIC, error));
+    }
+    return KRC_OK;
+}
+
+/* A group may have had offsets of unrelated topics all along.  So other topics than those of the
+ * report count only if the group has run. */
+static bool is_leftover(const krc_plan *plan, const struct undone *undone,
+                        const struct krc_committed *row)
+{
+    return row->offset > 0 &&
+           krc_committed_find(undone->groups, row->group, ANY_TOPIC, 0) != NULL &&
+           krc_planned_find(plan, row->group, row->topic, row->partition) == NULL &&
+           (krc_committed_find(undone->topics, "", row->topic, 0) != NULL ||
+            krc_committed_find(undone->advanced, row->group, ANY_TOPIC, 0) != NULL);
+}
+
+static int find_leftovers(const krc_plan *plan, krc_error *error)
+{
+    struct undo *u = plan->state;
+    const struct krc_committed *row;
+    const struct undone undone = {krc_committed_list_new(), krc_committed_list_new(),
+                                  krc_committed_list_new()};
+    krc_committed_list_free(u->leftovers);
+    u->leftovers = krc_committed_list_new();
+    bool has_lists = undone.topics != NULL && undone.groups != NULL && undone.advanced != NULL &&
+                     u->leftovers != NULL;
+    int rc =
+        has_lists ? index_moves(plan, &undone, error) : krc_fail_nomem(error, sizeof *u->leftovers);
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(plan->old_offsets, i)) != NULL; i++)
+        if (is_leftover(plan, &undone, row))
+            rc = krc_committed_add(u->leftovers, row, error);
+    krc_committed_list_free(undone.topics);
+    krc_committed_list_free(undone.groups);
+    krc_committed_list_free(undone.advanced);
+    return rc;
+}
+
+static void advise_delete(const struct undo *u, const struct krc_suggested *s,
+                          krc_findings *findings)
+{
+    char command[KRC_COMMAND_SIZE];
+    if (s->group != NULL)
+        krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+                 "group %s keeps its offsets of %s:%s, because the report has no move for them; if "
+                 "it has committed them since the migration, it will skip the earlier records "
+                 "when it starts again: remove them with %s",
+                 s->group, s->topic, s->partitions, krc_suggest_delete(s, &u->target, command));
+}
+
+static void name_leftovers(const struct undo *u, krc_findings *findings)
+{
+    const struct krc_committed *row;
+    struct krc_suggested s = {0};
+    for (size_t i = 0; (row = krc_committed_at(u->leftovers, i)) != NULL; i++)
+        while (!krc_suggested_add(&s, row->group, row->topic, row->partition)) {
+            advise_delete(u, &s, findings);
+            s.group = NULL;
+        }
+    advise_delete(u, &s, findings);
+}
+
 /* ---- Applying -------------------------------------------------------------------------------- */
 
 /* By name, because a topic that we may not describe would seem to be gone. */
@@ -145,7 +236,7 @@ static int decide_all(krc_admin *target, krc_plan *plan, krc_error *error)
     for (struct krc_planned *p = plan->list; next_moves(u, &moves); p++)
         if (p->change.status != KRC_CHANGE_APPLIED)
             decide_undo(plan, logs, moves, p);
-    return KRC_OK;
+    return find_leftovers(plan, error);
 }
 
 /* The report is changed first: a later migration must not take an undone offset for committed. */
@@ -167,6 +258,7 @@ static void free_undo(void *state)
 {
     struct undo *u = state;
     krc_report_close(&u->report);
+    krc_committed_list_free(u->leftovers);
     free(u->moves);
     free(u);
 }
@@ -174,6 +266,7 @@ static void free_undo(void *state)
 static void sum_up_undo(const krc_plan *plan, krc_findings *findings)
 {
     krc_sum_up_undo(findings, plan, &((const struct undo *)plan->state)->advice);
+    name_leftovers(plan->state, findings);
 }
 
 static const struct krc_plan_kind undo_kind = {"migration undone by the user", prepare_undo, NULL,
@@ -277,6 +370,7 @@ static int plan_undo(krc_admin *target, const char *report, const krc_options *o
     }
     (*plan)->state = u;
     KRC_TRY(krc_plan_keep_text(*plan, &u->report.path, error));
+    KRC_TRY(krc_describe_target(target, *plan, &u->target, error));
     for (struct moves moves = {.end = u->moves}; next_moves(u, &moves);) {
         struct krc_planned *added;
         KRC_TRY(krc_plan_add(*plan, &moves.first->row, &added, error));

@@ -28,13 +28,6 @@ BUSY = [name for name in TOPICS if name not in ("purged", "idle")]
 OVERTAKEN = "missing in the target|were deleted in the source"
 
 
-def for_all_topics(command):
-    def repeat(flag):
-        return " ".join(flag[0].replace("orders", name) for name in TOPICS)
-
-    return re.sub(r"(-t|--map-topic) \S*orders(?= )", repeat, command)
-
-
 def last_values(records):
     return {key: value for key, value in {r.key: r.value for r in records}.items() if value}
 
@@ -45,7 +38,8 @@ class Operator:
         self.old, self.new = sides
 
     def type_in(self, command, status=0):
-        return guide.type_in(for_all_topics(command), self.folder, self.sides).expect(status)
+        for_all = guide.for_topics(command, TOPICS)
+        return guide.type_in(for_all, self.folder, self.sides).expect(status)
 
     def rows(self, command, status=0):
         return [json.loads(line) for line in self.type_in(command + " -J", status).out.splitlines()]

@@ -38,9 +38,11 @@
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "base/uuid.h"
+#include "migrate/match/settings.h"
 
 #define MAX_REPORT_BYTES (1 << 30)
 #define REPORT_BUFFER_BYTES (64 << 10)
+#define RECALLED "an earlier run has committed it, and this run has not checked the target again"
 #define REPORT_VERSION "1"
 #define LINE_END ",\"version\":" REPORT_VERSION "}"
 
@@ -351,7 +353,10 @@ int krc_report_read_move(struct krc_report *report, const struct krc_report_line
 /* Counts are limited, so that those of all partitions can be added. */
 static void recall_findings(const struct krc_json *line, struct krc_migration *m)
 {
-    m->evidence = "an earlier run has committed it, and this run has not checked the target again";
+    const char *evidence = krc_json_text_of(line, "evidence");
+    m->evidence = evidence != NULL && strstr(evidence, KRC_LOG_END_IS_RIGHT) != NULL ? RECALLED
+                      "; " KRC_LOG_END_IS_RIGHT
+                                                                                     : RECALLED;
     m->record_offset = krc_json_natural_of(line, "recordOffset", INT64_MAX);
     m->neighbours_before = (int)krc_json_natural_of(line, "before", INT32_MAX);
     m->neighbours_after = (int)krc_json_natural_of(line, "after", INT32_MAX);

@@ -55,4 +55,8 @@ struct krc_migrate_options {
     void *arg;
 };
 
+/* Part of the evidence for a group that has read everything, but would read the whole copy again.
+ * Only the evidence says so, also in the reports of earlier releases. */
+#define KRC_LOG_END_IS_RIGHT "if only the copier has written to the target, the log end is right"
+
 #endif

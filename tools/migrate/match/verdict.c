@@ -185,7 +185,7 @@ static int take_nothing(struct migrating *g)
         g, g->to->log.log_start_offset,
         "the source has no record left to search for, so this offset is the target's log start");
     if (g->m->committed >= g->from->log.log_start_offset)
-        krc_remark(g, "if only the copier has written to the target, the log end is right");
+        krc_remark(g, KRC_LOG_END_IS_RIGHT);
     return KRC_OK;
 }
 
