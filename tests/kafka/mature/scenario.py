@@ -25,7 +25,7 @@ COPIER = "new.producer.batch.size=4096\nsync.topic.configs.enabled=false\n"
 # Where each group is in each log, as a share of its offsets.
 GROUPS = {"billing": 1, "search": 0.97, "reports": 0.7, "audit": 0.4}
 BUSY = [name for name in TOPICS if name not in ("purged", "idle")]
-OVERTAKEN = "missing in the target|were deleted in the source"
+OVERTAKEN = "missing in the target|were deleted in the source|has deleted unread offsets"
 
 
 def last_values(records):
