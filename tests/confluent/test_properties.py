@@ -26,13 +26,11 @@ def config():
         }
 
 
-def test_the_library_takes_all_defaults_but_one(config):
-    config = {**DEFAULTS["consumer"], **config}
-    with pytest.raises(krc.Error, match=r"enable\.auto\.offset\.store does not apply"):
-        krc.Consumer(config)
-    with krc.Consumer(config | {"enable.auto.offset.store": "f"}) as consumer:
+def test_the_library_takes_all_defaults(config, caplog):
+    with krc.Consumer({**DEFAULTS["consumer"], **config}) as consumer:
         consumer.join("t")
         assert consumer.poll(30)[0].offset == 0
+    assert "enable.auto.offset.store=true has no effect on polls" in caplog.text
 
 
 @pytest.mark.parametrize(

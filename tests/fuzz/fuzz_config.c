@@ -60,6 +60,8 @@ static bool check_line(krc_config *config, char *line)
     if (value == NULL)
         return false;
     *value++ = '\0';
+    if (strcmp(line, "config.file") == 0) /* it would open any file of this machine */
+        return false;
     check_duration(value);
     return check_set(config, line, value);
 }
