@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"

@@ -1,7 +1,7 @@
 /*
  * krc files: the files of a replay, and which of them are finished.
  */
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"

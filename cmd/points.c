@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/cmd.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/common/partitions.h"
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"

@@ -49,7 +49,6 @@ enum krc_statement {
     KRC_MOVE_HISTORIES,
     KRC_MOVE_EPOCHS,
     KRC_ADD_RESET,
-    KRC_EACH_RESET,
     KRC_LOAD_SINK,
     KRC_PUT_SINK,
     KRC_LOAD_LATE,
@@ -59,7 +58,7 @@ enum krc_statement {
     KRC_HAS_SINK,
     KRC_GET_SETTING,
     KRC_SET_SETTING,
-    KRC_FIND_FILE, /* store/files.c uses the next three statements */
+    KRC_FIND_FILE, /* store_tables/files.c uses the next three statements */
     KRC_PUT_FILE,
     KRC_FINISH_FILE,
     KRC_STATEMENTS
@@ -74,7 +73,8 @@ enum krc_snapshot_verb {
 };
 
 struct krc_snapshot_statements {
-    const void *table; /* the table that store/snapshot.c caches statements for; NULL if unused */
+    const void
+        *table; /* the table that store_tables/snapshot.c caches statements for; NULL if unused */
     sqlite3_stmt *by_verb[KRC_SNAPSHOT_VERBS];
 };
 

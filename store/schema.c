@@ -100,22 +100,6 @@ const char krc_store_sink_schema[] =
 
 const char krc_store_version_schema[] = "CREATE TABLE @schema (version INT NOT NULL) STRICT;\n";
 
-/* Only outputs that rotate by time have this table, so it needs no new version of the store. */
-static const char late_batches_schema[] =
-    "CREATE TABLE IF NOT EXISTS late_batches ( -- for rotation by time\n"
-    "  topic TEXT NOT NULL,\n"
-    "  partition INT NOT NULL,\n"
-    "  newest_ms INT,                 -- of the stray batches that were written last\n"
-    "  doubt INT NOT NULL,            -- how many more must be in order to set the time\n"
-    "  wrong_ms INT NOT NULL,         -- last found to be too new; 0: none\n"
-    "  PRIMARY KEY (topic, partition)\n"
-    ") STRICT, WITHOUT ROWID";
-
-int krc_store_create_late_batches(struct krc_store *store, krc_error *error)
-{
-    return krc_store_create(store, late_batches_schema, "create the tables", error);
-}
-
 /* ---- Missing tables ------------------------------------------------------------------------- */
 
 static int fail_missing(struct krc_store *store, krc_error *error, const char *table)

@@ -73,6 +73,10 @@ int krc_store_upgrade(struct krc_store *store, krc_error *error) KRC_MUST_USE;
  */
 int krc_store_attach(struct krc_store **store, struct sqlite3 *db, krc_error *error) KRC_MUST_USE;
 
+/* Opens an empty store in memory.  `name` is for messages.  Close the store even after an error. */
+int krc_store_open_transient(struct krc_store **store, const char *name,
+                             krc_error *error) KRC_MUST_USE;
+
 void krc_store_close(struct krc_store *store); /* does not close an application's connection */
 
 /* Returns whether opening or attaching upgraded the tables.  If so, show `note` to the user. */
@@ -200,94 +204,10 @@ struct krc_store_reset {
 int krc_store_add_reset(struct krc_store *store, const char *group, const char *topic,
                         int32_t partition, const struct krc_store_reset *reset,
                         krc_error *error) KRC_MUST_USE;
-typedef int krc_store_each_reset_fn(void *arg, const char *group, const char *topic,
-                                    int32_t partition, const struct krc_store_reset *reset);
-int krc_store_each_reset(struct krc_store *store, const char *group, krc_store_each_reset_fn *each,
-                         void *arg, krc_error *error) KRC_MUST_USE;
-
-/* How far a replay's output has got in one history of a partition: its newest file, and how many
- * bytes of this file are committed. */
-struct krc_stored_sink {
-    int32_t history;
-    int64_t file_offset; /* first offset in the newest file, which is part of its name after
-                                 rotation */
-    int64_t length;      /* committed bytes of the newest file */
-    /* The highest timestamp of all batches, or -1.  Timestamps that file rotation has found
-     * implausible are ignored. */
-    int64_t max_timestamp_ms;
-};
-/* Loads the sink's position in the newest history.  Returns 1 if it was found, otherwise 0. */
-int krc_store_load_sink(struct krc_store *store, const char *topic, int32_t partition,
-                        struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
-int krc_store_put_sink(struct krc_store *store, const char *topic, int32_t partition,
-                       const struct krc_stored_sink *sink, krc_error *error) KRC_MUST_USE;
-
-/* What time-based file rotation remembers about out-of-order timestamps (output/rotation.h).
- * Create the table before loading or storing.  Loading returns 1 if a row was found, otherwise
- * 0. */
-struct krc_late_batches {
-    /* The newest timestamp in the last run of batches that were more than a rotation period behind,
-     * or -1. */
-    int64_t newest_ms;
-    int64_t wrong_ms; /* the timestamp that was last found to be too new; 0: none */
-    uint8_t doubt;    /* how many more batches must be in order before their time is accepted */
-};
-int krc_store_create_late_batches(struct krc_store *store, krc_error *error) KRC_MUST_USE;
-int krc_store_load_late_batches(struct krc_store *store, const char *topic, int32_t partition,
-                                struct krc_late_batches *late, krc_error *error) KRC_MUST_USE;
-int krc_store_put_late_batches(struct krc_store *store, const char *topic, int32_t partition,
-                               const struct krc_late_batches *late, krc_error *error) KRC_MUST_USE;
-
-/*
- * Records how many records a replay has written between two times.  The store merges samples, and
- * keeps at most 512.
- */
-int krc_store_add_sample(struct krc_store *store, int64_t from_ms, int64_t to_ms, int64_t records,
-                         krc_error *error) KRC_MUST_USE;
 
 /* Returns 1 if the store belongs to a replay's output, which its settings or files show, and
  * otherwise 0. */
 int krc_store_has_sink(struct krc_store *store, krc_error *error) KRC_MUST_USE;
-
-/* These functions get and set a setting of a replay's output.  The getter returns 1 if the setting
- * exists, otherwise 0.  The value is valid until the next call. */
-int krc_store_get_setting(struct krc_store *store, const char *name, const char **value,
-                          krc_error *error) KRC_MUST_USE;
-int krc_store_set_setting(struct krc_store *store, const char *name, const char *value,
-                          krc_error *error) KRC_MUST_USE;
-
-/*
- * Pending commits, for a sink that is a member of a group: its output counts only if the group
- * confirms the commit.  krc_store_create_pending_tables creates the tables, outside of a
- * transaction; krc_store_require_pending_tables checks that they still exist.  Inside a
- * transaction, krc_store_add_pending saves a partition's rows before they are overwritten.  Later
- * krc_store_confirm_pending deletes the saved rows, or krc_store_undo_pending restores them.  If
- * the new rows begin at another offset, the previous account is kept in the table "stretches".
- */
-struct krc_pending {
-    const char *topic; /* only valid during the call */
-    int32_t partition;
-    int64_t owned_from; /* offset where this member took the partition over */
-    /* The member that sent the commit.  The outcome is certain only once this member has left the
-     * group.  The text is valid only during the call. */
-    const char *member_id;
-    bool is_classic;
-    /* The previous offset (or -1) and the pending offset.  krc_store_add_pending ignores both. */
-    int64_t from, to;
-};
-int krc_store_create_pending_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
-int krc_store_require_pending_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
-int krc_store_add_pending(struct krc_store *store, const struct krc_pending *pending,
-                          krc_error *error) KRC_MUST_USE;
-int krc_store_confirm_pending(struct krc_store *store, const char *topic, int32_t partition,
-                              krc_error *error) KRC_MUST_USE;
-int krc_store_undo_pending(struct krc_store *store, const char *topic, int32_t partition,
-                           krc_error *error) KRC_MUST_USE;
-
-/* `each` returns 0 to continue; any other value ends the walk and is returned. */
-typedef int krc_store_pending_fn(void *arg, const struct krc_pending *pending);
-int krc_store_each_pending(struct krc_store *store, krc_store_pending_fn *each, void *arg,
-                           krc_error *error) KRC_MUST_USE;
 
 /* Returns KRC_E_STORE if the store has offsets, but lacks the table into which a replay writes its
  * records.  This table is always created before the first commit. */

@@ -18,6 +18,7 @@ TESTS_backup/restore           := backup/following backup/standby backup/restore
 TESTS_backup/run               := backup/runs backup/page
 TESTS_backup/verify            := unit/admin/verify/% cli/verify
 TESTS_base/findings            := unit/base/test_findings
+TESTS_batches                  := $(addprefix unit/kafka/records/test_,memory shortcuts)
 TESTS_cmd                      := cli/read cli/replay cli/guesses
 TESTS_cmd/common               := cli/help cli/flags cli/repeats cli/terminal
 TESTS_cmd/metrics              := cli/metrics
@@ -47,13 +48,17 @@ TESTS_output/columns           := cli/replay cli/releases
 TESTS_output/journal           := backup/runs backup/page
 TESTS_output/parquet           := cli/replay cli/releases
 TESTS_output/schema            := cli/replay cli/releases
+TESTS_protocol                 := $(addprefix unit/kafka/protocol/test_,golden messages)
 TESTS_python                   := make/python
 TESTS_python/krc               := make/python
 TESTS_python/krc/sql           := py/sql%
 TESTS_python/krc/sql/stacks    := py/sql py/sql_fence py/sql_transaction
 TESTS_replay/journal           := backup/runs backup/page
+TESTS_scan                     := cli/offsets cli/migrate
+TESTS_store_tables             := unit/archive/test_commit unit/archive/test_manifest
 TESTS_txnfilter                := $(addprefix unit/consumer/test_,cases corrupt fixtures merge% missing online) \
                                   unit/kafka/cluster/test_fates
+TESTS_util                     := $(addprefix unit/base/test_,base json%) cli/offsets
 TESTS_window                   := py/%windows py/times py/starts
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/table.h"

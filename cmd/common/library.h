@@ -15,7 +15,7 @@
 #include "backup/run/status.h" /* krc_last_run_was_mended */
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "base/metrics/stats.h"
 #include "base/names.h"
 #include "base/nearest.h"
@@ -25,7 +25,7 @@
 #include "base/system.h"
 #include "base/uuid.h"
 #include "consumer/config/property_help.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 #include "kafka/protocol/rights.h"
 #include "output/decode/decoder.h"
 #include "output/decode/iso_time.h"
@@ -33,7 +33,7 @@
 #include "output/record_text.h"
 #include "output/selection.h"
 #include "store/store.h"
-#include "store/survey.h"
+#include "store_tables/survey.h"
 #include "window/window.h"
 
 #endif

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/common/library.h"
 #include "cmd/common/times.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/common/blockers.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"

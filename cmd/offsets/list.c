@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/commit_metadata.h"
-#include "base/json_writer.h"
+#include "util/commit_metadata.h"
+#include "util/json_writer.h"
 #include "cmd/common/run.h"
 #include "cmd/common/blockers.h"
 #include "cmd/common/report.h"

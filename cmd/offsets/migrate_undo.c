@@ -1,7 +1,7 @@
 /*
  * krc offsets migrate --undo: prints the plan, and applies it.
  */
-#include "base/json_writer.h"
+#include "util/json_writer.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/table.h"

@@ -7,7 +7,7 @@
 #include "consumer/group/private.h"
 #include "consumer/source/matching.h"
 #include "consumer/source/places.h"
-#include "store/snapshot.h"
+#include "store/store.h"
 
 struct krc_sole_member {
     /* With log directories, says for each partition whether it still has to be assigned. */
@@ -171,7 +171,7 @@ int krc_begin_alone(krc *handle, const char *const *topics, size_t count, krc_er
                                              .close = close_alone,
                                              .set_topics = replace_topics,
                                              .leave = krc_leave};
-    if (handle->store == NULL && krc_store_open_in_memory(&handle->store, "in memory", error) < 0) {
+    if (handle->store == NULL && krc_store_open_transient(&handle->store, "in memory", error) < 0) {
         krc_store_close(handle->store);
         handle->store = NULL;
         return error->code;

@@ -14,46 +14,31 @@
 #ifndef KRC_KAFKA_PROTOCOL_API_H
 #define KRC_KAFKA_PROTOCOL_API_H
 
-#include "kafka/protocol/add_partitions_to_txn.h"
 #include "kafka/protocol/api_versions.h"
 #include "kafka/protocol/consumer_group_describe.h"
 #include "kafka/protocol/consumer_group_heartbeat.h"
-#include "kafka/protocol/create_partitions.h"
-#include "kafka/protocol/create_topics.h"
-#include "kafka/protocol/delete_groups.h"
-#include "kafka/protocol/describe_acls.h"
 #include "kafka/protocol/describe_configs.h"
 #include "kafka/protocol/describe_groups.h"
-#include "kafka/protocol/describe_producers.h"
 #include "kafka/protocol/describe_topic_partitions.h"
-#include "kafka/protocol/describe_transactions.h"
-#include "kafka/protocol/end_txn.h"
 #include "kafka/protocol/errors.h"
 #include "kafka/protocol/fetch.h"
 #include "kafka/protocol/find_coordinator.h"
 #include "kafka/protocol/heartbeat.h"
-#include "kafka/protocol/incremental_alter_configs.h"
-#include "kafka/protocol/init_producer_id.h"
 #include "kafka/protocol/join_group.h"
 #include "kafka/protocol/leave_group.h"
-#include "kafka/protocol/list_groups.h"
 #include "kafka/protocol/list_offsets.h"
-#include "kafka/protocol/list_transactions.h"
 #include "kafka/protocol/metadata.h"
 #include "kafka/protocol/offset_commit.h"
-#include "kafka/protocol/offset_delete.h"
 #include "kafka/protocol/offset_fetch.h"
 #include "kafka/protocol/offset_for_leader_epoch.h"
-#include "kafka/protocol/produce.h"
 #include "kafka/protocol/sasl_authenticate.h"
 #include "kafka/protocol/sasl_handshake.h"
-#include "kafka/protocol/share_group_describe.h"
-#include "kafka/protocol/streams_group_describe.h"
 #include "kafka/protocol/sync_group.h"
-#include "kafka/protocol/write_txn_markers.h"
 
-/* X(NAME, file's name, "Name", key, lowest, highest, first flexible version) */
-#define KRC_APIS(X)                                                                              \
+/* X(NAME, file's name, "Name", key, lowest, highest, first flexible version).
+ * Only the tools send the APIs in the rows of TOOL.  The core negotiates their versions, and
+ * protocol/apis.h defines them. */
+#define KRC_APIS_BY_SENDER(X, TOOL)                                                              \
     X(FETCH, fetch, "Fetch", 1, 4, 18, 12)                                                       \
     X(LIST_OFFSETS, list_offsets, "ListOffsets", 2, 1, 11, 6)                                    \
     X(METADATA, metadata, "Metadata", 3, 4, 13, 9)                                               \
@@ -65,32 +50,34 @@
     X(LEAVE_GROUP, leave_group, "LeaveGroup", 13, 1, 5, 4)                                       \
     X(SYNC_GROUP, sync_group, "SyncGroup", 14, 1, 5, 4)                                          \
     X(DESCRIBE_GROUPS, describe_groups, "DescribeGroups", 15, 1, 6, 5)                           \
-    X(LIST_GROUPS, list_groups, "ListGroups", 16, 1, 5, 3)                                       \
+    TOOL(LIST_GROUPS, list_groups, "ListGroups", 16, 1, 5, 3)                                    \
     X(SASL_HANDSHAKE, sasl_handshake, "SaslHandshake", 17, 0, 1, 2)                              \
     X(API_VERSIONS, api_versions, "ApiVersions", 18, 0, 4, 3)                                    \
     X(OFFSET_FOR_LEADER_EPOCH, offset_for_leader_epoch, "OffsetForLeaderEpoch", 23, 3, 4, 4)     \
-    X(WRITE_TXN_MARKERS, write_txn_markers, "WriteTxnMarkers", 27, 1, 2, 1)                      \
-    X(DESCRIBE_ACLS, describe_acls, "DescribeAcls", 29, 1, 3, 2)                                 \
+    TOOL(WRITE_TXN_MARKERS, write_txn_markers, "WriteTxnMarkers", 27, 1, 2, 1)                   \
+    TOOL(DESCRIBE_ACLS, describe_acls, "DescribeAcls", 29, 1, 3, 2)                              \
     X(DESCRIBE_CONFIGS, describe_configs, "DescribeConfigs", 32, 0, 4, 4)                        \
     X(SASL_AUTHENTICATE, sasl_authenticate, "SaslAuthenticate", 36, 0, 2, 2)                     \
-    X(DELETE_GROUPS, delete_groups, "DeleteGroups", 42, 0, 2, 2)                                 \
-    X(OFFSET_DELETE, offset_delete, "OffsetDelete", 47, 0, 0, 1)                                 \
-    X(DESCRIBE_PRODUCERS, describe_producers, "DescribeProducers", 61, 0, 0, 0)                  \
-    X(DESCRIBE_TRANSACTIONS, describe_transactions, "DescribeTransactions", 65, 0, 0, 0)         \
-    X(LIST_TRANSACTIONS, list_transactions, "ListTransactions", 66, 0, 2, 0)                     \
+    TOOL(DELETE_GROUPS, delete_groups, "DeleteGroups", 42, 0, 2, 2)                              \
+    TOOL(OFFSET_DELETE, offset_delete, "OffsetDelete", 47, 0, 0, 1)                              \
+    TOOL(DESCRIBE_PRODUCERS, describe_producers, "DescribeProducers", 61, 0, 0, 0)               \
+    TOOL(DESCRIBE_TRANSACTIONS, describe_transactions, "DescribeTransactions", 65, 0, 0, 0)      \
+    TOOL(LIST_TRANSACTIONS, list_transactions, "ListTransactions", 66, 0, 2, 0)                  \
     X(CONSUMER_GROUP_HEARTBEAT, consumer_group_heartbeat, "ConsumerGroupHeartbeat", 68, 0, 1, 0) \
     X(CONSUMER_GROUP_DESCRIBE, consumer_group_describe, "ConsumerGroupDescribe", 69, 0, 1, 0)    \
     X(DESCRIBE_TOPIC_PARTITIONS, describe_topic_partitions, "DescribeTopicPartitions", 75, 0, 0, \
       0)                                                                                         \
-    X(SHARE_GROUP_DESCRIBE, share_group_describe, "ShareGroupDescribe", 77, 1, 1, 0)             \
-    X(STREAMS_GROUP_DESCRIBE, streams_group_describe, "StreamsGroupDescribe", 89, 0, 0, 0)       \
-    X(PRODUCE, produce, "Produce", 0, 7, 9, 9)                                                   \
-    X(CREATE_TOPICS, create_topics, "CreateTopics", 19, 4, 7, 5)                                 \
-    X(INIT_PRODUCER_ID, init_producer_id, "InitProducerId", 22, 1, 4, 2)                         \
-    X(ADD_PARTITIONS_TO_TXN, add_partitions_to_txn, "AddPartitionsToTxn", 24, 1, 3, 3)           \
-    X(END_TXN, end_txn, "EndTxn", 26, 1, 3, 3)                                                   \
-    X(CREATE_PARTITIONS, create_partitions, "CreatePartitions", 37, 1, 3, 2)                     \
-    X(INCREMENTAL_ALTER_CONFIGS, incremental_alter_configs, "IncrementalAlterConfigs", 44, 0, 1, 1)
+    TOOL(SHARE_GROUP_DESCRIBE, share_group_describe, "ShareGroupDescribe", 77, 1, 1, 0)          \
+    TOOL(STREAMS_GROUP_DESCRIBE, streams_group_describe, "StreamsGroupDescribe", 89, 0, 0, 0)    \
+    TOOL(PRODUCE, produce, "Produce", 0, 7, 9, 9)                                                \
+    TOOL(CREATE_TOPICS, create_topics, "CreateTopics", 19, 4, 7, 5)                              \
+    TOOL(INIT_PRODUCER_ID, init_producer_id, "InitProducerId", 22, 1, 4, 2)                      \
+    TOOL(ADD_PARTITIONS_TO_TXN, add_partitions_to_txn, "AddPartitionsToTxn", 24, 1, 3, 3)        \
+    TOOL(END_TXN, end_txn, "EndTxn", 26, 1, 3, 3)                                                \
+    TOOL(CREATE_PARTITIONS, create_partitions, "CreatePartitions", 37, 1, 3, 2)                  \
+    TOOL(INCREMENTAL_ALTER_CONFIGS, incremental_alter_configs, "IncrementalAlterConfigs", 44, 0, \
+         1, 1)
+#define KRC_APIS(X) KRC_APIS_BY_SENDER(X, X)
 
 enum krc_api_name {
 #define KRC_API_ENUM(NAME, name, text, key, lowest, highest, flexible) KRC_API_##NAME,
@@ -119,8 +106,8 @@ enum { KRC_RESPONSE_MAX = 256 };
 #define KRC_API_DEFINE(NAME, api, ...)                                                    \
     static const struct krc_api krc_##api##_api = KRC_API_FIELDS(NAME, api, __VA_ARGS__); \
     _Static_assert(sizeof(struct krc_##api##_response) <= KRC_RESPONSE_MAX, #api);
-KRC_APIS(KRC_API_DEFINE)
-#undef KRC_API_DEFINE
+#define KRC_API_OMIT(...)
+KRC_APIS_BY_SENDER(KRC_API_DEFINE, KRC_API_OMIT)
 
 /* Returns the highest version that both sides support; -1: none. */
 int16_t krc_api_version(const struct krc_api *api, int16_t broker_lowest, int16_t broker_highest);

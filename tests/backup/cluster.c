@@ -10,6 +10,7 @@
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/serve.h"
+#include "protocol/apis.h"
 
 enum { ONGOING_MAX = 16, BATCH_RECORDS_MAX = 64 };
 

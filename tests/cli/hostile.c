@@ -51,6 +51,7 @@
 #include "tests/support/apis.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/serve.h"
+#include "protocol/apis.h"
 
 /* A window's title, a line of krc's own, and what turns the direction around; visible are the last
  * two alone. */

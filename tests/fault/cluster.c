@@ -20,7 +20,7 @@
 
 #include "base/base64.h"
 #include "base/clock.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
 #include "tests/support/serve.h"

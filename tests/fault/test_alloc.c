@@ -21,6 +21,7 @@
 #include "tests/support/makelog.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
+#include "tests/support/resets.h"
 
 #define FIXTURES "tests/data/fixtures/"
 
@@ -184,7 +185,7 @@ static void check_store(const struct job *job)
     struct krc_store *store;
     int resets = 0;
     ck_assert_int_eq(krc_store_open(&store, job->store, KRC_STORE_EXISTING, NULL), 0);
-    ck_assert_int_eq(krc_store_each_reset(store, NULL, count_reset, &resets, NULL), 0);
+    ck_assert_int_eq(each_reset(store, NULL, count_reset, &resets, NULL), 0);
     ck_assert_int_eq(resets, job->start >= 0);
     krc_store_close(store);
 }

@@ -9,9 +9,9 @@
 #include <stdio.h>
 
 #include "backup/verify/archive.h"
-#include "store/histories.h"
-#include "store/image.h"
-#include "store/snapshot.h"
+#include "store_tables/histories.h"
+#include "store_tables/image.h"
+#include "store_tables/snapshot.h"
 #include "tests/fuzz/fuzz.h"
 
 static const char rows[] =

@@ -7,7 +7,7 @@
 #include "archive/reading/json_record.h"
 #include "archive/reading/line_reader.h"
 #include "backup/restore/saved.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 #include "kafka/records/records.h"
 #include "tests/fuzz/fuzz.h"
 

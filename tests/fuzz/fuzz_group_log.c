@@ -9,6 +9,7 @@
 #include "admin/groups/groups.h"
 #include "admin/transactions/transactional_ids.h"
 #include "tests/fuzz/fuzz.h"
+#include "protocol/apis.h"
 
 static void check_view(struct krc_bytes view, const uint8_t *data, size_t size)
 {

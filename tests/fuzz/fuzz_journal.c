@@ -9,8 +9,9 @@
 #include "archive/commit.h"
 #include "archive/expiry.h"
 #include "archive/proof.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 #include "tests/fuzz/fuzz.h"
+#include "store_tables/sinks.h"
 
 static krc_error error;
 

@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/json.h"
-#include "kafka/internal_topics/records.h"
+#include "internal_topics/records.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool is_json(const char *text, const char *end)

@@ -15,8 +15,11 @@
 
 #include "base/names.h"
 #include "store/store.h"
-#include "store/survey.h"
+#include "store_tables/survey.h"
 #include "tests/fuzz/fuzz.h"
+#include "store_tables/sinks.h"
+#include "store_tables/pending.h"
+#include "store_tables/throughput.h"
 
 static const struct krc_stored position = {
     .offset = 9, .history = 1, .topic_id = {{1}}, .account = {.to = 9, .delivered = 9}};
@@ -177,14 +180,6 @@ static int check_offset(void *arg, const char *group, const char *topic, int32_t
     return 0;
 }
 
-static int check_reset(void *arg, const char *group, const char *topic, int32_t partition,
-                       const struct krc_store_reset *reset)
-{
-    (void)arg, (void)partition;
-    must(group != NULL && topic != NULL && reset->reason != NULL);
-    return 0;
-}
-
 static int check_pending(void *arg, const struct krc_pending *pending)
 {
     (void)arg;
@@ -232,7 +227,6 @@ static void read_rows(struct krc_store *store)
     must(!found(krc_store_load_cluster(store, "g", &text, &error)) || text != NULL);
     must(!found(krc_store_get_setting(store, "format", &text, &error)) || text != NULL);
     fuzz_succeeded(krc_store_each(store, NULL, check_offset, NULL, &error), &error);
-    fuzz_succeeded(krc_store_each_reset(store, NULL, check_reset, NULL, &error), &error);
     fuzz_succeeded(krc_store_each_pending(store, check_pending, NULL, &error), &error);
 }
 

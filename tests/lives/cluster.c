@@ -6,6 +6,7 @@
 #include "tests/lives/scheduler.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
+#include "protocol/apis.h"
 
 enum { PRODUCERS = 2, BATCH_RECORDS_MAX = 3 };
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/random.h"
 
 struct life life;

@@ -2,6 +2,7 @@
 #include "kafka/records/records.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
+#include "protocol/apis.h"
 
 #include <check.h>
 #include <stdarg.h>

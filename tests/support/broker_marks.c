@@ -3,6 +3,7 @@
  */
 #include "tests/support/broker_produce.h"
 #include "tests/support/coordinator.h"
+#include "protocol/apis.h"
 
 static void fetch_marks(struct krc_offset_fetch_response *response)
 {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "kafka/records/records.h"
+#include "protocol/apis.h"
 
 static void *take(size_t count, size_t size)
 {

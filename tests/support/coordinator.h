@@ -13,6 +13,7 @@
 #define KRC_TESTS_COORDINATOR_H
 
 #include "tests/support/broker.h"
+#include "protocol/apis.h"
 
 enum { GROUP_MEMBERS = 8, GROUP_PROTOCOLS = 4 };
 

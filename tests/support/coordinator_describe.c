@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/support/coordinator.h"
+#include "protocol/apis.h"
 
 /* The partitions of a topic in a set. */
 static struct krc_consumer_group_topic topic_of(const struct world_topic *topic, group_parts set)

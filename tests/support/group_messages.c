@@ -1,5 +1,7 @@
 #include "tests/support/group_messages.h"
 
+#include "protocol/apis.h"
+
 NUMBERS(partitions, "partitions")
 NUMBERS(partition_indexes, "partition_indexes")
 TEXTS(group, "groups")

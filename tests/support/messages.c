@@ -5,6 +5,7 @@
 
 #include "tests/support/group_messages.h"
 #include "tests/support/restore_messages.h"
+#include "protocol/apis.h"
 
 NUMBERS(partitions, "partitions")
 NUMBERS(partition_indexes, "partition_indexes")

@@ -1,5 +1,7 @@
 #include "tests/support/restore_messages.h"
 
+#include "protocol/apis.h"
+
 NUMBERS(partitions, "partitions")
 NUMBERS(broker_ids, "broker_ids")
 

@@ -5,7 +5,7 @@
  *
  *     {"version":2,"number":7,"published":6,"owner":"...",...}             archive/sealed.h
  *     [{"history":1,"firstOffset":0,...,"name":"...","upload":"...",...},...]
- *     {"cluster":"...","offsets":[...],...}                                store/snapshot.h
+ *     {"cluster":"...","offsets":[...],...}                                store_tables/snapshot.h
  *
  * A fourth line may follow (archive/carried.h).
  */
@@ -17,7 +17,8 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/names.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 struct krc_object_name krc_commit_name(const char *topic, int32_t partition, int64_t number)
 {

@@ -7,6 +7,7 @@
 #include "archive/file_names.h"
 #include "archive/sealed.h"
 #include "archive/summary.h"
+#include "store_tables/sinks.h"
 
 #define KRC_SETTINGS_OBJECT "_krc/settings"
 #define KRC_SCHEMAS "_krc/schemas/"

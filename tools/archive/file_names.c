@@ -5,6 +5,8 @@
  */
 #include "archive/file_names.h"
 
+#include "store_tables/sinks.h"
+
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>

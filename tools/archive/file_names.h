@@ -9,6 +9,7 @@
 #include "base/calendar.h"
 #include "archive/storage.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 enum { KRC_OFFSET_DIGITS = 20 };
 

@@ -8,8 +8,8 @@
 #include "archive/manifest_rows.h"
 #include "archive/presence.h"
 #include "consumer/config/config.h"
-#include "store/image.h"
-#include "store/snapshot.h"
+#include "store_tables/image.h"
+#include "store_tables/snapshot.h"
 
 struct manifest_loading {
     struct krc_manifest *m;

@@ -9,7 +9,8 @@
 
 #include "base/crc.h"
 #include "base/files.h"
-#include "store/image.h"
+#include "store_tables/image.h"
+#include "store_tables/sinks.h"
 
 #define CHECK_LINE "crc32 %08x\n"
 

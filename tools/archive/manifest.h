@@ -10,8 +10,8 @@
 #include "archive/anchors.h"
 #include "archive/commit.h"
 #include "archive/expiry.h"
-#include "store/compacted.h"
-#include "store/losses.h"
+#include "store_tables/compacted.h"
+#include "store_tables/losses.h"
 
 #define KRC_STORE_NAME "krc.db"
 

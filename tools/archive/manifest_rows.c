@@ -10,7 +10,9 @@
 #include "archive/unlisted.h"
 #include "base/bytes.h"
 #include "base/vec.h"
-#include "store/histories.h"
+#include "store_tables/histories.h"
+#include "store_tables/sinks.h"
+#include "store_tables/pending.h"
 
 struct taking {
     struct krc_manifest *m;

@@ -8,7 +8,7 @@
 
 #include "archive/storage.h"
 #include "base/buffer.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 
 enum { KRC_MARKS_MAX = 64, KRC_MARK_DIGITS = 16 };
 

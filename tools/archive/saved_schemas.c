@@ -9,7 +9,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/files.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"

@@ -9,7 +9,7 @@
 
 #include "base/json.h"
 #include "base/strbuf.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 /* The files that some commits have published in one history. */
 struct krc_file_span {

@@ -10,6 +10,7 @@
 
 #include "base/vec.h"
 #include "kafka/records/batch.h"
+#include "store_tables/sinks.h"
 
 #define CLEANER_CHECKPOINT "cleaner-offset-checkpoint"
 

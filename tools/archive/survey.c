@@ -9,7 +9,8 @@
 
 #include "base/names.h"
 #include "base/vec.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 struct bucket_survey {
     struct krc_storage *storage;

@@ -1,5 +1,5 @@
 /*
- * Copies what the objects below _krc/ say into a store in memory (store/snapshot.h).  It takes no lock
+ * Copies what the objects below _krc/ say into a store in memory (store_tables/snapshot.h).  It takes no lock
  * and changes nothing, so a replay may be running.
  */
 #ifndef KRC_ARCHIVE_SURVEY_H

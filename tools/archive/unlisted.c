@@ -5,6 +5,7 @@
 #include "archive/unlisted.h"
 
 #include "archive/file_names.h"
+#include "store_tables/sinks.h"
 
 struct finding {
     struct krc_store *store;

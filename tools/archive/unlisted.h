@@ -7,7 +7,7 @@
 #define KRC_ARCHIVE_UNLISTED_H
 
 #include "archive/storage.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 /* Passes the committed files to `each`, in any order.  Pending commits count. */
 int krc_each_unlisted_file(struct krc_store *store, struct krc_storage *storage,

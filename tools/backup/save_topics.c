@@ -11,7 +11,7 @@
 #include "backup/restore/saved.h"
 #include "archive/storage.h"
 #include "base/clock.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/vec.h"
 #include "consumer/private.h"
 

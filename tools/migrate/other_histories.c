@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "admin/histories.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
 #include "migrate/applying.h"
 #include "migrate/match/migrate.h"

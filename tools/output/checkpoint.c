@@ -6,7 +6,7 @@
 
 #include "consumer/source/history.h"
 #include "output/output.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 struct checkpoint {
     struct krc_buffer lines;

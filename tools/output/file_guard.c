@@ -14,8 +14,9 @@
 #include "consumer/config/config.h"
 #include "output/policy.h"
 #include "output/targets/aside.h"
-#include "store/files.h"
-#include "store/losses.h"
+#include "store_tables/files.h"
+#include "store_tables/losses.h"
+#include "store_tables/sinks.h"
 
 struct krc_file_guard {
     const struct krc_target *target;

@@ -9,6 +9,7 @@
 #include "archive/file_names.h"
 #include "base/topic_partition.h"
 #include "output/targets/target.h"
+#include "store_tables/sinks.h"
 
 struct krc_file_guard;
 

@@ -7,7 +7,8 @@
 
 #include "output/rotation.h"
 #include "archive/unlisted.h"
-#include "store/losses.h"
+#include "store_tables/losses.h"
+#include "store_tables/sinks.h"
 
 static struct krc_naming naming_of(const struct krc_output *out)
 {

@@ -5,7 +5,7 @@
 #define KRC_OUTPUT_FILE_OUTPUT_H
 
 #include "output/output.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 int krc_files_claim(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 int krc_files_start(struct krc_output *out, krc_error *error) KRC_MUST_USE;

@@ -19,9 +19,10 @@
 #include "output/policy.h"
 #include "output/rotation.h"
 #include "output/time_field.h"
-#include "store/files.h"
-#include "store/filtered.h"
-#include "store/snapshot.h"
+#include "store_tables/files.h"
+#include "store_tables/filtered.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 int64_t krc_file_commit_delay_ms(const krc_config *config, const char *to, int64_t period_ms)
 {

@@ -11,8 +11,8 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
-#include "consumer/config/derive.h"
-#include "consumer/scan.h"
+#include "scan/derive.h"
+#include "scan/scan.h"
 #include "output/selection.h"
 
 enum { LAST_OFFSETS = 100, NOTED_OFFSETS = 1000 * 1000, REGISTRY_WAIT_MS = 5000 };

@@ -3,6 +3,8 @@
  */
 #include "output/rotation.h"
 
+#include "store_tables/sinks.h"
+
 /* In random order, less than one stray batch follows another in order on average, so doubt grows. */
 enum { DOUBT_STEP = 2, DOUBT_MAX = 64 };
 

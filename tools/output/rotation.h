@@ -20,6 +20,7 @@
 
 #include "consumer/source/source.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 /* Takes the time of the next batch, and returns whether that batch begins a file.  `*newest_ms` is
  * -1 at first. */

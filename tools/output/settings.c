@@ -9,7 +9,8 @@
 #include "output/output.h"
 #include "output/policy.h"
 #include "output/time_field.h"
-#include "store/rename_group.h"
+#include "store_tables/rename_group.h"
+#include "store_tables/sinks.h"
 
 struct setting {
     const char *name, *advice, *value;

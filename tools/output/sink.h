@@ -8,7 +8,8 @@
 #define KRC_OUTPUT_SINK_H
 
 #include "output/encoders/encoder.h"
-#include "store/first_schemas.h"
+#include "store_tables/first_schemas.h"
+#include "store_tables/sinks.h"
 
 struct krc_output;
 struct krc_stored_file;

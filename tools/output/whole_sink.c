@@ -14,6 +14,7 @@
 #include "output/file_output.h"
 #include "output/time_field.h"
 #include "output/topic_layouts.h"
+#include "store_tables/sinks.h"
 
 enum {
     DIRECT_SINKS = 4,       /* and one for each thread */

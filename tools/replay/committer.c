@@ -6,7 +6,10 @@
 #include "base/clock.h"
 #include "output/file_guard.h"
 #include "output/policy.h"
-#include "store/filtered.h"
+#include "store_tables/filtered.h"
+#include "store_tables/sinks.h"
+#include "store_tables/pending.h"
+#include "store_tables/throughput.h"
 
 void krc_committer_init(struct krc_committer *c, struct krc_output *output)
 {

@@ -9,8 +9,9 @@
 
 #include "consumer/source/history.h"
 #include "output/output.h"
-#include "store/compacted.h"
-#include "store/losses.h"
+#include "store_tables/compacted.h"
+#include "store_tables/losses.h"
+#include "store_tables/pending.h"
 
 /* What has happened to a partition since its last commit. */
 struct krc_incidents {

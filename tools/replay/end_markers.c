@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "archive/reading/partition.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/source/cluster_source.h"
 #include "consumer/source/folder_source.h"
 #include "kafka/logdir/times.h"

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/partition_map.h"
 #include "replay/job.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 struct sweep {
     struct krc_replay_job *job;

@@ -8,8 +8,8 @@
 
 #include "archive/load.h"
 #include "base/bytes.h"
-#include "base/crc64.h"
-#include "consumer/scan.h"
+#include "util/crc64.h"
+#include "scan/scan.h"
 
 enum { MOVE_WINDOW = 1000 }; /* the offsets that are compared in each partition */
 

@@ -3,8 +3,9 @@
 #define KRC_REPLAY_PARTITION_H
 
 #include "kafka/cluster/cluster.h"
-#include "kafka/records/unpacker.h"
+#include "batches/unpacker.h"
 #include "replay/health.h"
+#include "store_tables/pending.h"
 
 struct krc_commit_entry;
 

@@ -1,6 +1,6 @@
 /*
  * Keeps the cleanup.policy that the store records for a topic in step with the broker
- * (store/compacted.h).
+ * (store_tables/compacted.h).
  */
 #ifndef KRC_REPLAY_POLICY_H
 #define KRC_REPLAY_POLICY_H

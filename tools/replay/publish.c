@@ -8,7 +8,7 @@
 #include <stdio.h>
 
 #include "archive/load.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 
 /* ---- Journals -------------------------------------------------------------------------------- */
 

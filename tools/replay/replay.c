@@ -15,7 +15,7 @@
 #include "replay/publish.h"
 #include "replay/reported.h"
 #include "replay/window_start.h"
-#include "store/filtered.h"
+#include "store_tables/filtered.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "output/policy.h"
+#include "store_tables/sinks.h"
 
 struct loss_note {
     char name[KRC_FILE_NAME_MAX], text[96];

@@ -9,6 +9,7 @@
 #include "base/vec.h"
 #include "output/encoders/json.h"
 #include "output/policy.h"
+#include "store_tables/sinks.h"
 
 void krc_run_report(void *arg, const struct krc_event *event)
 {

@@ -8,7 +8,7 @@
 #include "archive/reading/partition.h"
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 #include "window/backup_window.h"

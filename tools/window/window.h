@@ -2,7 +2,7 @@
 #ifndef KRC_WINDOW_WINDOW_H
 #define KRC_WINDOW_WINDOW_H
 
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 /* Like krc_list_window_starts, for bounds such as "an hour ago".  Nobody expects a backup to reach the
  * present, so what it lacks of such a window is only a note. */

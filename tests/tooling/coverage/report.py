@@ -12,12 +12,13 @@ from linecache import getline
 from pathlib import Path
 
 # The least share that the tests must run, in percent.
-LINES = {"base": 98, "base/metrics": 95, "kafka/protocol": 98, "kafka/internal_topics": 95,
+LINES = {"base": 98, "base/metrics": 95, "kafka/protocol": 98, "tools/internal_topics": 95,
          "kafka/records": 98, "kafka/logdir": 98, "kafka/security": 95, "kafka/groups": 98,
          "kafka/cluster": 98, "offsets": 98, "txnfilter": 98, "store": 98, "consumer": 95,
          "consumer/config": 95, "tools/output": 95, "tools/output/decode": 95, "tools/replay": 95,
          "tools/admin": 95, "tools/backup/verify": 98, "tools/backup": 95, "tools/migrate": 95,
-         "tools/archive": 95, "tools/window": 95, "cmd": 0}
+         "tools/archive": 95, "tools/window": 95, "tools/util": 95, "tools/protocol": 98,
+         "tools/batches": 95, "tools/store_tables": 95, "tools/scan": 95, "cmd": 0}
 BRANCHES = {"kafka/records": 90, "txnfilter": 90, "offsets": 90}
 
 Line = namedtuple("Line", "file number function")

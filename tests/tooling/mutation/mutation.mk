@@ -1,6 +1,6 @@
 # Mutation testing: see README.md.  Only the library has AddressSanitizer's checks, to save time.
 
-WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit consumer/read
+WHOLE_MODULES   := offsets txnfilter kafka/records consumer/commit consumer/read tools/batches
 # This loop needs a log or a cluster, so tests of whole consumers cover it.
 NOT_MUTATED     := consumer/read/read.c
 # Of the other modules, only the files below.  FILE chooses any other one.
@@ -15,7 +15,10 @@ MUTATED_FILES   := $(filter-out $(NOT_MUTATED),$(wildcard $(WHOLE_MODULES:=/*.c)
                    $(patsubst %,tools/backup/points/%.c,catalog cut damage judge needs late_losses) \
                    $(patsubst %,examples/saver_src/%.c,batches decoding loop records rows statements) \
                    $(patsubst %,tools/backup/prune/%.c,plan retention rows sweep)
-# A module's own unit tests judge these files.  Where they are too many or too slow, only these do.
+# A module's own unit tests judge these files.  Where they are too many, too slow or too few, these do.
+OWN_JUDGES_kafka/records := $(wildcard tests/unit/kafka/records/test_*.c tests/unit/batches/test_*.c)
+OWN_JUDGES_tools/batches := $(wildcard tests/unit/batches/test_*.c) \
+                            $(patsubst %,tests/unit/kafka/records/test_%.c,memory shortcuts)
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) \
                        $(patsubst %,tests/unit/consumer/test_%.c,merge merge_online)
 OWN_JUDGES_consumer/read := $(wildcard tests/unit/consumer/read/test_*_rules.c)

@@ -10,6 +10,7 @@
 #include "store/store.h"
 #include "tests/support/moves.h"
 #include "tests/support/run.h"
+#include "tests/support/resets.h"
 
 static krc_error error;
 
@@ -418,7 +419,7 @@ START_TEST(a_changed_offset_adds_a_reset)
 
     save(path, "t,0,10\nt,1,3\nt,2,7", "because", 500);
     ck_assert_int_eq(krc_store_open(&store, path, KRC_STORE_READ_ONLY, &error), 0);
-    ck_assert_int_eq(krc_store_each_reset(store, "g", note_reset, seen, &error), 0);
+    ck_assert_int_eq(each_reset(store, "g", note_reset, seen, &error), 0);
     ck_assert_str_eq(seen, "g/t/1 h2 10>3 at 500 because;g/t/2 h1 -1>7 at 500 because;");
 
     ck_assert_int_eq(krc_store_load(store, "g", "t", 0, &stored, &error), 1); /* unchanged */

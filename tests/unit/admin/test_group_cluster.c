@@ -11,6 +11,7 @@
 #include "tests/support/run.h"
 #include "tests/support/serve.h"
 #include "tests/support/tempdir.h"
+#include "protocol/apis.h"
 
 static krc *handle;
 static krc_config *config;

@@ -4,6 +4,7 @@
  */
 #include "admin/transactions/transactions.h"
 #include "tests/support/online.h"
+#include "protocol/apis.h"
 
 #include <stdio.h>
 

@@ -6,9 +6,10 @@
 #include "archive/proof.h"
 #include "base/bytes.h"
 #include "base/crc.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 #include "tests/support/tempdir.h"
 #include "tests/unit/archive/watched.h"
+#include "store_tables/sinks.h"
 
 static struct krc_commit_object writer, reader;
 static struct krc_store *store;

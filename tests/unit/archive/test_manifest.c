@@ -3,9 +3,10 @@
  */
 #include "archive/left_out.h"
 #include "base/findings/findings.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 #include "tests/support/build.h"
 #include "tests/unit/archive/made_up.h"
+#include "store_tables/sinks.h"
 
 static struct krc_store *store;
 static struct krc_surplus_search search;

@@ -6,9 +6,10 @@
 #include "backup/points/point.h"
 #include "backup/points/recorder.h"
 #include "archive/commit.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
+#include "protocol/apis.h"
 
 static char archive[256];
 static krc_restore *restore;

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 #include "tests/support/online.h"
 
 /* Lets a response hold about so many batches of one record. */

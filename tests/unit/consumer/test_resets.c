@@ -11,6 +11,7 @@
 #include "tests/support/makelog.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
+#include "tests/support/resets.h"
 
 static char delivered[1024], account[256];
 static struct consume_events events;
@@ -70,7 +71,7 @@ static const char *stored_resets(void)
     static char text[512];
     text[0] = '\0';
     struct krc_store *store = open_store();
-    ck_assert_int_eq(krc_store_each_reset(store, NULL, add_reset, text, &error), 0);
+    ck_assert_int_eq(each_reset(store, NULL, add_reset, text, &error), 0);
     krc_store_close(store);
     return text;
 }

@@ -1,7 +1,7 @@
 /*
  * Scans of the scripted cluster.
  */
-#include "consumer/scan.h"
+#include "scan/scan.h"
 #include "tests/support/admin_api.h"
 
 static struct krc_scan scan;

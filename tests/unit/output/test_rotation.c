@@ -5,6 +5,7 @@
 
 #include "output/rotation.h"
 #include "tests/support/run.h"
+#include "store_tables/sinks.h"
 
 enum { MINUTE = 60 * 1000, HOUR = 60 * MINUTE, BATCHES = 36 /* six hours */, MANY = 100000 };
 #define YEAR (INT64_C(8760) * HOUR)

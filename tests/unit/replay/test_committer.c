@@ -9,6 +9,8 @@
 #include "replay/committer.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
+#include "store_tables/sinks.h"
+#include "tests/support/resets.h"
 
 enum { THREADS = 8, COMMITS = 60 };
 
@@ -160,7 +162,7 @@ START_TEST(resets_are_committed_together)
     add_resets(&history, 19, 2);
     struct krc_commit commit = commit_at(&history, 21);
     ck_assert_int_eq(krc_committer_commit(&committer, &commit, &error), KRC_OK);
-    ck_assert_int_eq(krc_store_each_reset(store, "g", count_reset, &count, &error), 0);
+    ck_assert_int_eq(each_reset(store, "g", count_reset, &count, &error), 0);
     ck_assert_int_eq(count, 2);
     expect(3, 21);
     krc_history_free(&history);

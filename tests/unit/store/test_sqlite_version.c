@@ -9,6 +9,7 @@
 #include "store/store.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
+#include "store_tables/throughput.h"
 
 static krc_error error;
 static int version;

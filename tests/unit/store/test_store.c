@@ -4,6 +4,8 @@
 #include "store/private.h"
 #include "tests/support/run.h"
 #include "tests/support/storefile.h"
+#include "store_tables/sinks.h"
+#include "tests/support/resets.h"
 
 START_TEST(the_header_of_a_new_store)
 {
@@ -179,12 +181,12 @@ START_TEST(resets_are_listed_in_order)
     OK(krc_store_add_reset(store, "g", "t", 0, &first, &error));
     OK(krc_store_add_reset(store, "f", "t", 9, &lost, &error));
     OK(krc_store_commit(store, &error));
-    OK(krc_store_each_reset(store, NULL, note_reset, seen, &error));
+    OK(each_reset(store, NULL, note_reset, seen, &error));
     ck_assert_str_eq(seen, "f/t/9 1700000000000 h1 5>15 [5,15) below the log start;"
                            "g/t/0 1700000000000 h1 5>15 [5,15) below the log start;"
                            "g/t/0 -1 h2 -1>0 [0,0) recreated;");
     seen[0] = '\0';
-    OK(krc_store_each_reset(store, "f", note_reset, seen, &error));
+    OK(each_reset(store, "f", note_reset, seen, &error));
     ck_assert_str_eq(seen, "f/t/9 1700000000000 h1 5>15 [5,15) below the log start;");
     krc_store_close(store);
 }

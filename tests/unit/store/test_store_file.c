@@ -9,6 +9,7 @@
 #include "store/private.h"
 #include "tests/support/run.h"
 #include "tests/support/storefile.h"
+#include "tests/support/resets.h"
 
 /* Names, sizes and checksums of all files in the folder. */
 static char *folder_content(void)
@@ -180,8 +181,7 @@ START_TEST(damaged_stores_are_not_changed)
         struct krc_store *store;
         int rc = krc_store_open(&store, path, KRC_STORE_EXISTING, &error);
         if (rc == 0) { /* pages of resets are only read when needed */
-            FAILS(krc_store_each_reset(store, NULL, ignore_reset, NULL, &error), KRC_E_STORE,
-                  "is damaged (");
+            FAILS(each_reset(store, NULL, ignore_reset, NULL, &error), KRC_E_STORE, "is damaged (");
             krc_store_close(store);
         } else {
             must_refuse_and_not_change(KRC_E_STORE, "is damaged (");

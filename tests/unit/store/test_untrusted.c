@@ -12,6 +12,7 @@
 #include "tests/support/consume.h"
 #include "tests/support/tempdir.h"
 #include "tests/support/run.h"
+#include "store_tables/sinks.h"
 
 static krc_error error;
 

@@ -159,8 +159,8 @@ static void use_log(int64_t base_offset, const char *text, bool skip_corrupt)
 {
     words = text;
     segments[0].base_offset = base_offset;
-    the_log = (struct krc_log){
-        .segments = segments, .segment_count = 1, .log_start_offset = base_offset};
+    the_log =
+        (struct krc_log){.segments = segments, .segment_count = 1, .log_start_offset = base_offset};
     krc_lookahead_free(&ahead);
     krc_lookahead_init(&ahead, &the_log, skip_corrupt);
     headers_read = 0;
@@ -310,23 +310,12 @@ START_TEST(an_earlier_transaction_that_stays_open_blocks_a_reader)
         const char *log;
         int offset, stable;
     } cases[] = {
-        {"d1 p-", 0, NONE},
-        {"d1 p-", 1, 0},
-        {"p1 d1 d1", 3, 1},
-        {"p- d1", 1, NONE},
-        {"d1 c1 p-", 2, NONE},
-        {"d1 c1 d1 p-", 3, 2},
-        {"d1 c1", 1, NONE},
-        {"d1 p- a1", 1, NONE},
-        {"d1 o1 p-", 2, 0},
-        {"o1 p-", 1, NONE},
-        {"d1 d2 d3 p- c1", 3, 1},
-        {"d3 d2 d1 p- c3", 3, 1},
-        {"d1 ~- p- p-", 3, 0},
-        {"d1 _- d2 p-", 3, 2}, /* the first transaction's marker may be lost */
-        {"d1 !- d2 p-", 3, 2},
-        {"d1 p- _- p-", 1, NONE},
-        {"d1 E-", 2, KRC_E_IO},
+        {"d1 p-", 0, NONE},        {"d1 p-", 1, 0},          {"p1 d1 d1", 3, 1},
+        {"p- d1", 1, NONE},        {"d1 c1 p-", 2, NONE},    {"d1 c1 d1 p-", 3, 2},
+        {"d1 c1", 1, NONE},        {"d1 p- a1", 1, NONE},    {"d1 o1 p-", 2, 0},
+        {"o1 p-", 1, NONE},        {"d1 d2 d3 p- c1", 3, 1}, {"d3 d2 d1 p- c3", 3, 1},
+        {"d1 ~- p- p-", 3, 0},     {"d1 _- d2 p-", 3, 2}, /* the first transaction's marker may be lost */
+        {"d1 !- d2 p-", 3, 2},     {"d1 p- _- p-", 1, NONE}, {"d1 E-", 2, KRC_E_IO},
         {"d1 p- E-", 1, KRC_E_IO},
     };
     for (int i = 0; i < COUNT(cases); i++) {
@@ -365,8 +354,8 @@ START_TEST(the_snapshot_shows_transactions_whose_records_are_deleted)
         int64_t snapshot, starts[2];
         int stable;
     } cases[] = {
-        {10, {-1, 9}, 11},   {10, {0, -1}, NONE}, {10, {-1, 0}, 11},    {9, {-1, 5}, NONE},
-        {12, {-1, 10}, NONE}, {12, {5, 5}, 11},   {12, {-1, -1}, NONE}, {-1, {5, 5}, NONE},
+        {10, {-1, 9}, 11},    {10, {0, -1}, NONE}, {10, {-1, 0}, 11},    {9, {-1, 5}, NONE},
+        {12, {-1, 10}, NONE}, {12, {5, 5}, 11},    {12, {-1, -1}, NONE}, {-1, {5, 5}, NONE},
     };
     for (int i = 0; i < COUNT(cases); i++) {
         use_log(10, "p- a1", false);
@@ -385,8 +374,11 @@ START_TEST(a_deleted_transaction_is_open_only_if_its_marker_cannot_be_missing)
     static const struct {
         const char *log;
         int checkpointed_end, stable;
-    } cases[] = {{"p- c2", -1, 10},    {"_- c2", -1, NONE},     {"~- c2", -1, 10},
-                 {"p- c2", 13, NONE},  {"E- c2", -1, KRC_E_IO}};
+    } cases[] = {{"p- c2", -1, 10},
+                 {"_- c2", -1, NONE},
+                 {"~- c2", -1, 10},
+                 {"p- c2", 13, NONE},
+                 {"E- c2", -1, KRC_E_IO}};
     use_snapshot(10, 2, (int64_t[]){5, 5});
     for (int i = 0; i < COUNT(cases); i++) {
         use_log(10, cases[i].log, false);

@@ -162,11 +162,11 @@ START_TEST(only_a_sound_marker_counts)
         const char *response;
         int fate;
     } cases[] = {
-        {"d1 c1", COMMITTED},       {"d1 x1", ABORTED},         {"d1 k1", ABORTED},
-        {"d1 n1", ABORTED},         {"d1 o1", ABORTED},         {"d1 n1 c1", COMMITTED},
-        {"d1 o1 c1", COMMITTED},    {"d1 e1 c1", COMMITTED},    {"d1 c1 x2", COMMITTED},
-        {"d1 c1 ?2", COMMITTED},    {"d1 d2 a2 c1", COMMITTED}, {"d1 x2 c1", ABORTED},
-        {"d1 k2 c1", ABORTED},      {"d1 ?2 c1", ABORTED}, {"d1 f2 c1", COMMITTED},
+        {"d1 c1", COMMITTED},    {"d1 x1", ABORTED},         {"d1 k1", ABORTED},
+        {"d1 n1", ABORTED},      {"d1 o1", ABORTED},         {"d1 n1 c1", COMMITTED},
+        {"d1 o1 c1", COMMITTED}, {"d1 e1 c1", COMMITTED},    {"d1 c1 x2", COMMITTED},
+        {"d1 c1 ?2", COMMITTED}, {"d1 d2 a2 c1", COMMITTED}, {"d1 x2 c1", ABORTED},
+        {"d1 k2 c1", ABORTED},   {"d1 ?2 c1", ABORTED},      {"d1 f2 c1", COMMITTED},
     };
     for (int i = 0; i < COUNT(cases); i++) {
         teardown();

@@ -8,7 +8,7 @@
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/store_offsets.h"
 #include "admin/topics.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "consumer/private.h"
 #include "kafka/cluster/cluster.h"
 

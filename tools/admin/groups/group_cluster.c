@@ -11,11 +11,12 @@
 #include "admin/groups/group_describe.h"
 #include "admin/groups/group_records.h"
 #include "admin/topics.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/names.h"
 #include "base/printable.h"
 #include "base/vec.h"
 #include "consumer/private.h"
+#include "protocol/apis.h"
 
 /* A group that is queried. */
 struct query {

@@ -9,6 +9,7 @@
 #include "base/arena.h"
 #include "consumer/private.h"
 #include "kafka/protocol/rights.h"
+#include "protocol/apis.h"
 
 /* Sends a request to the coordinator, once: a delayed duplicate could delete what is committed
  * later. */

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "admin/groups/group_records.h"
+#include "protocol/apis.h"
 
 const struct krc_group_type krc_group_types[] = {
     {"consumer", &krc_consumer_group_describe_api},

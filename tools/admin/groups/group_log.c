@@ -14,7 +14,7 @@
 #include "admin/groups/groups.h"
 #include "admin/state_log.h"
 #include "base/buffer.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/files.h"
 #include "base/names.h"
 #include "base/system.h"
@@ -22,6 +22,7 @@
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "kafka/groups/subscription.h"
+#include "protocol/apis.h"
 
 /* The newest record of a group or a member, unparsed, in one allocation. */
 struct note {

@@ -8,6 +8,7 @@
 
 #include "base/names.h"
 #include "kafka/groups/subscription.h"
+#include "protocol/apis.h"
 
 /* The minimum size of an array's element. */
 enum {

@@ -10,7 +10,8 @@
 
 #include "admin/groups/groups.h"
 #include "kafka/protocol/consumer_group_describe.h"
-#include "kafka/protocol/streams_group_describe.h"
+#include "protocol/streams_group_describe.h"
+#include "protocol/apis.h"
 
 /*
  * The record types, as given by the keys.  The KRC_CONSUMER_ types are those of KIP-848.  Types

@@ -16,8 +16,8 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
-#include "base/crc64.h"
-#include "consumer/scan.h"
+#include "util/crc64.h"
+#include "scan/scan.h"
 #include "kafka/records/codec.h"
 
 enum { MAP_BYTES_MAX = 16 << 20, SCHEMA_FRAME_BYTES = 5 };
@@ -103,7 +103,7 @@ static bool is_plain_word(const char *text, const uint8_t *decoded)
 
 int krc_offset_map_span(const char *metadata, int64_t *span, krc_error *error)
 {
-    /* A tool may have appended a NUL (base/commit_metadata.h). */
+    /* A tool may have appended a NUL (util/commit_metadata.h). */
     size_t len, letters = metadata == NULL ? 0 : strcspn(metadata, "\xc0");
     *span = 0;
     if (letters == 0)

@@ -15,7 +15,7 @@
 #include "base/partition_map.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 #include "consumer/source/cluster_source.h"
 
 /* What reading has shown of a log. */

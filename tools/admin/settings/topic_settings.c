@@ -5,7 +5,7 @@
  */
 #include "admin/settings/topic_settings.h"
 
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "base/vec.h"
 
 int krc_settings_add(struct krc_topic_settings *s, struct krc_topic_setting setting,

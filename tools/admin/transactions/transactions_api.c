@@ -12,7 +12,7 @@
 #include "admin/transactions/transactions.h"
 #include "base/clock.h"
 #include "base/vec.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
 
 /* ---- Listing --------------------------------------------------------------------------------- */

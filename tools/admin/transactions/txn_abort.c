@@ -4,6 +4,7 @@
 #include "admin/calls.h"
 #include "admin/transactions/transactions.h"
 #include "consumer/private.h"
+#include "protocol/apis.h"
 
 /* The marker may be in the log: sent again, it could abort the producer's next transaction.  A
  * leader may be replaced while it waits for its followers. */

@@ -11,7 +11,8 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
+#include "protocol/apis.h"
 
 struct listing {
     krc *handle;

@@ -10,6 +10,7 @@
 
 #include "admin/transactions/transactions.h"
 #include "consumer/private.h"
+#include "protocol/apis.h"
 
 #define UNLIKELY_END "?krc-probe"
 

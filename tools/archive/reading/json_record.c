@@ -12,7 +12,7 @@
 #include "base/base64.h"
 #include "base/names.h"
 #include "base/timestamp_type.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 
 /* A tree takes about 50 bytes for each value, which may be two bytes of the line. */
 enum { LINE_VALUES_MAX = 100000 };

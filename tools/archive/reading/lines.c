@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/chunk.h"
 #include "base/crc.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 
 enum {
     READ_BATCH_BYTES = 64 << 10,

@@ -15,7 +15,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/utf8.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 
 struct line_scan {
     const uint8_t *at, *end;

@@ -15,6 +15,7 @@
 #include "base/retry.h"
 #include "base/system.h"
 #include "kafka/security/aws/xml.h"
+#include "util/retry_pause.h"
 
 enum {
     CORRECTIONS_MAX = 4,

@@ -2,7 +2,7 @@
 #include "archive/source/tombstones.h"
 
 #include "base/bytes.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/index.h"
 #include "consumer/source/taking.h"
 

@@ -6,7 +6,7 @@
 #include "backup/points/gone_topics.h"
 
 #include "backup/points/catalog.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
 

@@ -12,8 +12,8 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "store/losses.h"
-#include "store/snapshot.h"
+#include "store_tables/losses.h"
+#include "store_tables/snapshot.h"
 
 enum { UNPROMPTED_MS = 60 * 1000 }; /* a member may die before it tells the group */
 

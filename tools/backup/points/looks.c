@@ -8,6 +8,7 @@
 #include "backup/points/observer.h"
 #include "base/bytes.h"
 #include "consumer/private.h"
+#include "protocol/apis.h"
 
 static bool is_query_seen(const struct krc_saved_point *point, size_t i)
 {

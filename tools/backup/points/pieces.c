@@ -3,10 +3,10 @@
  */
 #include "admin/groups/group_records.h"
 #include "backup/points/observer.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 /* ---- The group log --------------------------------------------------------------------------- */
 

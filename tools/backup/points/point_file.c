@@ -9,7 +9,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/json.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "base/uuid.h"
 #include "base/vec.h"
 

@@ -6,7 +6,7 @@
 #include "backup/points/seal.h"
 
 #include "base/bytes.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 
 #define SEAL_HEAD "{\"checksum\":\""
 

@@ -7,7 +7,7 @@
 #include "backup/points/observer.h"
 #include "backup/points/log_facts.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 struct tail_copying {
     const struct krc_evidence *evidence;

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/metrics/stats.h"
 #include "base/vec.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
 
 enum { TAIL_BYTES = 8 << 20 }; /* a replay that follows gets those batches later */

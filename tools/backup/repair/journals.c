@@ -11,7 +11,8 @@
 #include "base/bytes.h"
 #include "base/random.h"
 #include "consumer/source/history.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 struct journal_writing {
     struct krc_repairing *r;

@@ -12,7 +12,8 @@
 #include "backup/restore/saved.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 /* ---- Single objects -------------------------------------------------------------------------- */
 

@@ -9,7 +9,8 @@
 #include "backup/repair/changes.h"
 #include "backup/restore/saved.h"
 #include "base/bytes.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
 

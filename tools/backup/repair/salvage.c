@@ -11,7 +11,7 @@
 #include "archive/reading/batches.h"
 #include "base/names.h"
 #include "kafka/records/codec.h"
-#include "kafka/records/compress.h"
+#include "batches/compress.h"
 
 enum { SALVAGED_FRAME_BYTES = 256 << 10, SALVAGED_PIECE_BYTES = 16 << 20, LEADER_EPOCH_AT = 12 };
 

@@ -6,7 +6,7 @@
 
 #include "archive/proof.h"
 #include "kafka/records/batch.h"
-#include "store/files.h"
+#include "store_tables/files.h"
 
 /* An upper bound on leader epochs: no offset before `until` has an epoch above `epoch`.  The list
  * is in ascending order. */

@@ -11,9 +11,10 @@
 #include "backup/points/policy.h"
 #include "backup/run/layout.h"
 #include "base/bytes.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
+#include "store_tables/sinks.h"
 
 /* ---- The log --------------------------------------------------------------------------------- */
 

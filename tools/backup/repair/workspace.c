@@ -15,7 +15,7 @@
 
 #include "archive/spool.h"
 #include "base/files.h"
-#include "base/tree.h"
+#include "util/tree.h"
 
 #define PARENT_PREFIX "krc-repair-"
 #define SCRATCH_NAME "second-reading"

@@ -7,7 +7,7 @@
 #include "backup/restore/services.h"
 #include "backup/restore/standby.h"
 #include "backup/restore/survey.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
 

@@ -4,7 +4,7 @@
 #include "backup/restore/overdue.h"
 #include "backup/restore/settings.h"
 #include "backup/restore/standby.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 struct comparison {
     krc_restore *r;

@@ -26,6 +26,7 @@
 #include "base/uuid.h"
 #include "base/vec.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 enum { CHECKPOINT_FIELDS = 15 };
 

@@ -11,7 +11,7 @@
 #include "backup/restore/settings.h"
 #include "base/check.h"
 #include "consumer/private.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 
 enum {
     ROUND_BYTES_MAX = 256 << 20,

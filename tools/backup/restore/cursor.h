@@ -5,7 +5,7 @@
 #define KRC_BACKUP_RESTORE_CURSOR_H
 
 #include "backup/restore/input.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "consumer/source/tracker.h"
 
 /* A cursor must not move in memory until it has ended. */

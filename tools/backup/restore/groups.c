@@ -11,7 +11,7 @@
 #include "backup/restore/moved_groups.h"
 #include "backup/restore/services.h"
 #include "backup/restore/standby.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/vec.h"
 
 /* ---- The list -------------------------------------------------------------------------------- */

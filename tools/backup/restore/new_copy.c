@@ -3,8 +3,8 @@
  */
 #include "backup/restore/new_copy.h"
 
-#include "base/crc64.h"
-#include "consumer/scan.h"
+#include "util/crc64.h"
+#include "scan/scan.h"
 
 /* A key's state is the hash of its last record in the target, plus these bits. */
 enum { KEY_AGREES = 1, KEY_GETS_RECORD = 2, KEY_BITS = KEY_AGREES | KEY_GETS_RECORD };

@@ -6,7 +6,7 @@
 #include "backup/restore/packing.h"
 
 #include "backup/restore/settings.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 
 struct packed_sizes {
     krc_restore *r;

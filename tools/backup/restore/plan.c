@@ -15,6 +15,7 @@
 #include "backup/restore/transaction.h"
 #include "backup/restore/services.h"
 #include "base/names.h"
+#include "protocol/apis.h"
 
 /* ---- Topics and partitions ------------------------------------------------------------------- */
 

@@ -10,6 +10,7 @@
 
 #include "base/names.h"
 #include "base/vec.h"
+#include "protocol/apis.h"
 
 enum {
     MARK_SIZE = 32 + KRC_TOPIC_NAME_MAX,

@@ -12,7 +12,8 @@
 #include "admin/calls.h"
 #include "base/check.h"
 #include "base/list.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
+#include "protocol/apis.h"
 
 enum {
     WINDOW = 5, /* a broker recognises the last five batches of a producer */

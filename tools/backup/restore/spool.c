@@ -12,7 +12,7 @@
 
 #include "base/vec.h"
 #include "consumer/source/source.h"
-#include "kafka/records/builder.h"
+#include "batches/builder.h"
 #include "archive/spool.h"
 #include "base/files.h"
 

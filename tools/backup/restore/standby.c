@@ -12,9 +12,10 @@
 
 #include "backup/restore/own_point.h"
 #include "backup/restore/settings.h"
-#include "base/crc64.h"
+#include "util/crc64.h"
 #include "base/strbuf.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 struct standby_key {
     char text[336];

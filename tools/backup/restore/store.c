@@ -8,6 +8,7 @@
 #include "backup/restore/restore.h"
 #include "base/files.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 #define STORE_FORMAT "restore 1"
 

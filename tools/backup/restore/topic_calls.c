@@ -6,6 +6,7 @@
 #include "backup/restore/topic_calls.h"
 
 #include "admin/settings/describe.h"
+#include "protocol/apis.h"
 
 /* ---- The quota on new partitions ------------------------------------------------------------- */
 

@@ -4,6 +4,7 @@
 #include "backup/restore/transaction.h"
 
 #include "base/check.h"
+#include "protocol/apis.h"
 
 /* The error of the partition that has made the others fail. */
 static int16_t error_of_partitions(const struct krc_add_partitions_to_txn_response *r)

@@ -6,6 +6,7 @@
 #define KRC_BACKUP_RESTORE_TRANSACTION_H
 
 #include "consumer/driver/client.h"
+#include "protocol/apis.h"
 
 /* Set the first four fields, and leave the others zero. */
 struct krc_restore_txn {

@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
-#include "consumer/config/derive.h"
+#include "scan/derive.h"
 #include "consumer/private.h"
 
 int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,

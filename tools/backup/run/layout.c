@@ -10,7 +10,8 @@
 #include "archive/commit.h"
 #include "archive/manifest.h"
 #include "consumer/config/config.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 /* "1024", "24h", "1024, 15m", "500ms" or "none", as output/settings.c writes it. */
 static void parse_stored_rotation(const char *text, struct krc_archive_layout *layout)

@@ -9,7 +9,7 @@
 #include "backup/restore/survey.h"
 #include "base/bytes.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 int krc_saved_logs_open(struct krc_saved_logs *s, const char *archive, const krc_config *config,
                         krc_restore_selects_fn *selects, const void *selection, krc_error *error)

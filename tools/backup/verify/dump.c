@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "backup/verify/verify.h"
 #include "base/timestamp_type.h"
-#include "kafka/internal_topics/records.h"
+#include "internal_topics/records.h"
 
 void krc_dump_segment(FILE *out, const struct krc_log *log, size_t segment)
 {

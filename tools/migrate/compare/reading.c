@@ -13,7 +13,7 @@
 #include "migrate/compare/align.h"
 #include "admin/options.h"
 #include "base/bytes.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 enum {
     WINDOW = 1 << 15,

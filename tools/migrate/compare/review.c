@@ -8,7 +8,7 @@
 
 #include "base/bytes.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 struct rereading {
     struct krc_review *review;

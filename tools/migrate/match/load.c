@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 #include "base/vec.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 /* ---- Offsets --------------------------------------------------------------------------------- */
 

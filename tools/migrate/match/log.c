@@ -11,7 +11,7 @@
 #include "base/side.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "consumer/scan.h"
+#include "scan/scan.h"
 
 void krc_migrate_log_trim(struct krc_migrate_log *side)
 {

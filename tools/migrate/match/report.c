@@ -30,10 +30,10 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/decimal.h"
 #include "base/json.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "base/names.h"
 #include "base/system.h"
 #include "base/topic_partition.h"

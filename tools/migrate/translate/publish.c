@@ -13,7 +13,7 @@
 #include "migrate/translate/files.h"
 #include "base/partition_map.h"
 #include "base/system.h"
-#include "base/tree.h"
+#include "util/tree.h"
 
 enum { COPY_DEPTH_MAX = 16 };
 

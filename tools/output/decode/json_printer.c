@@ -5,7 +5,7 @@
 
 #include "base/calendar.h"
 #include "base/json.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "output/decode/decoding.h"
 #include "output/decode/reals.h"
 

@@ -14,7 +14,8 @@
 #include "consumer/config/tls_settings.h"
 #include "kafka/security/https.h"
 #include "output/decode/urls.h"
-#include "store/schemas.h"
+#include "store_tables/schemas.h"
+#include "util/retry_pause.h"
 
 enum { FIRST_NOTE_MS = 5000, NEXT_NOTE_MS = 30000, REDIRECTS_MAX = 20 };
 enum { IMPATIENT_RETRY_MS = 2000, IMPATIENT_REQUEST_MS = 5000 };

@@ -8,9 +8,9 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "output/decode/references.h"
-#include "store/schemas.h"
+#include "store_tables/schemas.h"
 
 /* ---- The store ----------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 
 #include "base/decimal.h"
 #include "base/bytes.h"
-#include "base/json_string.h"
+#include "util/json_string.h"
 #include "base/json.h"
 
 /* ---- Into the buffer, where room was made before: each returns the end of what it wrote ----- */

@@ -4,7 +4,7 @@
 #include "output/journal/journals.h"
 
 #include "base/vec.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 
 enum { DISK_THREADS = 4 };
 

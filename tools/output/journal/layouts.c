@@ -9,7 +9,7 @@
 
 #include "archive/sealed.h"
 #include "archive/survey.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
 
 static struct krc_object_name layouts_of(const char *topic)
 {

@@ -1,9 +1,9 @@
-/* Stores column layouts in an archive with journals, as store/layouts.h does in a store. */
+/* Stores column layouts in an archive with journals, as store_tables/layouts.h does in a store. */
 #ifndef KRC_OUTPUT_JOURNAL_LAYOUTS_H
 #define KRC_OUTPUT_JOURNAL_LAYOUTS_H
 
 #include "archive/storage.h"
-#include "store/layouts.h"
+#include "store_tables/layouts.h"
 
 int krc_journals_load_layout(struct krc_storage *storage, const char *topic,
                              struct krc_stored_layout *layout, krc_error *error) KRC_MUST_USE;

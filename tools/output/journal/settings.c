@@ -6,7 +6,8 @@
 #include "output/journal/journals.h"
 
 #include "archive/carried.h"
-#include "store/snapshot.h"
+#include "store_tables/snapshot.h"
+#include "store_tables/sinks.h"
 
 /* 1 or 0.  Files that the operating system creates do not count. */
 static int has_any_object(struct krc_storage *storage, krc_error *error)

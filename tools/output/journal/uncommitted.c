@@ -9,6 +9,8 @@
  */
 #include "output/journal/uncommitted.h"
 
+#include "store_tables/sinks.h"
+
 enum { PAGE_NAMES = 1000 };
 
 /* What the names of a history have in common. */

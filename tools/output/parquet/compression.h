@@ -4,7 +4,7 @@
 #ifndef KRC_OUTPUT_PARQUET_COMPRESSION_H
 #define KRC_OUTPUT_PARQUET_COMPRESSION_H
 
-#include "kafka/records/compress.h"
+#include "batches/compress.h"
 
 /*
  * zstd's level 1 is faster with a hash table that fits the processor's first cache.  Event data

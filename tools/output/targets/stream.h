@@ -8,9 +8,10 @@
 #include "archive/proof.h"
 #include "archive/spool.h"
 #include "base/topic_partition.h"
-#include "kafka/records/compress.h"
+#include "batches/compress.h"
 #include "archive/file_names.h"
 #include "store/store.h"
+#include "store_tables/sinks.h"
 
 /* Bytes that another thread may be writing; one write at a time, so that they stay in order. */
 struct krc_stream_write {

@@ -7,6 +7,7 @@
 #include "kafka/cluster/cluster.h"
 #include "replay/partition.h"
 #include "replay/group/pending.h"
+#include "store_tables/pending.h"
 
 /* Where this output took the partition over. */
 static int64_t owned_from(const struct krc_partition_writer *writer)

@@ -6,6 +6,8 @@
 #include <stdio.h>
 
 #include "base/random.h"
+#include "store_tables/sinks.h"
+#include "store_tables/pending.h"
 
 /* ---- The sink's id -------------------------------------------------------------------------- */
 

@@ -16,6 +16,7 @@
 #define KRC_REPLAY_GROUP_PENDING_H
 
 #include "replay/run.h"
+#include "store_tables/pending.h"
 
 /* Prepares the store: its tables, and the output's id. */
 int krc_pending_prepare(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;

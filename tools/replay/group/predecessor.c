@@ -11,6 +11,7 @@
 
 #include "kafka/cluster/cluster.h"
 #include "replay/partition.h"
+#include "store_tables/sinks.h"
 
 /* "classic ID" or "consumer ID", by the group protocol; "": it has left. */
 static const char setting[] = "member.id";

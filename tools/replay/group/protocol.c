@@ -6,6 +6,7 @@
 #include "replay/group/pending.h"
 #include "replay/group/predecessor.h"
 #include "replay/job.h"
+#include "store_tables/pending.h"
 
 /* The cluster comes first, because pending commits are compared by the topic ids of the new one. */
 static int recover(struct krc_replay_run *run, krc_error *error)

@@ -8,6 +8,7 @@
 
 #include "base/vec.h"
 #include "replay/group/pending.h"
+#include "store_tables/pending.h"
 
 struct commit {
     struct krc_pending pending;

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "tests/support/coordinator.h"
+#include "protocol/apis.h"
 
 enum { MANY = 1000 };
 

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "tests/support/admin_api.h"
+#include "protocol/apis.h"
 
 static void (*serves)(enum krc_api_name api, void *response);
 static int64_t written_ms;

@@ -3,6 +3,7 @@
  */
 #include "admin/transactions/transactions.h"
 #include "tests/support/online.h"
+#include "protocol/apis.h"
 
 enum { TRIED = 3 }; /* a name without ACLs, "pay", and one with that prefix */
 

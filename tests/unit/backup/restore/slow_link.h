@@ -7,6 +7,7 @@
 
 #include "consumer/driver/loop.h"
 #include "tests/support/broker_produce.h"
+#include "protocol/apis.h"
 
 enum { STEP_MS = 5, SOCKETS_MAX = 128, BURST_MS = 11000 };
 

@@ -4,6 +4,7 @@
 #include "consumer/driver/loop.h"
 #include "tests/support/admin_api.h"
 #include "tests/support/broker_produce.h"
+#include "protocol/apis.h"
 
 #define TIME_TYPE "message.timestamp.type"
 

@@ -9,6 +9,7 @@
 #include "archive/storage.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
+#include "protocol/apis.h"
 
 #define LINE(rest) "{\"topic\":\"new\",\"partition\":0," rest "}\n"
 #define TIMED(offset, value) \

@@ -10,6 +10,7 @@
 #include "tests/support/owner.h"
 #include "tests/support/reader.h"
 #include "tests/support/run.h"
+#include "protocol/apis.h"
 
 enum {
     MINUTE_MS = 60000,

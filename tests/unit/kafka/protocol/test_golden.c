@@ -8,6 +8,7 @@
 #include "tests/support/exchange.h"
 #include "tests/support/messages.h"
 #include "tests/support/run.h"
+#include "protocol/apis.h"
 
 enum { MOST_FRAME = 8192 };
 

@@ -6,6 +6,7 @@
 #include "kafka/protocol/api.h"
 #include "tests/support/apis.h"
 #include "tests/support/run.h"
+#include "protocol/apis.h"
 
 #define WIRE(...) wire_of((const uint8_t[]){__VA_ARGS__}, sizeof(const uint8_t[]){__VA_ARGS__})
 #define RESPONSE(api, version, response, ...)                                       \

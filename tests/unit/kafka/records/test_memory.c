@@ -7,8 +7,8 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#include "kafka/records/compress.h"
-#include "kafka/records/unpacker.h"
+#include "batches/compress.h"
+#include "batches/unpacker.h"
 #include "tests/support/build.h"
 #include "tests/support/no_memory.h"
 #include "tests/support/run.h"

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "kafka/records/compress.h"
+#include "batches/compress.h"
 #include "kafka/records/records.h"
 #include "tests/support/build.h"
 #include "tests/support/run.h"

@@ -13,6 +13,7 @@
 #include "tests/support/consume.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
+#include "store_tables/sinks.h"
 
 extern const struct krc_target_ops krc_directory_target;
 

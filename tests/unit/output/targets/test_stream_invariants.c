@@ -3,6 +3,7 @@
  */
 #include "output/targets/stream.h"
 #include "tests/support/run.h"
+#include "store_tables/sinks.h"
 
 static struct krc_stored_sink at;
 static struct krc_stream out;

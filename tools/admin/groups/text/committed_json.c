@@ -10,7 +10,7 @@
 #include "admin/groups/text/committed_foreign.h"
 #include "base/base64.h"
 #include "base/bytes.h"
-#include "base/commit_metadata.h"
+#include "util/commit_metadata.h"
 #include "base/json.h"
 
 struct entry {
