@@ -12,7 +12,8 @@ contents() {
     sqlite) sqlite3 "$2/krc.db" '.mode quote' 'SELECT * FROM records ORDER BY partition, offset' ;;
     gzip) cat "$2"/*.gz | gzip -dc ;;
     zstd) cat "$2"/*.zst | zstd -qdc ;;
-    parquet) (cd "$2" && find . -type f ! -name 'krc.*' | sort | xargs sed 's/krc version [0-9.]*//') ;;
+    parquet) # without the writer's version, its length, and the footer's length
+        find "$2" -type f ! -name 'krc.*' | sort | xargs head -qc -8 | LC_ALL=C sed 's/.krc version [0-9.]*//' ;;
     pending*) cat "$2"/*.jsonl ;;
     *) (cd "$2" && find . -type f ! -name 'krc.*' | sort | xargs cksum) ;;
     esac | cksum

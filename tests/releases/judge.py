@@ -43,7 +43,8 @@ class Failure(NamedTuple):
 def differences_of(release: str, tree: Path) -> list[Difference]:
     """One for each time that a check fails."""
     found = []
-    for entry in tomllib.loads(LIST.read_text()).get(release, []):
+    tables = tomllib.loads(LIST.read_text())
+    for entry in (it for names in tables if release in names.split() for it in tables[names]):
         kinds = entry.keys() - {"checks"}
         if len(kinds) != 1 or not kinds <= KINDS or not entry[min(kinds)]:
             sys.exit(f"{LIST}: {entry} needs one reason: {', '.join(sorted(KINDS))}")

@@ -34,8 +34,9 @@ def of_format_1():
 
 
 def contents(prefix):
-    """Parquet names the version of its writer."""
-    return {n: re.sub(b"krc version [0-9.]*", b"", data) for n, data in prefix.contents().items()}
+    """Parquet names the version of its writer, which also decides the length of its footer."""
+    version = re.compile(rb".krc version [0-9.]*(.*?)....PAR1\Z", re.DOTALL)
+    return {name: version.sub(rb"\1", data) for name, data in prefix.contents().items()}
 
 
 @pytest.mark.parametrize("name", FORMATS)
