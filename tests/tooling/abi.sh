@@ -52,7 +52,7 @@ check 's/^    KRC_CHANGE_APPLIED,/    KRC_CHANGE_MORE,\n&/' "$type"
 check '/^KRC_API void krc_restore_free/d' "$type"
 check 's/KRC_ALL_PARTITIONS = -1/KRC_ALL_PARTITIONS = -2/' "$name"
 
-echo >>"$dir/packaging/libkrc-a43ab9e3.abi"
-check '' 'packaging/libkrc-a43ab9e3.abi is not the dump of the release: restore it'
+echo >>"$dir/packaging/libkrc-09e06b4e.abi"
+check '' 'packaging/libkrc-09e06b4e.abi is not the dump of the release: restore it'
 sed -i "s/size-in-bits='1408'/size-in-bits='1472'/" "$dir/packaging/libkrc.abi"
 check '' 'packaging/libkrc.abi is not the dump of the release: restore it'
