@@ -16,9 +16,9 @@ enum { CONFIRM_MS = 1000, CONFIRM_EVERY_MS = 250, MINUTE_MS = 60000 };
 /* The values of `first_ms`, besides a timestamp. */
 enum { NO_TIMESTAMP = -1, NOT_FETCHED = -2 };
 
-struct krc_doubt {
+struct krc_end_doubt {
     struct krc_records_examiner examiner; /* must be the first member */
-    struct krc_doubt *next;
+    struct krc_end_doubt *next;
     enum doubt_state {
         DOUBT_SETTLED,
         DOUBT_WARNED,
@@ -35,12 +35,12 @@ struct krc_doubt {
     int64_t sent_ms;      /* the newest request for the last stable offset was not sent earlier */
 };
 
-static bool is_doubt_settled(const struct krc_doubt *d)
+static bool is_doubt_settled(const struct krc_end_doubt *d)
 {
     return d->state == DOUBT_SETTLED || d->state == DOUBT_WARNED;
 }
 
-static int64_t transaction_age_ms(const struct krc_ending *end, const struct krc_doubt *d)
+static int64_t transaction_age_ms(const struct krc_ending *end, const struct krc_end_doubt *d)
 {
     const struct krc_link *link = &end->cluster->link;
     return link->now_ms + link->utc_offset_ms - d->first_ms;
@@ -48,7 +48,7 @@ static int64_t transaction_age_ms(const struct krc_ending *end, const struct krc
 
 /* ---- Warnings -------------------------------------------------------------------------------- */
 
-static const char *why_topic_is_left_out(const struct krc_doubt *d)
+static const char *why_topic_is_left_out(const struct krc_end_doubt *d)
 {
     if (d->state == DOUBT_FORMER_TOPIC)
         return "the output contains this topic, but the cluster now denies it, so it is no longer "
@@ -65,7 +65,7 @@ static const char *why_topic_is_left_out(const struct krc_doubt *d)
                : "the topic was not read, because it does not exist: check its name";
 }
 
-static void describe_transaction(const struct krc_ending *end, const struct krc_doubt *d,
+static void describe_transaction(const struct krc_ending *end, const struct krc_end_doubt *d,
                                  char *text, size_t size)
 {
     char age[64] = "of unknown age";
@@ -85,7 +85,7 @@ static void describe_transaction(const struct krc_ending *end, const struct krc_
              (long long)d->position, count, count == 1 ? " waits" : "s wait", age);
 }
 
-static void warn_of_doubt(const struct krc_ending *end, const struct krc_doubt *d)
+static void warn_of_doubt(const struct krc_ending *end, const struct krc_end_doubt *d)
 {
     char text[256];
     bool is_of_topic = d->query.partition < 0;
@@ -102,10 +102,10 @@ static void warn_of_doubt(const struct krc_ending *end, const struct krc_doubt *
 /* ---- Recording doubts ------------------------------------------------------------------------ */
 
 /* A doubt replaces an earlier one about the same partition.  Without memory, it is reported at once. */
-static void add_doubt(struct krc_ending *end, struct krc_doubt doubt)
+static void add_doubt(struct krc_ending *end, struct krc_end_doubt doubt)
 {
     uint64_t key = krc_partition_key(doubt.query.topic, doubt.query.partition);
-    struct krc_doubt *d = krc_index_find(&end->by_key, key);
+    struct krc_end_doubt *d = krc_index_find(&end->by_key, key);
     if (d != NULL && d->stable == doubt.stable) {
         if (d->state != DOUBT_SETTLED)
             return;
@@ -130,8 +130,8 @@ static void add_doubt(struct krc_ending *end, struct krc_doubt doubt)
 static void doubt_topic(struct krc_ending *end, struct krc_topic *topic, enum doubt_state state)
 {
     if (!topic->is_known)
-        add_doubt(end,
-                  (struct krc_doubt){.state = state, .query = {.topic = topic, .partition = -1}});
+        add_doubt(end, (struct krc_end_doubt){.state = state,
+                                              .query = {.topic = topic, .partition = -1}});
 }
 
 void krc_doubt_named_topic(struct krc_ending *end, struct krc_topic *topic)
@@ -153,13 +153,14 @@ void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, in
         krc_greatest(r->last_stable_offset, source->until == KRC_PRESENT_END ? s->end : -1);
     int64_t high = krc_greatest(r->high_watermark, s->end_high);
     if (krc_reads_committed(source) && stable >= 0 && stable <= position && position < high)
-        add_doubt(end, (struct krc_doubt){.state = DOUBT_AGE,
-                                          .query = {.topic = r->topic, .partition = r->index},
-                                          .stable = stable,
-                                          .position = position,
-                                          .high = high,
-                                          .first_ms = NOT_FETCHED,
-                                          .confirmed_ms = end->cluster->link.now_ms + CONFIRM_MS});
+        add_doubt(end,
+                  (struct krc_end_doubt){.state = DOUBT_AGE,
+                                         .query = {.topic = r->topic, .partition = r->index},
+                                         .stable = stable,
+                                         .position = position,
+                                         .high = high,
+                                         .first_ms = NOT_FETCHED,
+                                         .confirmed_ms = end->cluster->link.now_ms + CONFIRM_MS});
 }
 
 /* ---- Settling them: each function returns the next state ------------------------------------- */
@@ -167,7 +168,7 @@ void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, in
 static bool examine_first_batch(const struct krc_partition_query *query,
                                 const struct krc_fetch_partition *p)
 {
-    struct krc_doubt *d = (struct krc_doubt *)query->examiner;
+    struct krc_end_doubt *d = (struct krc_end_doubt *)query->examiner;
     struct krc_bytes rest = p->records;
     struct krc_batch_view batch;
     if (!krc_split_off_batch(&rest, &batch))
@@ -179,7 +180,7 @@ static bool examine_first_batch(const struct krc_partition_query *query,
 }
 
 /* The requests are sent at round times, so that all partitions share them. */
-static enum doubt_state ask_for_stable(struct krc_ending *end, struct krc_doubt *d)
+static enum doubt_state ask_for_stable(struct krc_ending *end, struct krc_end_doubt *d)
 {
     int64_t now_ms = end->cluster->link.now_ms;
     d->query.type = KRC_QUERY_OFFSET;
@@ -195,7 +196,7 @@ static enum doubt_state ask_for_stable(struct krc_ending *end, struct krc_doubt 
     return DOUBT_STABLE;
 }
 
-static enum doubt_state settle_age(struct krc_ending *end, struct krc_doubt *d)
+static enum doubt_state settle_age(struct krc_ending *end, struct krc_end_doubt *d)
 {
     struct krc_partition_query *q = &d->query;
     bool has_failed = q->state == KRC_QUERY_DONE && q->rc < 0;
@@ -215,7 +216,7 @@ static enum doubt_state settle_age(struct krc_ending *end, struct krc_doubt *d)
     return is_young ? DOUBT_SETTLED : ask_for_stable(end, d);
 }
 
-static enum doubt_state settle_stable(struct krc_ending *end, struct krc_doubt *d)
+static enum doubt_state settle_stable(struct krc_ending *end, struct krc_end_doubt *d)
 {
     const struct krc_partition_query *q = &d->query;
     if (q->state != KRC_QUERY_DONE)
@@ -225,7 +226,7 @@ static enum doubt_state settle_stable(struct krc_ending *end, struct krc_doubt *
     return q->rc < 0 || d->sent_ms >= d->confirmed_ms ? DOUBT_WARNED : ask_for_stable(end, d);
 }
 
-static enum doubt_state settle_doubt(struct krc_ending *end, struct krc_doubt *d)
+static enum doubt_state settle_doubt(struct krc_ending *end, struct krc_end_doubt *d)
 {
     const struct krc_topic *topic = d->query.topic;
     if (d->query.partition >= 0)
@@ -249,7 +250,7 @@ bool krc_judge_end(struct krc_ending *end)
     end->waited_ms += krc_least(now_ms - end->called_ms, CONFIRM_MS);
     end->called_ms = now_ms;
     bool is_late = end->waited_ms > end->config->api_timeout_ms + CONFIRM_MS;
-    for (struct krc_doubt *d = end->doubts; d != NULL && end->unsettled > 0; d = d->next) {
+    for (struct krc_end_doubt *d = end->doubts; d != NULL && end->unsettled > 0; d = d->next) {
         if (is_doubt_settled(d))
             continue;
         enum doubt_state next = settle_doubt(end, d);
@@ -271,7 +272,7 @@ bool krc_judge_end(struct krc_ending *end)
 
 void krc_ending_free(struct krc_ending *end)
 {
-    for (struct krc_doubt *d; (d = end->doubts) != NULL; free(d)) {
+    for (struct krc_end_doubt *d; (d = end->doubts) != NULL; free(d)) {
         end->doubts = d->next;
         krc_query_drop(&d->query);
     }

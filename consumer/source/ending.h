@@ -20,7 +20,7 @@ struct krc_ending {
     void (*warn)(void *arg, const struct krc_event *warning);
     void *arg;
 
-    struct krc_doubt *doubts; /* also the settled doubts, so that each warning is given once */
+    struct krc_end_doubt *doubts; /* also the settled doubts, so that each warning is given once */
     struct krc_index by_key;
     size_t unsettled;
     int64_t called_ms, waited_ms; /* the time that the owner spends on records is not waited */
