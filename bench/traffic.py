@@ -10,8 +10,8 @@ from pathlib import Path
 from statistics import mean, median
 
 from confluent_kafka import Producer
-from kafka import Broker, Helper
-from loaded import LOAD_SECONDS
+from kafka import Helper
+from loaded import LOAD_SECONDS, Broker
 from measure import BUILD, table
 from processes import start, wait_until
 from readers import in_turns
