@@ -233,7 +233,8 @@ static enum doubt_state settle_doubt(struct krc_ending *end, struct krc_end_doub
         return krc_topic_is_gone(topic) ? DOUBT_SETTLED
                : d->state == DOUBT_AGE  ? settle_age(end, d)
                                         : settle_stable(end, d);
-    if (krc_topic_is_pending(topic))
+    /* A list of all topics does not tell a denied topic from a deleted one; a request by name does. */
+    if (krc_topic_is_pending(topic) || (d->state == DOUBT_FORMER_TOPIC && topic->is_omitted))
         return d->state;
     bool is_left_out =
         !topic->is_known && (d->state == DOUBT_NAMED_TOPIC || krc_topic_is_refused(topic));
