@@ -109,6 +109,13 @@ static void ask_again_later(struct krc_assigned_partition *assigned)
                                                        krc_config_backoff_max_ms(handle->config));
 }
 
+/* After a new leader or a new topic id, the old fetches may describe a log that no longer exists. */
+static bool is_position_in_doubt(const struct krc_assigned_partition *assigned)
+{
+    enum krc_offset_state state = assigned->tracker.offsets.state;
+    return state == KRC_VALIDATING || state == KRC_MEASURING || state == KRC_LOCATING;
+}
+
 /* Also records the partition's end, if this is the first time that it is known. */
 static bool is_behind(struct krc_assigned_partition *assigned)
 {
@@ -120,6 +127,8 @@ static bool is_behind(struct krc_assigned_partition *assigned)
         take_end(assigned);
     if (reading->end_query == NULL && reading->first_end < 0)
         reading->first_end = fetched.end;
+    if (is_position_in_doubt(assigned))
+        return !assigned->paused;
     /* A position beyond the high watermark may still be reset, and the log may have been truncated. */
     int64_t position = krc_next_to_deliver(assigned);
     bool has_passed = reading->first_end >= 0 && reading->first_end <= position &&
@@ -226,6 +235,10 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
     struct krc_catching_up *c = &handle->reader.catching_up;
     /* One partition that is behind settles the question, unless responses may have brought new ends. */
     int64_t loop_ms = handle->client != NULL ? handle->client->cluster.link.now_ms : 0;
+    /* Requests make no progress while the application handles records, so that time does not count. */
+    if (c->has_delivered && c->deadline_ms != 0)
+        c->deadline_ms += loop_ms - c->examined_ms;
+    c->has_delivered = next != NULL;
     if (next != NULL && loop_ms == c->examined_ms && is_behind(next->assigned))
         return false;
     c->examined_ms = loop_ms;

@@ -39,6 +39,7 @@ struct krc_partition_reading {
 struct krc_catching_up {
     bool is_running;
     bool has_doubts;    /* all partitions have caught up, and the end is being judged */
+    bool has_delivered; /* the last examination was followed by a batch for the application */
     bool has_succeeded; /* an earlier catching up has ended with 0 */
     struct krc_partition_query *queries;
     size_t query_count;

@@ -331,6 +331,31 @@ START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
 }
 END_TEST
 
+START_TEST(the_time_that_a_program_needs_for_records_is_no_wait)
+{
+    begin_at(5);
+    RETURNS(has_caught_up_after(1000, 0), false, "");
+    RETURNS(has_caught_up_after(60, 0), false, "");
+    for (int i = 0; i < 2; i++, *now_ms += 5000)
+        RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
+    RETURNS(has_caught_up_after(0, 0), false, "");
+    RETURNS(has_caught_up_after(39, 0), false, "");
+    RETURNS(has_caught_up_after(1, 0), true, "note; drop 0");
+}
+END_TEST
+
+START_TEST(a_position_that_is_being_checked_has_not_caught_up)
+{
+    const enum krc_offset_state states[] = {KRC_VALIDATING, KRC_MEASURING, KRC_LOCATING};
+    begin_at(5);
+    answer(KRC_OK, 3);
+    parts[0].tracker.offsets.state = states[_i];
+    RETURNS(has_caught_up_at(5), false, "");
+    parts[0].paused = true;
+    RETURNS(has_caught_up_at(5), true, "drop 0");
+}
+END_TEST
+
 START_TEST(each_response_extends_the_wait_for_records)
 {
     enum { KNOWN, PAUSED, ENDED, WITHOUT_QUERY };
@@ -394,6 +419,8 @@ int main(void)
     tcase_add_test(tc, an_end_of_0_is_known);
     tcase_add_test(tc, a_failed_query_gets_a_warning);
     tcase_add_test(tc, other_responses_do_not_extend_the_wait_for_an_end);
+    tcase_add_test(tc, the_time_that_a_program_needs_for_records_is_no_wait);
+    tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);
     tcase_add_loop_test(tc, each_response_extends_the_wait_for_records, 0, 4);
     tcase_add_loop_test(tc, a_first_load_outlasts_silent_brokers, 0, 5);
     return end_tests("consumer/read/catch_up", tc);

@@ -88,6 +88,22 @@ START_TEST(a_later_catching_up_includes_new_partitions)
 }
 END_TEST
 
+START_TEST(a_later_catching_up_reports_a_new_log)
+{
+    enum { SHORTER, AS_LONG, TRUNCATED };
+    set("fetch.max.wait.ms", "30000");
+    set("auto.offset.reset", "earliest");
+    LOCKED((put_plain(&p[1], 3), put_plain(&p[1], 7)));
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 10);
+    if (_i == TRUNCATED)
+        LOCKED((world_truncate(&p[1], 3), world_lead(&p[1], 1)));
+    else
+        LOCKED((world_recreate(&world.topics[0]), put_plain(&p[1], _i == AS_LONG ? 10 : 3)));
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_LOST);
+}
+END_TEST
+
 START_TEST(a_later_catching_up_gives_up_on_silent_brokers)
 {
     enum { MUTE, WITHOUT_LOOKUPS, REFUSING };
@@ -456,6 +472,7 @@ int main(void)
     tcase_add_test(tc, a_first_catching_up_asks_for_no_ends);
     tcase_add_loop_test(tc, other_calls_end_a_catching_up, 0, 2);
     tcase_add_test(tc, a_later_catching_up_includes_new_partitions);
+    tcase_add_loop_test(tc, a_later_catching_up_reports_a_new_log, 0, 3);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
     tcase_add_loop_test(tc, paused_and_failed_partitions_do_not_count, 0, 3);
