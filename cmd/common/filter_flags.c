@@ -73,15 +73,19 @@ static bool encode_key(const char *type, const char *key, char escaped[25])
 
 static void explain_key(const char *type, const char *key)
 {
+    static const char advice[] = "--key compares the bytes before --decode; to select by the "
+                                 "decoded key, pipe krc read -J into jq 'select(.key == ...)'";
     char escaped[25];
     if (encode_key(type, key, escaped))
         cmd_say("warning: --key compares the bytes before --decode, so it does not find the number "
                 "%.*s; use -X record.filter=key=%s",
                 (int)strcspn(key, "&"), key, escaped);
-    else if (key[0] != '%' || strncmp(key, "%22", 3) == 0) /* not given as bytes */
-        CMD_FIND(WARNING, KRC_NOWHERE,
-                 "--key compares the bytes before --decode; to select by the "
-                 "decoded key, pipe krc read -J into jq 'select(.key == ...)'");
+    else if (key[0] == '%' && strncmp(key, "%22", 3) != 0) /* it is given as bytes */
+        return;
+    else if (strcmp(type, "uuid") == 0) /* it may be stored as text, and then it is found */
+        CMD_FIND(NOTE, KRC_NOWHERE, "%s", advice);
+    else
+        CMD_FIND(WARNING, KRC_NOWHERE, "%s", advice);
 }
 
 static void explain_order(const struct cmd_offset_spec *from, bool has_key)
@@ -159,6 +163,9 @@ void cmd_explain_no_match(const krc_config *config, const struct cmd_account *ac
         snprintf(term, sizeof term, "%.*s", (int)len, at);
         cure = cure_for_term(term);
     }
-    if (cure != NULL)
+    /* Sound keys and texts contain the other signs, and may just not have occurred in this run. */
+    if (cure != NULL && strstr(krc_config_get(config, "record.filter"), ".*") != NULL)
         CMD_FIND(WARNING, KRC_NOWHERE, "no record matched: %s", cure);
+    else if (cure != NULL)
+        CMD_FIND(NOTE, KRC_NOWHERE, "no record matched: %s", cure);
 }

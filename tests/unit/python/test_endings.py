@@ -132,6 +132,19 @@ def test_a_pattern_that_grep_takes_for_text(tmp_path):
     assert command(*read, "order-2").stderr == ""
 
 
+@pytest.mark.parametrize("term", ["--key=auth0|42", "--grep=[OK]", "--header=ce:type"])
+def test_a_sound_filter_may_match_nothing(tmp_path, term):
+    read = "read", "-d", write_log(tmp_path, [Record(b"order-15")]), term
+    assert "no record matched" in command(*read).stderr and command(*read, "-q").stderr == ""
+
+
+def test_a_key_that_is_a_uuid_as_text_is_found(tmp_path):
+    key = "06dbf0fd-7fd5-4be4-b984-78a991b525e1"
+    folder = write_log(tmp_path, [Record(b"found", key=key.encode())])
+    done = command("read", "-qd", folder, "--decode", "key=uuid", "--key", key)
+    assert (done.stdout, done.stderr) == ("found\n", "")
+
+
 def test_an_output_beyond_its_end(tmp_path):
     folder = write_log(tmp_path / "logs", [Record(b"v")] * 9, per_batch=3)
     for form in "jsonl", "segment":
