@@ -195,7 +195,7 @@ enum {
 /*
  * As `until`, stops at the end offset that is visible when reading starts.  Before reading ends, a
  * note of the kind KRC_KIND_END_INCOMPLETE warns of each topic that is missing or denied, and of each
- * partition that stops at a transaction that has been open for over 16 minutes.
+ * partition that stops at an open transaction whose first record is over 16 minutes old.
  */
 #define KRC_PRESENT_END KRC_LATEST
 

@@ -30,8 +30,9 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     offsets are lost or skipped, reading fails; with `allow_loss`, that is only logged, and is in
     Range.accounts and in `findings`.  A window of time waits up to a minute for open transactions.
     If it may still lack records, that is logged, and is the finding "window-unproven".  In a
-    cluster, an `until` in the future waits for that time.  If reading stops at a transaction that
-    has been open for over 16 minutes, that is logged, and is the finding "left-out".
+    cluster, an `until` in the future waits for that time.  If reading stops at an open
+    transaction whose first record is over 16 minutes old, that is logged, and is the finding
+    "left-out".
     """
     names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
     if not names:
