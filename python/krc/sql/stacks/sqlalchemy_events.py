@@ -20,9 +20,14 @@ WRITE = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
-UNDONE_COMMIT = (
-    "a Session's rollback has also undone what a helper had committed in a scope of its own, "
-    "because both share krc's transaction: commit or roll back before you call that helper"
+KEPT_BY_HELPER = (
+    "a Session's rollback has not undone its earlier changes, because a helper had committed them "
+    "in a scope of its own, which shares that Session: commit or roll back before you call that "
+    "helper"
+)
+EXPUNGED = (
+    "the handler has expunged an object whose changes krc had already flushed for a helper's "
+    f"scope: expunge it before you call that helper, or roll back; nothing is committed, and {SAFE}"
 )
 PROBABLY_ON_PURPOSE = (
     "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
@@ -126,12 +131,9 @@ class Savepoint:
 
     name: str
     writes: int
-    own_writes: int
     sessions: int
     complaint: str
-    holds_commit: bool = False  # of an inner scope
-    has_early_writes: bool = False  # krc has flushed them for the sake of an inner scope
-    is_pinned: bool = False  # its own writes are among those that an inner scope has committed
+    is_overtaken: bool = False  # an inner scope has committed the writes that it protected
 
 
 class Observer:
@@ -141,7 +143,6 @@ class Observer:
         self._connection = connection
         self.has_disconnected = False
         self.writes = 0  # the statements that have written, and are not rolled back
-        self.own_writes = 0  # the same, without those that were made for an outer scope
         self._session_count = 0
         self._sessions: weakref.WeakKeyDictionary[Any, Watch] = weakref.WeakKeyDictionary()
         self._shared: dict[Any, Callable[[], bool]] = {}
@@ -160,9 +161,9 @@ class Observer:
 
     def before_handler(self) -> None:
         self.errors: list[BaseException] = []
-        self._complaint = ""
+        self.complaint = ""
         self._savepoints: list[Savepoint] = []
-        self._undone_commits: list[Savepoint] = []
+        self._has_missed_rollback = False
         self._kept_alive: set[object] = set()  # the collector must not take changes away
         for session in [it for it in self._sessions if not it.in_transaction()]:
             self._unwatch(session)
@@ -183,7 +184,6 @@ class Observer:
     ) -> None:
         if is_write(text, context):
             self.writes, self.has_written = self.writes + 1, True
-            self.own_writes += 1
         elif found := SAVEPOINT.match(text):
             self._note_savepoint(found[1].upper(), found[2])
         if sys.exc_info()[1] is not None:  # such as for a dead letter, before a `finally` closes
@@ -192,55 +192,39 @@ class Observer:
     def _note_savepoint(self, verb: str, name: str) -> None:
         savepoints = self._savepoints
         if verb == "SAVEPOINT":
-            counts = self.writes, self.own_writes, self._session_count
-            savepoints.append(Savepoint(name, *counts, self._complaint))
+            savepoints.append(Savepoint(name, self.writes, self._session_count, self.complaint))
         elif places := [i for i, it in enumerate(savepoints) if it.name == name]:
-            savepoint = savepoints[places[-1]]
-            if verb == "RELEASE" and any(it.is_pinned for it in savepoints[places[-1] :]):
-                self.pin(places[-1])
-            del savepoints[places[-1] :]
+            ended, savepoints[places[-1] :] = savepoints[places[-1] :], []
+            is_overtaken = any(it.is_overtaken for it in ended)
             if verb != "RELEASE":
-                self._return_to(savepoint)
+                self._has_missed_rollback |= is_overtaken
+                self._return_to(ended[0])
+            elif savepoints:
+                savepoints[-1].is_overtaken |= is_overtaken
 
     def _return_to(self, savepoint: Savepoint) -> None:
-        self.writes, self.own_writes = savepoint.writes, savepoint.own_writes
-        self._complaint = savepoint.complaint
+        self.writes, self.complaint = savepoint.writes, savepoint.complaint
         self._discard_changes(lambda watch: watch.number > savepoint.sessions)
-        if savepoint.holds_commit:
-            self._undone_commits.append(savepoint)
 
     # ---- The savepoints of inner scopes
 
     def count_savepoints(self) -> int:
         return len(self._savepoints)
 
-    def writes_at_savepoint(self, index: int) -> int:
-        return self._savepoints[index].writes if index < len(self._savepoints) else self.writes
+    def before_inner_commit(self, depth: int) -> None:
+        """`depth` is the number of savepoints outside the scope that commits."""
+        counts = [*(it.writes for it in self._savepoints), self.writes]
+        for i, it in enumerate(self._savepoints):
+            it.is_overtaken = i < depth and (it.is_overtaken or it.writes < counts[i + 1])
 
-    def note_early_writes(self) -> None:
-        for savepoint in self._savepoints:
-            savepoint.has_early_writes = True
-
-    def pin(self, depth: int) -> None:
-        """Pins the innermost of the first `depth` savepoints."""
-        for savepoint in self._savepoints[:depth][-1:]:
-            savepoint.is_pinned = True
-
-    def unpin_from(self, depth: int) -> None:
-        for savepoint in self._savepoints[depth:]:
-            savepoint.is_pinned = False
-
-    def keep_writes(self, since: int) -> None:
-        """Moves the open savepoints past the writes that an inner scope has committed.  A savepoint
-        stays if it protects earlier writes, or is pinned; so do those outside it."""
-        names: list[str] = []
-        for it in self._savepoints:
-            it.holds_commit = True
-            names = [*names, it.name] if it.writes == since and not it.is_pinned else []
-        if names:
-            self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {names[0]}")
-            for name in names:
-                self._connection.exec_driver_sql(f"SAVEPOINT {name}")
+    def keep_writes(self) -> None:
+        """Moves the open savepoints past everything that has been written."""
+        moved = self._savepoints.copy()
+        for it in moved[:1]:
+            self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {it.name}")
+        for it in moved:
+            self._connection.exec_driver_sql(f"SAVEPOINT {it.name}")
+            self._savepoints[-1].is_overtaken = it.is_overtaken
 
     def has_writes_in_savepoints(self) -> bool:
         return any(it.writes < self.writes for it in self._savepoints)
@@ -299,22 +283,22 @@ class Observer:
         if watch is None or watch.is_closed_by_exception or watch.has_new_exception():
             return
         if self.writes < writes:
-            self._complaint = "closed a Session, which has rolled back its uncommitted changes"
+            self.complaint = "closed a Session, which has rolled back its uncommitted changes"
         elif loses_changes and watch.begun_under is None and (line := line_that_may_skip_commit()):
             self.warnings.give(PROBABLY_ON_PURPOSE, line)
         elif loses_changes:
-            self._complaint = "closed a Session with unflushed changes"
+            self.complaint = "closed a Session with unflushed changes"
 
     def refuse_lost_changes(self) -> None:
         if any(watch.would_lose_changes(it) for it, watch in list(self._sessions.items())):
-            self._complaint = "left a Session with unflushed changes"
-        if self._complaint:
+            self.complaint = "left a Session with unflushed changes"
+        if self.complaint == EXPUNGED:
+            raise errors.StateError(EXPUNGED)
+        if self.complaint:
             raise errors.StateError(
-                f"the handler has {self._complaint}: call that Session's commit() first, which "
+                f"the handler has {self.complaint}: call that Session's commit() first, which "
                 "does not end krc's transaction, or expunge_all() to drop unflushed changes on "
                 f"purpose; nothing is committed, and {SAFE}"
             )
-        if any(it.has_early_writes for it in self._undone_commits):
-            raise errors.StateError(f"{UNDONE_COMMIT}; nothing is committed, and {SAFE}")
-        if self._undone_commits:  # a released behaviour, if the caller itself has flushed
-            self.warnings.give(UNDONE_COMMIT)
+        if self._has_missed_rollback:
+            self.warnings.give(KEPT_BY_HELPER)

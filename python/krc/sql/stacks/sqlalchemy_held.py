@@ -1,20 +1,15 @@
-"""Keeps a caller's new objects out of the Session while an inner scope uses it.
+"""Writes a caller's unflushed changes before an inner scope sets its savepoint.
 
-A new object may be incomplete until the helper returns, and the caller may still roll it back.  So
-it stays out of the helper's flushes, unless the helper reads its table or refers to it, or the
-program asks for a value that only its INSERT provides.
+Two things are held back from that flush: the values that the helper has already assigned, which its
+rollback must undo, and new objects that the database refuses until the caller completes them.
 """
 
-import functools
+import contextlib
 import importlib
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterator
 from typing import Any
 
-from .sqlalchemy_events import Observer, listen, unflushed_objects
-
-HELD_MAX = 16  # each scope takes them out and puts them back, so older objects are flushed instead
-FLUSH = "krc.sql flush"  # in the `info` of an object's state
+Values = dict[str, object]
 
 
 def orm() -> Any:
@@ -25,154 +20,151 @@ def state_of(instance: object) -> Any:
     return orm().attributes.instance_state(instance)
 
 
+def release(savepoint: Any) -> None:
+    """Unlike commit(), this neither flushes nor calls the program's listeners for commits."""
+    for _, on_connection, *_ in set(savepoint._connections.values()):
+        on_connection.commit()
+    savepoint._remove_snapshot()
+    savepoint.close()
+
+
+def differing(values: Values, earlier: Values) -> Values:
+    return {k: v for k, v in values.items() if k not in earlier or earlier[k] is not v}
+
+
+# ---- What a helper has assigned before it first uses the Session
+
+
+def assigned_values(session: Any) -> dict[Any, Values]:
+    """Returns the unflushed values of columns, other than keys, by the state of their object."""
+    return {
+        state: {
+            name: state.dict[name]
+            for name in state.committed_state.keys() & state.dict.keys()
+            if name in state.mapper.columns and not state.mapper.columns[name].primary_key
+        }
+        for state in map(state_of, (*session.new, *session.dirty))
+    }
+
+
+@contextlib.contextmanager
+def only_values(session: Any, earlier: dict[Any, Values]) -> Iterator[None]:
+    """Hides the later assignments.  It bypasses setattr(), or validators would run twice."""
+    later = [
+        (state.object, name, value)
+        for state, values in assigned_values(session).items()
+        if state in earlier or state.persistent
+        for name, value in differing(values, earlier.get(state, {})).items()
+    ]
+    for instance, name, _ in later:
+        if name in (values := earlier.get(state := state_of(instance), {})):
+            vars(instance)[name] = values[name]
+        elif state.pending:
+            del vars(instance)[name]
+        else:
+            session.expire(instance, [name])
+    yield
+    for instance, name, value in later:
+        vars(instance)[name] = value
+        orm().attributes.flag_modified(instance, name)
+
+
+# ---- New objects that are not complete yet
+
+
+def lacks_a_value(instance: object) -> bool:
+    return any(
+        not getattr(column, "nullable", True)
+        and not column.primary_key
+        and column.default is None
+        and column.server_default is None
+        and vars(instance).get(name) is None
+        for name, column in state_of(instance).mapper.columns.items()
+    )
+
+
 def has_relatives(instance: object) -> bool:
-    """After a rollback, SQLAlchemy would not insert the links of such an object again."""
     return any(vars(instance).get(it.key) for it in state_of(instance).mapper.relationships)
 
 
-def tables_of(instances: Iterable[object]) -> set[Any]:
-    return {table for it in instances for table in state_of(it).mapper.tables}
+def maybe_incomplete(session: Any) -> list[object]:
+    """Leaves out the objects that have links, which expunge() would damage."""
+    found = [it for it in session.new if lacks_a_value(it) and not has_relatives(it)]
+    linked = {
+        id(relative[0])
+        for it in map(state_of, (*session.new, *session.dirty) if found else ())
+        for relative in it.mapper.cascade_iterator("save-update", it, lambda x: x.persistent)
+    }
+    return [it for it in found if id(it) not in linked]
 
 
-def referred_to_by(tables: Iterable[Any]) -> set[Any]:
-    return {key.column.table for table in tables for key in table.foreign_keys}
-
-
-def on_unset(name: str, instance: object, value: object, _values: object) -> object:
-    if flush := state_of(instance).info.pop(FLUSH, None):
-        flush()
-        return getattr(instance, name)
-    return value
-
-
-@functools.cache
-def watch_generated_values(mapper: Any) -> None:
-    for name, column in mapper.columns.items():
-        if any(getattr(column, it, None) for it in ("primary_key", "default", "server_default")):
-            listener = functools.partial(on_unset, name)
-            listen(getattr(mapper.class_, name), "init_scalar", listener, retval=True)
-
-
-@dataclass
 class Held:
-    instance: object
-    depth: int  # the number of savepoints that were open when it was taken out
-    values: dict[str, object] | None = None  # before it was flushed in that scope
+    def __init__(self, instance: object, depth: int) -> None:
+        self.instance, self._values = instance, dict(vars(instance))
+        self.depth = depth  # the number of savepoints that were open when it was taken out
 
     def is_out(self) -> bool:
         return bool(state_of(self.instance).transient)
 
-    def forget_flush(self) -> None:
+    def has_changed(self) -> bool:
+        return bool(differing(vars(self.instance), self._values))
+
+    def restore(self) -> None:
         """A rollback leaves the generated key, and the helper's changes, in the object."""
-        if self.values is not None and self.is_out():
-            orm().make_transient(self.instance)
-            vars(self.instance).clear()
-            vars(self.instance).update(self.values)
-            self.values = None
+        orm().make_transient(self.instance)
+        vars(self.instance).clear()
+        vars(self.instance).update(self._values)
 
 
 class HeldObjects:
-    def __init__(self, session: Any, observer: Observer) -> None:
-        self._session, self._observer = session, observer
-        self._flush, self._autoflushes = session.flush, session.autoflush
+    def __init__(self, session: Any) -> None:
+        self._session = session
         self._held: list[Held] = []
-        self._is_flushing = False
 
-    def take_out(self, depth: int) -> None:
+    def flush_the_rest(self, depth: int) -> None:
+        """Only the database knows whether a missing value matters: a trigger may provide it."""
         session = self._session
-        states = [state_of(it) for it in (*session.new, *session.dirty)]
-        linked = {
-            id(found[0])
-            for it in states
-            for found in it.mapper.cascade_iterator("save-update", it, lambda x: x.persistent)
-        }
-        loose = [it for it in session.new if id(it) not in linked and not has_relatives(it)]
-        for instance in loose[-HELD_MAX:]:
-            session.expunge(instance)
-            self._held.append(Held(instance, depth))
-            state = state_of(instance)
-            state.info[FLUSH] = functools.partial(self._provide_values, instance)
-            watch_generated_values(state.mapper)
-
-    def put_back(self, depth: int) -> None:
-        returning = [it for it in self._held if it.depth >= depth]
-        self._observer.own_writes += not all(map(Held.is_out, returning))  # of the caller now
-        self._add(returning)
-        self.drop_all(depth)
-
-    def drop_all(self, depth: int = 0) -> None:
-        self._held = [it for it in self._held if it.depth < depth]
-
-    def forget_flushes(self) -> None:
-        for held in self._held:
-            held.forget_flush()
-
-    def drop_flushed(self, depth: int = 0) -> set[int]:
-        """Forgets the objects that a flush has written, and returns their depths."""
-        depths = {it.depth for it in self._held if not it.is_out()}
-        self._held = [it for it in self._held if it.depth < depth or it.is_out()]
-        return depths
-
-    def _add(self, some: Iterable[Held]) -> None:
-        for held in filter(Held.is_out, some):
-            held.forget_flush()
-            self._session.add(held.instance)
+        doubtful = [Held(it, depth) for it in maybe_incomplete(session)]
+        for held in doubtful:
+            session.expunge(held.instance)
+        session.flush()
+        if not doubtful:
+            return
+        trial = session.begin_nested()
+        session.add_all(it.instance for it in doubtful)
+        try:
+            session.flush()
+        except importlib.import_module("sqlalchemy.exc").IntegrityError:
+            trial.rollback()
+            for held in doubtful:
+                held.restore()
+            self._held += doubtful
+        except Exception:
+            with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
+                trial.rollback()
+            session.add_all(it.instance for it in doubtful)  # no helper may swallow their error
+            raise
+        else:
+            release(trial)
 
     def _out(self) -> list[Held]:
         return [it for it in self._held if it.is_out()]
 
-    def _in_tables(self, tables: set[Any]) -> list[Held]:
-        return [it for it in self._out() if tables & tables_of([it.instance])]
+    def before_flush(self) -> None:
+        """A helper may have completed them."""
+        if any(it.has_changed() for it in self._out()):
+            self._session.add_all(it.instance for it in self._out())
 
-    # ---- When the objects are needed
+    def after_commit(self) -> None:
+        self._held = self._out()
 
-    def flush(self, *arguments: object, **named: object) -> None:
-        """Replaces the Session's flush()."""
-        session = self._session
-        self._add([it for it in self._out() if has_relatives(it.instance)])
-        while self._out() and (
-            parents := self._in_tables(referred_to_by(tables_of((*session.new, *session.dirty))))
-        ):
-            self._add(parents)
-        for held in self._held:
-            if held.values is None and (state := state_of(held.instance)).pending:
-                links = state.mapper.relationships
-                held.values = {k: v for k, v in vars(held.instance).items() if k not in links}
-        held_ids = {id(it.instance) for it in self._held}
-        is_for_caller = held_ids and unflushed_objects(session).keys() <= held_ids
-        own_writes = self._observer.own_writes
-        was_flushing, self._is_flushing = self._is_flushing, True
-        try:
-            self._flush(*arguments, **named)
-        finally:
-            self._is_flushing = was_flushing
-        if is_for_caller:
-            self._observer.own_writes = own_writes
+    def after_rollback(self) -> None:
+        for held in self._out():
+            held.restore()
 
-    def flush_early(self) -> None:
-        """A flush that the program has not asked for."""
-        writes = self._observer.writes
-        self.flush()
-        if self._observer.writes > writes:
-            self._observer.note_early_writes()
+    def put_back(self, depth: int) -> None:
+        self._session.add_all(it.instance for it in self._out() if it.depth >= depth)
+        self._held = [it for it in self._held if it.depth < depth]
 
-    def before_statement(self, execution: Any) -> None:
-        if self._is_flushing or not (out := self._out()) or execution.is_column_load:
-            return
-        tables = tables_of(it.instance for it in out)
-        if execution.is_select:
-            dialect = self._session.bind.dialect
-            text = str(execution.statement.compile(dialect=dialect)).lower()
-            tables = {it for it in tables if it.name.lower() in text}
-        elif (written := getattr(execution.statement, "table", None)) is not None:
-            is_plain = execution.is_insert and execution.statement.select is None
-            tables &= {written, *referred_to_by([written])} if is_plain else tables
-        self._add(needed := self._in_tables(tables))
-        if needed and self._autoflushes:  # merge() turns autoflush off for its query
-            self._session.flush()
-
-    def _provide_values(self, instance: object) -> None:
-        if not self._is_flushing:
-            self._add([it for it in self._held if it.instance is instance])
-            if instance in self._session:
-                self.flush_early()
+    def drop_all(self) -> None:
+        self._held = []

@@ -65,7 +65,7 @@ class Session(Connection):
 
     def after_handler(self) -> None:
         if self._scopes:
-            self._scopes.hand_over()
+            self._scopes.after_handler()
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
