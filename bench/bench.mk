@@ -76,7 +76,7 @@ $B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
 	+@$(MAKE) -s wheel >&2
 	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
 
-.PHONY: $(addprefix bench-,prepare headlines production distance first latency)
+.PHONY: $(addprefix bench-,prepare headlines production distance first latency regressions)
 bench-prepare bench-production: $(READERS_NEED) $(LOGS_MADE)
 bench-prepare: $B/krc_reader-core $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
 	+@$(MAKE) -s static BUILD=build/static >&2
@@ -108,6 +108,10 @@ bench-first: $(READERS_NEED) ## round trips until the first record, and of some 
 	@$(BENCH_PYTHON) bench/peers.py first
 bench-latency: $(READERS_NEED) $(PEERS)/Committer.class ## the time from a commit to the reader
 	@$(BENCH_PYTHON) bench/peers.py latency $(BENCH_OUT)
+
+bench-regressions: $(BENCH_NEEDS) $(BEFORE_READER) ## the change of 20 jobs' times since the build in BENCH_BEFORE=DIR
+	$(if $(BENCH_BEFORE),,$(error name the build folder of another commit with BENCH_BEFORE=DIR))
+	@$(BENCH_PYTHON) bench/regressions.py
 
 .PHONY: bench-sql
 bench-sql: $B/measure $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes $(DRIVERS)/installed \
