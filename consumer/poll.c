@@ -209,6 +209,12 @@ bool krc_has_read_all(const krc *handle)
     return krc_is_stopped(handle) || (have_all_ended(handle) && handle->ending.unsettled == 0);
 }
 
+bool krc_is_ending(const krc *handle)
+{
+    KRC_HOLD(handle);
+    return krc_is_judging_end(handle);
+}
+
 bool krc_ended(const krc *handle)
 {
     KRC_HOLD(handle);

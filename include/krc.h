@@ -316,8 +316,9 @@ KRC_API bool krc_header_next(struct krc_bytes *rest, struct krc_header *header);
 KRC_API void krc_stop(krc *krc);
 
 /*
- * Closes the consumer, and releases all its batches.  It commits nothing new.  With
- * "commit.to.group", it may wait a few seconds to copy an attached database's offsets to the group.
+ * Closes the consumer, and releases all its batches.  It commits nothing new.  It may wait a few
+ * seconds to copy an attached database's offsets to the group ("commit.to.group"), or to renew the
+ * idle offsets of a group that it commits to without joining it.
  * It does not call the callback of a krc_commit_async in progress.  With "enable.auto.commit", a
  * note warns if finished work remains uncommitted.
  */
@@ -403,6 +404,13 @@ KRC_API const krc_error *krc_last_error(const krc *krc);
  * commit.
  */
 KRC_API bool krc_ended(const krc *krc);
+
+/*
+ * Returns whether all records are delivered, but krc still checks what the run has left out.  That
+ * lasts two seconds at most, and a poll with a timeout above 0 waits for it.  A program that keeps its
+ * own deadline should also continue to poll, or it misses the warnings.
+ */
+KRC_API bool krc_is_ending(const krc *krc);
 
 /* Gets the next record of a batch.  Returns 1, or 0 if there are no more records or `batch` is
  * NULL.  It cannot fail, because krc_poll has checked the whole batch. */

@@ -43,6 +43,7 @@ if TYPE_CHECKING:
 Finished = Batch | Record | Mapping[tuple[str, int], int]
 
 LONGEST_WAIT = 0.5  # seconds until a waiting poll notices that the consumer was closed
+ENDING_STEP = 0.05  # seconds by which a timeout grows while libkrc checks the end
 
 
 def deadline_of(timeout: float | None) -> float:
@@ -337,6 +338,11 @@ class Consumer(Handle):
         has_more = reader._has_events or (reader._fetched() and not reader._returned_by)
         return not self._handle or reader._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
+    @exclusive
+    def _is_ending(self) -> bool:
+        """A timeout waits for the warnings about the end, because many loops stop at the first None."""
+        return bool(self._handle and lib.krc_is_ending(self._handle))
+
     def poll(self, timeout: float | None = math.inf) -> Batch | None:
         """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
 
@@ -357,7 +363,9 @@ class Consumer(Handle):
                         self.__warn_if_closed(self.__exited_by, threading.get_ident())
                     return batch
                 if (left := deadline - monotonic()) <= 0:
-                    return None
+                    if not (timeout and self._is_ending()):
+                        return None
+                    deadline = monotonic() + (left := ENDING_STEP)
                 if found is None or not longest:
                     with self._waiting(deadline) as (descriptor, seconds):
                         wait_until_readable(descriptor, seconds)
@@ -407,6 +415,8 @@ class Consumer(Handle):
                 async with _asyncio.holding(self._own_lock(), self.__reader._backlog):
                     found = self._step(object(), me := threading.get_ident())
                     if not isinstance(found, Event):
+                        if timeout and monotonic() >= deadline and self._is_ending():
+                            deadline = monotonic() + ENDING_STEP
                         if found is not None or self.ended or monotonic() >= deadline:
                             if self.__exited_by is not None:
                                 self.__warn_if_closed(self.__exited_by, asyncio.current_task())

@@ -224,6 +224,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_resume": (c_int, *PARTITION),
     "krc_descriptor": (c_int, P, POINTER(c_int)),
     "krc_ended": (c_bool, P),
+    "krc_is_ending": (c_bool, P),
     "krc_last_error": (ERROR, P),
     "krc_batch_info": (None, P, POINTER(BatchInfo)),
     "krc_retry": (None, P),

@@ -1,5 +1,6 @@
 """A run that ends warns of what it has left out, and -q hides only what leaves the result whole."""
 
+import asyncio
 import functools
 import json
 import logging
@@ -46,6 +47,16 @@ def test_an_old_transaction_gets_one_warning(brokers, tmp_path):
     for job in ("replay", "--to", tmp_path / "out"), ("read", "-e", "--tail", 3):
         (line,) = command(*job, *source, "--strict", "--timeout-ms", 700).stderr.splitlines()
         assert STUCK in line
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_a_short_timeout_waits_for_the_warning(brokers, caplog, is_async):
+    block(brokers)
+    with krc.Consumer({"bootstrap.servers": brokers.address}) as consumer:
+        consumer.subscribe("t", start=krc.EARLIEST, until=krc.PRESENT_END)
+        assert len(consumer.poll()) == 10
+        assert (asyncio.run(consumer.poll_async(0.7)) if is_async else consumer.poll(0.7)) is None
+        assert consumer.ended and STUCK in caplog.text
 
 
 def test_its_warning_names_the_offsets_that_wait(brokers):
