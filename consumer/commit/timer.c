@@ -7,7 +7,7 @@
 
 #include "consumer/commit/private.h"
 
-enum { WATCH_MS = 1000, VAIN_COMMITS_MS = 5000 };
+enum { WATCH_MS = 1000 };
 
 static bool has_unfinished(const krc *handle, bool only_released)
 {
@@ -138,8 +138,9 @@ static bool watch_vain_commits(krc *handle, int64_t now_ms)
     const struct krc_commit_timer *timer = &handle->commits.timer;
     if (timer->vain_commit_ms == 0 || timer->finishing == KRC_FINISHING_KNOWN)
         return false;
-    int64_t patience_ms = krc_sooner(VAIN_COMMITS_MS, handle->config->max_poll_interval_ms);
-    if (now_ms - timer->vain_commit_ms >= patience_ms && has_unfinished(handle, true))
+    /* A program may buffer the records of released batches for a long time before it acknowledges. */
+    if (now_ms - timer->vain_commit_ms >= handle->config->max_poll_interval_ms &&
+        has_unfinished(handle, true))
         krc_note_unfinished(handle);
     return true;
 }
@@ -245,7 +246,8 @@ static void warn_of_dropped(krc *handle)
 static void close_timer(krc *handle)
 {
     warn_of_dropped(handle);
-    if (handle->config->auto_commit) /* even a run without new records counts as committing */
+    /* A run without new records counts as committing, but a program that has only looked does not. */
+    if (handle->config->auto_commit && handle->unfinished == 0)
         krc_renew_idle_offsets(handle);
 }
 

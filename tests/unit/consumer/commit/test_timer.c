@@ -191,6 +191,9 @@ START_TEST(closing_names_the_call_that_would_have_committed)
     handle.joining = KRC_NOT_JOINED;
     SAYS(closing_note(), "call krc_leave first");
     ck_assert(renewals == 3 && last_acknowledgements == 2);
+    handle.unfinished = 1;
+    closing_note();
+    ck_assert_int_eq(renewals, 3);
 }
 END_TEST
 
@@ -296,7 +299,7 @@ static void commit_in_vain(void)
 START_TEST(vain_commits_get_a_warning_after_a_while_if_a_batch_is_released)
 {
     commit_in_vain();
-    RETURNS(poll_after(3999), 1000, "");
+    RETURNS(poll_after(MAX_POLL_MS - 1001), 1000, "");
     krc_watch_asked_commit(&handle);
     delivery.holder = _i == 0 ? NULL : &holder;
     DOES(poll_after(_i == 2 ? 1001 : 1000), "");

@@ -144,6 +144,17 @@ START_TEST(other_runs_renew_nothing)
 }
 END_TEST
 
+/* A renewal could overwrite what the group's own job commits at the same moment. */
+START_TEST(a_look_at_the_next_record_commits_nothing)
+{
+    have_an_idle_partition();
+    subscribe(KRC_STORED, _i ? KRC_NO_END : KRC_PRESENT_END);
+    expect(1, 0);
+    close_consumer();
+    ck_assert_int_eq(serve_requests(KRC_API_OFFSET_COMMIT), 0);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/endings", set_up, tear_down);
@@ -153,5 +164,6 @@ int main(void)
     tcase_add_loop_test(tc, the_end_of_a_run_sends_idle_offsets_back_as_they_are_then, 0, 5);
     tcase_add_test(tc, a_failed_renewal_is_ignored);
     tcase_add_loop_test(tc, other_runs_renew_nothing, 0, 3);
+    tcase_add_loop_test(tc, a_look_at_the_next_record_commits_nothing, 0, 2);
     return end_tests("consumer/read/endings", tc);
 }
