@@ -235,9 +235,9 @@ struct krc_message {
  * krc_read returns KRC_E_INTERRUPTED.  It warns of what it leaves out, as for KRC_PRESENT_END.
  *
  * Reading does not end there, so nothing is committed: call krc_commit or krc_leave if you close
- * the consumer next.  The next KRC_CATCH_UP asks the brokers for the current ends.  If they do not
- * respond within "default.api.timeout.ms", it warns and returns 0, whereas a first catching up
- * keeps waiting.
+ * the consumer next.  After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current
+ * ends.  If they do not respond within "default.api.timeout.ms", it warns and returns 0, whereas a
+ * first catching up keeps waiting.
  */
 enum { KRC_CATCH_UP = -2 };
 

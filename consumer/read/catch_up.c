@@ -41,6 +41,14 @@ static bool knows_partitions(krc *handle)
            (handle->subscriptions == NULL || handle->assigner->is_complete(handle));
 }
 
+/* A topic that is recreated may have fewer partitions, which a warning has said. */
+static bool is_awaited(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_topic *topic = assigned->topic;
+    return !assigned->paused &&
+           (topic == NULL || !krc_partition_is_gone(topic, assigned->place.partition));
+}
+
 /* ---- Their ends ------------------------------------------------------------------------------ */
 
 static bool is_open_in_cluster(const struct krc_assigned_partition *assigned)
@@ -121,19 +129,19 @@ static bool is_behind(struct krc_assigned_partition *assigned)
 {
     struct krc_partition_reading *reading = &assigned->reading;
     if (!is_open_in_cluster(assigned))
-        return assigned->state != KRC_ASSIGNED_DONE && !assigned->paused;
+        return assigned->state != KRC_ASSIGNED_DONE && is_awaited(assigned);
     struct fetched_ends fetched = fetched_ends_of(assigned);
     if (reading->end_query != NULL && reading->end_query->state == KRC_QUERY_DONE)
         take_end(assigned);
     if (reading->end_query == NULL && reading->first_end < 0)
         reading->first_end = fetched.end;
     if (is_position_in_doubt(assigned))
-        return !assigned->paused;
+        return is_awaited(assigned);
     /* A position beyond the high watermark may still be reset, and the log may have been truncated. */
     int64_t position = krc_next_to_deliver(assigned);
     bool has_passed = reading->first_end >= 0 && reading->first_end <= position &&
                       (position <= fetched.high_watermark || fetched.is_reached);
-    if (has_passed || assigned->paused)
+    if (has_passed || !is_awaited(assigned))
         return false;
     if (reading->end_query == NULL)
         return !fetched.is_reached;
@@ -155,7 +163,7 @@ static bool is_any_behind(krc *handle)
 static bool awaits_end(const krc *handle)
 {
     for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (is_open_in_cluster(a) && !a->paused && a->reading.end_query != NULL &&
+        if (is_open_in_cluster(a) && is_awaited(a) && a->reading.end_query != NULL &&
             a->reading.first_end < 0)
             return true;
     return false;
@@ -165,7 +173,7 @@ static bool awaits_end(const krc *handle)
 static bool has_reached_fetched_ends(const krc *handle)
 {
     for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (a->state != KRC_ASSIGNED_DONE && !a->paused &&
+        if (a->state != KRC_ASSIGNED_DONE && is_awaited(a) &&
             !(is_open_in_cluster(a) && fetched_ends_of(a).is_reached))
             return false;
     return handle->assigned_count > 0;
@@ -248,7 +256,7 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
             return false;
         krc_note_kind(handle, KRC_KIND_STALLED, "",
                       "catching up ends, but newer records may exist: the brokers did not respond "
-                      "within default.api.timeout.ms");
+                      "within default.api.timeout.ms, or a topic is gone");
     } else if (!krc_judge_catching_up(handle)) {
         return false;
     }

@@ -279,6 +279,8 @@ __attribute__((noinline)) static int poll_and_deliver(krc *handle, int timeout_m
         begin_batch(handle, next, message);
     if (rc >= 0)
         return rc;
+    if (handle->reader.catching_up.is_running)
+        krc_end_catching_up(handle); /* the next call may come much later, and needs newer ends */
     if (rc != KRC_E_INTERRUPTED && rc != KRC_E_LOST)
         krc_count_error(handle, &why);
     return krc_return(rc, &why, error);

@@ -1,4 +1,4 @@
-/* When all partitions have caught up.  These tests judge the mutants of catch_up.c. */
+/* When all partitions have caught up.  These tests judge the mutants of catch_up.c and left_out.c. */
 #include "tests/unit/consumer/read/by_hand.h"
 
 static struct krc_source sources[2];
@@ -43,6 +43,39 @@ FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, cons
     step(NULL, "note");
 }
 
+static int32_t gone_partition;
+
+FAKE(bool, krc_partition_is_gone, const struct krc_topic *topic, int32_t index)
+{
+    ck_assert(topic != NULL);
+    return index == gone_partition;
+}
+
+static bool is_judged;
+
+FAKE(struct krc_topic *, krc_topic_find, const struct krc_metadata *metadata, struct krc_bytes name)
+{
+    step(NULL, "find %c", name.data[0]);
+    return NULL;
+}
+
+FAKE(void, krc_doubt_named_topic, struct krc_ending *end, struct krc_topic *topic)
+{
+    step(NULL, "doubt");
+}
+
+FAKE(void, krc_doubt_present_end, struct krc_ending *end, struct krc_source *source,
+     int64_t position)
+{
+    step(NULL, "end %d@%d", (int)(source - sources), (int)position);
+}
+
+FAKE(bool, krc_judge_end, struct krc_ending *end)
+{
+    step(NULL, "judge");
+    return is_judged;
+}
+
 static void tell_offsets(const struct krc_source *source, struct krc_log_offsets *log)
 {
     *log = logs[source - sources];
@@ -59,6 +92,7 @@ static void set_up(void)
     build_consumer();
     config.api_timeout_ms = 100;
     allocations = 0;
+    gone_partition = -1;
     for (int i = 0; i < 2; i++) {
         sources[i] = (struct krc_source){.ops = &ops, .config = &config};
         parts[i].tracker = (struct krc_tracker){.source = &sources[i], .reported_end = -1};
@@ -180,6 +214,28 @@ START_TEST(a_member_needs_a_stable_assignment)
     member.changes += _i == 2;
     member.unresolved += _i == 3;
     ck_assert(!has_caught_up_at(0));
+}
+END_TEST
+
+START_TEST(doubts_are_recorded_once_and_then_awaited)
+{
+    enum { OPEN, PAUSED, ENDED, MEMBER };
+    const char *const doubts[] = {"end 0@3; end 1@0; judge", "end 0@3; judge", "end 0@3; judge",
+                                  "find a; doubt; find b; doubt; end 0@3; end 1@0; judge"};
+    const char *names[] = {"a", "b"};
+    handle.ending.cluster = &client.cluster;
+    parts[1].paused = _i == PAUSED;
+    parts[1].state = _i == ENDED ? KRC_ASSIGNED_DONE : KRC_ASSIGNED_OPEN;
+    if (_i == MEMBER)
+        join(2);
+    member.topics = names;
+    member.topic_count = 2;
+    set_end(0, 3);
+    is_judged = false;
+    RETURNS(has_caught_up_at(3), false, doubts[_i]);
+    RETURNS(has_caught_up_at(3), false, "judge");
+    is_judged = true;
+    RETURNS(has_caught_up_at(3), true, "judge");
 }
 END_TEST
 
@@ -334,6 +390,7 @@ END_TEST
 START_TEST(the_time_that_a_program_needs_for_records_is_no_wait)
 {
     begin_at(5);
+    RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
     RETURNS(has_caught_up_after(1000, 0), false, "");
     RETURNS(has_caught_up_after(60, 0), false, "");
     for (int i = 0; i < 2; i++, *now_ms += 5000)
@@ -351,7 +408,10 @@ START_TEST(a_position_that_is_being_checked_has_not_caught_up)
     answer(KRC_OK, 3);
     parts[0].tracker.offsets.state = states[_i];
     RETURNS(has_caught_up_at(5), false, "");
-    parts[0].paused = true;
+    parts[0].topic = &(struct krc_topic){0};
+    RETURNS(has_caught_up_at(5), false, "");
+    parts[0].paused = _i == 0;
+    gone_partition = _i == 0 ? -1 : 0;
     RETURNS(has_caught_up_at(5), true, "drop 0");
 }
 END_TEST
@@ -411,6 +471,7 @@ int main(void)
     tcase_add_test(tc, other_partitions_are_examined_only_when_the_loop_has_run);
     tcase_add_test(tc, without_a_group_the_partitions_must_be_known);
     tcase_add_loop_test(tc, a_member_needs_a_stable_assignment, 0, 4);
+    tcase_add_loop_test(tc, doubts_are_recorded_once_and_then_awaited, 0, 4);
     tcase_add_test(tc, an_empty_assignment_must_outlast_a_heartbeat);
     tcase_add_test(tc, an_empty_assignment_needs_an_empty_target_in_the_same_epoch);
     tcase_add_test(tc, only_partitions_with_a_source_in_a_cluster_need_a_query);

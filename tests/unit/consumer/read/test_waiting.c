@@ -104,6 +104,36 @@ START_TEST(a_later_catching_up_reports_a_new_log)
 }
 END_TEST
 
+START_TEST(catching_up_after_a_loss_finds_the_current_ends)
+{
+    set("auto.offset.reset", "earliest");
+    put_into_both(5);
+    assign(1, 0);
+    ck_assert_int_eq(catch_up(), 5);
+    LOCKED((put_plain(&p[1], 5), put_plain(&p[1], 5), world_delete(&p[1], 10)));
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_LOST);
+    ck_assert(!handle->reader.catching_up.is_running);
+    LOCKED(put_plain(&p[1], 3));
+    ck_assert_int_eq(catch_up(), 8);
+}
+END_TEST
+
+START_TEST(partitions_that_a_new_topic_lacks_do_not_count)
+{
+    int rc, count = 0;
+    set("auto.offset.reset", "earliest");
+    put_into_both(5);
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(catch_up(), 10);
+    LOCKED((world_recreate(&world.topics[0]), world.topics[0].count = 1, put_plain(&p[0], 3)));
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_LOST);
+    while ((rc = read_within(KRC_CATCH_UP)) != 0)
+        count += rc == 1;
+    ck_assert(count == 3 && catch_up() == 0 && strstr(stderr_text(), "may exist") == NULL);
+    check_says(stderr_text(), "without partition 1");
+}
+END_TEST
+
 START_TEST(a_later_catching_up_gives_up_on_silent_brokers)
 {
     enum { MUTE, WITHOUT_LOOKUPS, REFUSING };
@@ -473,6 +503,8 @@ int main(void)
     tcase_add_loop_test(tc, other_calls_end_a_catching_up, 0, 2);
     tcase_add_test(tc, a_later_catching_up_includes_new_partitions);
     tcase_add_loop_test(tc, a_later_catching_up_reports_a_new_log, 0, 3);
+    tcase_add_test(tc, catching_up_after_a_loss_finds_the_current_ends);
+    tcase_add_test(tc, partitions_that_a_new_topic_lacks_do_not_count);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
     tcase_add_loop_test(tc, paused_and_failed_partitions_do_not_count, 0, 3);
