@@ -1,5 +1,5 @@
 /*
- * A member whose topics are deleted, or recreated with fewer partitions.
+ * A member whose topics are deleted, or recreated with more or fewer partitions.
  */
 #include "tests/support/member.h"
 
@@ -59,10 +59,32 @@ START_TEST(the_leader_deals_out_only_partitions_that_exist)
 }
 END_TEST
 
+START_TEST(an_eager_rebalance_does_not_hide_a_recreation_from_polls)
+{
+    begin(true);
+    set("partition.assignment.strategy", "range");
+    set("metadata.max.age.ms", "50");
+    serve_lock();
+    world.topics[0].count = 1;
+    put_plain(&p[0], 5);
+    serve_unlock();
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    krc_done(next_batch(0, 0));
+    serve_lock();
+    world_recreate(&world.topics[0]);
+    world.topics[0].count = 2;
+    serve_unlock();
+    wait_for(KRC_EVENT_RECREATED, 0);
+    end();
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {one_topic_of_a_pattern_is_deleted,
-                                  the_leader_deals_out_only_partitions_that_exist};
+                                  the_leader_deals_out_only_partitions_that_exist,
+                                  an_eager_rebalance_does_not_hide_a_recreation_from_polls};
     return run_tests("consumer/deleted_topics", tests, sizeof tests / sizeof *tests, nothing,
                      nothing);
 }

@@ -152,6 +152,26 @@ START_TEST(a_restart_continues_after_a_truncation_or_a_recreation)
 }
 END_TEST
 
+/* With more partitions, an eager member gives all of them up before their sources see the new id. */
+START_TEST(a_rebalance_does_not_hide_a_recreation)
+{
+    use_classic_protocol(true);
+    set("partition.assignment.strategy", _i ? "cooperative-sticky" : "range");
+    set("metadata.max.age.ms", "20");
+    LOCKED((world.topics[0].count = 1, put_plain(&p[0], 5)));
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    expect_all(0, 0, 5);
+    idle();
+    LOCKED((world_recreate(&world.topics[0]), world.topics[0].count = 2, put_plain(&p[0], 3)));
+    expect_loss(0, 5);
+    check_says(error.message, "t-0: the topic was recreated");
+    expect_all(0, 0, 3);
+    idle();
+    ck_assert_int_eq(stderr_lines(), 1);
+}
+END_TEST
+
 static int logged;
 
 static void count_errors(void *arg, enum krc_level level, const char *line)
@@ -271,6 +291,7 @@ int main(void)
     tcase_add_loop_test(tc, each_loss_comes_at_its_place, 0, 2);
     tcase_add_test(tc, an_error_waits_for_the_loss_before_it);
     tcase_add_loop_test(tc, a_restart_continues_after_a_truncation_or_a_recreation, 0, 4);
+    tcase_add_loop_test(tc, a_rebalance_does_not_hide_a_recreation, 0, 2);
     tcase_add_loop_test(tc, the_log_callback_replaces_standard_error, 0, 2);
     tcase_add_test(tc, only_the_events_of_the_last_call_are_kept);
     tcase_add_loop_test(tc, a_loss_before_the_first_call_is_returned_too, 0, 2);
