@@ -20,11 +20,13 @@ enum cmd_status {
  * Prints one line on stderr that begins with "krc: ".  All text for stderr goes through here, so
  * that whatever comes from brokers, files and users is escaped.
  */
-typedef void cmd_say_fn(const char *format, ...) KRC_PRINTF(1, 2);
-cmd_say_fn cmd_say;
+void cmd_say(const char *format, ...) KRC_PRINTF(1, 2);
 
 /* Like cmd_say, but -q hides the line.  Use it only if the result is exactly what was asked for. */
-cmd_say_fn cmd_remark;
+void cmd_remark(const char *format, ...) KRC_PRINTF(1, 2);
+
+/* The type of both. */
+typedef void cmd_say_fn(const char *format, ...) KRC_PRINTF(1, 2);
 
 /*
  * With -q, lines of the level "info" are dropped.  Commands ask cmd_is_quiet only about tables and
