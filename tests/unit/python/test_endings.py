@@ -62,7 +62,8 @@ def test_a_short_timeout_waits_for_the_warning(brokers, caplog, is_async):
 def test_its_warning_names_the_offsets_that_wait(brokers):
     done = command("read", "-e", *block(brokers), "--log-format=json")
     said = json.loads(done.stderr)
-    assert [said[name] for name in ("finding", "partition", "from", "to")] == ["left-out", 0, 10, 21]
+    fields = [said[name] for name in ("finding", "partition", "from", "to")]
+    assert fields == ["left-out", 0, 10, 21]
 
 
 @pytest.mark.parametrize("minutes", [0, 15])
