@@ -79,11 +79,17 @@ void offsets_report_uncounted(const struct offsets_options *options, krc_admin *
 void offsets_report_unreset(const struct offsets_options *options, krc_admin *admin,
                             const krc_committed_list *chosen)
 {
+    char text[1200];
     struct left_out l = find_left_out(options, admin, chosen);
-    if (l.first != NULL)
-        CMD_FIND(WARNING, KRC_IN_GROUP(l.first->group),
+    if (l.first != NULL) {
+        snprintf(text, sizeof text,
                  "the reset leaves out %zu partition%s in which group \"%s\" has no committed "
                  "offset, first in topic %s; to reset all partitions of that topic, add -t %s",
                  l.count, l.count == 1 ? "" : "s", l.first->group, l.first->topic, l.first->topic);
+        if (options->execute)
+            CMD_FIND(WARNING, KRC_IN_GROUP(l.first->group), "%s", text);
+        else /* a plan shows exactly what would be reset */
+            CMD_FIND(NOTE, KRC_IN_GROUP(l.first->group), "%s", text);
+    }
     free_left_out(&l);
 }
