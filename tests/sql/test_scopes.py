@@ -14,7 +14,7 @@ from test_sessions import SESSIONS, Base, Other, Saved, Total, flask_site
 from krc import errors
 
 SEEDS = range(int(os.environ.get("SEED", 0)), int(os.environ.get("SEEDS", 60)))
-KEPT = "a helper had committed them"
+LOST = "uncommitted changes of its caller"
 
 
 class Purchase(Base):
@@ -64,55 +64,71 @@ def random_steps(rng, depth=0):
     ]
 
 
-# A caller keeps its object across a helper; both increment; a helper sees and spares its caller.
+# These must save the right rows.  A random program may be refused instead.
 KNOWN = [
     [(["read"], False), "increment", "commit"],
     ["increment", (["increment", "commit"], False), "increment", (["increment"], False)],
     ["add", (["count", "add"], False), (["count"], False)],
-    ["buy", (["add", "commit"], False), "buy", (["duplicate"], False), "add"],
-    ["add", "flush", (["add", "count", "rollback"], False), "commit"],
-    ["buy", (["add", "read", "commit"], False), "rollback"],
-    ["read", ([(["buy", (["count"], False), "commit"], False)], True)],
-    ["add", (["count", (["increment", "commit"], False), "commit"], False), "rollback"],
-    # A helper uses its caller's new object.
     ["buy", (["merge", "commit"], False)],
     ["buy", (["inspect", "raw"], False), "inspect"],
     ["buy", (["mark_up", "add", "commit"], False), "rollback"],
-    ["buy", (["mark_up", "rollback"], False), (["add", "mark_up"], True)],
-    ["buy", ([(["mark_up", "count"], True), "inspect"], False)],
+    # A helper rolls back while its caller has new objects.
+    ["buy", (["add", "commit"], False), "buy", (["duplicate"], False), "add"],
+    ["buy", (["duplicate", "count"], False), "buy", (["count", "duplicate"], False), "inspect"],
+    ["buy", (["add", (["duplicate"], False), "rollback"], False)],
+    ["buy", ([(["duplicate", "add", "commit"], False), "rollback"], False)],
+    ["buy", (["rollback", "add", "commit", "duplicate"], False)],
+    ["increment", (["duplicate", "read"], False), "increment", ([(["rollback"], False)], False)],
+    # Its caller has no changes, or does not want them.
     ["buy", "commit", (["mark_up", "increment", "rollback"], False)],
+    ["increment", "flush", (["duplicate"], False), (["add", "commit"], False), "rollback"],
 ]
+
+
+@dataclass(eq=False)
+class Change:
+    kind: str
+    n: int
+    row: object = None
+    is_hidden: bool = False
 
 
 @dataclass
 class Model:
-    """Everybody sees every change, and a commit keeps them all.  A rollback undoes only those of
-    its own context, and a context that ends without either leaves its changes to its caller."""
+    """Everybody sees every change, and a commit keeps them all.  A rollback undoes those of its own
+    context, and hides those of its callers, which must be saved nevertheless."""
 
     scopes: list = field(default_factory=lambda: [[]])  # the uncommitted changes of each
     committed: list = field(default_factory=list)
-    deserves_warning: bool = False  # a rollback has come too late
+    has_hidden: bool = False  # at any time
+
+    def changes(self):
+        return [*self.committed, *(it for scope in self.scopes for it in scope)]
 
     def all(self, kind):
-        changes = [*self.committed, *(it for scope in self.scopes for it in scope)]
-        return sorted(n for what, n in changes if what == kind)
+        return sorted(it.n for it in self.changes() if it.kind == kind and not it.is_hidden)
 
     def price(self, n):
         return 5 + self.all("mark-up").count(n)
 
     def commit(self):
-        for scope in self.scopes:
-            self.committed += scope
-            scope[:] = [("overtaken", 0)] if scope else []
+        self.committed += self.scopes[-1]
         self.scopes[-1] = []
+        for scope in self.scopes:
+            self.committed += [it for it in scope if not it.is_hidden]
+            scope[:] = [it for it in scope if it.is_hidden]
 
     def rollback(self):
-        self.deserves_warning |= ("overtaken", 0) in self.scopes[-1]
         self.scopes[-1] = []
+        for scope in self.scopes:
+            for change in scope:
+                change.is_hidden = self.has_hidden = True
 
-    def leave(self):
+    def leave(self, visible_at_first, given_back):
         changes = self.scopes.pop()
         self.scopes[-1] += changes
+        for change in visible_at_first:
+            change.is_hidden &= change.row not in given_back
 
 
 class Program:
@@ -120,7 +136,7 @@ class Program:
 
     def __init__(self, context, session):
         self.context, self.session, self.model, self.n = context, session, Model(), 0
-        self.total = session.get(Total, 1)
+        self.plain, self.total = session(), session.get(Total, 1)
         self.purchases = {}  # the objects, by n
         self.views = []  # what the Session has shown, and what it should have
 
@@ -130,33 +146,39 @@ class Program:
 
     def call(self, steps, fails):
         self.model.scopes.append([])
+        visible = [it for it in self.model.changes() if not it.is_hidden]
         with contextlib.suppress(ZeroDivisionError), self.context():
             self.run(steps)
             if fails:
-                self.session()  # or krc leaves this context alone
-                self.model.rollback()
+                self.commit() if self.n % 2 else self.rollback()
+                self.session.add(Other(n=99))
+            before = self.unflushed()
+            if fails:
                 raise ZeroDivisionError
-        self.model.leave()
+        self.model.leave(visible, self.unflushed() - before)
 
-    def change(self, kind):
+    def unflushed(self):
+        return {*self.plain.new, *self.plain.dirty}
+
+    def change(self, kind, make=lambda n: None):
         self.n += 1
-        self.model.scopes[-1].append((kind, self.n))
-        return self.n
+        self.model.scopes[-1].append(change := Change(kind, self.n, make(self.n)))
+        return change
 
     def add(self):
-        self.session.add(Saved(n=self.change("saved")))
+        self.session.add(self.change("saved", lambda n: Saved(n=n)).row)
 
     def buy(self):
-        n = self.change("purchase")
-        self.purchases[n] = Purchase(id=None, n=n, customer=1, price=None)
-        self.session.add(self.purchases[n])
+        change = self.change("purchase", lambda n: Purchase(id=None, n=n, customer=1, price=None))
+        self.purchases[change.n] = change.row
+        self.session.add(change.row)
 
     def newest(self):
         return [self.purchases[n] for n in self.model.all("purchase")[-1:]]
 
     def mark_up(self, find=lambda row: row):
         for n in self.model.all("purchase")[-1:]:
-            self.model.scopes[-1].append(("mark-up", n))
+            self.model.scopes[-1].append(Change("mark-up", n, self.purchases[n]))
             find(self.purchases[n]).price = self.model.price(n)
 
     def merge(self):
@@ -175,10 +197,10 @@ class Program:
         self.views.append((count, len(self.model.all("purchase"))))
 
     def insert(self):
-        self.session.execute(sqlalchemy.insert(Saved).values(n=self.change("saved")))
+        self.session.execute(sqlalchemy.insert(Saved).values(n=self.change("saved").n))
 
     def increment(self):
-        self.change("total")
+        self.change("total", lambda _: self.total)
         (self.total if self.n % 2 else self.session.get(Total, 1)).m += 1
 
     def read(self):
@@ -206,80 +228,179 @@ class Program:
         self.model.rollback()
 
 
-def check_program(app, shop, caplog, steps):
+def check_program(app, shop, steps, may_be_refused):
     def handler(_db, _batches):
         programs.append(Program(*shop))
         programs[0].run(steps)
 
     programs = []
-    caplog.clear()
-    app.run(handler, records=99)
-    model = programs[0].model
+    try:
+        app.run(handler, records=99)
+    except errors.StateError as error:
+        assert may_be_refused and LOST in str(error) and app.position() == 0
+        assert programs[0].model.has_hidden
+        model = Model()
+    else:
+        model = programs[0].model
+        assert not any(it.is_hidden for it in model.changes())
+        assert [it for it in programs[0].views if it[0] != it[1]] == []
     assert app.saved() == model.all("saved")
     purchases = [(n, model.price(n)) for n in model.all("purchase")]
     assert app.query("SELECT n, price FROM purchases ORDER BY n") == purchases
     assert app.query("SELECT m FROM other") == [(len(model.all("total")),)]
-    assert [it for it in programs[0].views if it[0] != it[1]] == []
-    assert [KEPT in it for it in caplog.messages] == [True] * model.deserves_warning
     app.query("DELETE FROM saved", "DELETE FROM purchases", "UPDATE other SET m = 0")
     app.query("UPDATE krc_checkpoints SET next_offset = 0")
 
 
 @on(*SESSIONS)
 @pytest.mark.filterwarnings("error::sqlalchemy.exc.SAWarning")
-def test_nested_contexts_save_the_rows_of_the_model(app, shop, caplog):
+def test_nested_contexts_save_the_rows_of_the_model_or_nothing(app, shop, caplog):
     for steps in KNOWN:
         print(steps)
-        check_program(app, shop, caplog, steps)
+        check_program(app, shop, steps, may_be_refused=False)
     for seed in SEEDS:
         print(seed, steps := random_steps(random.Random(f"{app.name} {seed}")))
-        check_program(app, shop, caplog, steps)
+        check_program(app, shop, steps, may_be_refused=True)
+    assert not caplog.text
 
 
-# ---- The usual programs
+# ---- A helper rolls back
+
+
+def is_refused(app, handler):
+    with pytest.raises(errors.StateError, match=LOST):
+        app.run(handler, records=30)
+    assert app.query("SELECT * FROM purchases") == [] and app.position() == 0
 
 
 @on(*SESSIONS)
-@pytest.mark.parametrize("caller", ["adds", "flushes", "commits", "completes its object later"])
-def test_the_rollback_of_a_helper_spares_its_caller(app, shop, caplog, caller):
+@pytest.mark.parametrize("caller", ["adds", "commits"])
+@pytest.mark.parametrize("looks_first", [False, True])
+def test_the_rollback_of_a_helper_spares_its_caller(app, shop, caplog, caller, looks_first):
     def handler(_db, batches):
         for n in numbers(batches):
-            session.add(row := Purchase(n=n, customer=None if "later" in caller else 0))
-            {"flushes": session.flush, "commits": session.commit}.get(caller, list)()
-            row.customer = get_or_create(*shop, 10 + n % 5)
+            session.add(row := Purchase(n=n, customer=0))
+            if caller == "commits":
+                session.commit()
+            with context():
+                if looks_first:
+                    session.query(Other).count()
+                customer = get_or_create(contextlib.nullcontext, session, 10 + n % 5)
+            row.customer = customer
 
-    _, session = shop
+    context, session = shop
     app.run(handler, records=30)
     found = app.query("SELECT n, customer FROM purchases ORDER BY id")
     assert found == [(n, 10 + n % 5) for n in range(30)] and not caplog.text
 
 
-@on(*SESSIONS)
-@pytest.mark.parametrize("end", ["rollback", "with begin", "savepoint"])
-@pytest.mark.parametrize("adds", [False, True])
-def test_the_commit_of_a_helper_outlasts_its_caller(app, shop, caplog, end, adds):
-    def work(n):
-        session.add(Purchase(n=n, customer=1)) if adds else session.query(Saved).count()
-        with context():
-            session.add(row := Saved(n=n))
-            session.commit()
-            kept.append(row)
-        session.add(Purchase(n=99, customer=1))
-        session.flush()
-        raise ValueError
+CALLERS = {
+    "flushes": lambda session: session.flush(),
+    "executes": lambda session: session.execute(sqlalchemy.insert(Saved).values(n=1)),
+    "deletes": lambda session: session.delete(session.info["total"]),
+    "has a savepoint": lambda session: session.begin_nested(),
+    "adds the duplicate": lambda session: session.add(Other(n=1)),
+    "adds an incomplete object": lambda session: session.add(Purchase(n=8)),
+}
 
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("caller", CALLERS)
+def test_changes_that_cannot_be_given_back_are_refused(app, shop, caller):
+    def handler(_db, _batches):
+        session.info["total"] = session.get(Total, 1)
+        session.add(Purchase(n=7, customer=1))
+        CALLERS[caller](session)
+        with context():
+            session.add(Saved(n=2) if "adds" in caller else Other(n=1))
+            with pytest.raises(sqlalchemy.exc.IntegrityError):
+                session.commit()
+            session.rollback()
+        session.commit()
+        session.rollback()
+
+    context, session = shop
+    is_refused(app, handler)
+
+
+def fail_to_flush(session, _row):
+    session.add(Other(n=1))
+    with pytest.raises(sqlalchemy.exc.IntegrityError):
+        session.flush()
+
+
+HELPERS = {
+    "closes": lambda session, row: session.close(),
+    "never rolls back": fail_to_flush,
+    "changes it": lambda session, row: (setattr(row, "price", 1), session.rollback()),
+    "expunges it": lambda session, row: (session.expunge(row), session.rollback()),
+    "copies it": lambda session, row: (session.rollback(), session.merge(row)),
+}
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("helper", HELPERS)
+def test_a_helper_that_leaves_doubt_about_a_new_object_is_refused(app, shop, helper):
+    def handler(_db, _batches):
+        session.add(row := Purchase(n=7, customer=1))
+        with context():
+            HELPERS[helper](session, row)
+
+    context, session = shop
+    is_refused(app, handler)
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("steps", [["increment", "rollback"], ["rollback", "increment", "commit"]])
+def test_a_helper_that_changes_the_same_row_is_refused(app, shop, steps):
+    is_refused(app, lambda *_: Program(*shop).run(["increment", (steps, False)]))
+
+
+@on(SESSIONS[0])
+def test_an_assignment_is_not_repeated_over_that_of_another_member(app, shop):
+    def handler(_db, _batches):
+        session.get(Total, 1, with_for_update=True).m += 1
+        with context():
+            session.rollback()
+            app.query("UPDATE other SET m = m + 1")
+
+    context, session = shop
+    is_refused(app, handler)
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("cure", ["savepoint", "adds it again", "closes afterwards"])
+def test_other_helpers_that_spare_their_caller(app, shop, caplog, cure):
+    def handler(_db, _batches):
+        session.add(row := Purchase(n=7, customer=1))
+        with context():
+            block = session.begin_nested if cure == "savepoint" else contextlib.nullcontext
+            with pytest.raises(sqlalchemy.exc.IntegrityError), block():
+                session.add(Other(n=1))
+                session.flush()
+            if cure != "savepoint":
+                session.rollback()
+                session.add(row) if cure == "adds it again" else session.close()
+
+    context, session = shop
+    app.run(handler, records=30)
+    assert app.query("SELECT n FROM purchases") == [(7,)] and not caplog.text
+
+
+@on(*SESSIONS)
+def test_the_error_of_a_caller_passes_through_its_helper_to_on_bad(app, shop):
     def handler(_db, batches):
         for n in numbers(batches):
-            block = {"with begin": session.begin, "savepoint": session.begin_nested}.get(end)
-            with pytest.raises(ValueError), (block or contextlib.nullcontext)():
-                work(n)
-            session.rollback()
-            assert kept[-1] in session
+            session.add(Purchase(n=n, customer=None if n == 12 else 0))
+            with context():
+                session.query(Other).count()
 
-    (context, session), kept = shop, []
-    app.saves_each_once(handler)
-    assert app.query("SELECT n FROM purchases ORDER BY n") == [(n,) for n in range(30 * adds)]
-    assert caplog.text.count(KEPT) == len(caplog.messages) == adds
+    (context, session), bad = shop, []
+    app.run(handler, on_bad=lambda _db, record, _error: bad.append(record.value_bytes()))
+    assert bad == [b"12"] and len(app.query("SELECT * FROM purchases")) == 29
+
+
+# ---- No helper rolls back
 
 
 def count_through_view(session, _row):
@@ -326,105 +447,99 @@ def test_a_helper_works_with_the_new_object_of_its_caller(app, shop, caplog, hel
     assert app.query("SELECT n FROM purchases") == ([] if helper is delete else [(7,)])
 
 
-@on(*SESSIONS)
-@pytest.mark.parametrize("is_first", [False, True])
-@pytest.mark.parametrize("end", ["commit", "rollback"])
-def test_a_helper_completes_the_object_of_its_caller(app, shop, caplog, is_first, end):
-    def handler(_db, _batches):
-        session.add(row := Purchase(n=7))
-        with context():
-            if not is_first:
-                session.query(Saved).count()
-            row.customer = 1
-            assert session.query(Purchase).count() == 1 and row.id
-            getattr(session, end)()
-        row.customer = row.customer or 2
-
-    context, session = shop
-    app.run(handler, records=30)
-    assert app.query("SELECT customer FROM purchases") == [(1 if end == "commit" else 2,)]
-    assert not caplog.text
+def complete_in_helper(context, session):
+    session.add(row := Purchase(n=7))
+    with context():
+        row.customer, row.price = 1, 50
+        session.commit()
 
 
-@on(*SESSIONS)
-def test_a_helper_sees_an_object_that_a_listener_completes(app, shop):
-    def complete(_mapper, _connection, row):
-        row.customer = 1
-
-    def handler(_db, _batches):
-        session.add(Purchase(n=7))
-        with context():
-            session.add(Saved(n=session.query(Purchase).count()))
-
-    context, session = shop
-    sqlalchemy.event.listen(Purchase, "before_insert", complete)
-    try:
-        app.run(handler, records=30)
-    finally:
-        sqlalchemy.event.remove(Purchase, "before_insert", complete)
-    assert app.saved() == [1]
+def complete_afterwards(context, session):
+    session.autoflush = False
+    session.add(row := Purchase(n=7))
+    with context():
+        count = session.query(Purchase).count()
+    row.customer = count
+    session.autoflush = True
 
 
-@on(SESSIONS[-1])
-@pytest.mark.parametrize("case", ["refused", "the helper flushes", "the caller rolls back"])
-@pytest.mark.parametrize("everything", [False, True])
-def test_expunge_cannot_drop_what_krc_has_flushed(app, shop, case, everything):
-    def handler(_db, _batches):
-        session.add(row := Saved(n=7))
-        with context():
-            session.flush() if "flushes" in case else session.add(Other(n=2))
-        session.expunge_all() if everything else session.expunge(row)
-        if "rolls back" in case:
-            session.rollback()
-
-    context, session = shop
-    refusal = pytest.raises(errors.StateError, match="has expunged")
-    with refusal if case == "refused" else contextlib.nullcontext():
-        app.run(handler, records=30)
-    assert app.saved() == [7] * ("flushes" in case)
-    assert app.position() == (0 if case == "refused" else 30)
+def keep_history(context, session):
+    total = session.get(Total, 1)
+    with context():
+        total.m = 0
+        assert not session.is_modified(total)
+        total.m = 3
+        session.add(Saved(n=sqlalchemy.inspect(total).attrs.m.history.deleted[0]))
+        session.commit()
 
 
-@on(SESSIONS[-1])
-def test_listeners_hear_only_of_commits(app, shop):
-    def handler(_db, _batches):
-        sqlalchemy.event.listen(session(), "after_commit", heard.append)
-        session.add(row := Purchase(n=7))
+def use_expressions(context, session):
+    (total := session.get(Total, 1)).m = Total.m + 1
+    with context():
+        session.commit()
+    with context():
+        total.m = Total.m + 10
+
+
+def nest_transactions(context, session):
+    with session.begin():
+        session.get(Total, 1).m += 1
         with context():
             session.add(Saved(n=1))
-        assert not heard
-        row.customer = 1
+        with session.begin_nested(), context():
+            session.add(Saved(n=2))
 
-    (context, session), heard = shop, []
-    app.run(handler, records=30)
-    assert len(heard) == 1 and app.saved() == [1]
+
+def expunge_afterwards(context, session):
+    session.add(row := Purchase(n=7))
+    with context():
+        session.add(Saved(n=1))
+    session.expunge(row)
+
+
+def help_inside_events(context, session):
+    def complete(_mapper, _connection, row):
+        with context():
+            row.customer = session.scalar(sqlalchemy.select(Other.n))
+
+    def audit(*_):
+        with context():
+            session.add(Saved(n=len(session.new)))
+
+    sqlalchemy.event.listen(session(), "before_flush", audit, once=True)
+    sqlalchemy.event.listen(Purchase, "before_insert", complete)
+    try:
+        session.add(Purchase(n=7))
+        session.commit()
+    finally:
+        sqlalchemy.event.remove(Purchase, "before_insert", complete)
+
+
+def as_program(steps):
+    return lambda context, session: Program(context, session).run(steps)
+
+
+PROGRAMS = [complete_in_helper, complete_afterwards, keep_history, use_expressions]
+PROGRAMS += nest_transactions, expunge_afterwards, help_inside_events, *map(as_program, KNOWN[:6])
 
 
 @on(*SESSIONS)
-@pytest.mark.parametrize("style", ["begin", "close", "with", "expunge_all", "no rollback"])
-@pytest.mark.parametrize("commits", [False, True])
-def test_other_ways_in_which_a_helper_ends_its_work(app, shop, caplog, style, commits):
-    def helper(n):
-        block = {"begin": session.begin, "with": session}.get(style, contextlib.nullcontext)
-        with contextlib.suppress(sqlalchemy.exc.IntegrityError), block():
-            session.add(Other(n=10 + n % 5))
-            if style != "begin":
-                session.commit()
-        if style in ("close", "expunge_all"):
-            getattr(session, style)()
+def test_contexts_change_no_statement(app, shop):
+    def note(_connection, _cursor, text, values, *_):
+        statements.append(text.split()[0] if "SAVEPOINT" in text else (text, values))
 
-    def handler(_db, batches):
-        for n in numbers(batches):
-            session.add(row := Purchase(n=n, customer=0))
-            session.commit() if commits else session.flush()
-            with context():
-                helper(n)
-            row.customer = n
+    def statements_of(program, context):
+        statements.clear()
+        app.run(lambda *_: program(context, shop[1]), records=30)
+        app.query("DELETE FROM saved", "DELETE FROM purchases", "UPDATE other SET m = 0")
+        app.query("UPDATE krc_checkpoints SET next_offset = 0")
+        return [it for it in statements if "purchases.id =" not in it[0]]  # the ids differ
 
-    context, session = shop
-    app.run(handler)
-    assert app.query("SELECT n, customer FROM purchases ORDER BY n") == [(n, n) for n in range(30)]
-    assert len(app.query("SELECT * FROM other")) == 6 and not caplog.text
+    statements = []
+    sqlalchemy.event.listen(shop[1].get_bind(), "before_cursor_execute", note)
+    for program in PROGRAMS:
+        assert statements_of(program, shop[0]) == statements_of(program, contextlib.nullcontext)
+        assert statements
 
 
 @on(*SESSIONS)
@@ -441,38 +556,3 @@ def test_the_key_of_a_new_object_is_there_in_a_helper_and_afterwards(app, shop):
     app.run(handler)
     assert app.saved() == [n for (n,) in app.query("SELECT id FROM purchases ORDER BY id")]
     assert len(app.saved()) == 30
-
-
-@on(*SESSIONS)
-@pytest.mark.parametrize("is_held", [False, True])
-def test_no_helper_swallows_the_error_of_its_caller(app, shop, is_held):
-    def handler(_db, batches):
-        for n in numbers(batches):
-            if is_held:
-                session.add(Purchase(n=n, customer=None if n == 12 else 0))
-            else:
-                session.add(row := Purchase(n=n, customer=0))
-                session.flush()
-                row.customer = None if n == 12 else 1
-            get_or_create(*shop, 1)
-
-    (_, session), bad = shop, []
-    app.run(handler, on_bad=lambda _db, record, _error: bad.append(record.value_bytes()))
-    assert bad == [b"12"] and len(app.query("SELECT * FROM purchases")) == 29
-
-
-@on(*SESSIONS)
-def test_a_helper_records_an_error_before_its_caller_rolls_back(app, shop):
-    def handler(_db, batches):
-        for n in numbers(batches):
-            try:
-                session.add(Other(n=1))
-                session.commit()
-            except sqlalchemy.exc.IntegrityError:
-                with context():
-                    session.add(Saved(n=n))
-                    session.commit()
-                session.rollback()
-
-    context, session = shop
-    app.saves_each_once(handler)

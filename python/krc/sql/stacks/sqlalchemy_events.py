@@ -20,15 +20,6 @@ WRITE = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
-KEPT_BY_HELPER = (
-    "a Session's rollback has not undone its earlier changes, because a helper had committed them "
-    "in a scope of its own, which shares that Session: commit or roll back before you call that "
-    "helper"
-)
-EXPUNGED = (
-    "the handler has expunged an object whose changes krc had already flushed for a helper's "
-    f"scope: expunge it before you call that helper, or roll back; nothing is committed, and {SAFE}"
-)
 PROBABLY_ON_PURPOSE = (
     "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
     "saved: if that is intended, call its expunge_all() first"
@@ -43,6 +34,8 @@ def on_error(context: Any) -> None:
     if observer := observers.get(context.connection):
         observer.errors.append(context.original_exception)
         observer.has_disconnected |= context.is_disconnect
+        compiled = getattr(context.execution_context, "compiled", None)
+        observer.failed_table = getattr(getattr(compiled, "statement", None), "table", None)
 
 
 def on_session_transaction(session: Any, transaction: Any) -> None:
@@ -66,8 +59,8 @@ def async_session_of(session: Any) -> Any:
     return extension and extension.async_session(session)
 
 
-def listen(target: object, name: str, listener: Callable[..., object], **options: bool) -> None:
-    importlib.import_module("sqlalchemy.event").listen(target, name, listener, **options)
+def listen(target: object, name: str, listener: Callable[..., None]) -> None:
+    importlib.import_module("sqlalchemy.event").listen(target, name, listener)
 
 
 def listen_once(target: object, name: str, listener: Callable[..., None]) -> None:
@@ -88,13 +81,6 @@ def expunge(session: Any, objects: Iterable[object]) -> None:
     for one in list(objects):
         if one in session:  # a cascade may have taken it already
             session.expunge(one)
-
-
-def drop_unflushed(session: Any) -> None:
-    if unflushed_objects(session):
-        expunge(session, session.new)
-        session.add_all(list(session.deleted))  # this takes the deletions back
-        session.expire_all()
 
 
 def line_that_may_skip_commit() -> str | None:
@@ -133,7 +119,6 @@ class Savepoint:
     writes: int
     sessions: int
     complaint: str
-    is_overtaken: bool = False  # an inner scope has committed the writes that it protected
 
 
 class Observer:
@@ -142,10 +127,10 @@ class Observer:
     def __init__(self, connection: Any) -> None:
         self._connection = connection
         self.has_disconnected = False
+        self.failed_table: object = None  # that of the last statement with an error
         self.writes = 0  # the statements that have written, and are not rolled back
         self._session_count = 0
         self._sessions: weakref.WeakKeyDictionary[Any, Watch] = weakref.WeakKeyDictionary()
-        self._shared: dict[Any, Callable[[], bool]] = {}
         self.begin()
         listen_once(connection.engine, "handle_error", on_error)
         listen_once(session_class(), "after_transaction_create", on_session_transaction)
@@ -161,17 +146,15 @@ class Observer:
 
     def before_handler(self) -> None:
         self.errors: list[BaseException] = []
-        self.complaint = ""
+        self._complaint = ""
         self._savepoints: list[Savepoint] = []
-        self._has_missed_rollback = False
         self._kept_alive: set[object] = set()  # the collector must not take changes away
         for session in [it for it in self._sessions if not it.in_transaction()]:
             self._unwatch(session)
 
     def close(self) -> None:
         observers.pop(self._connection, None)
-        shared, self._shared = self._shared, {}
-        for session in [*self._sessions, *shared]:
+        for session in list(self._sessions):
             self._unwatch(session)
 
     # ---- Statements and savepoints
@@ -192,39 +175,16 @@ class Observer:
     def _note_savepoint(self, verb: str, name: str) -> None:
         savepoints = self._savepoints
         if verb == "SAVEPOINT":
-            savepoints.append(Savepoint(name, self.writes, self._session_count, self.complaint))
+            savepoints.append(Savepoint(name, self.writes, self._session_count, self._complaint))
         elif places := [i for i, it in enumerate(savepoints) if it.name == name]:
-            ended, savepoints[places[-1] :] = savepoints[places[-1] :], []
-            is_overtaken = any(it.is_overtaken for it in ended)
+            savepoint = savepoints[places[-1]]
+            del savepoints[places[-1] :]
             if verb != "RELEASE":
-                self._has_missed_rollback |= is_overtaken
-                self._return_to(ended[0])
-            elif savepoints:
-                savepoints[-1].is_overtaken |= is_overtaken
+                self._return_to(savepoint)
 
     def _return_to(self, savepoint: Savepoint) -> None:
-        self.writes, self.complaint = savepoint.writes, savepoint.complaint
+        self.writes, self._complaint = savepoint.writes, savepoint.complaint
         self._discard_changes(lambda watch: watch.number > savepoint.sessions)
-
-    # ---- The savepoints of inner scopes
-
-    def count_savepoints(self) -> int:
-        return len(self._savepoints)
-
-    def before_inner_commit(self, depth: int) -> None:
-        """`depth` is the number of savepoints outside the scope that commits."""
-        counts = [*(it.writes for it in self._savepoints), self.writes]
-        for i, it in enumerate(self._savepoints):
-            it.is_overtaken = i < depth and (it.is_overtaken or it.writes < counts[i + 1])
-
-    def keep_writes(self) -> None:
-        """Moves the open savepoints past everything that has been written."""
-        moved = self._savepoints.copy()
-        for it in moved[:1]:
-            self._connection.exec_driver_sql(f"RELEASE SAVEPOINT {it.name}")
-        for it in moved:
-            self._connection.exec_driver_sql(f"SAVEPOINT {it.name}")
-            self._savepoints[-1].is_overtaken = it.is_overtaken
 
     def has_writes_in_savepoints(self) -> bool:
         return any(it.writes < self.writes for it in self._savepoints)
@@ -236,14 +196,6 @@ class Observer:
         self._session_count += 1
         self._sessions[session] = Watch(self._session_count, sys.exc_info()[1])
         self._kept_alive.add(session)
-        self._wrap_close(session)
-
-    def share(self, session: Any, close_inner: Callable[[], bool]) -> None:
-        """In an inner scope, `close_inner` takes the place of close(), and returns True."""
-        self._shared[session] = close_inner
-        self._wrap_close(session)
-
-    def _wrap_close(self, session: Any) -> None:
         for name in "close", "reset":
             setattr(session, name, functools.partial(self._close_session, session, name))
         if outer := async_session_of(session):
@@ -251,8 +203,6 @@ class Observer:
 
     def _unwatch(self, session: Any) -> None:
         self._sessions.pop(session, None)
-        if session in self._shared:
-            return
         for name in "close", "reset":
             vars(session).pop(name, None)
         if outer := async_session_of(session):
@@ -266,7 +216,10 @@ class Observer:
     def forget_abandoned(self) -> None:
         """Drops the changes that a failed handler has left behind, before krc rolls back."""
         for session in list(self._sessions):
-            drop_unflushed(session)
+            if unflushed_objects(session):
+                expunge(session, session.new)
+                session.add_all(list(session.deleted))  # this takes the deletions back
+                session.expire_all()
 
     def _close_async_session(self, outer: Any) -> object:
         """The plain Session is closed in a greenlet, which cannot see the caller's exception."""
@@ -277,28 +230,23 @@ class Observer:
     def _close_session(self, session: Any, method: str) -> None:
         watch, writes = self._sessions.get(session), self.writes
         loses_changes = watch and watch.would_lose_changes(session)
-        if session not in self._shared or not self._shared[session]():
-            self._unwatch(session)
-            getattr(type(session), method)(session)
+        self._unwatch(session)
+        getattr(session, method)()
         if watch is None or watch.is_closed_by_exception or watch.has_new_exception():
             return
         if self.writes < writes:
-            self.complaint = "closed a Session, which has rolled back its uncommitted changes"
+            self._complaint = "closed a Session, which has rolled back its uncommitted changes"
         elif loses_changes and watch.begun_under is None and (line := line_that_may_skip_commit()):
             self.warnings.give(PROBABLY_ON_PURPOSE, line)
         elif loses_changes:
-            self.complaint = "closed a Session with unflushed changes"
+            self._complaint = "closed a Session with unflushed changes"
 
     def refuse_lost_changes(self) -> None:
         if any(watch.would_lose_changes(it) for it, watch in list(self._sessions.items())):
-            self.complaint = "left a Session with unflushed changes"
-        if self.complaint == EXPUNGED:
-            raise errors.StateError(EXPUNGED)
-        if self.complaint:
+            self._complaint = "left a Session with unflushed changes"
+        if self._complaint:
             raise errors.StateError(
-                f"the handler has {self.complaint}: call that Session's commit() first, which "
+                f"the handler has {self._complaint}: call that Session's commit() first, which "
                 "does not end krc's transaction, or expunge_all() to drop unflushed changes on "
                 f"purpose; nothing is committed, and {SAFE}"
             )
-        if self._has_missed_rollback:
-            self.warnings.give(KEPT_BY_HELPER)

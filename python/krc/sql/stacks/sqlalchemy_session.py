@@ -31,10 +31,12 @@ class Session(Connection):
         # Flask-SQLAlchemy ignores `bind`.
         self._change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
         self._change(session, "join_transaction_mode", "create_savepoint")
-        self._scopes = None if scope is None else Scopes(scope, self._observer)
-        if self._scopes:
-            self._change(hooks_of(scope), "scopes", self._scopes)
-            self._changes.enter_context(self._scopes.installed(self._change))
+        self._scopes = scopes = None if scope is None else Scopes(scope, self._observer)
+        if scopes:
+            self._change(hooks_of(scope), "scopes", scopes)
+            self._change(session, "rollback", scopes.rollback)
+            self._changes.enter_context(scopes.listening())
+            self._changes.callback(scopes.close)
         # The keys of the objects that the Session had at these moments.
         self._at_begin: set[object] = set()
         self._before_handler: set[object] = set()
@@ -61,11 +63,13 @@ class Session(Connection):
 
     def before_handler(self) -> None:
         self._before_handler = set(self._session.identity_map.keys())
+        if self._scopes:
+            self._scopes.callers.reset()
         super().before_handler()
 
     def after_handler(self) -> None:
         if self._scopes:
-            self._scopes.after_handler()
+            self._scopes.callers.refuse_loss()
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
@@ -80,8 +84,6 @@ class Session(Connection):
 
     def _return_to(self, keys: set[object]) -> None:
         session = self._session
-        if self._scopes:
-            self._scopes.abandon()
         with contextlib.suppress(Exception):  # in MySQL, a deadlock has removed the savepoint
             session.rollback()
         if self._observer.has_written:  # newer objects that look committed may have no rows
