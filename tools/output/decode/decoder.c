@@ -296,13 +296,15 @@ void krc_field_decoder_report(struct krc_field_decoder *d)
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that could not be decoded; those are null",
                  nulls);
-        d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
+        d->owner.note(d->owner.arg, KRC_KIND_REMARK, "", text); /* each topic has had a warning */
     }
     if (partial > 0) {
         snprintf(text, sizeof text,
                  "%lld keys or values have fields that their schema lacks; those are not decoded",
                  partial);
-        d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
+        bool has_dropped = d->key.has_dropped_fields || d->value.has_dropped_fields;
+        d->owner.note(d->owner.arg, has_dropped ? KRC_KIND_NOT_AS_ASKED : KRC_KIND_REMARK, "",
+                      text);
     }
     if (keys + values == 0)
         return;
@@ -417,7 +419,12 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     field->writer_id = t.frame.bytes == NULL ? t.frame.id : krc_schema_id_number(&t.frame);
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     end_task(&t);
-    if ((field->is_partial = t.is_partial) && rule->partial++ == 0)
+    field->is_partial = t.is_partial;
+    if (t.is_partial)
+        rule->partial++;
+    /* Typed columns keep the bytes of such a value, so only other outputs lose its fields. */
+    if (t.is_partial && visitor->is_typed == NULL &&
+        !atomic_exchange(&rule->has_dropped_fields, true))
         warn_of_unknown_fields(d, rule, place, record);
     field->outcome = rc == KRC_OK ? KRC_DECODED : KRC_UNDECODABLE;
     if (rc == KRC_OK)

@@ -28,6 +28,7 @@ struct krc_decode_rule {
     bool is_text;
     bool has_objects; /* see krc_field_decoder_has_objects */
     _Atomic(long long) failures, partial, null_fields;
+    atomic_bool has_dropped_fields;
 };
 
 struct krc_field_decoder {
