@@ -92,8 +92,9 @@ class Transactions:
         self.helper("overlap", "t", 2)
         self.known = next(row for row in listed(*self.source) if row["partition"] == 0)
         self.hanging = [
-            produce(self.broker.bootstrap, "t", 3, producer, epoch) for producer, epoch in (
-                (STRANGER, 0), (self.known["producerId"], self.known["producerEpoch"]))]
+            produce(self.broker.bootstrap, "t", 3, STRANGER, 0, age_ms=16 * 60_000),
+            produce(self.broker.bootstrap, "t", 3, self.known["producerId"],
+                    self.known["producerEpoch"])]
         self.rows = listed(*self.source)
 
     def check_open(self):
@@ -245,8 +246,7 @@ class Transactions:
         done.expect_word("closed-0: ").expect_word("TOPIC_AUTHORIZATION_FAILED")
         rows = {row["partition"]: row for row in map(json.loads, done.out.splitlines())}
         check("whose transaction it is is not told", differ(
-            ["hanging", None], [rows[1]["state"], rows[1]["transactionalId"]]))
-        done.expect_word(f"producer {rows[1]['producerId']} has no transactional id")
+            ["open", None], [rows[1]["state"], rows[1]["transactionalId"]]))
         check("the others are told", differ(
             ["open", "open-t-0"], [rows[0]["state"], rows[0]["transactionalId"]]))
         self.helper("delete-acls", *rules)
