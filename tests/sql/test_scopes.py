@@ -18,7 +18,7 @@ LOST = "uncommitted changes of its caller"
 
 
 class Purchase(Base):
-    __tablename__ = "purchases"
+    __tablename__ = "bought"
     id: Mapped[int] = mapped_column(primary_key=True)
     n: Mapped[int]
     customer: Mapped[int]
@@ -35,7 +35,7 @@ def shop(app):
     site, extension = flask_site(app)
     with site.app_context():
         yield site.app_context, extension.session
-    app.query("DROP TABLE purchases")
+    app.query("DROP TABLE bought")
 
 
 def get_or_create(context, session, n):
@@ -193,7 +193,7 @@ class Program:
 
     def raw(self):
         self.session.flush()
-        count = self.session.connection().exec_driver_sql("SELECT count(*) FROM purchases").scalar()
+        count = self.session.connection().exec_driver_sql("SELECT count(*) FROM bought").scalar()
         self.views.append((count, len(self.model.all("purchase"))))
 
     def insert(self):
@@ -246,9 +246,9 @@ def check_program(app, shop, steps, may_be_refused):
         assert [it for it in programs[0].views if it[0] != it[1]] == []
     assert app.saved() == model.all("saved")
     purchases = [(n, model.price(n)) for n in model.all("purchase")]
-    assert app.query("SELECT n, price FROM purchases ORDER BY n") == purchases
+    assert app.query("SELECT n, price FROM bought ORDER BY n") == purchases
     assert app.query("SELECT m FROM other") == [(len(model.all("total")),)]
-    app.query("DELETE FROM saved", "DELETE FROM purchases", "UPDATE other SET m = 0")
+    app.query("DELETE FROM saved", "DELETE FROM bought", "UPDATE other SET m = 0")
     app.query("UPDATE krc_checkpoints SET next_offset = 0")
 
 
@@ -270,7 +270,7 @@ def test_nested_contexts_save_the_rows_of_the_model_or_nothing(app, shop, caplog
 def is_refused(app, handler):
     with pytest.raises(errors.StateError, match=LOST):
         app.run(handler, records=30)
-    assert app.query("SELECT * FROM purchases") == [] and app.position() == 0
+    assert app.query("SELECT * FROM bought") == [] and app.position() == 0
 
 
 @on(*SESSIONS)
@@ -290,7 +290,7 @@ def test_the_rollback_of_a_helper_spares_its_caller(app, shop, caplog, caller, l
 
     context, session = shop
     app.run(handler, records=30)
-    found = app.query("SELECT n, customer FROM purchases ORDER BY id")
+    found = app.query("SELECT n, customer FROM bought ORDER BY id")
     assert found == [(n, 10 + n % 5) for n in range(30)] and not caplog.text
 
 
@@ -384,7 +384,7 @@ def test_other_helpers_that_spare_their_caller(app, shop, caplog, cure):
 
     context, session = shop
     app.run(handler, records=30)
-    assert app.query("SELECT n FROM purchases") == [(7,)] and not caplog.text
+    assert app.query("SELECT n FROM bought") == [(7,)] and not caplog.text
 
 
 @on(*SESSIONS)
@@ -397,14 +397,14 @@ def test_the_error_of_a_caller_passes_through_its_helper_to_on_bad(app, shop):
 
     (context, session), bad = shop, []
     app.run(handler, on_bad=lambda _db, record, _error: bad.append(record.value_bytes()))
-    assert bad == [b"12"] and len(app.query("SELECT * FROM purchases")) == 29
+    assert bad == [b"12"] and len(app.query("SELECT * FROM bought")) == 29
 
 
 # ---- No helper rolls back
 
 
 def count_through_view(session, _row):
-    return session.scalar(sqlalchemy.select(sqlalchemy.table("sales", sqlalchemy.column("n"))))
+    return session.scalar(sqlalchemy.select(sqlalchemy.table("counted", sqlalchemy.column("n"))))
 
 
 def count_in_subquery(session, _row):
@@ -438,13 +438,13 @@ def test_a_helper_works_with_the_new_object_of_its_caller(app, shop, caplog, hel
             session.add(Saved(n=2))
 
     context, session = shop
-    app.query("CREATE VIEW sales AS SELECT count(*) AS n FROM purchases")
+    app.query("CREATE VIEW counted AS SELECT count(*) AS n FROM bought")
     try:
         app.run(handler, records=30)
     finally:
-        app.query("DROP VIEW sales")
+        app.query("DROP VIEW counted")
     assert app.saved() == [1, 2] and not caplog.text
-    assert app.query("SELECT n FROM purchases") == ([] if helper is delete else [(7,)])
+    assert app.query("SELECT n FROM bought") == ([] if helper is delete else [(7,)])
 
 
 def complete_in_helper(context, session):
@@ -531,9 +531,9 @@ def test_contexts_change_no_statement(app, shop):
     def statements_of(program, context):
         statements.clear()
         app.run(lambda *_: program(context, shop[1]), records=30)
-        app.query("DELETE FROM saved", "DELETE FROM purchases", "UPDATE other SET m = 0")
+        app.query("DELETE FROM saved", "DELETE FROM bought", "UPDATE other SET m = 0")
         app.query("UPDATE krc_checkpoints SET next_offset = 0")
-        return [it for it in statements if "purchases.id =" not in it[0]]  # the ids differ
+        return [it for it in statements if "bought.id =" not in it[0]]  # the ids differ
 
     statements = []
     sqlalchemy.event.listen(shop[1].get_bind(), "before_cursor_execute", note)
@@ -554,5 +554,5 @@ def test_the_key_of_a_new_object_is_there_in_a_helper_and_afterwards(app, shop):
 
     context, session = shop
     app.run(handler)
-    assert app.saved() == [n for (n,) in app.query("SELECT id FROM purchases ORDER BY id")]
+    assert app.saved() == [n for (n,) in app.query("SELECT id FROM bought ORDER BY id")]
     assert len(app.saved()) == 30
