@@ -256,7 +256,8 @@ def test_quiet_still_warns_of_a_value_without_a_column(tmp_path, avro):
     assert run.stderr == (b"krc: t: some rows have null in place of a field of their value: "
                           b"value_bytes has the data, and value_error says why\n")
     assert select("value_bytes", parquet_files(tmp_path / "out")) == [None] * 3 + [text] * 2
-    assert krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json").stderr == b""
+    said = krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json").stderr
+    assert b"5 values could not be decoded" in said
 
 
 def test_a_name_changes_its_case(tmp_path, avro):
