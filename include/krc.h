@@ -20,6 +20,7 @@
  *     unchanged.
  *   - Initialise the structs that you fill in with `{0}`, so that unset fields have their defaults.
  *   - Structs, functions and constants never change.  Later versions only add new ones.
+ *   - Names that begin with `krc_` or `KRC_` are reserved for krc.  Do not define such names.
  *
  * Threads
  *
