@@ -1,7 +1,8 @@
 /*
- * Warns when a start at the end of the log skips records that the application expects.  That happens
- * if auto.offset.reset=latest applies to a partition that was added to a topic which the application
- * was already reading, and if KRC_LATEST is looked up long after the assignment.
+ * Warns when a partition's start skips records that the application expects.  That happens if
+ * auto.offset.reset=latest applies to a partition that was added to a topic which the application
+ * was already reading, if a member's topic was recreated between two assignments, and if KRC_LATEST
+ * is looked up long after the assignment.
  */
 #include <stdio.h>
 #include <string.h>
@@ -51,12 +52,31 @@ static void note_skipped(const struct krc_assigned_partition *assigned, int64_t 
     krc_push_event(assigned->krc, &event);
 }
 
+/*
+ * Kafka deletes a group's offsets with their topic, so only the member's metadata shows that there was an
+ * older one.  An offset store and a checkpoint keep the old topic id, and lead to the event RECREATED.
+ */
+static void note_recreation(const struct krc_assigned_partition *assigned)
+{
+    struct krc_topic *topic = assigned->topic;
+    krc *handle = assigned->krc;
+    if (topic == NULL || topic->reported_recreations == topic->recreations ||
+        handle->joining == KRC_NOT_JOINED || handle->store != NULL ||
+        assigned->origin.sought != NULL)
+        return;
+    topic->reported_recreations = topic->recreations;
+    krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, topic->name,
+                  "the topic was recreated: any records of the old topic that the group had not "
+                  "read are lost, and Kafka has deleted the group's offsets in it");
+}
+
 KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read)
 {
     const struct krc_tracker *tracker = &assigned->tracker;
     struct krc_log_offsets log;
     bool is_by_policy = assigned->origin.start == KRC_STORED && !assigned->is_new &&
                         tracker->config->reset_policy == KRC_RESET_LATEST;
+    note_recreation(assigned);
     if (tracker->stored.found && assigned->seeks == 0) {
         assigned->beginning = KRC_BEGAN_AT_COMMIT;
         assigned->krc->has_resumed = true;

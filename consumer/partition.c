@@ -68,6 +68,8 @@ static void on_event(void *arg, const struct krc_event *event,
         record_reset(assigned, event, reset);
     else if (event->type == KRC_EVENT_RECREATED)
         begin_history(assigned, true);
+    if (event->type == KRC_EVENT_RECREATED && assigned->topic != NULL)
+        assigned->topic->reported_recreations = assigned->topic->recreations;
     if (event->type != KRC_EVENT_CAUGHT_UP && krc_is_loss(event))
         hold_commits(assigned, event);
     if (krc_event_kind(event) == KRC_KIND_NO_TOPIC_ID)

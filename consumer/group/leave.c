@@ -1,5 +1,4 @@
 /* Leaves a group, with or without a last commit, and either blocking or in the background. */
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "consumer/group/private.h"
@@ -14,39 +13,12 @@ struct krc_leaving {
     krc_error error; /* the first error */
 };
 
-/*
- * Reports a recreation that the partition's source has had no chance to report.  Kafka deletes a
- * topic's committed offsets with it, so the next owner cannot notice.  An offset store and a
- * checkpoint keep the old topic id, and the metadata has warned of the partitions that are gone.
- */
-static void report_recreation(const struct krc_assigned_partition *assigned)
-{
-    const struct krc_topic_partition *place = &assigned->place;
-    int64_t position = assigned->tracker.offsets.position;
-    if (assigned->state != KRC_ASSIGNED_OPEN || position < 0 ||
-        !krc_uuid_differs(&place->topic_id, &assigned->topic->id) || assigned->krc->store != NULL ||
-        assigned->origin.sought != NULL || krc_partition_is_gone(assigned->topic, place->partition))
-        return;
-    struct krc_event event = {.type = KRC_EVENT_RECREATED,
-                              .topic = place->topic,
-                              .partition = place->partition,
-                              .from = position,
-                              .to = -1};
-    snprintf(event.message, sizeof event.message,
-             "%s: this member has given the partition up at offset %lld of the old topic; the loss "
-             "is unknown, and a new history begins (see krc --help)",
-             krc_reset_cause_text(KRC_CAUSE_RECREATED), (long long)position);
-    krc_push_event(assigned->krc, &event);
-}
-
 void krc_release_owned(krc *handle, struct krc_owned_partition *owned)
 {
     struct krc_assigned_partition *assigned =
         krc_find_assigned(handle, owned->topic->name, owned->partition);
-    if (assigned != NULL) {
-        report_recreation(assigned);
+    if (assigned != NULL)
         krc_assigned_remove(assigned);
-    }
     krc_member_release(owned);
 }
 

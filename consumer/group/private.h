@@ -34,7 +34,7 @@ void krc_commit_revoked(krc *handle);
 
 /* ---- leave.c -------------------------------------------------------------------------------- */
 
-/* Unassigns the partition, and releases it to the group.  It may raise the event RECREATED. */
+/* Unassigns the partition, and releases it to the group. */
 void krc_release_owned(krc *handle, struct krc_owned_partition *owned);
 
 /* Unassigns all partitions, and tells the coordinator that the member leaves. */

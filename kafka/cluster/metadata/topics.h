@@ -48,10 +48,11 @@ struct krc_topic {
     /* The topic's error code in the newest metadata, or KRC_TOPIC_UNANSWERED before the first
      * response. */
     int16_t error_code;
-    uint32_t number;     /* unique among topics */
-    uint8_t cleanup;     /* enum krc_cleanup */
-    uint8_t recreations; /* counts how often the topic was recreated, and wraps around */
-    bool is_known;       /* some Metadata response has listed the topic */
+    uint32_t number;              /* unique among topics */
+    uint8_t cleanup;              /* enum krc_cleanup */
+    uint8_t recreations;          /* counts how often the topic was recreated, and wraps around */
+    uint8_t reported_recreations; /* `recreations` when the application was last told of one */
+    bool is_known;                /* some Metadata response has listed the topic */
     bool is_internal;
     bool is_tiered;             /* some of its records were found in remote storage */
     bool has_gap_warning;       /* a gap of unknown cause was reported */

@@ -75,16 +75,59 @@ START_TEST(an_eager_rebalance_does_not_hide_a_recreation_from_polls)
     world_recreate(&world.topics[0]);
     world.topics[0].count = 2;
     serve_unlock();
-    wait_for(KRC_EVENT_RECREATED, 0);
+    UNTIL(was_noted(KRC_KIND_NOT_AS_ASKED), poll_once());
     end();
 }
 END_TEST
+
+/* Returns how many notes of a recreation arrive until the member has `count` partitions, and just after. */
+static int notes_until_assigned(size_t count)
+{
+    int notes = 0;
+    UNTIL(assigned_count() == count, poll_once());
+    for (int i = 0; i < 10; i++, poll_once())
+        for (struct krc_event event; krc_event_next(handle, &event) == 1;)
+            notes += strstr(event.message, "the topic was recreated") != NULL;
+    return notes;
+}
+
+/* A topic that only vanishes from the metadata for a while comes back with its old id. */
+static void lose_topic_for_a_while(bool is_classic, bool is_recreated)
+{
+    join_both();
+    ck_assert_int_eq(notes_until_assigned(4), 0);
+    serve_lock();
+    world.topic_count--;
+    serve_unlock();
+    if (!is_classic)
+        give(1, "t-0 t-1");
+    UNTIL(assigned_count() == 2, poll_once());
+    serve_lock();
+    world.topic_count++;
+    if (is_recreated)
+        world_recreate(&world.topics[1]);
+    serve_unlock();
+    give(1, "t-0 t-1 u-0 u-1");
+    ck_assert_int_eq(notes_until_assigned(4), is_recreated);
+}
+
+BOTH(a_recreation_between_two_assignments_gets_one_warning)
+{
+    lose_topic_for_a_while(is_classic, true);
+}
+
+BOTH(a_topic_that_returns_unchanged_gets_no_warning)
+{
+    lose_topic_for_a_while(is_classic, false);
+}
 
 int main(void)
 {
     const TTest *const tests[] = {one_topic_of_a_pattern_is_deleted,
                                   the_leader_deals_out_only_partitions_that_exist,
-                                  an_eager_rebalance_does_not_hide_a_recreation_from_polls};
+                                  an_eager_rebalance_does_not_hide_a_recreation_from_polls,
+                                  a_recreation_between_two_assignments_gets_one_warning,
+                                  a_topic_that_returns_unchanged_gets_no_warning};
     return run_tests("consumer/deleted_topics", tests, sizeof tests / sizeof *tests, nothing,
                      nothing);
 }

@@ -164,10 +164,11 @@ START_TEST(a_rebalance_does_not_hide_a_recreation)
     expect_all(0, 0, 5);
     idle();
     LOCKED((world_recreate(&world.topics[0]), world.topics[0].count = 2, put_plain(&p[0], 3)));
-    expect_loss(0, 5);
-    check_says(error.message, "t-0: the topic was recreated");
+    if (_i)
+        expect_loss(0, 5);
     expect_all(0, 0, 3);
     idle();
+    check_says(stderr_text(), "the topic was recreated");
     ck_assert_int_eq(stderr_lines(), 1);
 }
 END_TEST
