@@ -91,16 +91,19 @@ class Change:
     n: int
     row: object = None
     is_hidden: bool = False
+    was_hidden: bool = False
 
 
 @dataclass
 class Model:
     """Everybody sees every change, and a commit keeps them all.  A rollback undoes those of its own
-    context, and hides those of its callers, which must be saved nevertheless."""
+    context, and hides those of its callers, which must be saved nevertheless.  If a context ends
+    without committing such changes, nobody knows whether it wants them."""
 
     scopes: list = field(default_factory=lambda: [[]])  # the uncommitted changes of each
     committed: list = field(default_factory=list)
     has_hidden: bool = False  # at any time
+    is_ambiguous: bool = False
 
     def changes(self):
         return [*self.committed, *(it for scope in self.scopes for it in scope)]
@@ -122,10 +125,11 @@ class Model:
         self.scopes[-1] = []
         for scope in self.scopes:
             for change in scope:
-                change.is_hidden = self.has_hidden = True
+                change.is_hidden = change.was_hidden = self.has_hidden = True
 
     def leave(self, visible_at_first, given_back):
         changes = self.scopes.pop()
+        self.is_ambiguous |= any(it.was_hidden and not it.is_hidden for it in changes)
         self.scopes[-1] += changes
         for change in visible_at_first:
             change.is_hidden &= change.row not in given_back
@@ -242,7 +246,7 @@ def check_program(app, shop, steps, may_be_refused):
         model = Model()
     else:
         model = programs[0].model
-        assert not any(it.is_hidden for it in model.changes())
+        assert not any(it.is_hidden for it in model.changes()) and not model.is_ambiguous
         assert [it for it in programs[0].views if it[0] != it[1]] == []
     assert app.saved() == model.all("saved")
     purchases = [(n, model.price(n)) for n in model.all("purchase")]
@@ -294,9 +298,11 @@ def test_the_rollback_of_a_helper_spares_its_caller(app, shop, caplog, caller, l
     assert found == [(n, 10 + n % 5) for n in range(30)] and not caplog.text
 
 
+COMMENTED = "-- one row\n/* of * many */ INSERT INTO saved (n) VALUES (1)"
 CALLERS = {
     "flushes": lambda session: session.flush(),
     "executes": lambda session: session.execute(sqlalchemy.insert(Saved).values(n=1)),
+    "executes after comments": lambda session: session.execute(sqlalchemy.text(COMMENTED)),
     "deletes": lambda session: session.delete(session.info["total"]),
     "has a savepoint": lambda session: session.begin_nested(),
     "adds the duplicate": lambda session: session.add(Other(n=1)),
@@ -385,6 +391,100 @@ def test_other_helpers_that_spare_their_caller(app, shop, caplog, cure):
     context, session = shop
     app.run(handler, records=30)
     assert app.query("SELECT n FROM bought") == [(7,)] and not caplog.text
+
+
+def add_duplicate(context, session):
+    with context():
+        session.add(Other(n=1))
+        session.commit()
+
+
+def abandon_in_context(context, session):
+    with context():
+        session.add(Purchase(n=7, customer=1))
+        get_or_create(context, session, 1)
+
+
+def try_again(context, session):
+    try:
+        session.add(Purchase(n=7, customer=1))
+        add_duplicate(context, session)
+    except sqlalchemy.exc.IntegrityError:
+        session.add(Purchase(n=7, customer=2))
+
+
+def log_failure(context, session):
+    try:
+        session.add(Purchase(n=7, customer=1))
+        raise ValueError
+    except ValueError:
+        with context():
+            session.rollback()
+            session.add(Saved(n=1))
+            session.commit()
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("caller", [abandon_in_context, try_again, log_failure])
+def test_a_caller_that_may_rely_on_the_rollback_is_refused(app, shop, caller):
+    is_refused(app, lambda *_: caller(*shop))
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("method", ["rollback", "close"])
+def test_a_caller_may_drop_its_changes_after_the_error_of_a_helper(app, shop, caplog, method):
+    def handler(_db, _batches):
+        try:
+            session.add(Purchase(n=7, customer=1))
+            session.flush()
+            add_duplicate(context, session)
+        except sqlalchemy.exc.IntegrityError:
+            getattr(session, method)()
+        session.add(Purchase(n=8, customer=1))
+
+    context, session = shop
+    app.run(handler, records=30)
+    assert app.query("SELECT n FROM bought") == [(8,)] and not caplog.text
+
+
+class Ticket(Base):
+    __tablename__ = "tickets"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    code: Mapped[int] = mapped_column(default=lambda: random.getrandbits(30))
+    seat: Mapped[int]
+    twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
+
+
+@on(*SESSIONS)
+def test_an_object_that_is_given_back_keeps_its_key_and_its_defaults(app, shop):
+    def handler(_db, _batches):
+        session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4))
+        with context():
+            session.flush()
+            seen.append((row.id, row.code, 7, 14))
+            get_or_create(contextlib.nullcontext, session, 1)
+
+    (context, session), seen = shop, []
+    Ticket.__table__.create(app.stack.engine)
+    try:
+        app.run(handler, records=30)
+        assert app.query("SELECT id, code, seat, twice FROM tickets") == seen
+    finally:
+        app.query("DROP TABLE tickets")
+
+
+@on(*SESSIONS)
+def test_the_search_for_a_bad_record_also_gives_changes_back(app, shop):
+    def handler(_db, batches):
+        for n in numbers(batches):
+            session.add(Purchase(n=n, customer=0))
+            get_or_create(context, session, 1)
+            if n == 12:
+                raise ValueError
+
+    (context, session), bad = shop, []
+    app.run(handler, on_bad=lambda _db, record, _error: bad.append(record.value_bytes()))
+    assert bad == [b"12"] and len(app.query("SELECT * FROM bought")) == 29
 
 
 @on(*SESSIONS)

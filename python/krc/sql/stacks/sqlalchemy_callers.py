@@ -6,6 +6,7 @@ and their assignments back if that is certain to be right.  Any other loss is re
 
 import contextlib
 import importlib
+import sys
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -27,6 +28,19 @@ def state_of(one: object) -> Any:
 
 def is_same(values: dict[str, object], others: dict[str, object]) -> bool:
     return values.keys() == others.keys() and all(values[it] is others[it] for it in values)
+
+
+def prepare_second_insert(one: object, values: dict[str, object]) -> None:
+    """Keeps the keys and defaults of a flush that was rolled back, as SQLAlchemy does, because the
+    program may have copied them.  `values` has the SQL expressions that the flush has expired."""
+    importlib.import_module("sqlalchemy.orm").make_transient(one)
+    for key, column in state_of(one).mapper.columns.items():
+        identity = getattr(column, "identity", None)
+        if getattr(column, "computed", None) is not None or getattr(identity, "always", False):
+            vars(one).pop(key, None)
+            values.pop(key, None)
+    values.update(vars(one))
+    vars(one).update(values)
 
 
 class Edit:
@@ -85,6 +99,8 @@ class Changes:
         self._has_others = observer.has_writes_in_savepoints() or bool(session.deleted)
         self._has_others |= not all(it.is_plain for it in self._edits.values())
         self._is_lost = False
+        # The helper has got changes back from a helper of its own, and has not committed them.
+        self.has_own_given_back = False
         self._transactions = []
         transaction = session.get_nested_transaction() or session.get_transaction()
         while transaction:
@@ -137,25 +153,27 @@ class Changes:
         self._new, self._edits, self._has_others = {}, {}, False
 
     def on_end(self, is_outermost: bool) -> None:
-        while self._to_reset:  # a flush has left keys and defaults in them
+        while self._to_reset:
             one, values = self._to_reset.pop()
             if self._is_certain and state_of(one).transient:
-                importlib.import_module("sqlalchemy.orm").make_transient(one)
-                vars(one).clear()
-                vars(one).update(values)
-        if is_outermost and (self._new or self._edits or self._has_others):  # by close()
-            self._is_lost = True
+                prepare_second_insert(one, values)
+        if is_outermost:
+            self._is_lost |= bool(self._new or self._edits or self._has_others)  # by close()
+            self.has_own_given_back = False
 
     def on_given_back(self, inner: "Changes") -> None:
         for key in self._undone.keys() & inner._undone.keys():
             self._edits[key] = self._undone.pop(key)
+        own = {*inner._dropped, *inner._undone} - {*self._new, *self._edits}
+        self.has_own_given_back |= bool(own)
 
-    def give_back(self) -> bool:
-        """Returns whether the callers have all their changes."""
+    def give_back(self, has_exception: bool) -> bool:
+        """Returns whether the callers have all their changes.  A caller that handles an exception
+        may rely on the rollback, and make its changes again."""
         session = self._session
         if self._is_lost or not (self._dropped or self._undone):
             return not self._is_lost
-        if not self._is_certain or not session.is_active:
+        if has_exception or not self._is_certain or not session.is_active:
             return False
         if self._undone and self._observer.writes != self._writes:  # perhaps to the same rows
             return False
@@ -176,7 +194,8 @@ class Callers:
     def reset(self) -> None:
         self._helpers: dict[object, Changes] = {}  # by scope; the outermost comes first
         self._bereft: set[int] = set()  # the depths of the scopes that have lost changes
-        self._has_committed_loss = False
+        self._must_refuse = False
+        self._ambient = sys.exc_info()[1]  # an exception that was being handled before the handler
 
     @contextlib.contextmanager
     def listening(self) -> Iterator[None]:
@@ -204,7 +223,9 @@ class Callers:
         while key in self._helpers:
             depth = len(self._helpers)
             _, changes = self._helpers.popitem()
-            if is_whole := changes.give_back():
+            # A scope that ends without a commit may or may not want its changes.
+            self._must_refuse |= changes.has_own_given_back
+            if is_whole := changes.give_back(sys.exc_info()[1] not in (None, self._ambient)):
                 for outer in self._helpers.values():
                     outer.on_given_back(changes)
             if not is_whole or depth in self._bereft:
@@ -218,12 +239,12 @@ class Callers:
             self.leave(key)
 
     def excuse_loss(self) -> None:
-        """A scope that rolls back itself does not want its changes."""
+        """A scope that itself rolls back or closes the Session does not want its changes."""
         self._bereft.discard(len(self._helpers))
 
     def refuse_loss(self) -> None:
         self.leave_all()
-        if self._bereft or self._has_committed_loss:
+        if self._bereft or self._must_refuse:
             raise errors.StateError(LOST)
 
     # ---- The Session's events.  Each flush has a subtransaction.
@@ -240,7 +261,7 @@ class Callers:
 
     def _on_commit(self, session: Any) -> None:
         if not session.in_nested_transaction():
-            self._has_committed_loss |= len(self._helpers) in self._bereft
+            self._must_refuse |= len(self._helpers) in self._bereft
             for changes in self._helpers.values():
                 changes.on_commit()
 

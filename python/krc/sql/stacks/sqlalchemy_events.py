@@ -15,7 +15,8 @@ from ... import errors
 from .._log import SAFE, Warnings
 
 WRITE = re.compile(
-    r"\s*((INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL)\b"
+    r"(\s|--[^\n]*\n|/\*([^*]|\*(?!/))*\*/)*"  # blanks and comments
+    r"((INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL)\b"
     r"|WITH\b.*[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
     re.IGNORECASE | re.DOTALL,
 )
@@ -129,6 +130,7 @@ class Observer:
         self.has_disconnected = False
         self.failed_table: object = None  # that of the last statement with an error
         self.writes = 0  # the statements that have written, and are not rolled back
+        self.on_close: Callable[[object], None] = lambda _session: None
         self._session_count = 0
         self._sessions: weakref.WeakKeyDictionary[Any, Watch] = weakref.WeakKeyDictionary()
         self.begin()
@@ -232,6 +234,7 @@ class Observer:
         loses_changes = watch and watch.would_lose_changes(session)
         self._unwatch(session)
         getattr(session, method)()
+        self.on_close(session)
         if watch is None or watch.is_closed_by_exception or watch.has_new_exception():
             return
         if self.writes < writes:

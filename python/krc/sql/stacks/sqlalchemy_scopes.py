@@ -54,6 +54,7 @@ class Scopes:
         self._inner: dict[object, Entry] = {}
         self._thread, self._plain_rollback = threading.get_ident(), self._session.rollback
         self.callers = Callers(self._session, observer)
+        observer.on_close = self._on_close
 
     @contextlib.contextmanager
     def listening(self) -> Iterator[None]:
@@ -68,6 +69,10 @@ class Scopes:
         """A helper may change objects before it first asks for the Session."""
         if threading.get_ident() == self._thread and (key := self._current_key()) != self._key:
             self.callers.enter(key)
+
+    def _on_close(self, session: object) -> None:
+        if session is self._session:
+            self.callers.excuse_loss()
 
     def rollback(self) -> None:
         """Replaces the Session's method, which has no event outside a transaction."""
