@@ -66,8 +66,8 @@ static void note_recreation(const struct krc_assigned_partition *assigned)
         return;
     topic->reported_recreations = topic->recreations;
     krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, topic->name,
-                  "the topic was recreated: any records of the old topic that the group had not "
-                  "read are lost, and Kafka has deleted the group's offsets in it");
+                  "the topic was recreated, so any records of the old topic that the group had not "
+                  "read are lost");
 }
 
 KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read)
@@ -76,6 +76,8 @@ KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool 
     struct krc_log_offsets log;
     bool is_by_policy = assigned->origin.start == KRC_STORED && !assigned->is_new &&
                         tracker->config->reset_policy == KRC_RESET_LATEST;
+    if (tracker->offsets.position < 0 && !has_read)
+        return; /* looking up the start may bring newer metadata */
     note_recreation(assigned);
     if (tracker->stored.found && assigned->seeks == 0) {
         assigned->beginning = KRC_BEGAN_AT_COMMIT;

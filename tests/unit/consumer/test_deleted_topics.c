@@ -116,6 +116,28 @@ BOTH(a_recreation_between_two_assignments_gets_one_warning)
     lose_topic_for_a_while(is_classic, true);
 }
 
+/* The member learns the new topic id only from the refusal of its first request for the partition. */
+START_TEST(a_standby_with_old_metadata_warns_of_a_recreation)
+{
+    begin(true);
+    set("auto.offset.reset", "earliest");
+    serve_lock();
+    world.topics[0].count = 1;
+    serve_unlock();
+    int owner = another("t-0");
+    open_consumer();
+    OK(krc_join(handle, &t, 1, &error));
+    UNTIL(is_there(owner + 1), poll_once());
+    ck_assert_int_eq(notes_until_assigned(0), 0);
+    serve_lock();
+    world_recreate(&world.topics[0]);
+    group_remove(owner);
+    serve_unlock();
+    ck_assert_int_eq(notes_until_assigned(1), 1);
+    end();
+}
+END_TEST
+
 BOTH(a_topic_that_returns_unchanged_gets_no_warning)
 {
     lose_topic_for_a_while(is_classic, false);
@@ -127,6 +149,7 @@ int main(void)
                                   the_leader_deals_out_only_partitions_that_exist,
                                   an_eager_rebalance_does_not_hide_a_recreation_from_polls,
                                   a_recreation_between_two_assignments_gets_one_warning,
+                                  a_standby_with_old_metadata_warns_of_a_recreation,
                                   a_topic_that_returns_unchanged_gets_no_warning};
     return run_tests("consumer/deleted_topics", tests, sizeof tests / sizeof *tests, nothing,
                      nothing);
