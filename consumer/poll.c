@@ -155,7 +155,7 @@ KRC_COLD static void end_in_cluster(struct krc_assigned_partition *assigned, int
     krc *handle = assigned->krc;
     if (rc == KRC_ITEM_END && assigned->until == KRC_PRESENT_END && !handle->is_scanning)
         krc_doubt_present_end(&handle->ending, assigned->tracker.source,
-                              assigned->tracker.offsets.position);
+                              assigned->tracker.offsets.position, 0);
     krc_assigned_end(assigned);
     if (handle->unfinished == 0 && handle->assigner != NULL && handle->assigner->ended != NULL)
         handle->assigner->ended(handle);

@@ -3,7 +3,9 @@
  *
  * Only a request that is sent after that beginning shows those ends.  For a partition that is opened
  * later, that is any fetch.  The other partitions may have an old response, or a fetch that the broker
- * has parked, so krc sends ListOffsets for them.
+ * has parked, so krc sends ListOffsets for them.  That asks for the high watermark, which also reveals
+ * an open transaction.  The last stable offset is requested only if reading stops below that end.
+ * ListOffsets names no topic id, so krc also waits for new metadata.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,6 +37,9 @@ static bool has_assignment(krc *handle, struct krc_membership *member)
 static bool knows_partitions(krc *handle)
 {
     struct krc_membership *member = krc_member_of(handle);
+    if (handle->client != NULL &&
+        handle->client->cluster.metadata.generation < handle->reader.catching_up.awaited_generation)
+        return false;
     if (member != NULL)
         return has_assignment(handle, member);
     return handle->assigned_count > 0 && !krc_is_giving_up(handle) &&
@@ -74,7 +79,7 @@ static struct fetched_ends fetched_ends_of(const struct krc_assigned_partition *
     return (struct fetched_ends){end, log.high_watermark, is_reached};
 }
 
-static void ask_for_end(struct krc_assigned_partition *assigned)
+static void ask_for_end(struct krc_assigned_partition *assigned, bool read_committed)
 {
     const krc *handle = assigned->krc;
     int64_t seen_end = is_open_in_cluster(assigned) ? fetched_ends_of(assigned).end : 0;
@@ -83,7 +88,7 @@ static void ask_for_end(struct krc_assigned_partition *assigned)
                                      .topic = assigned->topic,
                                      .partition = assigned->place.partition,
                                      .timestamp = KRC_TIMESTAMP_LATEST,
-                                     .read_committed = !handle->config->read_uncommitted,
+                                     .read_committed = read_committed,
                                      .position = krc_greatest(0, seen_end)};
     krc_query_ask(&handle->client->cluster.queries, assigned->reading.end_query);
 }
@@ -95,9 +100,9 @@ static void take_end(struct krc_assigned_partition *assigned)
     struct krc_partition_query *query = reading->end_query;
     query->state = KRC_QUERY_IDLE;
     if (query->rc >= 0) {
-        bool is_first = reading->first_end < 0;
-        reading->first_end =
-            is_first ? query->offset : krc_least(reading->first_end, query->offset);
+        if (reading->first_end < 0)
+            reading->first_end = reading->first_high = query->offset;
+        reading->first_end = krc_least(reading->first_end, query->offset);
         return;
     }
     krc_error why;
@@ -108,20 +113,22 @@ static void take_end(struct krc_assigned_partition *assigned)
     reading->end_query = NULL;
 }
 
-/* Fetches show a lower end than the query did.  Either they are old, or the log was truncated. */
+/* Fetches show a lower end than the query did.  They are old, or a transaction is open, or the log was
+ * truncated. */
 static void ask_again_later(struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
-    ask_for_end(assigned);
-    krc_query_put_off(assigned->reading.end_query, handle->client->cluster.link.now_ms +
-                                                       krc_config_backoff_max_ms(handle->config));
+    ask_for_end(assigned, !handle->config->read_uncommitted);
+    krc_query_put_off(assigned->reading.end_query,
+                      handle->client->cluster.link.now_ms + krc_config_backoff_ms(handle->config));
 }
 
 /* After a new leader or a new topic id, the old fetches may describe a log that no longer exists. */
 static bool is_position_in_doubt(const struct krc_assigned_partition *assigned)
 {
     enum krc_offset_state state = assigned->tracker.offsets.state;
-    return state == KRC_VALIDATING || state == KRC_MEASURING || state == KRC_LOCATING;
+    return state == KRC_VALIDATING || state == KRC_MEASURING || state == KRC_LOCATING ||
+           krc_uuid_differs(&assigned->tracker.source->topic_id, &assigned->topic->id);
 }
 
 /* Also records the partition's end, if this is the first time that it is known. */
@@ -208,7 +215,7 @@ static int ask_for_ends(krc *handle, krc_error *error)
             (c->queries = calloc(handle->assigned_count, sizeof *c->queries)) == NULL)
             return krc_fail_nomem(error, handle->assigned_count * sizeof *c->queries);
         a->reading.end_query = &c->queries[c->query_count++];
-        ask_for_end(a);
+        ask_for_end(a, false);
     }
     return KRC_OK;
 }
@@ -218,9 +225,13 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
     struct krc_catching_up *c = &handle->reader.catching_up;
     c->deadline_ms = 0;
     KRC_TRY(ask_for_ends(handle, error));
-    if (c->query_count > 0 && handle->subscriptions != NULL)
-        handle->assigner->refresh(handle); /* partitions may have been added */
     c->is_running = true;
+    if (c->query_count == 0)
+        return KRC_OK;
+    c->awaited_generation = handle->client->cluster.metadata.generation + 1;
+    krc_metadata_want(&handle->client->cluster.metadata);
+    if (handle->subscriptions != NULL)
+        handle->assigner->refresh(handle); /* partitions may have been added */
     return KRC_OK;
 }
 
@@ -229,6 +240,7 @@ void krc_end_catching_up(krc *handle)
     struct krc_catching_up *c = &handle->reader.catching_up;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
         a->reading.first_end = -1;
+        a->reading.first_high = 0;
         a->reading.end_query = NULL;
     }
     while (c->query_count > 0)

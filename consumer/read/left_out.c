@@ -10,7 +10,8 @@ static void record_doubts(krc *handle)
                               krc_topic_find(member->metadata, krc_bytes_of(member->topics[i])));
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state == KRC_ASSIGNED_OPEN && !a->paused)
-            krc_doubt_present_end(&handle->ending, a->tracker.source, krc_next_to_deliver(a));
+            krc_doubt_present_end(&handle->ending, a->tracker.source, krc_next_to_deliver(a),
+                                  a->reading.first_high);
 }
 
 /* Doubts are recorded only once, because a busy topic would always give new ones. */

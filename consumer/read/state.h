@@ -30,7 +30,8 @@ struct krc_partition_reading {
     int64_t finished_to;
     /* The offset of the last record that was returned before the latest poll, or -1. */
     int64_t last_offset;
-    int64_t first_end; /* the offset at which the partition has caught up; -1: not known yet */
+    int64_t first_end;  /* the offset at which the partition has caught up; -1: not known yet */
+    int64_t first_high; /* the high watermark that `end_query` has found, or 0 */
     /* The query for `first_end`, or NULL if fetches show the end.  krc_catching_up owns it. */
     struct krc_partition_query *end_query;
 };
@@ -43,7 +44,8 @@ struct krc_catching_up {
     bool has_succeeded; /* an earlier catching up has ended with 0 */
     struct krc_partition_query *queries;
     size_t query_count;
-    int64_t examined_ms; /* the event loop's time when all partitions were last examined */
+    uint64_t awaited_generation; /* of the metadata */
+    int64_t examined_ms;         /* the event loop's time when all partitions were last examined */
     /* The time of the heartbeat that has brought an empty assignment, or 0. */
     int64_t empty_since_ms;
     /* When waiting for the brokers times out, or 0 before the first wait; and the number of

@@ -145,13 +145,14 @@ void krc_doubt_former_topic(struct krc_ending *end, struct krc_topic *topic)
 }
 
 /* A follower's responses may have older ends than those that the leader has reported at the start. */
-void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, int64_t position)
+void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, int64_t position,
+                           int64_t known_high)
 {
     const struct krc_cluster_source *s = krc_cluster_source_of(source);
     const struct krc_partition_fetch *r = s->fetch;
     int64_t stable =
         krc_greatest(r->last_stable_offset, source->until == KRC_PRESENT_END ? s->end : -1);
-    int64_t high = krc_greatest(r->high_watermark, s->end_high);
+    int64_t high = krc_greatest(krc_greatest(r->high_watermark, s->end_high), known_high);
     if (krc_reads_committed(source) && stable >= 0 && stable <= position && position < high)
         add_doubt(end,
                   (struct krc_end_doubt){.state = DOUBT_AGE,

@@ -33,8 +33,10 @@ void krc_doubt_named_topic(struct krc_ending *end, struct krc_topic *topic);
 /* Records a topic that a pattern has matched in an earlier run, but not in this one. */
 void krc_doubt_former_topic(struct krc_ending *end, struct krc_topic *topic);
 
-/* Records that a cluster's source has reached its present end, if an open transaction has set it. */
-void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, int64_t position);
+/* Records that a cluster's source has reached its present end, if an open transaction has set it.
+ * `known_high` is a high watermark that the source may not have seen, or 0. */
+void krc_doubt_present_end(struct krc_ending *end, struct krc_source *source, int64_t position,
+                           int64_t known_high);
 
 /* Warns of what the run has left out.  Returns false while it waits for the cluster, which it does for
  * about default.api.timeout.ms. */

@@ -12,7 +12,7 @@ void krc_job_doubt_end(struct krc_replay_job *job, const struct krc_partition_wr
     const struct krc_tracker *tracker = &writer->tracker;
     if (writer->until == KRC_PRESENT_END && !tracker->source->is_sated &&
         job->run->config->policy == NULL)
-        krc_doubt_present_end(&job->ending, tracker->source, tracker->offsets.position);
+        krc_doubt_present_end(&job->ending, tracker->source, tracker->offsets.position, 0);
 }
 
 struct former_topics {

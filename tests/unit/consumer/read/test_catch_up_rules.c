@@ -43,6 +43,14 @@ FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, cons
     step(NULL, "note");
 }
 
+static bool is_metadata_slow;
+
+FAKE(void, krc_metadata_want, struct krc_metadata *metadata)
+{
+    metadata->generation += !is_metadata_slow;
+}
+
+static struct krc_topic topic_t;
 static int32_t gone_partition;
 
 FAKE(bool, krc_partition_is_gone, const struct krc_topic *topic, int32_t index)
@@ -65,9 +73,9 @@ FAKE(void, krc_doubt_named_topic, struct krc_ending *end, struct krc_topic *topi
 }
 
 FAKE(void, krc_doubt_present_end, struct krc_ending *end, struct krc_source *source,
-     int64_t position)
+     int64_t position, int64_t known_high)
 {
-    step(NULL, "end %d@%d", (int)(source - sources), (int)position);
+    step(NULL, "end %d@%d%s", (int)(source - sources), (int)position, known_high ? " high" : "");
 }
 
 FAKE(bool, krc_judge_end, struct krc_ending *end)
@@ -93,7 +101,10 @@ static void set_up(void)
     config.api_timeout_ms = 100;
     allocations = 0;
     gone_partition = -1;
+    is_metadata_slow = false;
+    topic_t.id = (struct krc_uuid){0};
     for (int i = 0; i < 2; i++) {
+        parts[i].topic = &topic_t;
         sources[i] = (struct krc_source){.ops = &ops, .config = &config};
         parts[i].tracker = (struct krc_tracker){.source = &sources[i], .reported_end = -1};
         set_end(i, 0);
@@ -305,7 +316,7 @@ START_TEST(only_partitions_with_a_source_in_a_cluster_need_a_query)
     set_end(1, -1);
     fail_at("calloc", KRC_E_NOMEM);
     RETURNS(begin(), KRC_E_NOMEM, "");
-    RETURNS(begin(), KRC_OK, "ask 0@5; ask 1@0");
+    RETURNS(begin(), KRC_OK, "ask 0@5 all; ask 1@0 all");
     ck_assert(allocations == 2 && handle.reader.catching_up.is_running);
     DOES(krc_end_catching_up(&handle), "drop 1; drop 0");
     ck_assert(!handle.reader.catching_up.is_running);
@@ -315,7 +326,6 @@ START_TEST(only_partitions_with_a_source_in_a_cluster_need_a_query)
     parts[1].log = &folder;
     RETURNS(begin(), KRC_OK, "");
     parts[0].suspended = (void *)parts;
-    config.read_uncommitted = true;
     RETURNS(begin(), KRC_OK, "ask 0@0 all; refresh");
     krc_end_catching_up(&handle);
 }
@@ -344,6 +354,35 @@ START_TEST(a_second_query_finds_a_truncation)
     RETURNS(has_caught_up_at(5), false, "ask 0@5; later");
     set_end(0, -1);
     answer(KRC_OK, 5);
+    RETURNS(has_caught_up_at(5), true, "drop 0");
+}
+END_TEST
+
+START_TEST(a_transaction_lowers_the_end_and_is_doubted)
+{
+    handle.ending.cluster = &client.cluster;
+    config.read_uncommitted = _i;
+    is_judged = true;
+    begin_at(5);
+    answer(KRC_OK, 8);
+    RETURNS(has_caught_up_at(5), false, _i ? "ask 0@5 all; later" : "ask 0@5; later");
+    answer(KRC_OK, 5);
+    RETURNS(has_caught_up_at(5), true, "end 0@5 high; judge; drop 0");
+    RETURNS(has_caught_up_at(5), true, "end 0@5; judge");
+}
+END_TEST
+
+START_TEST(new_metadata_must_have_confirmed_the_topic_id)
+{
+    is_metadata_slow = true;
+    begin_at(5);
+    answer(KRC_OK, 5);
+    RETURNS(has_caught_up_at(5), false, "");
+    client.cluster.metadata.generation++;
+    sources[0].topic_id.bytes[0] = 1;
+    topic_t.id.bytes[0] = 2;
+    RETURNS(has_caught_up_at(5), false, "");
+    sources[0].topic_id = topic_t.id;
     RETURNS(has_caught_up_at(5), true, "drop 0");
 }
 END_TEST
@@ -381,7 +420,7 @@ START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
     RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
     RETURNS(has_caught_up_after(0, 1), true, "note; drop 0");
     ck_assert(handle.reader.catching_up.has_succeeded);
-    RETURNS(begin(), KRC_OK, "ask 0@5");
+    RETURNS(begin(), KRC_OK, "ask 0@5 all");
     RETURNS(has_caught_up_after(1000, 0), false, "");
     krc_end_catching_up(&handle);
 }
@@ -407,8 +446,6 @@ START_TEST(a_position_that_is_being_checked_has_not_caught_up)
     begin_at(5);
     answer(KRC_OK, 3);
     parts[0].tracker.offsets.state = states[_i];
-    RETURNS(has_caught_up_at(5), false, "");
-    parts[0].topic = &(struct krc_topic){0};
     RETURNS(has_caught_up_at(5), false, "");
     parts[0].paused = _i == 0;
     gone_partition = _i == 0 ? -1 : 0;
@@ -477,6 +514,8 @@ int main(void)
     tcase_add_test(tc, only_partitions_with_a_source_in_a_cluster_need_a_query);
     tcase_add_loop_test(tc, the_end_of_the_query_counts_instead_of_an_old_one, 0, 2);
     tcase_add_test(tc, a_second_query_finds_a_truncation);
+    tcase_add_loop_test(tc, a_transaction_lowers_the_end_and_is_doubted, 0, 2);
+    tcase_add_test(tc, new_metadata_must_have_confirmed_the_topic_id);
     tcase_add_test(tc, an_end_of_0_is_known);
     tcase_add_test(tc, a_failed_query_gets_a_warning);
     tcase_add_test(tc, other_responses_do_not_extend_the_wait_for_an_end);

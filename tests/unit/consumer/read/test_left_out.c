@@ -52,6 +52,23 @@ START_TEST(catching_up_warns_once_of_an_old_transaction)
 }
 END_TEST
 
+/* The parked fetch does not show that the high watermark has moved. */
+START_TEST(a_later_catching_up_sees_a_transaction_that_begins_at_the_last_end)
+{
+    int64_t ms = krc_now_ms() - (_i ? 17 : 15) * 60000;
+    const struct build_batch open = {
+        .transactional = true, .producer_id = 7, .base_timestamp = ms, .max_timestamp = ms};
+    set("fetch.max.wait.ms", "30000");
+    LOCKED(put_plain(&p[0], 5));
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    ck_assert_int_eq(count_records(KRC_CATCH_UP), 5);
+    idle();
+    LOCKED((put(&p[0], open, 1), put_plain(&p[0], 3)));
+    ck_assert_int_eq(count_records(KRC_CATCH_UP), 0);
+    ck_assert(stderr_lines() == _i && count_in_stderr("offset 5, because 4 offsets") == _i);
+}
+END_TEST
+
 START_TEST(a_young_transaction_is_no_cause_for_a_warning)
 {
     block_partition(15 * 60000);
@@ -118,6 +135,8 @@ int main(void)
     TCase *tc = begin_tests("consumer/read/left out", set_up, tear_down);
     tcase_add_loop_test(tc, a_member_names_a_topic_that_is_missing_or_denied, 0, 4);
     tcase_add_test(tc, catching_up_warns_once_of_an_old_transaction);
+    tcase_add_loop_test(tc, a_later_catching_up_sees_a_transaction_that_begins_at_the_last_end, 0,
+                        2);
     tcase_add_loop_test(tc, a_young_transaction_is_no_cause_for_a_warning, 0, 2);
     tcase_add_test(tc, a_timeout_waits_for_the_verdict_and_the_last_commit);
     tcase_add_test(tc, a_program_that_reads_no_events_is_told_at_its_close);

@@ -90,16 +90,22 @@ END_TEST
 
 START_TEST(a_later_catching_up_reports_a_new_log)
 {
-    enum { SHORTER, AS_LONG, TRUNCATED };
+    enum { SHORTER, AS_LONG, TRUNCATED, CHANGES, SUBSCRIBER = 0, MEMBER };
+    int change = _i % CHANGES, reader = _i / CHANGES;
     set("fetch.max.wait.ms", "30000");
     set("auto.offset.reset", "earliest");
     LOCKED((put_plain(&p[1], 3), put_plain(&p[1], 7)));
-    subscribe(KRC_EARLIEST, KRC_NO_END);
+    if (reader == SUBSCRIBER)
+        subscribe(KRC_EARLIEST, KRC_NO_END);
+    else if (reader == MEMBER)
+        become_member();
+    else
+        assign(1, 0);
     ck_assert_int_eq(catch_up(), 10);
-    if (_i == TRUNCATED)
+    if (change == TRUNCATED)
         LOCKED((world_truncate(&p[1], 3), world_lead(&p[1], 1)));
     else
-        LOCKED((world_recreate(&world.topics[0]), put_plain(&p[1], _i == AS_LONG ? 10 : 3)));
+        LOCKED((world_recreate(&world.topics[0]), put_plain(&p[1], change == AS_LONG ? 10 : 3)));
     ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_LOST);
 }
 END_TEST
@@ -502,7 +508,7 @@ int main(void)
     tcase_add_test(tc, a_first_catching_up_asks_for_no_ends);
     tcase_add_loop_test(tc, other_calls_end_a_catching_up, 0, 2);
     tcase_add_test(tc, a_later_catching_up_includes_new_partitions);
-    tcase_add_loop_test(tc, a_later_catching_up_reports_a_new_log, 0, 3);
+    tcase_add_loop_test(tc, a_later_catching_up_reports_a_new_log, 0, 9);
     tcase_add_test(tc, catching_up_after_a_loss_finds_the_current_ends);
     tcase_add_test(tc, partitions_that_a_new_topic_lacks_do_not_count);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
