@@ -291,7 +291,9 @@ static void put_wrapped(struct pen *p, const char *style, const char *text)
     const struct screen *s = p->screen;
     for (int lines = s->height / 6; lines > 1 && p->column + width_of(s, text) > s->width;
          lines--) {
-        const char *blank = memrchr(text, ' ', strnlen(text, (size_t)(s->width - p->column) + 1));
+        const char *blank = NULL;
+        for (const char *c = text; *c != '\0' && c - text <= s->width - p->column; c++)
+            blank = *c == ' ' ? c : blank;
         if (blank == NULL)
             break;
         put(p, style, view_format("%.*s", (int)(blank - text), text).text);
