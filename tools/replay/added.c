@@ -98,11 +98,16 @@ int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
     return KRC_OK;
 }
 
+bool krc_run_is_added(const struct krc_replay_run *run, const char *topic, int32_t partition)
+{
+    const struct krc_first_count *c = first_count_of(run, topic);
+    return c != NULL && partition >= c->first;
+}
+
 int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_replay_partition *p)
 {
-    const struct krc_first_count *c = first_count_of(run, p->topic);
-    return c != NULL && p->partition >= c->first && has_moving_start(run, p) ? KRC_EARLIEST
-                                                                             : p->start;
+    bool is_added = krc_run_is_added(run, p->topic, p->partition);
+    return is_added && has_moving_start(run, p) ? KRC_EARLIEST : p->start;
 }
 
 bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic)

@@ -13,6 +13,9 @@
 /* Fills run->first_counts.  Call it once, when the store has the offsets of all listed partitions. */
 int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
 
+/* Returns whether the topic has got this partition since the output began. */
+bool krc_run_is_added(const struct krc_replay_run *run, const char *topic, int32_t partition);
+
 /* Returns where the partition starts if the output does not have it yet. */
 int64_t krc_run_start_of(const struct krc_replay_run *run,
                          const struct krc_replay_partition *partition);

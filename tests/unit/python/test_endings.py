@@ -112,6 +112,24 @@ def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
     assert replay("-t", "^t[13]").stderr == replay("-t", "t1").stderr == ""
 
 
+@pytest.mark.parametrize("is_added", [False, True])
+@pytest.mark.parametrize("deleted", [0, 2])
+def test_a_partition_that_is_new_to_a_replay_has_lost_records(brokers, tmp_path, is_added, deleted):
+    brokers.tell("create t", 1 if is_added else 2)
+    produce(brokers, 3)
+    replay = functools.partial(command, "replay", "-qb", brokers.address, "--to", tmp_path / "out")
+    assert replay("-t", "t", "-p", 0).stderr == ""
+    if is_added:
+        brokers.tell("grow t 2")
+    for _ in range(3):
+        brokers.tell("produce t 1 0", TIME, "k", "v")
+    brokers.tell("trim t 1", deleted)
+    lines = replay("-t", "t").stderr.splitlines()
+    assert len(lines) == (is_added and deleted > 0)
+    assert all("t-1: this partition was added" in it and "offsets 0 to 1," in it for it in lines)
+    assert replay("-t", "t").stderr == ""
+
+
 def test_a_future_end_is_announced(brokers, caplog):
     brokers.tell("create t 1")
     properties = {"bootstrap.servers": brokers.address}
