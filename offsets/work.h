@@ -268,7 +268,7 @@ struct krc_commit_rules {
      */
     bool is_asked;
     bool needs_account; /* the commit goes to an offset store */
-    /* Commit the start offset, because auto.offset.reset would choose a different start next
+    /* Commit the start offset, because auto.offset.reset may choose a different start next
      * time. */
     bool keeps_start;
     /* Commit even if the position has passed only offsets without records, such as markers. */

@@ -23,6 +23,14 @@ static struct krc_choice stop_before_loss(const struct krc_assigned_partition *a
     return choice;
 }
 
+/* Returns whether reading has reached the partition's end without a record. */
+static bool is_idle(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_tracker *tracker = &assigned->tracker;
+    return !assigned->work.has_delivered && (tracker->offsets.state == KRC_ENDED ||
+                                             tracker->offsets.position == tracker->reported_end);
+}
+
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope)
@@ -31,9 +39,11 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
     bool resumes = assigned->start == KRC_STORED;
     bool has_moving_start =
         config->reset_policy == KRC_RESET_LATEST || config->reset_policy == KRC_RESET_BY_DURATION;
+    /* Without an offset, the next run could not report records that retention deletes meanwhile. */
+    bool is_idle_reader = assigned->krc->reader.hooks != NULL && is_idle(assigned);
     struct krc_commit_rules rules = {.is_asked = scope == KRC_COMMIT_ALL,
                                      .needs_account = assigned->krc->store != NULL,
-                                     .keeps_start = resumes && has_moving_start,
+                                     .keeps_start = resumes && (has_moving_start || is_idle_reader),
                                      .keeps_passed = resumes && config->auto_commit};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
         return nothing;

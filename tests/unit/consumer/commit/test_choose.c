@@ -102,6 +102,23 @@ START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
 }
 END_TEST
 
+START_TEST(krc_read_keeps_the_start_of_an_idle_partition)
+{
+    static const struct krc_reader_hooks hooks;
+    a->krc->reader.hooks = &hooks;
+    a->start = KRC_STORED;
+    a->resumes = true;
+    a->tracker.reported_end = a->tracker.offsets.position;
+    ck_assert(rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->tracker.reported_end = -7;
+    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->tracker.offsets.state = KRC_ENDED;
+    ck_assert(rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->work.has_delivered = true;
+    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
+}
+END_TEST
+
 /* Returns the offset to commit when all below `offset` is finished, or -1. */
 static int64_t offset_after(int64_t offset, enum krc_commit_scope scope)
 {
@@ -253,6 +270,7 @@ int main(void)
     TCase *tc = begin_tests("commit: choosing", begin, end);
     tcase_add_test(tc, only_a_reader_that_resumes_commits_more_than_its_work);
     tcase_add_test(tc, reading_records_commits_unasked_only_where_it_resumes);
+    tcase_add_test(tc, krc_read_keeps_the_start_of_an_idle_partition);
     tcase_add_loop_test(tc, a_timed_commit_stops_before_an_untold_loss, 0, 2);
     tcase_add_test(tc, a_store_gets_no_timed_commit_once_work_has_passed_an_untold_loss);
     tcase_add_test(tc, an_untold_change_of_history_stops_all_timed_commits);

@@ -35,6 +35,28 @@ START_TEST(other_readers_cannot_leave)
 }
 END_TEST
 
+START_TEST(the_next_run_reports_a_loss_in_a_partition_that_was_always_idle)
+{
+    enum { SUBSCRIBER, MEMBER, STORE, WITH_AN_END };
+    LOCKED(put_plain(&p[1], 3));
+    if (_i == STORE)
+        set("offset.store.file", tempdir_path("offsets.db"));
+    if (_i == MEMBER)
+        become_member();
+    else
+        subscribe(KRC_STORED, _i == WITH_AN_END ? KRC_PRESENT_END : KRC_NO_END);
+    expect_all(1, 0, 3);
+    OK(read_within(_i == WITH_AN_END ? -1 : KRC_CATCH_UP));
+    OK(krc_leave(handle, &error));
+    close_consumer();
+    ck_assert_str_eq(stderr_text(), "");
+    LOCKED((put_plain(&p[0], 3), put_plain(&p[0], 1), world_delete(&p[0], 3)));
+    subscribe(KRC_STORED, KRC_NO_END);
+    expect_loss(0, 0);
+    expect(0, 3);
+}
+END_TEST
+
 static void mute_brokers(void)
 {
     LOCKED(world.nodes[1].is_mute = world.nodes[2].is_mute = true);
@@ -159,6 +181,7 @@ int main(void)
 {
     TCase *tc = begin_tests("consumer/read/endings", set_up, tear_down);
     tcase_add_loop_test(tc, a_reader_that_has_not_joined_leaves_without_its_last_record, 0, 2);
+    tcase_add_loop_test(tc, the_next_run_reports_a_loss_in_a_partition_that_was_always_idle, 0, 4);
     tcase_add_loop_test(tc, other_readers_cannot_leave, 0, 3);
     tcase_add_loop_test(tc, a_stop_needs_the_coordinator_only_for_a_commit, 0, 4);
     tcase_add_loop_test(tc, the_end_of_a_run_sends_idle_offsets_back_as_they_are_then, 0, 5);
