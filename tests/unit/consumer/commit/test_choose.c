@@ -114,6 +114,9 @@ START_TEST(krc_read_keeps_the_start_of_an_idle_partition)
     ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
     a->tracker.offsets.state = KRC_ENDED;
     ck_assert(rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->krc->reader.hooks = NULL;
+    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->krc->reader.hooks = &hooks;
     a->work.has_delivered = true;
     ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
 }

@@ -158,6 +158,7 @@ START_TEST(only_paused_and_ended_partitions_need_no_end)
     set_end(0, 0);
     parts[0].state = _i == 0 ? KRC_ASSIGNED_WAITING : KRC_ASSIGNED_OPEN;
     parts[0].log = _i == 0 ? NULL : &folder;
+    parts[0].topic = _i == 0 ? &topic_t : NULL;
     handle.client = _i == 0 ? &client : NULL;
     ck_assert(has_caught_up_at(0));
     parts[0].paused = false;
