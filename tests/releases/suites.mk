@@ -64,6 +64,12 @@ $(SAVERS): tests/sql/member.c examples/saver/saver.c
 	@mkdir -p $(@D)
 	@$(COMPILE) -DSAVER_$(@F) $^ -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq sqlite3)
 
+# The program of the saver's guide.
+SERVICE := $(if $(wildcard docs/consume/saver.md),$(BUILD)/tests/sql/service-POSTGRES)
+$(SERVICE): docs/consume/saver.md examples/saver/saver.c
+	@mkdir -p $(@D) && sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@.c
+	@$(COMPILE) -Iexamples/saver -DSAVER_POSTGRES $@.c examples/saver/saver.c -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq)
+
 $(CONSUMERS): tests/s3/consumer.c $(TODAY)/libkrc.a
 	@mkdir -p $(@D)
 	@$(COMPILE) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $^ -o $@ $(LIBS)
@@ -118,7 +124,7 @@ IN_BUCKETS := BROKERS=build/brokers MINIO=build/minio/bin/minio WEED=build/seawe
 .DELETE_ON_ERROR:
 .PHONY: check
 check: $(C_BIN) $(BROKERS) $(JOBS) $(LIVES) $(if $(filter %/check.sh,$(SCRIPTS))$(SCENARIOS),$(EXAMPLES)) \
-       $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES) $(SAVERS))
+       $(if $(BUCKETS),$(CONSUMERS)) $(if $(SQL),$(POSTGRES) $(SAVERS) $(SERVICE))
 	@TALLY_MAY_BE_EMPTY=$(RELEASE) $(HARNESS)/../../scripts/tally -j $(RELEASE) \
 	    $(call judged,$(BUCKETS),$(IN_BUCKETS) $(JUDGES) $(BUCKETS)) \
 	    $(call judged,$(FORMATS),$(IN_FORMATS) $(JUDGES) $(FORMATS)) \
