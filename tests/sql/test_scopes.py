@@ -298,7 +298,7 @@ def test_the_rollback_of_a_helper_spares_its_caller(app, shop, caplog, caller, l
     assert found == [(n, 10 + n % 5) for n in range(30)] and not caplog.text
 
 
-COMMENTED = "-- one row\n/* of * many */ INSERT INTO saved (n) VALUES (1)"
+COMMENTED = "-- one row\n/* of many */ INSERT INTO saved (n) VALUES (1)"
 CALLERS = {
     "flushes": lambda session: session.flush(),
     "executes": lambda session: session.execute(sqlalchemy.insert(Saved).values(n=1)),
@@ -424,6 +424,19 @@ def log_failure(context, session):
             session.commit()
 
 
+def close_after_commit_of_helper(context, session):
+    session.add(Purchase(n=7, customer=1))
+    session.flush()
+    get_or_create(context, session, 1)
+    get_or_create(context, session, 2)
+    session.close()
+
+
+@on(*SESSIONS)
+def test_a_close_that_only_tidies_up_excuses_no_loss(app, shop):
+    is_refused(app, lambda *_: close_after_commit_of_helper(*shop))
+
+
 @on(*SESSIONS)
 @pytest.mark.parametrize("caller", [abandon_in_context, try_again, log_failure])
 def test_a_caller_that_may_rely_on_the_rollback_is_refused(app, shop, caller):
@@ -453,22 +466,29 @@ class Ticket(Base):
     code: Mapped[int] = mapped_column(default=lambda: random.getrandbits(30))
     seat: Mapped[int]
     twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
+    inserts: Mapped[int]
+
+
+@sqlalchemy.event.listens_for(Ticket, "before_insert")
+def count_insert(_mapper, _connection, row):
+    row.inserts += 1
 
 
 @on(*SESSIONS)
-def test_an_object_that_is_given_back_keeps_its_key_and_its_defaults(app, shop):
+def test_an_object_that_is_given_back_keeps_only_its_key_and_its_defaults(app, shop):
     def handler(_db, _batches):
-        session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4))
+        session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4, inserts=0))
         with context():
             session.flush()
-            seen.append((row.id, row.code, 7, 14))
+            seen.append((row.id, row.code, 7, 14, 1))
+            session.query(Ticket).update({"code": 0, "seat": 0})
             get_or_create(contextlib.nullcontext, session, 1)
 
     (context, session), seen = shop, []
     Ticket.__table__.create(app.stack.engine)
     try:
         app.run(handler, records=30)
-        assert app.query("SELECT id, code, seat, twice FROM tickets") == seen
+        assert app.query("SELECT id, code, seat, twice, inserts FROM tickets") == seen
     finally:
         app.query("DROP TABLE tickets")
 

@@ -26,21 +26,26 @@ def state_of(one: object) -> Any:
     return importlib.import_module("sqlalchemy").inspect(one)
 
 
+def root_of(one: object) -> object:
+    """Returns what a class shares with its subclasses."""
+    return state_of(one).mapper.base_mapper
+
+
 def is_same(values: dict[str, object], others: dict[str, object]) -> bool:
     return values.keys() == others.keys() and all(values[it] is others[it] for it in values)
 
 
-def prepare_second_insert(one: object, values: dict[str, object]) -> None:
-    """Keeps the keys and defaults of a flush that was rolled back, as SQLAlchemy does, because the
-    program may have copied them.  `values` has the SQL expressions that the flush has expired."""
-    importlib.import_module("sqlalchemy.orm").make_transient(one)
+def keep_generated(one: object, values: dict[str, object]) -> None:
+    """Adds the key and the defaults that a flush has given to a new object, because the program may
+    copy them.  Columns that only the database may fill in are left out."""
     for key, column in state_of(one).mapper.columns.items():
-        identity = getattr(column, "identity", None)
-        if getattr(column, "computed", None) is not None or getattr(identity, "always", False):
-            vars(one).pop(key, None)
-            values.pop(key, None)
-    values.update(vars(one))
-    vars(one).update(values)
+        if not hasattr(column, "server_default") or column.computed is not None:
+            continue
+        if column.identity is not None and column.identity.always:
+            continue
+        has_default = column.default is not None or column.server_default is not None
+        if (column.primary_key or has_default) and values.get(key) is None and key in vars(one):
+            values[key] = vars(one)[key]
 
 
 class Edit:
@@ -96,7 +101,7 @@ class Changes:
         self._edits = {id(it.one): it for it in map(Edit, session.dirty) if it.values}
         self._undone: dict[int, Edit] = {}
         self._writes = 0
-        self._has_others = observer.has_writes_in_savepoints() or bool(session.deleted)
+        self._has_others = observer.may_have_writes_in_savepoints() or bool(session.deleted)
         self._has_others |= not all(it.is_plain for it in self._edits.values())
         self._is_lost = False
         # The helper has got changes back from a helper of its own, and has not committed them.
@@ -135,8 +140,8 @@ class Changes:
     def on_add(self, one: object) -> None:
         if id(one) in self._dropped:
             self._new[id(one)] = self._dropped.pop(id(one))
-        elif any(type(it) is type(one) for it, _ in self._dropped.values()):
-            self._is_certain = False  # it may be meant to replace one of them
+        elif any(root_of(it) is root_of(one) for it, _ in self._dropped.values()):
+            self._is_certain = False  # it may replace one of them, or take its key
 
     def on_commit(self) -> None:
         self._new, self._edits, self._has_others = {}, {}, False
@@ -153,10 +158,14 @@ class Changes:
         self._new, self._edits, self._has_others = {}, {}, False
 
     def on_end(self, is_outermost: bool) -> None:
-        while self._to_reset:
+        for one, values in (*self._new.values(), *self._to_reset):
+            keep_generated(one, values)
+        while self._to_reset:  # listeners and UPDATE statements may have changed other values
             one, values = self._to_reset.pop()
             if self._is_certain and state_of(one).transient:
-                prepare_second_insert(one, values)
+                importlib.import_module("sqlalchemy.orm").make_transient(one)
+                vars(one).clear()
+                vars(one).update(values)
         if is_outermost:
             self._is_lost |= bool(self._new or self._edits or self._has_others)  # by close()
             self.has_own_given_back = False

@@ -15,9 +15,13 @@ from ... import errors
 from .._log import SAFE, Warnings
 
 WRITE = re.compile(
-    r"(\s|--[^\n]*\n|/\*([^*]|\*(?!/))*\*/)*"  # blanks and comments
-    r"((INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL)\b"
+    r"\s*((INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL)\b"
     r"|WITH\b.*[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
+    re.IGNORECASE | re.DOTALL,
+)
+# This also finds writes after a comment or in a block, and a few statements that only read.
+POSSIBLE_WRITE = re.compile(
+    r"(?!\s*SELECT\b).*\b(INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL|DO|TRUNCATE)\b",
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
@@ -120,6 +124,7 @@ class Savepoint:
     writes: int
     sessions: int
     complaint: str
+    has_possible_write: bool = False  # since then
 
 
 class Observer:
@@ -171,6 +176,9 @@ class Observer:
             self.writes, self.has_written = self.writes + 1, True
         elif found := SAVEPOINT.match(text):
             self._note_savepoint(found[1].upper(), found[2])
+        elif POSSIBLE_WRITE.match(text):
+            for savepoint in self._savepoints:
+                savepoint.has_possible_write = True
         if sys.exc_info()[1] is not None:  # such as for a dead letter, before a `finally` closes
             self._discard_changes(Watch.has_new_exception)
 
@@ -190,6 +198,10 @@ class Observer:
 
     def has_writes_in_savepoints(self) -> bool:
         return any(it.writes < self.writes for it in self._savepoints)
+
+    def may_have_writes_in_savepoints(self) -> bool:
+        is_possible = any(it.has_possible_write for it in self._savepoints)
+        return is_possible or self.has_writes_in_savepoints()
 
     # ---- Sessions
 

@@ -71,7 +71,8 @@ class Scopes:
             self.callers.enter(key)
 
     def _on_close(self, session: object) -> None:
-        if session is self._session:
+        """A close() in an `except` block stands for a rollback.  Others may only be tidying up."""
+        if session is self._session and sys.exc_info()[1] is not None:
             self.callers.excuse_loss()
 
     def rollback(self) -> None:
