@@ -85,7 +85,7 @@ static int enter_backup(struct krc_backup_window *w, const struct krc_log_place 
     if (rc < 0) {
         krc_backup_window_free(w);
         krc_error_in(&why, "cannot check whether the backup has all of the range of time");
-        const struct krc_event note = krc_note_event(KRC_KIND_NOT_AS_ASKED, "", why.message);
+        const struct krc_event note = krc_note_event(KRC_KIND_REMARK, "", why.message);
         w->report(w->arg, &note);
     }
     return 1;

@@ -159,7 +159,7 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
     }
     if (rc >= 0 && c.failure.code < 0) {
         krc_error_in(&c.failure, "cannot check whether records after the start time were deleted");
-        const struct krc_event note = krc_note_event(KRC_KIND_NOT_AS_ASKED, "", c.failure.message);
+        const struct krc_event note = krc_note_event(KRC_KIND_REMARK, "", c.failure.message);
         report(arg, &note);
     }
     free(c.queries);
