@@ -100,6 +100,15 @@ def test_no_row_is_added_to_those_of_another_cluster(stage):
     assert stage.rows() == {A: 0}
 
 
+def test_nor_by_a_member_that_gets_only_the_new_partition(stage, monkeypatch):
+    stage.set_rows({A: 0})
+    stage.cluster, announce = "there", stage.announce
+    monkeypatch.setattr(stage, "announce", lambda kind, at: at == A or announce(kind, at))
+    with pytest.raises(errors.MismatchError):
+        stage.run()
+    assert stage.rows() == {A: 0}
+
+
 @pytest.mark.parametrize(
     ("how", "offset", "saved"),
     [("subscribe", None, [1, 2]), ("subscribe", 2, [2]), ("join", None, None)],

@@ -186,6 +186,7 @@ def small_window(monkeypatch):
         ("gxggggggggxgggggggggx", None),
         ("gxgggggggxx", "3 of the last 10"),
         ("xgggggggggxx", None),
+        ("xggggggggxx", None),
         ("tttttbT", "2 of the last 7"),
         ("rrrrrrx", None),
         ("bbrgg", "2 of the last 5"),
