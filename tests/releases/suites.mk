@@ -65,7 +65,7 @@ $(SAVERS): tests/sql/member.c examples/saver/saver.c
 	@$(COMPILE) -DSAVER_$(@F) $^ -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq sqlite3)
 
 # The program of the saver's guide.
-SERVICE := $(if $(wildcard docs/consume/saver.md),$(BUILD)/tests/sql/service-POSTGRES)
+SERVICE := $(if $(shell grep -ls GUIDES_SAVER tests/sql/sql.mk),$(BUILD)/tests/sql/service-POSTGRES)
 $(SERVICE): docs/consume/saver.md examples/saver/saver.c
 	@mkdir -p $(@D) && sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@.c
 	@$(COMPILE) -Iexamples/saver -DSAVER_POSTGRES $@.c examples/saver/saver.c -o $@ $(TODAYS) $$(pkg-config --cflags --libs libpq)
