@@ -27,8 +27,7 @@ class Purchase(Base):
     buyer = relationship(Total, primaryjoin="foreign(Purchase.customer) == Total.n", viewonly=True)
 
 
-@pytest.fixture
-def shop(app):
+def open_shop(app):
     """Yields the function that makes a context, and the scoped_session."""
     app.query("ALTER TABLE other ADD m INTEGER", "INSERT INTO other VALUES (1, 0)")
     Purchase.__table__.create(app.stack.engine)
@@ -36,6 +35,11 @@ def shop(app):
     with site.app_context():
         yield site.app_context, extension.session
     app.query("DROP TABLE bought")
+
+
+@pytest.fixture
+def shop(app):
+    yield from open_shop(app)
 
 
 def get_or_create(context, session, n):
@@ -357,6 +361,38 @@ def test_a_helper_that_leaves_doubt_about_a_new_object_is_refused(app, shop, hel
 
 
 @on(*SESSIONS)
+def test_a_helper_that_writes_while_an_assignment_is_undone_is_refused(app, shop):
+    def handler(_db, _batches):
+        session.get(Total, 1).m += 1
+        with context():
+            session.rollback()
+            session.execute(sqlalchemy.text(COMMENTED))
+
+    context, session = shop
+    is_refused(app, handler)
+
+
+READS = [
+    "-- do we know it?\n/* or insert it */ SELECT n FROM other",
+    "WITH names AS (SELECT replace('a-b', '-', '') AS name) SELECT name FROM names",
+    "WITH one AS (SELECT 1 AS n) SELECT n FROM other WHERE n IN (SELECT n FROM one) FOR UPDATE",
+]
+
+
+@on(*SESSIONS)
+def test_a_caller_that_has_only_read_loses_nothing(app, shop):
+    def handler(_db, _batches):
+        for text in READS[:2] if app.server.dialect == "sqlite" else READS:
+            session.execute(sqlalchemy.text(text)).all()
+        get_or_create(context, session, 1)
+        session.add(Saved(n=7))
+
+    context, session = shop
+    app.run(handler, records=30)
+    assert app.saved() == [7]
+
+
+@on(*SESSIONS)
 @pytest.mark.parametrize("steps", [["increment", "rollback"], ["rollback", "increment", "commit"]])
 def test_a_helper_that_changes_the_same_row_is_refused(app, shop, steps):
     is_refused(app, lambda *_: Program(*shop).run(["increment", (steps, False)]))
@@ -435,6 +471,10 @@ def close_after_commit_of_helper(context, session):
 @on(*SESSIONS)
 def test_a_close_that_only_tidies_up_excuses_no_loss(app, shop):
     is_refused(app, lambda *_: close_after_commit_of_helper(*shop))
+    try:
+        raise OSError
+    except OSError:  # as in a program that starts itself again
+        is_refused(app, lambda *_: close_after_commit_of_helper(*shop))
 
 
 @on(*SESSIONS)
@@ -458,39 +498,6 @@ def test_a_caller_may_drop_its_changes_after_the_error_of_a_helper(app, shop, ca
     context, session = shop
     app.run(handler, records=30)
     assert app.query("SELECT n FROM bought") == [(8,)] and not caplog.text
-
-
-class Ticket(Base):
-    __tablename__ = "tickets"
-    id: Mapped[int] = mapped_column(primary_key=True)
-    code: Mapped[int] = mapped_column(default=lambda: random.getrandbits(30))
-    seat: Mapped[int]
-    twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
-    inserts: Mapped[int]
-
-
-@sqlalchemy.event.listens_for(Ticket, "before_insert")
-def count_insert(_mapper, _connection, row):
-    row.inserts += 1
-
-
-@on(*SESSIONS)
-def test_an_object_that_is_given_back_keeps_only_its_key_and_its_defaults(app, shop):
-    def handler(_db, _batches):
-        session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4, inserts=0))
-        with context():
-            session.flush()
-            seen.append((row.id, row.code, 7, 14, 1))
-            session.query(Ticket).update({"code": 0, "seat": 0})
-            get_or_create(contextlib.nullcontext, session, 1)
-
-    (context, session), seen = shop, []
-    Ticket.__table__.create(app.stack.engine)
-    try:
-        app.run(handler, records=30)
-        assert app.query("SELECT id, code, seat, twice, inserts FROM tickets") == seen
-    finally:
-        app.query("DROP TABLE tickets")
 
 
 @on(*SESSIONS)

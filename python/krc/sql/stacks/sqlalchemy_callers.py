@@ -12,7 +12,7 @@ from typing import Any
 
 from ... import errors
 from .._log import SAFE
-from .sqlalchemy_events import Observer
+from .sqlalchemy_events import Observer, table_of_running_default
 
 LOST = (
     "a helper has rolled back or closed the Session in a scope of its own, such as app_context(), "
@@ -31,20 +31,30 @@ def root_of(one: object) -> object:
     return state_of(one).mapper.base_mapper
 
 
+def is_in_table(one: object, table: object) -> bool:
+    return any(it is table for it in state_of(one).mapper.tables)
+
+
+def has_all(values: dict[str, object], wanted: dict[str, object]) -> bool:
+    return all(key in values and values[key] is it for key, it in wanted.items())
+
+
 def is_same(values: dict[str, object], others: dict[str, object]) -> bool:
-    return values.keys() == others.keys() and all(values[it] is others[it] for it in values)
+    return len(values) == len(others) and has_all(values, others)
 
 
-def keep_generated(one: object, values: dict[str, object]) -> None:
+def keep_generated(one: object, values: dict[str, object], assigned: set[str]) -> None:
     """Adds the key and the defaults that a flush has given to a new object, because the program may
-    copy them.  Columns that only the database may fill in are left out."""
+    copy them.  Columns that only the database may fill in are left out.  So are those that
+    listeners have assigned, which would otherwise run on their own output."""
     for key, column in state_of(one).mapper.columns.items():
         if not hasattr(column, "server_default") or column.computed is not None:
             continue
         if column.identity is not None and column.identity.always:
             continue
         has_default = column.default is not None or column.server_default is not None
-        if (column.primary_key or has_default) and values.get(key) is None and key in vars(one):
+        is_default = has_default and key not in assigned
+        if (column.primary_key or is_default) and values.get(key) is None and key in vars(one):
             values[key] = vars(one)[key]
 
 
@@ -61,6 +71,10 @@ class Edit:
         self.values = {key: vars(one).get(key) for key in histories}
         self._columns = [it for it in histories if it in mapper.column_attrs]
         self._old = {it: histories[it].deleted[0] for it in self._columns if histories[it].deleted}
+        for key, column in mapper.columns.items():
+            if column is mapper.version_id_col and key not in histories:
+                self._columns.append(key)  # SQLAlchemy cannot lock the row without it
+                self._old |= {key: vars(one)[key]} if key in vars(one) else {}
         # A collection or a document is changed in place, so its value does not tell by whom.
         self.is_plain = not any(isinstance(it, (dict, list, set)) for it in self.values.values())
         self.is_plain &= all(
@@ -85,7 +99,7 @@ class Edit:
                 return False
             for key, value in self.values.items():
                 setattr(self.one, key, value)
-        return all(vars(self.one)[key] is it for key, it in self.values.items())  # validators
+        return True
 
 
 class Changes:
@@ -97,6 +111,7 @@ class Changes:
         self._new = {id(it): (it, vars(it).copy()) for it in session.new}
         self._dropped: dict[int, tuple[object, dict[str, object]]] = {}
         self._to_reset: list[tuple[object, dict[str, object]]] = []
+        self._assigned: dict[int, set[str]] = {key: set() for key in self._new}  # by listeners
         # A rollback moves these to `_undone`, and notes the number of writes.
         self._edits = {id(it.one): it for it in map(Edit, session.dirty) if it.values}
         self._undone: dict[int, Edit] = {}
@@ -130,9 +145,13 @@ class Changes:
         owners = [
             id(one)
             for one in (*self._session.new, *self._session.dirty, *self._session.deleted)
-            if any(it is failed_table for it in state_of(one).mapper.tables)
+            if is_in_table(one, failed_table)
         ]
         self._is_certain &= bool(owners) and {*self._new, *self._edits}.isdisjoint(owners)
+
+    def check_default(self, table: object) -> None:
+        """A default has written, perhaps to a counter.  Its value is void after a rollback."""
+        self._is_certain &= not any(is_in_table(one, table) for one, _ in self._new.values())
 
     def is_in(self, savepoint: object) -> bool:
         return savepoint is None or savepoint in self._transactions
@@ -142,6 +161,11 @@ class Changes:
             self._new[id(one)] = self._dropped.pop(id(one))
         elif any(root_of(it) is root_of(one) for it, _ in self._dropped.values()):
             self._is_certain = False  # it may replace one of them, or take its key
+
+    def on_flush(self) -> None:
+        """Defaults do not count as modifications.  The end of the flush erases the difference."""
+        for key, (one, values) in self._new.items():
+            self._assigned[key] |= vars(one).keys() - values.keys() - state_of(one).unmodified
 
     def on_commit(self) -> None:
         self._new, self._edits, self._has_others = {}, {}, False
@@ -154,12 +178,12 @@ class Changes:
         self._to_reset += self._new.values()
         self._dropped |= self._new
         if self._edits:
-            self._undone, self._writes = self._undone | self._edits, self._observer.writes
+            self._undone, self._writes = self._undone | self._edits, self._observer.possible_writes
         self._new, self._edits, self._has_others = {}, {}, False
 
     def on_end(self, is_outermost: bool) -> None:
         for one, values in (*self._new.values(), *self._to_reset):
-            keep_generated(one, values)
+            keep_generated(one, values, self._assigned[id(one)])
         while self._to_reset:  # listeners and UPDATE statements may have changed other values
             one, values = self._to_reset.pop()
             if self._is_certain and state_of(one).transient:
@@ -184,11 +208,15 @@ class Changes:
             return not self._is_lost
         if has_exception or not self._is_certain or not session.is_active:
             return False
-        if self._undone and self._observer.writes != self._writes:  # perhaps to the same rows
+        if self._undone and self._observer.possible_writes != self._writes:  # perhaps to their rows
             return False
         expected = len(session.new) + len(self._dropped)
         session.add_all(one for one, _ in self._dropped.values())
+        wanted = [(one, vars(one).copy()) for one, _ in self._dropped.values()]
+        wanted += [(it.one, it.values) for it in self._undone.values()]
         is_repeated = all(it.repeat() for it in self._undone.values())
+        # A validator runs again, and may change its own value or that of another object.
+        is_repeated &= all(has_all(vars(one), values) for one, values in wanted)
         return is_repeated and len(session.new) == expected  # a cascade may add the helper's
 
 
@@ -212,6 +240,7 @@ class Callers:
         listeners: dict[str, Callable[..., None]] = {
             "transient_to_pending": self._on_add,
             "after_transaction_create": self._on_begin,
+            "after_flush": self._on_flush,
             "after_commit": self._on_commit,
             "after_rollback": self._on_rollback,
             "after_transaction_end": self._on_end,
@@ -234,11 +263,14 @@ class Callers:
             _, changes = self._helpers.popitem()
             # A scope that ends without a commit may or may not want its changes.
             self._must_refuse |= changes.has_own_given_back
-            if is_whole := changes.give_back(sys.exc_info()[1] not in (None, self._ambient)):
+            if is_whole := changes.give_back(self.has_new_exception()):
                 for outer in self._helpers.values():
                     outer.on_given_back(changes)
             if not is_whole or depth in self._bereft:
                 self._bereft = self._bereft - {depth} | {depth - 1}
+
+    def has_new_exception(self) -> bool:
+        return sys.exc_info()[1] not in (None, self._ambient)
 
     def has_helpers(self) -> bool:
         return bool(self._helpers)
@@ -268,6 +300,16 @@ class Callers:
             for changes in self._helpers.values():
                 changes.check_untouched()
 
+    def on_possible_write(self) -> None:
+        if self._is_flushing and self._helpers:
+            table = table_of_running_default()
+            for changes in self._helpers.values():
+                changes.check_default(table)
+
+    def _on_flush(self, _session: object, _context: object) -> None:
+        for changes in self._helpers.values():
+            changes.on_flush()
+
     def _on_commit(self, session: Any) -> None:
         if not session.in_nested_transaction():
             self._must_refuse |= len(self._helpers) in self._bereft
@@ -279,6 +321,7 @@ class Callers:
             if changes.is_in(session.get_nested_transaction()):
                 if self._is_flushing:
                     changes.check_blameless(self._observer.failed_table)
+                    changes.on_flush()
                 else:
                     changes.check_untouched()
                 changes.on_rollback()

@@ -55,6 +55,7 @@ class Scopes:
         self._thread, self._plain_rollback = threading.get_ident(), self._session.rollback
         self.callers = Callers(self._session, observer)
         observer.on_close = self._on_close
+        observer.on_possible_write = self.callers.on_possible_write
 
     @contextlib.contextmanager
     def listening(self) -> Iterator[None]:
@@ -72,7 +73,7 @@ class Scopes:
 
     def _on_close(self, session: object) -> None:
         """A close() in an `except` block stands for a rollback.  Others may only be tidying up."""
-        if session is self._session and sys.exc_info()[1] is not None:
+        if session is self._session and self.callers.has_new_exception():
             self.callers.excuse_loss()
 
     def rollback(self) -> None:

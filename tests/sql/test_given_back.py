@@ -1,0 +1,154 @@
+"""The defaults, listeners and versions of objects that a caller gets back after a rollback."""
+
+import contextlib
+import random
+
+import pytest
+import sqlalchemy
+from sites import on
+from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, validates
+from test_scopes import get_or_create, is_refused, open_shop
+from test_sessions import SESSIONS, Total
+
+
+class Base(DeclarativeBase):
+    pass
+
+
+class Ticket(Base):
+    __tablename__ = "tickets"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    code: Mapped[int] = mapped_column(default=lambda: random.getrandbits(30))
+    seat: Mapped[int]
+    twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
+    inserts: Mapped[int]
+    fee: Mapped[int] = mapped_column(default=0)
+
+
+@sqlalchemy.event.listens_for(Ticket, "before_insert")
+def count_insert(_mapper, _connection, row):
+    row.inserts += 1
+    row.fee = (row.fee or 0) + 10
+
+
+def next_number(execution):
+    execution.connection.execute(sqlalchemy.text("UPDATE other SET m = m + 1"))
+    return execution.connection.scalar(sqlalchemy.text("SELECT max(m) FROM other"))
+
+
+class Invoice(Base):
+    __tablename__ = "invoices"
+    number: Mapped[int] = mapped_column(primary_key=True, default=next_number)
+
+
+class Task(Base):
+    __tablename__ = "tasks"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    hours: Mapped[int]
+    version: Mapped[int] = mapped_column()
+    __mapper_args__ = {"version_id_col": version}
+    total = None
+
+    @validates("hours")
+    def keep_total(self, _key, hours):
+        if self.total:
+            self.total.m += hours - self.hours
+        return hours
+
+
+@pytest.fixture
+def office(app):
+    Base.metadata.create_all(app.stack.engine)
+    app.query("INSERT INTO tasks VALUES (1, 0, 1)")
+    yield from open_shop(app)
+    app.query(*(f"DROP TABLE {name}" for name in Base.metadata.tables))
+
+
+@on(*SESSIONS)
+def test_an_object_keeps_only_its_key_and_its_defaults(app, office):
+    def handler(_db, _batches):
+        session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4, inserts=0))
+        with context():
+            session.flush()
+            seen.append((row.id, row.code, 7, 14, 1, 10))
+            session.query(Ticket).update({"code": 0, "seat": 0})
+            get_or_create(contextlib.nullcontext, session, 1)
+
+    (context, session), seen = office, []
+    app.run(handler, records=30)
+    assert app.query("SELECT id, code, seat, twice, inserts, fee FROM tickets") == seen
+
+
+@on(*SESSIONS)
+def test_a_listener_counts_once_after_a_flush_that_fails(app, office):
+    def handler(_db, _batches):
+        session.add(Ticket(seat=1, inserts=0))
+        get_or_create(context, session, 1)
+
+    context, session = office
+    app.run(handler, records=30)
+    assert app.query("SELECT inserts, fee FROM tickets") == [(1, 10)]
+
+
+@on(*SESSIONS)
+def test_a_number_from_a_counter_that_is_rolled_back_is_refused(app, office):
+    def handler(_db, _batches):
+        session.add(Invoice())
+        get_or_create(context, session, 1)
+
+    context, session = office
+    is_refused(app, handler)
+
+
+@on(*SESSIONS)
+def test_the_helper_may_take_a_number_for_its_own_object(app, office):
+    def handler(_db, _batches):
+        session.add(Ticket(seat=1, inserts=0))
+        with context():
+            session.add(Invoice())
+            get_or_create(contextlib.nullcontext, session, 1)
+
+    context, session = office
+    app.run(handler, records=30)
+    assert app.query("SELECT seat FROM tickets") == [(1,)]
+    assert app.query("SELECT * FROM invoices") == []
+
+
+@on(*SESSIONS)
+def test_an_assignment_to_a_row_with_a_version_is_repeated(app, office):
+    def handler(_db, _batches):
+        for _ in range(3):
+            session.get(Task, 1).hours += 2
+            get_or_create(context, session, 1)
+            session.commit()
+
+    context, session = office
+    app.run(handler, records=30)
+    assert app.query("SELECT hours, version FROM tasks") == [(6, 4)]
+
+
+@on(SESSIONS[0])
+def test_an_assignment_is_not_repeated_over_a_newer_version(app, office):
+    def handler(_db, _batches):
+        session.get(Task, 1).hours += 2
+        with context():
+            session.rollback()
+            app.query("UPDATE tasks SET version = 2")
+
+    context, session = office
+    is_refused(app, handler)
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("is_total_new", [False, True])
+def test_a_validator_that_would_count_twice_is_refused(app, office, is_total_new):
+    def handler(_db, _batches):
+        total, task = session.get(Total, 1), session.get(Task, 1)
+        if is_total_new:
+            session.add(total := Total(n=2, m=0))
+        task.total = total
+        task.hours += 2
+        get_or_create(context, session, 1)
+
+    context, session = office
+    is_refused(app, handler)
