@@ -6,7 +6,7 @@ import random
 import pytest
 import sqlalchemy
 from sites import on
-from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, validates
+from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, relationship, validates
 from test_scopes import get_or_create, is_refused, open_shop
 from test_sessions import SESSIONS, Total
 
@@ -31,14 +31,32 @@ def count_insert(_mapper, _connection, row):
     row.fee = (row.fee or 0) + 10
 
 
-def next_number(execution):
-    execution.connection.execute(sqlalchemy.text("UPDATE other SET m = m + 1"))
-    return execution.connection.scalar(sqlalchemy.text("SELECT max(m) FROM other"))
+def next_number(connection):
+    connection.execute(sqlalchemy.text("UPDATE other SET m = m + 1"))
+    return connection.scalar(sqlalchemy.text("SELECT max(m) FROM other"))
 
 
 class Invoice(Base):
     __tablename__ = "invoices"
-    number: Mapped[int] = mapped_column(primary_key=True, default=next_number)
+    number: Mapped[int] = mapped_column(
+        primary_key=True, default=lambda execution: next_number(execution.connection)
+    )
+
+
+class Receipt(Base):
+    __tablename__ = "receipts"
+    number: Mapped[int] = mapped_column(primary_key=True)
+
+
+@sqlalchemy.event.listens_for(Receipt, "before_insert")
+def take_number(_mapper, connection, row):
+    row.number = next_number(connection)
+
+
+class Note(Base):
+    __tablename__ = "notes"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    task: Mapped[int] = mapped_column(sqlalchemy.ForeignKey("tasks.id"))
 
 
 class Task(Base):
@@ -47,6 +65,7 @@ class Task(Base):
     hours: Mapped[int]
     version: Mapped[int] = mapped_column()
     __mapper_args__ = {"version_id_col": version}
+    note = relationship(Note, uselist=False)
     total = None
 
     @validates("hours")
@@ -61,7 +80,7 @@ def office(app):
     Base.metadata.create_all(app.stack.engine)
     app.query("INSERT INTO tasks VALUES (1, 0, 1)")
     yield from open_shop(app)
-    app.query(*(f"DROP TABLE {name}" for name in Base.metadata.tables))
+    app.query(*(f"DROP TABLE {name}" for name in sorted(Base.metadata.tables)))
 
 
 @on(*SESSIONS)
@@ -80,9 +99,10 @@ def test_an_object_keeps_only_its_key_and_its_defaults(app, office):
 
 
 @on(*SESSIONS)
-def test_a_listener_counts_once_after_a_flush_that_fails(app, office):
+@pytest.mark.parametrize("given", [{}, {"fee": None}])
+def test_a_listener_counts_once_after_a_flush_that_fails(app, office, given):
     def handler(_db, _batches):
-        session.add(Ticket(seat=1, inserts=0))
+        session.add(Ticket(seat=1, inserts=0, **given))
         get_or_create(context, session, 1)
 
     context, session = office
@@ -91,9 +111,10 @@ def test_a_listener_counts_once_after_a_flush_that_fails(app, office):
 
 
 @on(*SESSIONS)
-def test_a_number_from_a_counter_that_is_rolled_back_is_refused(app, office):
+@pytest.mark.parametrize("model", [Invoice, Receipt])
+def test_a_number_from_a_counter_that_is_rolled_back_is_refused(app, office, model):
     def handler(_db, _batches):
-        session.add(Invoice())
+        session.add(model())
         get_or_create(context, session, 1)
 
     context, session = office
@@ -152,3 +173,24 @@ def test_a_validator_that_would_count_twice_is_refused(app, office, is_total_new
 
     context, session = office
     is_refused(app, handler)
+
+
+@on(*SESSIONS)
+@pytest.mark.parametrize("then", ["a helper reads", "a helper rolls back", "an except block reads"])
+def test_a_one_to_one_assignment_whose_old_value_is_not_loaded(app, office, then):
+    def handler(_db, _batches):
+        session.get(Task, 1).note = Note()
+        if then == "a helper reads":
+            with context():
+                session.query(Total).count()
+        elif then == "a helper rolls back":
+            get_or_create(context, session, 1)
+        else:
+            try:
+                raise KeyError
+            except KeyError:
+                session.query(Total).count()
+
+    context, session = office
+    app.run(handler, records=30)
+    assert app.query("SELECT task FROM notes") == [(1,)]

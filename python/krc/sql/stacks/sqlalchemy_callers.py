@@ -46,7 +46,7 @@ def is_same(values: dict[str, object], others: dict[str, object]) -> bool:
 def keep_generated(one: object, values: dict[str, object], assigned: set[str]) -> None:
     """Adds the key and the defaults that a flush has given to a new object, because the program may
     copy them.  Columns that only the database may fill in are left out.  So are those that
-    listeners have assigned, which would otherwise run on their own output."""
+    listeners may have assigned, which would otherwise run on their own output."""
     for key, column in state_of(one).mapper.columns.items():
         if not hasattr(column, "server_default") or column.computed is not None:
             continue
@@ -111,7 +111,7 @@ class Changes:
         self._new = {id(it): (it, vars(it).copy()) for it in session.new}
         self._dropped: dict[int, tuple[object, dict[str, object]]] = {}
         self._to_reset: list[tuple[object, dict[str, object]]] = []
-        self._assigned: dict[int, set[str]] = {key: set() for key in self._new}  # by listeners
+        self._assigned: dict[int, set[str]] = {key: set() for key in self._new}
         # A rollback moves these to `_undone`, and notes the number of writes.
         self._edits = {id(it.one): it for it in map(Edit, session.dirty) if it.values}
         self._undone: dict[int, Edit] = {}
@@ -163,9 +163,14 @@ class Changes:
             self._is_certain = False  # it may replace one of them, or take its key
 
     def on_flush(self) -> None:
-        """Defaults do not count as modifications.  The end of the flush erases the difference."""
-        for key, (one, values) in self._new.items():
-            self._assigned[key] |= vars(one).keys() - values.keys() - state_of(one).unmodified
+        """Notes what listeners may have assigned.  Until the flush ends, that counts as modified,
+        and a default does not.  A listener's key may come from a counter that is rolled back."""
+        for one, values in self._new.values():
+            if (state := state_of(one)).mapper.dispatch.before_insert:
+                self._assigned[id(one)] |= (assigned := vars(one).keys() - state.unmodified)
+                columns = state.mapper.columns.items()
+                keys = {key for key, it in columns if it.primary_key and not it.foreign_keys}
+                self._is_certain &= keys.isdisjoint(assigned - values.keys())
 
     def on_commit(self) -> None:
         self._new, self._edits, self._has_others = {}, {}, False

@@ -90,8 +90,16 @@ def is_write(text: str, context: Any) -> bool:
     return bool(getattr(context, "is_crud", False) or WRITE.match(text))
 
 
+def is_modified(session: Any, one: object) -> bool:
+    """The Session's own method would run a query for the old value of a one-to-one relationship."""
+    old_values = importlib.import_module("sqlalchemy").inspect(one).committed_state.values()
+    not_loaded = importlib.import_module("sqlalchemy.orm.base").PASSIVE_NO_RESULT
+    return any(it is not_loaded for it in old_values) or bool(session.is_modified(one))
+
+
 def unflushed_objects(session: Any) -> dict[int, object]:
-    changed = *session.new, *session.deleted, *filter(session.is_modified, session.dirty)
+    modified = (it for it in session.dirty if is_modified(session, it))
+    changed = *session.new, *session.deleted, *modified
     return {id(it): it for it in changed}
 
 
