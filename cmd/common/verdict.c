@@ -116,7 +116,7 @@ static bool was_just_seen(const char *text)
 {
     enum { TEXTS = 16 };
     static struct {
-        char text[sizeof(struct krc_event){0}.message];
+        char text[sizeof(struct krc_error){0}.message]; /* an event's is shorter */
         int64_t seen_ms;
     } seen[TEXTS];
     static size_t next;
