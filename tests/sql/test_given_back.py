@@ -6,9 +6,9 @@ import random
 import pytest
 import sqlalchemy
 from sites import on
-from sqlalchemy.orm import DeclarativeBase, Mapped, mapped_column, relationship, validates
+from sqlalchemy.orm import DeclarativeBase, Mapped, Session, mapped_column, relationship, validates
 from test_scopes import get_or_create, is_refused, open_shop
-from test_sessions import SESSIONS, Total
+from test_sessions import CONNECTION, SESSIONS, Total
 
 
 class Base(DeclarativeBase):
@@ -22,13 +22,38 @@ class Ticket(Base):
     seat: Mapped[int]
     twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
     inserts: Mapped[int]
+
+
+@sqlalchemy.event.listens_for(Ticket, "before_insert", propagate=True)
+def count_insert(_mapper, _connection, row):
+    row.inserts += 1
+
+
+class SeasonTicket(Ticket):
+    __tablename__ = "season_tickets"
+    id: Mapped[int] = mapped_column(sqlalchemy.ForeignKey("tickets.id"), primary_key=True)
+
+
+class Bill(Base):
+    __tablename__ = "bills"
+    id: Mapped[int] = mapped_column(primary_key=True)
     fee: Mapped[int] = mapped_column(default=0)
 
 
-@sqlalchemy.event.listens_for(Ticket, "before_insert")
-def count_insert(_mapper, _connection, row):
-    row.inserts += 1
+@sqlalchemy.event.listens_for(Bill, "before_insert")
+def add_fee(_mapper, _connection, row):
     row.fee = (row.fee or 0) + 10
+
+
+class Folder(Base):
+    __tablename__ = "folders"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    depth: Mapped[int] = mapped_column(default=0)
+
+
+@sqlalchemy.event.listens_for(Folder, "after_insert")
+def deepen(_mapper, _connection, row):
+    row.depth += 1
 
 
 def next_number(connection):
@@ -76,11 +101,16 @@ class Task(Base):
 
 
 @pytest.fixture
-def office(app):
+def tables(app):
     Base.metadata.create_all(app.stack.engine)
     app.query("INSERT INTO tasks VALUES (1, 0, 1)")
-    yield from open_shop(app)
+    yield
     app.query(*(f"DROP TABLE {name}" for name in sorted(Base.metadata.tables)))
+
+
+@pytest.fixture
+def office(app, tables):
+    yield from open_shop(app)
 
 
 @on(*SESSIONS)
@@ -89,33 +119,48 @@ def test_an_object_keeps_only_its_key_and_its_defaults(app, office):
         session.add(row := Ticket(seat=sqlalchemy.literal(3) + 4, inserts=0))
         with context():
             session.flush()
-            seen.append((row.id, row.code, 7, 14, 1, 10))
+            seen.append((row.id, row.code, 7, 14, 1))
             session.query(Ticket).update({"code": 0, "seat": 0})
             get_or_create(contextlib.nullcontext, session, 1)
 
     (context, session), seen = office, []
     app.run(handler, records=30)
-    assert app.query("SELECT id, code, seat, twice, inserts, fee FROM tickets") == seen
+    assert app.query("SELECT id, code, seat, twice, inserts FROM tickets") == seen
 
 
 @on(*SESSIONS)
-@pytest.mark.parametrize("given", [{}, {"fee": None}])
-def test_a_listener_counts_once_after_a_flush_that_fails(app, office, given):
+@pytest.mark.parametrize("model", [Ticket, SeasonTicket])
+def test_a_listener_counts_once_after_a_flush_that_fails(app, office, model):
     def handler(_db, _batches):
-        session.add(Ticket(seat=1, inserts=0, **given))
+        session.add(model(seat=1, inserts=0))
         get_or_create(context, session, 1)
 
     context, session = office
     app.run(handler, records=30)
-    assert app.query("SELECT inserts, fee FROM tickets") == [(1, 10)]
+    assert app.query("SELECT inserts FROM tickets") == [(1,)]
+
+
+DOUBTFUL = {
+    "a default takes a number": Invoice,
+    "a listener takes a number": Receipt,
+    "a listener takes a number in place of None": lambda: Receipt(number=None),
+    "a listener adds to a default": Bill,
+    "a listener adds to None": lambda: Bill(fee=None),
+    "a listener adds after the insert": Folder,
+}
 
 
 @on(*SESSIONS)
-@pytest.mark.parametrize("model", [Invoice, Receipt])
-def test_a_number_from_a_counter_that_is_rolled_back_is_refused(app, office, model):
+@pytest.mark.filterwarnings("ignore:Attribute history events")
+@pytest.mark.parametrize("kind", DOUBTFUL)
+@pytest.mark.parametrize("flushes_first", [False, True])
+def test_a_value_that_the_rollback_may_have_made_wrong_is_refused(app, office, kind, flushes_first):
     def handler(_db, _batches):
-        session.add(model())
-        get_or_create(context, session, 1)
+        session.add(DOUBTFUL[kind]())
+        with context():
+            if flushes_first:
+                session.flush()
+            get_or_create(contextlib.nullcontext, session, 1)
 
     context, session = office
     is_refused(app, handler)
@@ -194,3 +239,13 @@ def test_a_one_to_one_assignment_whose_old_value_is_not_loaded(app, office, then
     context, session = office
     app.run(handler, records=30)
     assert app.query("SELECT task FROM notes") == [(1,)]
+
+
+@on(CONNECTION)
+def test_a_one_to_one_assignment_that_changes_nothing_needs_no_commit(app, tables):
+    def handler(db, _batches):
+        with Session(db) as session:
+            session.get(Task, 1).note = None
+
+    app.run(handler, records=30)
+    assert app.position() == 30

@@ -43,19 +43,19 @@ def is_same(values: dict[str, object], others: dict[str, object]) -> bool:
     return len(values) == len(others) and has_all(values, others)
 
 
-def keep_generated(one: object, values: dict[str, object], assigned: set[str]) -> None:
-    """Adds the key and the defaults that a flush has given to a new object, because the program may
-    copy them.  Columns that only the database may fill in are left out.  So are those that
-    listeners may have assigned, which would otherwise run on their own output."""
+def generated(one: object, values: dict[str, object]) -> dict[str, object]:
+    """Returns the key and the defaults that a flush has added to the `values` of a new object.
+    Columns that only the database may fill in are left out."""
+    found = {}
     for key, column in state_of(one).mapper.columns.items():
         if not hasattr(column, "server_default") or column.computed is not None:
             continue
         if column.identity is not None and column.identity.always:
             continue
         has_default = column.default is not None or column.server_default is not None
-        is_default = has_default and key not in assigned
-        if (column.primary_key or is_default) and values.get(key) is None and key in vars(one):
-            values[key] = vars(one)[key]
+        if (column.primary_key or has_default) and values.get(key) is None:
+            found[key] = vars(one).get(key)
+    return {key: it for key, it in found.items() if it is not None}
 
 
 class Edit:
@@ -111,7 +111,6 @@ class Changes:
         self._new = {id(it): (it, vars(it).copy()) for it in session.new}
         self._dropped: dict[int, tuple[object, dict[str, object]]] = {}
         self._to_reset: list[tuple[object, dict[str, object]]] = []
-        self._assigned: dict[int, set[str]] = {key: set() for key in self._new}
         # A rollback moves these to `_undone`, and notes the number of writes.
         self._edits = {id(it.one): it for it in map(Edit, session.dirty) if it.values}
         self._undone: dict[int, Edit] = {}
@@ -153,6 +152,15 @@ class Changes:
         """A default has written, perhaps to a counter.  Its value is void after a rollback."""
         self._is_certain &= not any(is_in_table(one, table) for one, _ in self._new.values())
 
+    def check_listeners(self) -> None:
+        """A listener would run again on its own output, if that passed for a default.  Until the
+        flush ends, only an assigned value has a history."""
+        for one, values in self._new.values():
+            mapper, attributes = state_of(one).mapper, state_of(one).attrs
+            if mapper.dispatch.before_insert or mapper.dispatch.after_insert:
+                keys = (it for it in generated(one, values) if not mapper.columns[it].foreign_keys)
+                self._is_certain &= not any(attributes[it].history.added for it in keys)
+
     def is_in(self, savepoint: object) -> bool:
         return savepoint is None or savepoint in self._transactions
 
@@ -161,16 +169,6 @@ class Changes:
             self._new[id(one)] = self._dropped.pop(id(one))
         elif any(root_of(it) is root_of(one) for it, _ in self._dropped.values()):
             self._is_certain = False  # it may replace one of them, or take its key
-
-    def on_flush(self) -> None:
-        """Notes what listeners may have assigned.  Until the flush ends, that counts as modified,
-        and a default does not.  A listener's key may come from a counter that is rolled back."""
-        for one, values in self._new.values():
-            if (state := state_of(one)).mapper.dispatch.before_insert:
-                self._assigned[id(one)] |= (assigned := vars(one).keys() - state.unmodified)
-                columns = state.mapper.columns.items()
-                keys = {key for key, it in columns if it.primary_key and not it.foreign_keys}
-                self._is_certain &= keys.isdisjoint(assigned - values.keys())
 
     def on_commit(self) -> None:
         self._new, self._edits, self._has_others = {}, {}, False
@@ -188,7 +186,7 @@ class Changes:
 
     def on_end(self, is_outermost: bool) -> None:
         for one, values in (*self._new.values(), *self._to_reset):
-            keep_generated(one, values, self._assigned[id(one)])
+            values.update(generated(one, values))  # the program may copy them
         while self._to_reset:  # listeners and UPDATE statements may have changed other values
             one, values = self._to_reset.pop()
             if self._is_certain and state_of(one).transient:
@@ -313,7 +311,7 @@ class Callers:
 
     def _on_flush(self, _session: object, _context: object) -> None:
         for changes in self._helpers.values():
-            changes.on_flush()
+            changes.check_listeners()
 
     def _on_commit(self, session: Any) -> None:
         if not session.in_nested_transaction():
@@ -326,7 +324,7 @@ class Callers:
             if changes.is_in(session.get_nested_transaction()):
                 if self._is_flushing:
                     changes.check_blameless(self._observer.failed_table)
-                    changes.on_flush()
+                    changes.check_listeners()
                 else:
                     changes.check_untouched()
                 changes.on_rollback()

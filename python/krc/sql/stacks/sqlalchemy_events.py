@@ -90,15 +90,15 @@ def is_write(text: str, context: Any) -> bool:
     return bool(getattr(context, "is_crud", False) or WRITE.match(text))
 
 
-def is_modified(session: Any, one: object) -> bool:
-    """The Session's own method would run a query for the old value of a one-to-one relationship."""
+def may_be_modified(session: Any, one: object) -> bool:
+    """is_modified() alone would run a query for the old value of a one-to-one relationship."""
     old_values = importlib.import_module("sqlalchemy").inspect(one).committed_state.values()
     not_loaded = importlib.import_module("sqlalchemy.orm.base").PASSIVE_NO_RESULT
     return any(it is not_loaded for it in old_values) or bool(session.is_modified(one))
 
 
 def unflushed_objects(session: Any) -> dict[int, object]:
-    modified = (it for it in session.dirty if is_modified(session, it))
+    modified = (it for it in session.dirty if may_be_modified(session, it))
     changed = *session.new, *session.deleted, *modified
     return {id(it): it for it in changed}
 
@@ -134,7 +134,9 @@ class Watch:
         return isinstance(error, Exception) and error is not self.begun_under
 
     def would_lose_changes(self, session: Any) -> bool:
-        return bool(unflushed_objects(session).keys() - self.discarded.keys())
+        left = (it for key, it in unflushed_objects(session).items() if key not in self.discarded)
+        dirty = session.dirty
+        return any(it not in dirty or session.is_modified(it) for it in left)
 
 
 @dataclass
