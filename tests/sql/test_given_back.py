@@ -22,11 +22,14 @@ class Ticket(Base):
     seat: Mapped[int]
     twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
     inserts: Mapped[int]
+    history = mapped_column(sqlalchemy.JSON)
 
 
 @sqlalchemy.event.listens_for(Ticket, "before_insert", propagate=True)
 def count_insert(_mapper, _connection, row):
     row.inserts += 1
+    if row.history == ["wanted"]:
+        row.history.append("sold")
 
 
 class SeasonTicket(Ticket):
@@ -54,6 +57,16 @@ class Folder(Base):
 @sqlalchemy.event.listens_for(Folder, "after_insert")
 def deepen(_mapper, _connection, row):
     row.depth += 1
+
+
+class Cover(Base):
+    __tablename__ = "covers"
+    id: Mapped[int] = mapped_column(sqlalchemy.ForeignKey("folders.id"), primary_key=True)
+
+
+@sqlalchemy.event.listens_for(Cover, "before_insert")
+def make_folder(_mapper, connection, row):
+    row.id = row.id or connection.execute(sqlalchemy.insert(Folder)).inserted_primary_key.id
 
 
 def next_number(connection):
@@ -132,7 +145,7 @@ def test_an_object_keeps_only_its_key_and_its_defaults(app, office):
 @pytest.mark.parametrize("model", [Ticket, SeasonTicket])
 def test_a_listener_counts_once_after_a_flush_that_fails(app, office, model):
     def handler(_db, _batches):
-        session.add(model(seat=1, inserts=0))
+        session.add(model(seat=1, inserts=0, history=["given"]))
         get_or_create(context, session, 1)
 
     context, session = office
@@ -146,6 +159,8 @@ DOUBTFUL = {
     "a listener takes a number in place of None": lambda: Receipt(number=None),
     "a listener adds to a default": Bill,
     "a listener adds to None": lambda: Bill(fee=None),
+    "a listener adds to a document": lambda: Ticket(seat=1, inserts=0, history=["wanted"]),
+    "a listener makes a parent": Cover,
     "a listener adds after the insert": Folder,
 }
 

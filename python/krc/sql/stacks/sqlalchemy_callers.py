@@ -35,6 +35,17 @@ def is_in_table(one: object, table: object) -> bool:
     return any(it is table for it in state_of(one).mapper.tables)
 
 
+def has_insert_listener(one: object) -> bool:
+    events = state_of(one).mapper.dispatch
+    return bool(events.before_insert or events.after_insert)
+
+
+def documents_of(one: object, values: dict[str, object]) -> str:
+    """Returns a picture of those `values` that a listener could change in place."""
+    columns = (it for key, it in values.items() if key in state_of(one).mapper.column_attrs)
+    return repr([it for it in columns if isinstance(it, (dict, list))])
+
+
 def has_all(values: dict[str, object], wanted: dict[str, object]) -> bool:
     return all(key in values and values[key] is it for key, it in wanted.items())
 
@@ -111,6 +122,9 @@ class Changes:
         self._new = {id(it): (it, vars(it).copy()) for it in session.new}
         self._dropped: dict[int, tuple[object, dict[str, object]]] = {}
         self._to_reset: list[tuple[object, dict[str, object]]] = []
+        self._documents = {
+            key: documents_of(*it) for key, it in self._new.items() if has_insert_listener(it[0])
+        }
         # A rollback moves these to `_undone`, and notes the number of writes.
         self._edits = {id(it.one): it for it in map(Edit, session.dirty) if it.values}
         self._undone: dict[int, Edit] = {}
@@ -155,11 +169,12 @@ class Changes:
     def check_listeners(self) -> None:
         """A listener would run again on its own output, if that passed for a default.  Until the
         flush ends, only an assigned value has a history."""
-        for one, values in self._new.values():
+        for one, values in (self._new[it] for it in self._documents if it in self._new):
             mapper, attributes = state_of(one).mapper, state_of(one).attrs
-            if mapper.dispatch.before_insert or mapper.dispatch.after_insert:
-                keys = (it for it in generated(one, values) if not mapper.columns[it].foreign_keys)
-                self._is_certain &= not any(attributes[it].history.added for it in keys)
+            keys = [it for it in generated(one, values) if attributes[it].history.added]
+            if mapper.inherits or mapper.relationships:  # SQLAlchemy assigns their foreign keys
+                keys = [it for it in keys if not mapper.columns[it].foreign_keys]
+            self._is_certain &= not keys and documents_of(one, values) == self._documents[id(one)]
 
     def is_in(self, savepoint: object) -> bool:
         return savepoint is None or savepoint in self._transactions
