@@ -1,8 +1,8 @@
 /*
  * Keeps a replay from destroying data in its directory that its store does not know.
  *
- * A lock note that is not up to date proves less, but nothing wrong.  So only the start of a run is
- * flushed, and a later failure to write is ignored.
+ * A lock note that is not up to date proves less, but nothing wrong.  So it is flushed only at the
+ * start of a run and after a failure, and only at the start is a failure to write an error.
  */
 #include "output/file_guard.h"
 
@@ -54,6 +54,12 @@ void krc_file_guard_write(struct krc_file_guard *c)
         return;
     c->has_news = false;
     (void)write_lock_note(c, false, NULL);
+}
+
+void krc_file_guard_note_failure(struct krc_file_guard *c)
+{
+    if (c != NULL)
+        (void)write_lock_note(c, true, NULL);
 }
 
 /* ---- The store ------------------------------------------------------------------------------- */

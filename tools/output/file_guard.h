@@ -39,6 +39,12 @@ void krc_file_guard_note_commit(struct krc_file_guard *guard,
 void krc_file_guard_write(struct krc_file_guard *guard);
 
 /*
+ * Flushes the lock note of a run that has begun and failed.  Closing the store removes its log, so
+ * after a power cut nothing else would explain the uncommitted bytes.
+ */
+void krc_file_guard_note_failure(struct krc_file_guard *guard);
+
+/*
  * Removes what was set aside, if the archive has the same bytes again.  Call it after a run's last
  * commit.
  */

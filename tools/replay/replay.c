@@ -355,6 +355,7 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
         return krc_output_checkpoint(&run->output, false, error);
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */
     (void)!krc_output_checkpoint(&run->output, true, &ignored);
+    krc_file_guard_note_failure(run->output.guard);
     return rc;
 }
 
