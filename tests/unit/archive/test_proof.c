@@ -13,7 +13,7 @@ START_TEST(the_check_value_in_any_two_parts)
 }
 END_TEST
 
-START_TEST(any_length_as_byte_by_byte)
+static void check_each_length(void)
 {
     uint8_t bytes[1500];
     uint64_t expected = 7;
@@ -22,6 +22,20 @@ START_TEST(any_length_as_byte_by_byte)
         expected = krc_crc64(expected, &bytes[i], 1);
         ck_assert(krc_crc64(7, bytes + 1, i) == expected);
     }
+}
+
+START_TEST(any_length_as_byte_by_byte)
+{
+    check_each_length();
+#ifdef __x86_64__
+    /* A processor without AVX-512 takes another path.  Both gcc and clang keep its features here. */
+    enum { AVX512F = 1 << 15 };
+    extern struct {
+        unsigned vendor, type, subtype, features;
+    } __cpu_model;
+    __cpu_model.features &= ~(unsigned)AVX512F;
+    check_each_length();
+#endif
 }
 END_TEST
 
