@@ -12,7 +12,7 @@ from typing import Any
 
 from ... import errors
 from .._log import SAFE
-from .sqlalchemy_events import Observer, table_of_running_default
+from .sqlalchemy_events import Observer, state_of, table_of_running_default
 
 LOST = (
     "a helper has rolled back or closed the Session in a scope of its own, such as app_context(), "
@@ -20,10 +20,6 @@ LOST = (
     "does not end krc's transaction, or let the helper use `with session.begin_nested()`; nothing "
     f"is committed, and {SAFE}"
 )
-
-
-def state_of(one: object) -> Any:
-    return importlib.import_module("sqlalchemy").inspect(one)
 
 
 def root_of(one: object) -> object:
@@ -64,9 +60,10 @@ def generated(one: object, values: dict[str, object]) -> dict[str, object]:
         if column.identity is not None and column.identity.always:
             continue
         has_default = column.default is not None or column.server_default is not None
-        if (column.primary_key or has_default) and values.get(key) is None:
-            found[key] = vars(one).get(key)
-    return {key: it for key, it in found.items() if it is not None}
+        is_added = values.get(key) is None and vars(one).get(key) is not None
+        if (column.primary_key or has_default) and is_added:
+            found[key] = vars(one)[key]
+    return found
 
 
 class Edit:

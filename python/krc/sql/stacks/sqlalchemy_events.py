@@ -68,6 +68,10 @@ def binds_of(session: Any) -> set[Any]:
     return set(getattr(session, "binds", getattr(session, "_Session__binds", {})).values())
 
 
+def state_of(one: object) -> Any:
+    return importlib.import_module("sqlalchemy").inspect(one)
+
+
 def session_class() -> Any:
     return importlib.import_module("sqlalchemy.orm").Session
 
@@ -92,7 +96,7 @@ def is_write(text: str, context: Any) -> bool:
 
 def may_be_modified(session: Any, one: object) -> bool:
     """is_modified() alone would run a query for the old value of a one-to-one relationship."""
-    old_values = importlib.import_module("sqlalchemy").inspect(one).committed_state.values()
+    old_values = state_of(one).committed_state.values()
     not_loaded = importlib.import_module("sqlalchemy.orm.base").PASSIVE_NO_RESULT
     return any(it is not_loaded for it in old_values) or bool(session.is_modified(one))
 
