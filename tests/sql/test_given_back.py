@@ -22,7 +22,7 @@ class Ticket(Base):
     seat: Mapped[int]
     twice: Mapped[int] = mapped_column(sqlalchemy.Computed("seat * 2", persisted=True))
     inserts: Mapped[int]
-    history = mapped_column(sqlalchemy.JSON)
+    history = mapped_column(sqlalchemy.JSON, default=list)
 
 
 @sqlalchemy.event.listens_for(Ticket, "before_insert", propagate=True)

@@ -36,10 +36,10 @@ def has_insert_listener(one: object) -> bool:
     return bool(events.before_insert or events.after_insert)
 
 
-def documents_of(one: object, values: dict[str, object]) -> str:
-    """Returns a picture of those `values` that a listener could change in place."""
-    columns = (it for key, it in values.items() if key in state_of(one).mapper.column_attrs)
-    return repr([it for it in columns if isinstance(it, (dict, list))])
+def documents_of(one: object, values: dict[str, object]) -> set[tuple[str, str]]:
+    """Returns pictures of those `values` that a listener could change in place, with their keys."""
+    keys = (it for it in values if it in state_of(one).mapper.column_attrs)
+    return {(it, repr(values[it])) for it in keys if isinstance(values[it], (dict, list))}
 
 
 def has_all(values: dict[str, object], wanted: dict[str, object]) -> bool:
@@ -171,7 +171,7 @@ class Changes:
             keys = [it for it in generated(one, values) if attributes[it].history.added]
             if mapper.inherits or mapper.relationships:  # SQLAlchemy assigns their foreign keys
                 keys = [it for it in keys if not mapper.columns[it].foreign_keys]
-            self._is_certain &= not keys and documents_of(one, values) == self._documents[id(one)]
+            self._is_certain &= not keys and self._documents[id(one)] <= documents_of(one, values)
 
     def is_in(self, savepoint: object) -> bool:
         return savepoint is None or savepoint in self._transactions
