@@ -465,6 +465,7 @@ $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 faults: $(FAULT_DEPS) ## a sample of failing calls, signals and power cuts
 	@$(FAULT_RUN) scripts/tally faults \
 	    "$(IN_MEMORY) python3 -B tests/fault/faults.py --sample 2" \
+	    "python3 -B tests/fault/orphans.py" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "$(IN_MEMORY) sh tests/fault/sharing.sh" \
 	    "$(IN_MEMORY) sh tests/fault/reading.sh" \

@@ -2,6 +2,7 @@
 import argparse
 import fnmatch
 import hashlib
+import multiprocessing
 import os
 import subprocess
 import sys
@@ -12,6 +13,7 @@ from concurrent.futures import ProcessPoolExecutor
 sys.path.append("tests/kafka")
 from judge import Judge, make_plan
 from machine import Machine, Wrong, write
+from processes import end_with_parent
 from tables import ALWAYS, COMMANDS, COSTLY, FAULTS, INPUTS, MAIN_FAULTS
 
 ME = "tests/fault/faults.py"
@@ -21,6 +23,7 @@ machine = None  # of a worker process
 
 def begin_worker(folder):
     global machine
+    end_with_parent()
     os.chdir(tempfile.mkdtemp(dir=folder))
     machine = Machine()
 
@@ -119,7 +122,8 @@ def main():
     options = parse_options()
     with tempfile.TemporaryDirectory() as folder:
         write_inputs(folder)
-        pool = ProcessPoolExecutor(options.jobs, initializer=begin_worker, initargs=[folder])
+        pool = ProcessPoolExecutor(options.jobs, multiprocessing.get_context("fork"),
+                                   initializer=begin_worker, initargs=[folder])
         try:
             sums = tabulate(try_all(pool, options.commands, options.faults, options),
                             options.faults, (lambda *_: None) if options.sample else print_row)

@@ -78,12 +78,24 @@ def wait(pid, while_stopped):
         signal.alarm(0)
 
 
+def start_guard():
+    """It leads the process group of all runs, and kills that group once this process has ended.
+
+    posix_spawn is faster than fork, but cannot ask the kernel to end a child with its parent.
+    The guard ignores SIGHUP, which the whole group gets if a run is suspended at that moment.
+    """
+    return subprocess.Popen(["/bin/sh", "-c", "read -r _; kill -KILL 0"], stdin=subprocess.PIPE,
+                            process_group=0,
+                            preexec_fn=lambda: signal.signal(signal.SIGHUP, signal.SIG_IGN))
+
+
 class Machine:
     def __init__(self):
         os.mkdir("disk")
         os.mkdir("tmp")
         os.symlink(LOGS, "logs")
         signal.signal(signal.SIGALRM, on_alarm)
+        self.guard = start_guard()
         cluster = Scripted(CLUSTER, "../cert.pem", "../key.pem")
         self.address, self.ask = cluster.address, cluster.tell
 
@@ -126,7 +138,7 @@ class Machine:
         else:
             start = [KRC]
         pid = os.posix_spawn(start[0], [*start, *words], environment, file_actions=streams,
-                             setsigdef=[signal.SIGINT])
+                             setpgroup=self.guard.pid, setsigdef=[signal.SIGINT])
         return Run(wait(pid, while_stopped), read(f"{name}.1"),
                    read(f"{name}.2").decode(errors="replace"),
                    read(f"{name}.calls").decode().split() if fault else [])

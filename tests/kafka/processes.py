@@ -16,10 +16,13 @@ libc = ctypes.CDLL(None)
 started = []
 
 
+def end_with_parent():
+    libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+
+
 def start(*arguments, **how):
     """Killed by the kernel if this process is killed."""
-    process = subprocess.Popen(
-        arguments, preexec_fn=lambda: libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL), **how)
+    process = subprocess.Popen(arguments, preexec_fn=end_with_parent, **how)
     started.append(process)
     return process
 
