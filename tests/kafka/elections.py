@@ -13,6 +13,7 @@ from kafka import Cluster, Helper, Refused
 from processes import wait_until
 
 ELECTION = 120  # seconds: a leader out of sync is elected last of all
+REQUEST_TIMEOUT_MS = 10000
 
 
 def suspend(broker):
@@ -21,6 +22,11 @@ def suspend(broker):
 
 def resume(broker):
     broker.process.send_signal(signal.SIGCONT)
+
+
+def rely_on(scene, number):
+    """Gives the admin client only this bootstrap server, before another broker is suspended."""
+    scene.helper("request-timeout", REQUEST_TIMEOUT_MS, number)
 
 
 def is_led(scene, topic, leader):
@@ -67,6 +73,7 @@ def hidden_abort(scene):
     """A follower appends two aborted transactions of a producer in one fetch, before another one
     that stays open. Its index hides the second, which Java's consumer then delivers."""
     brokers = scene.cluster.brokers
+    rely_on(scene, 1)
     scene.helper("create", "hidden", "1,2", "min.insync.replicas=1")
     scene.wait_for_leader("hidden", 1, ["1", "2"])
     suspend(brokers[2])
@@ -105,6 +112,7 @@ def replaced_leader(scene):
     """Broker 1 sleeps while broker 2 takes over, and krc reads 10-19 from broker 2. Broker 1 wakes
     up, cannot reach the controller, and tells the next krc that it leads a log which ends at 10."""
     brokers, controller = scene.cluster.brokers, scene.cluster.controller
+    rely_on(scene, 2)
     scene.helper("create", "replaced", "1,2", "min.insync.replicas=1")
     scene.wait_for_leader("replaced", 1, ["1", "2"])
     scene.helper("send", "replaced", 0, 0, 10, 10)
@@ -164,5 +172,5 @@ def check_elections():
         for part in PARTS:
             if not wanted or part.__name__ in wanted:
                 # A new admin client: the last one has forgotten the brokers that were suspended.
-                helper("request-timeout", 10000)
+                helper("request-timeout", REQUEST_TIMEOUT_MS)
                 attempt(f"elections: {part.__name__}", part, scene)

@@ -8,6 +8,7 @@ import runpy
 import sys
 
 FOLDER = re.compile(r"/[\w/.-]*/tmp\w{8}\b")
+AWAKE = {("create", "hidden"): 1, ("create", "replaced"): 2}  # brokers, in parts of `elections`
 
 sys.path.insert(0, "tests/kafka")
 common = importlib.import_module("common")
@@ -23,7 +24,10 @@ def check(what, problem, count=common.check):
 
 
 def tell_helper(helper, *words, tell=kafka.Helper.__call__):
-    """`elections` needs a last batch of over 4 KiB, which releases have left to chance."""
+    """`elections` needs a last batch of over 4 KiB, and an admin client that starts from a broker
+    that stays awake.  Releases have left both to chance."""
+    if sys.argv[1] == "elections" and words[:2] in AWAKE:
+        tell(helper, "request-timeout", 10000, AWAKE[words[:2]])
     answer = tell(helper, *words)
     return tell(helper, *words[:3], 245, 1, 5000) if words[:2] == ("send", "hidden") else answer
 

@@ -91,7 +91,7 @@ public final class Helper {
             Propagation.awaitMarkers(topics.admin);
             return "";
         case "bytes-out": return Metric.bytesOut(integer(words.get(0)), words.get(1));
-        case "request-timeout": return requestTimeout(integer(words.get(0)));
+        case "request-timeout": return requestTimeout(words);
         case "member": return Member.start(bootstrap, words);
         case "open-bank":
             bank = new Bank(this, words);
@@ -101,11 +101,16 @@ public final class Helper {
         }
     }
 
-    /** How long the admin client waits for a broker, which may be suspended. */
-    String requestTimeout(int ms) {
+    /** MS [N]: how long the admin client waits for a broker, which may be suspended. After such a
+     *  wait it may start again from a bootstrap server, and if that one is suspended, it can stay
+     *  there for minutes. With N, it has only the Nth of them. */
+    String requestTimeout(List<String> words) {
+        int ms = integer(words.get(0));
+        String servers =
+            words.size() > 1 ? bootstrap.split(",")[integer(words.get(1)) - 1] : bootstrap;
         topics.admin.close();
         topics = new Topics(Admin.create(Map.of(
-            "bootstrap.servers", bootstrap, "request.timeout.ms", ms,
+            "bootstrap.servers", servers, "request.timeout.ms", ms,
             "default.api.timeout.ms", 2 * ms)));
         return "";
     }
