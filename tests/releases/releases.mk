@@ -16,4 +16,4 @@ check-releases: $(if $(filter s3 all weekly,$(SUITES)),$(S3_SERVERS))
 check-releases: $(if $(filter sql all weekly,$(SUITES)),build/sql/installed $(MYSQLD) $(if $(ONLY),,brokers $(BROKERS)/mirror/libs))
 check-releases: $(if $(filter brokers all weekly,$(SUITES)),brokers $(S3_SERVERS) $(BROKERS)/streams/classes \
                     $(BROKERS)/mirror/libs $(BROKERS)/$(CLIENT)/classes \
-                    $(if $(ONLY),,$(TRANSLATE_NEEDS) $(RESUMED_NEEDS) $(FRAMEWORKS) $(BROKERS)/apicurio/runner.jar))
+                    $(if $(ONLY),,$(TRANSLATE_NEEDS) $(RESUMED_NEEDS) $(FRAMEWORKS)))
