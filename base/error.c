@@ -47,7 +47,7 @@ static void begin(krc_error *error, int code)
     error->offset = -1;
     error->file_position = -1;
     error->topic[0] = '\0';
-    krc_error_set_kind(KRC_KIND_OTHER, code, error);
+    error->kind = KRC_KIND_OTHER;
 }
 
 int krc_fail(krc_error *error, int code, const char *format, ...)
@@ -108,7 +108,6 @@ void krc_error_in(krc_error *error, const char *format, ...)
     char why[sizeof error->message];
     if (error == NULL)
         return;
-    enum krc_kind kind = krc_error_kind(error);
     memcpy(why, error->message, sizeof why);
     va_list args;
     va_start(args, format);
@@ -117,8 +116,6 @@ void krc_error_in(krc_error *error, const char *format, ...)
     add(error, ": ");
     add(error, why);
     krc_make_printable(error->message, sizeof error->message);
-    if (kind != KRC_KIND_OTHER)
-        krc_error_set_kind(kind, error->code, error);
 }
 
 void krc_error_at(krc_error *error, const char *topic, int32_t partition, int64_t offset,

@@ -1,7 +1,4 @@
-/*
- * Kinds of errors and notes.  Callers allocate krc_error and krc_event, so neither can gain a
- * field: the kind is in the last byte of the message, after its NUL.
- */
+/* The kinds of errors and notes. */
 #ifndef KRC_BASE_KIND_H
 #define KRC_BASE_KIND_H
 
@@ -15,27 +12,8 @@
  */
 #define KRC_KIND_REMARK KRC_KIND_OTHER
 
-/*
- * These set the kind; call them after the message is written.  krc_error_set_kind returns `rc`, and its
- * `error` may be NULL.
- */
+/* Sets the kind of an error that krc_fail has filled in, and returns `rc`.  `error` may be NULL. */
 int krc_error_set_kind(enum krc_kind kind, int rc, krc_error *error);
-void krc_event_set_kind(enum krc_kind kind, struct krc_event *event);
-
-/* The position of a file path in a message.  Length 0: there is no path. */
-struct krc_path_span {
-    size_t start, length;
-};
-
-enum { KRC_EVENT_PATH_MAX = 350 }; /* a path of this length may be truncated in a message */
-
-/*
- * Gives the event the kind KRC_KIND_FILE_MISSING.  Unless the file's path may be truncated, also
- * stores where the path is in the message, using the three bytes before the kind.  Call it after
- * the message is written.
- */
-void krc_event_misses_file(struct krc_path_span path, struct krc_event *event);
-struct krc_path_span krc_event_path(const struct krc_event *event);
 
 /* A callback that receives a note.  The topic is "" if the note is not about a topic. */
 typedef void krc_noted_fn(void *arg, enum krc_kind kind, const char *topic, const char *text);
@@ -43,7 +21,7 @@ typedef void krc_noted_fn(void *arg, enum krc_kind kind, const char *topic, cons
 /* Creates a note.  Nothing else may, so that each note has a kind. */
 struct krc_event krc_note_event(enum krc_kind kind, const char *topic, const char *text);
 
-/* Like krc_make_printable, but preserves the event's kind and path span. */
+/* Applies krc_make_printable to the event's message. */
 void krc_event_make_printable(struct krc_event *event);
 
 #endif

@@ -125,7 +125,7 @@ void krc_note_kind(void *arg, enum krc_kind kind, const char *topic, const char 
 
 KRC_COLD void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...)
 {
-    char text[sizeof handle->events->message - 2];
+    char text[sizeof handle->events->message];
     va_list args;
     if (handle->noted_slips[slip] || handle->config->commits_manually)
         return;

@@ -111,6 +111,7 @@ typedef struct krc_error {
     int64_t file_position; /* the affected position in a file, or -1 */
     char topic[256];       /* the affected topic, or "" */
     char message[1024];
+    int kind; /* an enum krc_kind, which says more about the cause than `code` */
 } krc_error;
 
 /*
@@ -590,11 +591,10 @@ enum krc_kind {
 #undef KRC_KIND_ENUM
 };
 
-/* Returns the cause of an error.  Pass an error that krc has filled in, or a copy of the whole
- * struct. */
+/* Returns the cause of an error, which is its field `kind`. */
 KRC_API enum krc_kind krc_error_kind(const krc_error *error);
 
-/* Returns the severity of an error.  Pass the error as for krc_error_kind. */
+/* Returns the severity of an error. */
 KRC_API enum krc_level krc_error_level(const krc_error *error);
 
 /* ---- Events --------------------------------------------------------------------------------- */
@@ -653,6 +653,8 @@ struct krc_event {
     int64_t from, to;
     struct krc_account account; /* after a truncation or a recreation, the account that has ended */
     char message[512];          /* one sentence */
+    enum krc_kind kind;         /* the subject of a note, or of a loss in an archive */
+    const char *file; /* with KRC_KIND_FILE_MISSING, its path, or NULL; valid until krc_close */
 };
 
 /*
@@ -672,11 +674,10 @@ KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 /* Returns the name of an event type, such as "reset" or "lost". */
 KRC_API const char *krc_event_name(enum krc_event_type type);
 
-/* Returns the subject of an event.  Notes have kinds, and so do the losses in an archive.  Pass an
- * event that krc has filled in, or a copy of the whole struct. */
+/* Returns the subject of an event, which is its field `kind`. */
 KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
 
-/* Returns the severity of an event.  Pass the event as for krc_event_kind. */
+/* Returns the severity of an event. */
 KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
 /* Writes the last error of each broker to `text`, to explain why no records arrive.  If there are

@@ -63,7 +63,7 @@ static bool recover(const struct call *call, const struct krc_record_spans *span
     PyObject *result = PyObject_CallMethod(
         &call->decoder->head, "recover", "OOn(iiN)", call->batch, call->topic,
         (Py_ssize_t)(spans - call->batch->first), is_of_python ? KRC_E_CORRUPT : error->code,
-        is_of_python ? KRC_KIND_OTHER : binding->error_kind(error), why);
+        is_of_python ? KRC_KIND_OTHER : error->kind, why);
     Py_XDECREF(result);
     return result != NULL;
 }
@@ -150,7 +150,7 @@ static PyObject *fetch_schema(PyObject *self, PyObject *arguments)
     int rc = binding->fetch(d->pointer, &(struct krc_encoded_field){topic, &record, d->is_for_keys},
                             &error);
     PyEval_RestoreThread(thread);
-    return rc < 0 ? Py_BuildValue("iis", rc, binding->error_kind(&error), error.message)
+    return rc < 0 ? Py_BuildValue("iis", rc, error.kind, error.message)
                   : Py_BuildValue("iis", KRC_OK, KRC_KIND_OTHER, "");
 }
 

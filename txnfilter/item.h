@@ -2,7 +2,6 @@
 #ifndef KRC_TXNFILTER_ITEM_H
 #define KRC_TXNFILTER_ITEM_H
 
-#include "base/kind.h"
 #include "kafka/records/records.h"
 #include "offsets/gaps.h"
 
@@ -33,9 +32,7 @@ struct krc_item {
      * where a set of records shares one offset. */
     int64_t delivered;
     int32_t epoch; /* the leader epoch of these offsets, or -1 */
-    /* If the offsets are lost because a file is missing, the position of the file's path in
-     * `why`. */
-    struct krc_path_span missing;
+    const char *missing_file; /* the file whose absence has lost the offsets, or NULL */
     /* If `why` is the warning about an unproven gap, the flag to set once it is reported. */
     bool *was_warned;
     /* The item is a marker which shows that its transaction's records were wrongly delivered or
@@ -86,7 +83,7 @@ static inline void krc_set_passed(struct krc_item *item, int64_t to, enum krc_fa
     item->type = KRC_ITEM_PASSED;
     item->to = to;
     item->fate = fate;
-    item->missing.length = 0;
+    item->missing_file = NULL;
     item->was_warned = NULL;
 }
 

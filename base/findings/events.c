@@ -119,10 +119,8 @@ struct krc_spot krc_spot_of_event(const struct krc_event *event)
 
 void krc_tell_event(krc_findings *findings, enum krc_found kind, const struct krc_event *event)
 {
-    char text[sizeof event->message + 300], file[KRC_EVENT_PATH_MAX];
-    const struct krc_path_span path = krc_event_path(event);
+    char text[sizeof event->message + 300];
     struct krc_spot spot = krc_spot_of_event(event);
-    snprintf(file, sizeof file, "%.*s", (int)path.length, event->message + path.start);
     if (event->partition >= 0)
         snprintf(text, sizeof text, "%s-%d: %s", event->topic, (int)event->partition,
                  event->message);
@@ -135,7 +133,7 @@ void krc_tell_event(krc_findings *findings, enum krc_found kind, const struct kr
                                           .partition = spot.partition,
                                           .from = spot.from,
                                           .to = spot.to,
-                                          .file = path.length > 0 ? file : NULL,
+                                          .file = event->file,
                                           .event = event});
 }
 

@@ -17,13 +17,10 @@
 static void add_note_of_side(void *place, const struct krc_event *note)
 {
     struct krc_event named = *note;
-    if (note->type == KRC_EVENT_NOTE && krc_event_level(note) <= KRC_LEVEL_WARNING &&
-        krc_event_kind(note) != KRC_KIND_FILE_MISSING) {
+    if (note->type == KRC_EVENT_NOTE && krc_event_level(note) <= KRC_LEVEL_WARNING)
         snprintf(named.message, sizeof named.message, "in the %s: %.*s",
                  ((const struct migrate_place *)place)->side, (int)sizeof named.message - 32,
                  note->message);
-        krc_event_set_kind(krc_event_kind(note), &named);
-    }
     krc_findings_add_event(cmd_findings(), &named);
 }
 

@@ -198,7 +198,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
                  "the batch that ends at offset %lld crosses the broker's high watermark, so its "
                  "offsets may be damaged: check that log with krc verify",
                  (long long)s->crossed_to - 1);
-        krc_event_set_kind(KRC_KIND_BEYOND_END, event);
+        event->kind = KRC_KIND_BEYOND_END;
         return true;
     }
     event->from = s->fetch->log_start_offset;
@@ -208,7 +208,7 @@ static bool remark(const struct krc_source *source, int i, struct krc_event *eve
              "the broker's list of aborted transactions was incomplete: %llu more batches were "
              "left out because their markers show that they were aborted",
              (unsigned long long)s->fates.unlisted);
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return true;
 }
 

@@ -416,7 +416,7 @@ static bool remark_tail(const struct krc_folder_source *s, struct krc_event *eve
     if (krc_reader_tail_is_torn(s->reader))
         event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message, "%s", krc_reader_tail(s->reader));
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return event->message[0] != '\0';
 }
 
@@ -427,7 +427,7 @@ static bool remark_beyond_high_watermark(const struct krc_folder_source *s, stru
              "%lld records are at or beyond the checkpointed high watermark %lld: the broker may "
              "not have delivered them to consumers yet (--until hwm stops before them)",
              (long long)s->beyond_high_watermark, (long long)event->from);
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return s->beyond_high_watermark > 0;
 }
 
@@ -477,7 +477,7 @@ static bool remark_unproven(const struct krc_folder_source *s, struct krc_event 
     snprintf(event->message, sizeof event->message, "%s",
              "no krc.db lists these segments, so krc cannot tell whether some are missing; "
              "if their replay had a --store, name it in archive.store.file");
-    krc_event_set_kind(KRC_KIND_UNPROVEN, event);
+    event->kind = KRC_KIND_UNPROVEN;
     return s->log->place->is_unproven && s->log->place->file == NULL;
 }
 

@@ -34,7 +34,7 @@ static void report(struct krc_tracker *t, struct krc_event event, const char *fo
 {
     va_list args;
     va_start(args, format);
-    vsnprintf(event.message, sizeof event.message - 1, format, args);
+    vsnprintf(event.message, sizeof event.message, format, args);
     va_end(args);
     t->on_event(t->arg, &event, NULL);
 }
@@ -129,8 +129,10 @@ KRC_COLD static void report_gap(struct krc_tracker *t, const struct krc_item *it
     struct krc_event event = is_lost ? event_at(t, KRC_EVENT_LOST, item->from, item->to)
                                      : note_at(t, KRC_KIND_GAP_UNPROVEN, item->from, item->to);
     memcpy(event.message, item->why, strlen(item->why) + 1);
-    if (item->missing.length > 0)
-        krc_event_misses_file(item->missing, &event);
+    if (item->missing_file != NULL) {
+        event.kind = KRC_KIND_FILE_MISSING;
+        event.file = item->missing_file;
+    }
     if (!is_lost)
         *item->was_warned = true;
     t->on_event(t->arg, &event, NULL);
@@ -159,7 +161,7 @@ KRC_COLD void krc_tracker_report_end(struct krc_tracker *t)
     t->reported_end = at;
     for (int i = 0; t->source->ops->remark(t->source, i, &event); i++) {
         if (event.type != KRC_EVENT_NOTE && krc_event_kind(&event) == KRC_KIND_NOT_AS_ASKED)
-            krc_event_set_kind(KRC_KIND_OTHER, &event);
+            event.kind = KRC_KIND_OTHER;
         t->on_event(t->arg, &event, NULL);
         event = note_at(t, KRC_KIND_NOT_AS_ASKED, at, at);
     }

@@ -72,8 +72,7 @@ static void replace_advice(krc_error *error, const char *old, const char *advice
     if (at == NULL)
         return;
     snprintf(rest, sizeof rest, "%s", at + strlen(old));
-    /* The last byte of the message is the error's kind. */
-    snprintf(at, (size_t)(error->message + sizeof error->message - 1 - at), "%s%.*s", advice,
+    snprintf(at, (size_t)(error->message + sizeof error->message - at), "%s%.*s", advice,
              (int)sizeof rest / 2, rest);
 }
 

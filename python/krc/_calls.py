@@ -119,11 +119,11 @@ def values_of(struct: ctypes.Structure) -> list[Any]:
 
 
 def exception_of(error: _native.Error) -> errors.Error:
-    code, partition, offset, file_position, topic, message = error.code, *values_of(error)[1:]
-    exception = ERRORS.get(code, errors.Error)(message)
+    _, partition, offset, file_position, topic, message, kind = values_of(error)
+    exception = ERRORS.get(error.code, errors.Error)(message)
     exception.topic, exception.partition = topic or None, partition
     exception.offset, exception.file_position = offset, file_position
-    exception.kind = Kind(lib.krc_error_kind(error))
+    exception.kind = Kind(kind)
     exception.level = LEVELS[lib.krc_error_level(error)]
     return exception
 
@@ -136,9 +136,9 @@ def call(function: Callable[..., int], *arguments: object) -> None:
 
 
 def event_of(struct: _native.Event) -> Event:
-    severity = Kind(lib.krc_event_kind(struct)), LEVELS[lib.krc_event_level(struct)]
-    values: list[Any] = [*values_of(struct)[1:], *severity]
-    return Event(EventType(struct.type), *values)
+    event_type, topic, partition, first, end, account, message, kind, _ = values_of(struct)
+    return Event(EventType(event_type), topic, partition, first, end, account, message, Kind(kind),
+                 LEVELS[lib.krc_event_level(struct)])
 
 
 def logged_event(struct: _native.Event) -> Event:

@@ -14,7 +14,7 @@ def fields(kind: Any, names: str) -> list[tuple[str, Any]]:
 
 class Error(Structure):
     _fields_ = [("code", c_int), ("partition", c_int32), *fields(c_int64, "offset file_position"),
-                ("topic", c_char * 256), ("message", c_char * 1024)]
+                ("topic", c_char * 256), ("message", c_char * 1024), ("kind", c_int)]
 
 
 class Bytes(Structure):
@@ -60,7 +60,8 @@ class Checkpoint(Structure):
 
 class Event(Structure):
     _fields_ = [("type", c_int), ("topic", c_char_p), ("partition", c_int32),
-                *fields(c_int64, "from to"), ("account", Account), ("message", c_char * 512)]
+                *fields(c_int64, "from to"), ("account", Account), ("message", c_char * 512),
+                ("kind", c_int), ("file", c_char_p)]
 
 
 class ReplayPartition(Structure):
@@ -155,9 +156,7 @@ P, ERROR = c_void_p, POINTER(Error)
 PARTITION = (P, c_char_p, c_int32)
 FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_version": (c_char_p,),
-    "krc_error_kind": (c_int, ERROR),
     "krc_error_level": (c_int, ERROR),
-    "krc_event_kind": (c_int, POINTER(Event)),
     "krc_event_level": (c_int, POINTER(Event)),
     "krc_config_new": (P,),
     "krc_config_free": (None, P),

@@ -55,7 +55,7 @@ void krc_admin_note(const krc_config *config, enum krc_kind kind, const char *fo
     struct krc_event event = krc_note_event(kind, "", "");
     va_list args;
     va_start(args, format);
-    vsnprintf(event.message, sizeof event.message - 1, format, args);
+    vsnprintf(event.message, sizeof event.message, format, args);
     va_end(args);
     krc_event_make_printable(&event);
     config->note(config->note_arg, &event);

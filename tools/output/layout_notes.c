@@ -46,7 +46,7 @@ static int send_news(const struct krc_output *out, const char *topic, struct krc
 {
     const struct krc_field_decoder_owner *owner = krc_field_decoder_owner_of(out->decoder);
     int rc = krc_strbuf_check(text, error);
-    bool fits = text->buffer.len < sizeof((struct krc_event *)NULL)->message - 1;
+    bool fits = text->buffer.len < sizeof((struct krc_event *)NULL)->message;
     if (rc >= 0)
         owner->note(
             owner->arg, KRC_KIND_COLUMNS_CHANGED, topic,

@@ -47,7 +47,7 @@ void krc_run_note(struct krc_replay_run *run, enum krc_kind kind,
     note.from = from;
     note.to = to;
     va_start(args, format);
-    vsnprintf(note.message, sizeof note.message - 1, format, args);
+    vsnprintf(note.message, sizeof note.message, format, args);
     va_end(args);
     krc_run_report(run, &note);
 }

@@ -210,17 +210,19 @@ START_TEST(a_text_that_cannot_be_formatted_is_an_error)
 }
 END_TEST
 
-START_TEST(an_event_names_no_path_that_may_be_cut)
+START_TEST(a_message_of_full_length_leaves_the_kind_alone)
 {
-    struct krc_event event = {.type = KRC_EVENT_NOTE, .message = "a/b is missing"};
-    krc_event_misses_file((struct krc_path_span){0, 3}, &event);
-    ck_assert_uint_eq(krc_event_path(&event).length, 3);
-    krc_event_misses_file((struct krc_path_span){0, KRC_EVENT_PATH_MAX}, &event);
-    ck_assert_uint_eq(krc_event_path(&event).length, 0);
-    memset(event.message, 'x', sizeof event.message - 2);
-    krc_event_misses_file((struct krc_path_span){0, KRC_EVENT_PATH_MAX}, &event);
-    ck_assert_uint_eq(krc_event_path(&event).length, 0);
-    ck_assert_uint_eq(strlen(event.message), sizeof event.message - 2);
+    char text[2000] = "";
+    krc_error error;
+    memset(text, 'x', sizeof text - 1);
+    krc_error_set_kind(KRC_KIND_STALLED, krc_fail(&error, KRC_E_IO, "%s", text), &error);
+    krc_error_in(&error, "%s", text);
+    ck_assert_int_eq(krc_error_kind(&error), KRC_KIND_STALLED);
+    ck_assert_uint_eq(strlen(error.message), sizeof error.message - 1);
+    struct krc_event event = krc_note_event(KRC_KIND_IDLE, "", text);
+    krc_event_make_printable(&event);
+    ck_assert_int_eq(krc_event_kind(&event), KRC_KIND_IDLE);
+    ck_assert_uint_eq(strlen(event.message), sizeof event.message - 1);
 }
 END_TEST
 
@@ -248,7 +250,7 @@ int main(void)
         the_first_wait_outranks_a_lower_limit,
         a_built_text_escapes_json,
         a_text_that_cannot_be_formatted_is_an_error,
-        an_event_names_no_path_that_may_be_cut,
+        a_message_of_full_length_leaves_the_kind_alone,
         being_fenced_is_a_warning,
     };
     return run_tests("base", tests, sizeof tests / sizeof *tests, NULL, NULL);

@@ -24,8 +24,8 @@ static void fill_error(void)
 
 static void check_untouched(const char *function, int rc)
 {
-    ck_assert_msg(rc == KRC_OK && memcmp(&error, &sentinel, sizeof error) == 0, "%s: %d, %.200s",
-                  function, rc, error.message);
+    bool is_untouched = memcmp((const char *)&error, (const char *)&sentinel, sizeof error) == 0;
+    ck_assert_msg(rc == KRC_OK && is_untouched, "%s: %d, %.200s", function, rc, error.message);
     sprintf(called + strlen(called), " %s(", function);
 }
 

@@ -106,13 +106,11 @@ static struct krc_archive_gap judge_read_gap(const struct archive_source *s, int
 static void explain_lost_file(struct krc_item *item, const struct krc_archive_gap *gap)
 {
     const char *lack = krc_file_lack(gap->file);
-    char lead[80];
-    snprintf(lead, sizeof lead, "offsets %lld to %lld are lost, because ", (long long)item->from,
-             (long long)gap->to - 1);
-    snprintf(item->why, sizeof item->why, "%s%.*s %s: %s", lead, KRC_EVENT_PATH_MAX,
-             gap->file->path, lack != NULL ? lack : "is damaged", gap->rule->why);
+    snprintf(item->why, sizeof item->why, "offsets %lld to %lld are lost, because %.350s %s: %s",
+             (long long)item->from, (long long)gap->to - 1, gap->file->path,
+             lack != NULL ? lack : "is damaged", gap->rule->why);
     if (lack != NULL)
-        item->missing = (struct krc_path_span){strlen(lead), strlen(gap->file->path)};
+        item->missing_file = gap->file->path;
 }
 
 static int pass_archive_gap(struct krc_source *source, struct krc_item *item, int64_t to,

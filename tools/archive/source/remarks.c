@@ -18,7 +18,8 @@ static bool remark_unpublished(const struct archive_source *s, struct krc_event 
         return false;
     event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message, "%.400s %s", file->path, krc_file_lack(file));
-    krc_event_misses_file((struct krc_path_span){0, strlen(file->path)}, event);
+    event->kind = KRC_KIND_FILE_MISSING;
+    event->file = file->path;
     return true;
 }
 
@@ -29,7 +30,7 @@ static bool remark_stray(const struct archive_source *s, struct krc_event *event
         return false;
     event->type = KRC_EVENT_LOST;
     snprintf(event->message, sizeof event->message, KRC_STRAY_FORMAT, h->manifest->path, h->stray);
-    krc_event_set_kind(KRC_KIND_MANIFEST_OUTDATED, event);
+    event->kind = KRC_KIND_MANIFEST_OUTDATED;
     return true;
 }
 
@@ -63,7 +64,7 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     snprintf(event->message, sizeof event->message,
              "this is the log from before it was %s: set archive.history=%d for the current log",
              word_for_beginning(h + 1), (int)krc_number_for_newest(h));
-    krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
+    event->kind = KRC_KIND_LEFT_OUT;
     return true;
 }
 
@@ -75,7 +76,7 @@ static bool remark_expired_history(const struct archive_source *s, struct krc_ev
              krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY
                  ? "it is the newest full copy; archive.history chooses an earlier one"
                  : "the earlier histories have expired");
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return s->copies.newest->is_default_history && h->cause != KRC_HISTORY_FIRST &&
            s->course.first == s->copies.count;
 }
@@ -89,7 +90,7 @@ static bool remark_tombstones(const struct archive_source *s, struct krc_event *
              (long long)s->course.missed_tombstones);
     if (s->base.config->is_strict)
         event->type = KRC_EVENT_LOST;
-    krc_event_set_kind(KRC_KIND_UNPROVEN, event);
+    event->kind = KRC_KIND_UNPROVEN;
     return s->course.missed_tombstones > 0;
 }
 
@@ -100,7 +101,7 @@ static bool remark_expired_copy(const struct archive_source *s, struct krc_event
         "the range ends before the oldest full copy that is kept was made (at offset %lld), so "
         "it lacks the values that had been overwritten by then",
         (long long)s->copies.expired_to);
-    krc_event_set_kind(KRC_KIND_LEFT_OUT, event);
+    event->kind = KRC_KIND_LEFT_OUT;
     return s->course.last_gap > 0 && s->base.until >= 0 && s->base.until < s->copies.expired_to;
 }
 
@@ -109,7 +110,7 @@ static bool remark_filter(const struct archive_source *s, struct krc_event *even
     const struct krc_manifest *m = s->copies.newest->history->manifest;
     snprintf(event->message, sizeof event->message,
              "%.400s has only the records that a filter has selected", m->storage->location);
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return m->settings.is_filtered;
 }
 
@@ -121,7 +122,7 @@ static bool remark_expired(const struct archive_source *s, struct krc_event *eve
     snprintf(event->message, sizeof event->message,
              "before offset %lld, some files have expired and some are kept",
              (long long)e->list[e->count - 1].to);
-    krc_event_set_kind(KRC_KIND_REMARK, event);
+    event->kind = KRC_KIND_REMARK;
     return true;
 }
 
@@ -133,7 +134,7 @@ static bool remark_left_out(const struct archive_source *s, int i, struct krc_ev
                 enum krc_kind kind = krc_kind_of_left_out(why);
                 if (kind == KRC_KIND_UNPROVEN && s->base.config->is_strict)
                     event->type = KRC_EVENT_LOST;
-                krc_event_set_kind(kind, event);
+                event->kind = kind;
                 return true;
             }
         if (h->cause == KRC_HISTORY_FIRST ||

@@ -34,7 +34,6 @@ struct krc_decoder_binding {
     /* How many bytes of text the field may yield. */
     size_t (*text_max)(const krc_decoder *decoder, const struct krc_encoded_field *field);
 
-    enum krc_kind (*error_kind)(const krc_error *error);
     krc_config *(*copy_config)(const krc_config *config);
     struct krc_date (*date_of)(int day);
     char *(*put_decimal)(char *out, const struct krc_value *decimal);
