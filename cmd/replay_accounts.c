@@ -49,7 +49,7 @@ int replay_accounts_add(struct replay_accounts *accounts, const struct krc_repla
                         krc_error *error)
 {
     struct cmd_account row = {result->topic, result->partition, result->account, result->undecided,
-                              .filtered = krc_replay_filtered(result)};
+                              .filtered = result->filtered};
     const struct account_entry *entry =
         KRC_GROW(accounts->rows, accounts->count, NULL) < 0 ? NULL : entry_of(accounts, &row);
     if (entry == NULL)

@@ -61,12 +61,10 @@ extern "C" {
 #define KRC_API __attribute__((visibility("default")))
 #define KRC_MUST_USE __attribute__((warn_unused_result))
 #define KRC_PRINTF(text, first) __attribute__((format(printf, text, first)))
-#define KRC_ANONYMOUS __extension__ /* for programs in C99 */
 #else
 #define KRC_API
 #define KRC_MUST_USE
 #define KRC_PRINTF(text, first)
-#define KRC_ANONYMOUS
 #endif
 
 /* ---- Reading records ------------------------------------------------------------------------ */
@@ -1689,6 +1687,9 @@ struct krc_replay_result {
     /* Covers all calls that wrote to this output since `history` began. */
     struct krc_account account;
     int64_t undecided;
+    int64_t filtered;       /* how many of the delivered records "record.filter" has left out */
+    bool was_loss_reported; /* an earlier call has already reported the account's losses */
+    /* may grow */
 };
 
 /* The options of krc_replay.  Each callback may be NULL.  Callbacks are called one at a time, and
@@ -1705,13 +1706,9 @@ typedef struct krc_replay_options {
      * newline. */
     struct krc_bytes delimiter;
     int64_t rotate_bytes; /* start a new file at this size; 0 means never */
-    KRC_ANONYMOUS union {
-        /* Start a new file when the batches' timestamps enter a later period of this many hours
-         * since 1970 (UTC): 1 is hourly, and 24 is daily.  With 0, "rotate.interval.ms"
-         * decides. */
-        int rotate_hours;
-        int rotate_hourly; /* the earlier name of `rotate_hours` */
-    };
+    /* Start a new file when the batches' timestamps enter a later period of this many hours since
+     * 1970 (UTC): 1 is hourly, and 24 is daily.  With 0, "rotate.interval.ms" decides. */
+    int rotate_hours;
     /* The number of threads, which is at least 1, and exactly 1 for SQLite.  Threads without a
      * partition decompress and compress for the others.  The output does not depend on it. */
     int jobs;
@@ -1779,10 +1776,6 @@ typedef struct krc_replay_options {
  */
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
-
-/* Returns how many of the delivered records the property "record.filter" has left out.  Call it
- * from the callback `result`, with the pointer that the callback has received. */
-KRC_API int64_t krc_replay_filtered(const struct krc_replay_result *result);
 
 /*
  * Learns whether a replay of a cluster has read all its partitions up to their current ends.  It is

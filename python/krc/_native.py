@@ -74,7 +74,7 @@ class ReplayProgress(Structure):
 
 class ReplayResult(Structure):
     _fields_ = [("topic", c_char_p), *fields(c_int32, "partition history"), ("account", Account),
-                ("undecided", c_int64)]
+                *fields(c_int64, "undecided filtered"), ("was_loss_reported", c_bool)]
 
 
 class Sample(Structure):
@@ -241,7 +241,6 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_commit": (c_int, P, ERROR),
     "krc_position": (c_int, *PARTITION, POINTER(Position)),
     "krc_event_next": (c_int, P, POINTER(Event)),
-    "krc_replay_filtered": (c_int64, POINTER(ReplayResult)),
     "krc_check_archives": (c_int, P, POINTER(c_char_p), c_size_t, ERROR),
     "krc_decoder_new": (c_int, POINTER(P), P, ERROR),
     "krc_decoder_free": (None, P),

@@ -140,8 +140,7 @@ class Run:
         self.on("wants", lambda partition: partition.contents.topic.decode() in topics)
         self.on("event", lambda event: on_event(logged_event(event.contents)))
         self.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
-        self.on("result", lambda got: self.results.append(
-            ReplayResult(*[*values_of(got.contents), lib.krc_replay_filtered(got)])))
+        self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
 
     def on(self, name: str, callback: Callable[..., object]) -> None:

@@ -184,6 +184,7 @@ class ReplayResult:
     account: Account
     undecided: int
     filtered: int = 0  # delivered, but left out by the property record.filter
+    was_loss_reported: bool = False  # an earlier replay has already reported the account's losses
 
 
 @dataclass(frozen=True)

@@ -32,7 +32,7 @@ struct krc_health {
      * recreated. */
     int64_t start, until;
     /* The result of the previous writer, which is kept while another writer may follow. */
-    struct krc_full_result result;
+    struct krc_replay_result result;
 
     struct krc_setback {
         int failures, reported_code;

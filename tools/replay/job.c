@@ -49,15 +49,15 @@ static enum krc_health_event event_of_end(const struct krc_partition_writer *wri
 }
 
 /* The next writer may find no commit, and the end of a log moves: it starts where this one did. */
-static void leave_health(struct krc_partition_writer *writer, const struct krc_full_result *result)
+static void leave_health(struct krc_partition_writer *writer, const struct krc_replay_result *result)
 {
     struct krc_health *h = writer->health;
     h->writer = NULL;
     h->place = writer->place;
-    if (result->result.topic == NULL)
+    if (result->topic == NULL)
         return;
     h->result = *result;
-    h->start = result->result.account.from;
+    h->start = result->account.from;
 }
 
 /* Returns the failure, unless it is retried. */
@@ -65,16 +65,16 @@ static int conclude(struct krc_replay_job *job, struct krc_partition_writer *wri
                     krc_error *error)
 {
     struct krc_health *h = writer->health;
-    struct krc_full_result result;
+    struct krc_replay_result result;
     rc = krc_writer_finish(writer, rc, &result, error);
     if (h == NULL && rc == KRC_E_IO && job->run->state == KRC_RUN_GOES_ON &&
         KRC_OPTIONAL(job->run->protocol->postpone, job, writer, error) == 1)
         return KRC_OK;
-    result.was_loss_reported = krc_losses_were_reported(job->run, &result.result);
+    result.was_loss_reported = krc_losses_were_reported(job->run, &result);
     if (h != NULL)
         leave_health(writer, &result);
     if (h != NULL && rc == KRC_E_INTERRUPTED && writer->run->state == KRC_RUN_STOPPED &&
-        result.result.topic != NULL)
+        result.topic != NULL)
         krc_run_note(
             writer->run, KRC_KIND_REMARK, &writer->place, 0, 0,
             "stopped before all fetched records were committed; the next run writes the rest");

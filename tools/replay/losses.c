@@ -18,7 +18,7 @@ struct krc_lossy_account krc_lossy_account_of(const struct krc_replay_result *re
         .from = result->account.from,
         .lost = result->account.lost,
         .skipped = result->account.skipped,
-        .was_reported = ((const struct krc_full_result *)result)->was_loss_reported};
+        .was_reported = result->was_loss_reported};
     snprintf(row.topic, sizeof row.topic, "%s", result->topic);
     return row;
 }

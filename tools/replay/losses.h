@@ -9,15 +9,6 @@
 #include "base/names.h"
 #include "base/partition_map.h"
 
-/* A krc_replay_result with private fields added, because a public struct cannot grow.  Each result
- * of a replay is embedded in this struct. */
-struct krc_full_result {
-    /* The public result.  Its topic is NULL if no result is stored. */
-    struct krc_replay_result result;
-    int64_t filtered;
-    bool was_loss_reported; /* an earlier run has reported the loss (replay/reported.h) */
-};
-
 struct krc_lossy_account {
     char topic[KRC_TOPIC_NAME_MAX + 1];
     int32_t partition, history;

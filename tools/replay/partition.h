@@ -145,7 +145,7 @@ void krc_writer_commit_last(struct krc_partition_writer *writer);
  * Commits what was read, and fills in the result.  `rc` and `error` are what ended the reading;
  * returns the overall result.
  */
-int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_full_result *result,
+int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_replay_result *result,
                       krc_error *error) KRC_MUST_USE;
 
 /* Whether the other partitions go on after this failure. */

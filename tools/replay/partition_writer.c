@@ -42,9 +42,9 @@ static void report_progress(struct krc_partition_writer *writer, const struct kr
     pthread_mutex_unlock(&run->mutex);
 }
 
-static struct krc_full_result result_of(const struct krc_partition_writer *writer)
+static struct krc_replay_result result_of(const struct krc_partition_writer *writer)
 {
-    struct krc_replay_result result = {
+    return (struct krc_replay_result){
         .topic = writer->place.topic,
         .partition = writer->place.partition,
         .history = writer->history.number,
@@ -52,8 +52,8 @@ static struct krc_full_result result_of(const struct krc_partition_writer *write
                        ? krc_history_account(&writer->history, &writer->tracker.offsets.acked)
                        : writer->committed,
         .undecided = writer->tracker.source->ops->undecided(writer->tracker.source),
+        .filtered = writer->committed_filtered,
     };
-    return (struct krc_full_result){result, .filtered = writer->committed_filtered};
 }
 
 /* ---- Committing ---------------------------------------------------------------------------- */
@@ -556,7 +556,7 @@ bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc)
            rc == KRC_E_FENCED || krc_run_isolates(writer->run, rc);
 }
 
-int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_full_result *full,
+int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_replay_result *result,
                       krc_error *error)
 {
     if (writer->rc < 0)
@@ -566,9 +566,9 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_fu
     else if (source_failed(writer, rc) && writer->tracker.offsets.state == KRC_FAILED)
         (void)finish(writer, NULL); /* the first failure is reported */
     bool has_result = writer->tracker.source != NULL && writer->tracker.offsets.position >= 0;
-    *full = has_result ? result_of(writer) : (struct krc_full_result){0};
+    *result = has_result ? result_of(writer) : (struct krc_replay_result){0};
     if (writer->run->protocol->settle != NULL) {
-        writer->run->protocol->settle(writer, &full->result.account, &full->filtered);
+        writer->run->protocol->settle(writer, &result->account, &result->filtered);
         rc = rc < 0 ? rc : failed_before(writer, error);
     }
     krc_writer_report_durable(writer);

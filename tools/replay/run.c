@@ -80,20 +80,15 @@ void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *
                           "another delimiter (-D)");
 }
 
-int64_t krc_replay_filtered(const struct krc_replay_result *result)
-{
-    return ((const struct krc_full_result *)result)->filtered;
-}
-
-void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *full)
+void krc_run_report_result(struct krc_replay_run *run, struct krc_replay_result *result)
 {
     pthread_mutex_lock(&run->mutex);
-    if (full->result.topic != NULL)
-        krc_losses_add_result(&run->losses, &full->result);
-    if (run->options->result != NULL && full->result.topic != NULL)
-        run->options->result(run->options->arg, &full->result);
+    if (result->topic != NULL)
+        krc_losses_add_result(&run->losses, result);
+    if (run->options->result != NULL && result->topic != NULL)
+        run->options->result(run->options->arg, result);
     pthread_mutex_unlock(&run->mutex);
-    full->result.topic = NULL;
+    result->topic = NULL;
 }
 
 /* Only a journal tells for certain what a failed commit has left.  A limit would count records twice. */

@@ -119,7 +119,7 @@ void krc_run_report_encoding(struct krc_replay_run *run, const struct krc_sink *
 void krc_run_show_life(const struct krc_replay_run *run);
 
 /* Passes the result to the application, unless it is empty, and clears it. */
-void krc_run_report_result(struct krc_replay_run *run, struct krc_full_result *full);
+void krc_run_report_result(struct krc_replay_run *run, struct krc_replay_result *result);
 
 /* Whether a partition begins again at its last commit after this error of its output. */
 bool krc_run_retries(const struct krc_replay_run *run, int rc);

@@ -220,7 +220,7 @@ static void make_six_hours(int64_t wrong_ms, int every)
         build_plain_batch(&make_bytes, &batch, 1);
     }
     make_segment(0);
-    options.rotate_hourly = true;
+    options.rotate_hours = 1;
 }
 
 /* Their first offsets. */
