@@ -131,6 +131,7 @@ static int commit(struct reading *r, krc_error *error)
 static void on_committed(void *arg, const krc_error *error)
 {
     struct reading *r = arg;
+    r->is_committing = false;
     bool is_late = error->code == KRC_E_TIMEOUT || error->code == KRC_E_IO;
     if (is_late && !r->is_last_commit)
         cmd_say("%s; reading continues, and krc retries the commit later", error->message);
@@ -151,8 +152,11 @@ static int commit_meanwhile(struct reading *r, krc_error *error)
         return error->code;
     }
     r->commit_at_ms = cmd_clock_ms() + r->commit_interval_ms;
+    if (r->is_committing) /* a queued commit would also cover records that are not yet flushed */
+        return KRC_OK;
     rc = krc_commit_async(r->krc, on_committed, r, error);
-    return rc == KRC_E_BUSY || rc == KRC_E_FENCED ? KRC_OK : rc;
+    r->is_committing = rc >= 0;
+    return rc == KRC_E_FENCED ? KRC_OK : rc;
 }
 
 static int take_batch(struct reading *r, krc_batch *batch, krc_error *error)

@@ -75,6 +75,7 @@ struct reading {
      * decoded. */
     bool stopped;
     bool is_group_store; /* commits go to a cluster's group only */
+    bool is_committing;  /* an asynchronous commit has not reported its result yet */
     bool is_last_commit; /* wait for this commit to complete */
     /* The error of an asynchronous commit.  Its code is 0 if no commit has failed. */
     krc_error commit_error;

@@ -817,16 +817,14 @@ KRC_API int krc_commit(krc *krc, krc_error *error) KRC_MUST_USE;
 typedef void krc_committed_fn(void *arg, const krc_error *error);
 
 /*
- * Commits without waiting for the disk or the group coordinator.  The commit is sent immediately,
- * or after a commit that krc has started itself.  Offsets that you acknowledge in the meantime
- * belong to the next commit.
+ * Commits without waiting for the disk or the group coordinator.  The commit begins immediately, or
+ * when the commit in progress has ended.  It covers the records that are finished when it begins.
+ * All calls that wait for the same commit share the next one.
  *
  * A later krc_poll, or the application's event loop, calls `done` with KRC_OK or an error of
  * krc_commit.  Calls that wait for earlier commits, such as krc_commit and krc_list_committed, may
  * also call `done`.  If `done` calls krc_close, krc_poll returns KRC_E_STATE, and you must call
  * krc_close again.
- *   - KRC_E_BUSY: the application's previous commit is still in progress.  With
- *     "commit.async.queue", the new commit waits for it instead.
  *   - KRC_E_STATE: there is neither an offset store nor a "group.id"; the store is the
  *     application's own database; or the consumer reads log directories and is not a member.  A
  *     member over log directories commits immediately.

@@ -41,9 +41,7 @@ static int commit_and_report_later(krc *handle, krc_committed_fn *done, void *ar
 
 static int enqueue(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)
 {
-    struct krc_commit_job *job = krc_machine_of(handle)->queued;
-    if (job != NULL)
-        return krc_commit_job_add_caller(job, done, arg, error);
+    struct krc_commit_job *job;
     KRC_TRY(krc_commit_job_new(handle, KRC_COMMIT_ALL, done, arg, &job, error));
     krc_commit_job_defer(handle, job);
     return KRC_OK;
@@ -57,21 +55,13 @@ static int request_commit(krc *handle, krc_committed_fn *done, void *arg, krc_er
     if (handle->client == NULL || handle->is_attached || !krc_has_offsets(handle))
         return krc_fail(error, KRC_E_STATE,
                         "krc_commit_async needs a cluster, and offset.store.file or group.id");
-    int is_located = machine->queued == NULL ? krc_locate_seeks(handle, error) : 0;
+    if (machine->queued != NULL)
+        return krc_commit_job_add_caller(machine->queued, done, arg, error);
+    int is_located = krc_locate_seeks(handle, error);
     KRC_TRY(is_located);
-    struct krc_commit_request request = {.may_queue = handle->config->queues_commits,
-                                         .awaits_seeks = !is_located,
-                                         .has_store = handle->store != NULL};
-    switch (krc_commit_job_admit(machine, request)) {
-    case KRC_ADMIT_NOW:
+    if (is_located && krc_commit_job_may_begin(machine))
         return krc_commit_begin(handle, KRC_COMMIT_ALL, done, arg, error);
-    case KRC_ADMIT_LATER:
-        return enqueue(handle, done, arg, error);
-    case KRC_ADMIT_NOT:
-        break;
-    }
-    return krc_fail(error, KRC_E_BUSY,
-                    "a commit is in progress: wait for its callback, or set commit.async.queue");
+    return enqueue(handle, done, arg, error);
 }
 
 int krc_commit_async(krc *handle, krc_committed_fn *done, void *arg, krc_error *error)

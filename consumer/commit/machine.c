@@ -30,15 +30,12 @@ static void become_writer(struct krc_commit_machine *machine, struct krc_commit_
 {
     KRC_ASSERT(machine->writer == NULL);
     machine->writer = job;
-    machine->last_scope = job->scope;
 }
 
 static void become_sender(struct krc_commit_machine *machine, struct krc_commit_job *job)
 {
     KRC_ASSERT(machine->sender == NULL || machine->sender == job);
     machine->sender = job;
-    if (job->scope != KRC_COMMIT_COPY)
-        machine->last_scope = job->scope;
 }
 
 static void await_report(struct krc_commit_machine *machine, struct krc_commit_job *job)
@@ -75,22 +72,4 @@ bool krc_has_asked_job(const struct krc_commit_machine *machine)
             return true;
     const struct krc_commit_job *running = krc_running_job(machine);
     return machine->queued != NULL || (running != NULL && krc_is_asked_for(running->scope));
-}
-
-/*
- * Only the application's own krc_commit_async is a reason to refuse another one.  For a group, that
- * includes a commit whose callback runs while a call waits to be next.
- */
-enum krc_admission krc_commit_job_admit(const struct krc_commit_machine *machine,
-                                        struct krc_commit_request request)
-{
-    enum krc_admission after_own = request.may_queue ? KRC_ADMIT_LATER : KRC_ADMIT_NOT;
-    if (machine->queued != NULL)
-        return after_own;
-    if (request.awaits_seeks)
-        return KRC_ADMIT_LATER;
-    if (krc_commit_job_may_begin(machine))
-        return KRC_ADMIT_NOW;
-    bool has_ended = request.has_store && machine->writer == NULL;
-    return machine->last_scope == KRC_COMMIT_ALL && !has_ended ? after_own : KRC_ADMIT_LATER;
 }

@@ -71,7 +71,6 @@ struct krc_commit_machine {
     struct krc_commit_job *reporting, *last_reporting; /* the oldest and the newest */
     size_t reporting_count;
     int waiters; /* the number of calls that wait for earlier commits, and must be next */
-    enum krc_commit_scope last_scope; /* of the newest job that has begun, other than a copy */
 };
 
 void krc_commit_job_step(struct krc_commit_machine *machine, struct krc_commit_job *job,
@@ -92,15 +91,5 @@ static inline bool krc_commit_job_may_begin(const struct krc_commit_machine *mac
 
 /* Returns whether a commit that the application has asked for is not over yet. */
 bool krc_has_asked_job(const struct krc_commit_machine *machine);
-
-/* Decides what becomes of a call of krc_commit_async. */
-struct krc_commit_request {
-    bool may_queue;    /* commit.async.queue is set */
-    bool awaits_seeks; /* the target of a seek is not known yet */
-    bool has_store;
-};
-enum krc_admission { KRC_ADMIT_NOW, KRC_ADMIT_LATER, KRC_ADMIT_NOT };
-enum krc_admission krc_commit_job_admit(const struct krc_commit_machine *machine,
-                                        struct krc_commit_request request);
 
 #endif

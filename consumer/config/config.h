@@ -102,8 +102,8 @@ struct krc_config {
     /* The properties for groups and commits. */
     int64_t group_commit; /* commit.to.group: 0 or 1 */
     int64_t auto_commit;  /* enable.auto.commit: 0 or 1 */
-    /* The properties commit.async.queue, commit.manual and rebalance.sets, each 0 or 1. */
-    int64_t queues_commits, commits_manually, reports_sets;
+    /* The properties commit.manual and rebalance.sets, each 0 or 1. */
+    int64_t commits_manually, reports_sets;
     int64_t is_garbage_collected; /* garbage.collected: 0 or 1 */
     int64_t max_poll_records, merge_records;
     int64_t works_between_polls; /* work.between.polls: 0 or 1 */

@@ -166,9 +166,6 @@ enum {
     P_FLAG(P_DECODING, "columns.read.ahead", "true", reads_columns_ahead, \
         "If the columns of a new Parquet archive depend on the schemas that its records use, " \
         "krc reads all existing records once before it writes the first file."), \
-    P_FLAG(P_COMMITS, "commit.async.queue", "false", queues_commits, \
-        "Makes krc_commit_async queue behind the program's own commit in progress, instead of " \
-        "returning KRC_E_BUSY."), \
     P_BYTES(P_REPLAYS, "commit.interval.bytes", "4194304", commit_interval_bytes, 1, INT64_MAX, \
         "A replay commits at the end of the batch that completes this much output. In formats " \
         "where each commit finishes a file, the default is 128 MiB of records."), \

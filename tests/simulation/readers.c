@@ -390,7 +390,7 @@ static int process_all(krc *consumer, krc_error *error)
             continue;
         rc = any(2) ? krc_commit(consumer, error)
                     : krc_commit_async(consumer, on_commit, NULL, error);
-        if (rc < 0 && rc != KRC_E_BUSY)
+        if (rc < 0)
             check_error(error);
     }
 }

@@ -259,8 +259,6 @@ static void commit_later(void)
 {
     int rc = krc_commit_async(handle, on_committed, &m.tickets[m.requests], &error);
     say(" async(%d)", rc);
-    if (rc == KRC_E_BUSY && m.callbacks - m.depth < m.requests)
-        return;
     MUST(rc);
     m.requests++;
     note_request();
@@ -371,7 +369,6 @@ static void configure(void)
     if (m.destination == FILE_ALONE || m.destination == FILE_AND_GROUP)
         change_store(tempdir_path("store.db"));
     set("commit.to.group", has_copy() ? "true" : "false");
-    set("commit.async.queue", pick(2) ? "true" : "false");
     if (pick(4) == 0)
         set("max.poll.records", "2");
     if (m.seed % 7 < 3)

@@ -239,7 +239,6 @@ BOTH(committed_before_it_was_fenced)
     commits = 0;
     serve_hold(KRC_API_OFFSET_COMMIT);
     ck_assert_int_eq(krc_commit_async(handle, note_commit, NULL, &error), 0);
-    ck_assert_int_eq(krc_commit_async(handle, note_commit, NULL, &error), KRC_E_BUSY);
     poll_until(is_committed);
     serve_lock();
     group_remove(1);
@@ -266,7 +265,6 @@ BOTH(committed_before_it_was_fenced)
 BOTH(fenced_while_a_commit_is_queued)
 {
     put_plain(&p[0], 8);
-    set("commit.async.queue", "true");
     join();
     krc_release(next_batch(0, 0));
     commits = 0;

@@ -263,7 +263,7 @@ static void commit_again(void *arg, const krc_error *answer)
 
 START_TEST(a_callback_cannot_overtake_a_commit_that_waits)
 {
-    int again = KRC_OK;
+    int again = KRC_E_STATE;
     put_plain(p0, 10);
     set("group.id", "g");
     open_consumer();
@@ -273,7 +273,7 @@ START_TEST(a_callback_cannot_overtake_a_commit_that_waits)
     ck_assert_int_eq(krc_commit_async(handle, commit_again, &again, &error), 0);
     ck_assert_int_eq(krc_ack(handle, "t", 0, 10, &error), 0);
     ck_assert_msg(krc_commit(handle, &error) == 0, "%s", error.message);
-    ck_assert_int_eq(again, KRC_E_BUSY);
+    ck_assert_int_eq(again, KRC_OK);
     ck_assert_int_eq(position(0).committed, 10);
 }
 END_TEST

@@ -360,7 +360,6 @@ BOTH(commits_wait_for_each_other)
     callbacks = 0;
     set("enable.auto.commit", "true");
     set("auto.commit.interval.ms", "10");
-    set("commit.async.queue", is_classic ? "true" : "false");
     join_with_batches(2);
     krc_batch *first = next_batch(1, 0), *second = next_batch(1, 10);
     serve_hold(KRC_API_OFFSET_COMMIT);
@@ -368,11 +367,11 @@ BOTH(commits_wait_for_each_other)
     UNTIL(committed(1) == 10, poll_once());
     krc_done(second);
     OK(krc_commit_async(handle, count_success, NULL, &error));
-    ck_assert_int_eq(krc_commit_async(handle, count_success, NULL, &error),
-                     is_classic ? KRC_OK : KRC_E_BUSY);
+    OK(krc_commit_async(handle, count_success, NULL, &error));
     serve_hold(KRC_API_COUNT);
-    UNTIL(callbacks == 1 + is_classic, poll_once());
+    UNTIL(callbacks == 2, poll_once());
     ck_assert_int_eq(committed(1), 20);
+    (void)is_classic;
 }
 
 /* ---- Stopping ------------------------------------------------------------------------------- */

@@ -41,7 +41,6 @@ START_TEST(a_queued_commit_reaches_the_store_and_the_group)
     enum { CLOSE, LOOK_UP, UNASSIGN };
     struct krc_committed_query query = {.topic = "t"};
     change_store(tempdir_path("store.db"));
-    set("commit.async.queue", "true");
     open_consumer();
     assign();
     take_batch(0, 0, 9);

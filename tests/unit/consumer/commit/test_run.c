@@ -291,7 +291,6 @@ START_TEST(a_poll_ends_a_commit_that_has_a_result)
     if (_i == 1)
         use_store();
     RETURNS(commit_async(), KRC_OK, _i == 1 ? "start worker" : "send");
-    RETURNS(commit_async(), KRC_E_BUSY, "");
     DOES(advance(), "");
     ck_assert(!krc_commit_has_result(&handle));
     is_written = is_answered = true;
@@ -344,7 +343,6 @@ END_TEST
 
 START_TEST(a_queued_commit_is_fenced_by_a_loss_of_partitions)
 {
-    config.queues_commits = true;
     RETURNS(commit_async(), KRC_OK, "send");
     RETURNS(commit_async(), KRC_OK, "");
     fail_at("locate", KRC_E_IO); /* which a call that joins the queue does not try */

@@ -74,7 +74,6 @@ START_TEST(all_properties)
         {"replay.start.ms", "-1"},
         {"columns.portable", "false"},
         {"columns.read.ahead", "true"},
-        {"commit.async.queue", "false"},
         {"commit.interval.bytes", "4194304"},
         {"commit.max.delay.ms", "5000"},
         {"commit.manual", "false"},
