@@ -226,15 +226,6 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     return r->execute ? execute(r, *target, error) : KRC_OK;
 }
 
-static bool is_incomplete(const krc_restore *plan)
-{
-    const struct krc_restore_finding *f;
-    for (size_t i = 0; (f = krc_restore_finding_at(plan, i)) != NULL; i++)
-        if (f->severity == KRC_SEVERITY_INCOMPLETE)
-            return true;
-    return false;
-}
-
 static int run(void *arguments)
 {
     struct restore *r = arguments;
@@ -243,7 +234,7 @@ static int run(void *arguments)
     cmd_stop_begin();
     krc_config_set_interrupt(r->source.config, is_stopped, NULL);
     int rc = plan_and_execute(r, &target, &error);
-    bool is_declined = rc == KRC_E_INCOMPLETE && is_incomplete(r->plan);
+    bool is_declined = rc == KRC_E_INCOMPLETE && r->plan != NULL && !krc_restore_is_complete(r->plan);
     cmd_release_findings();
     if (r->json)
         print_json(r->plan);

@@ -1115,22 +1115,6 @@ struct krc_restored {
     /* may grow: later versions can add fields here */
 };
 
-/* The severity of a problem in a restore or an archive. */
-enum krc_severity {
-    KRC_SEVERITY_WARNING,
-    /* The target will differ from the original; the command exits with 3. */
-    KRC_SEVERITY_INCOMPLETE,
-    KRC_SEVERITY_OBSTACLE, /* krc_admin_restore will not begin */
-};
-
-/* A problem that has occurred, or that a plan predicts. */
-struct krc_restore_finding {
-    enum krc_severity severity;
-    const char *topic; /* the topic's name in the backup, or "" if no topic is concerned */
-    const char *message;
-    /* may grow: later versions can add fields here */
-};
-
 /* The plan of a restore, and then its result; sorted by topic and partition. */
 typedef struct krc_restore krc_restore;
 
@@ -1217,7 +1201,7 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
  * standby's interrupted restore, the call then also restores the newest restore point, whose
  * partitions, changes and id then replace the plan's.  If the plan was made with a filter, pass the
  * filter to this call too; otherwise a finding says that the restore is incomplete.
- *   - KRC_E_STATE: the plan has a finding of KRC_SEVERITY_OBSTACLE.
+ *   - KRC_E_STATE: the plan has a finding of the severity KRC_FINDING_FAILED.
  *   - KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a partition.
  *   - KRC_E_FENCED: another restore has taken over.
  *   - KRC_E_TOO_LARGE, KRC_E_REFUSED: a broker rejects a record.
@@ -1236,9 +1220,14 @@ KRC_API int64_t krc_restore_point_id(const krc_restore *restore);
 KRC_API int64_t krc_restore_point_time_ms(const krc_restore *restore);
 
 /* Returns the i-th finding, or NULL after the last one.  krc_admin_restore appends further
- * findings. */
-KRC_API const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *restore,
-                                                                 size_t i);
+ * findings.  A finding's `topic` is the topic's name in the backup. */
+KRC_API const struct krc_finding *krc_restore_finding_at(const krc_restore *restore, size_t i);
+
+/*
+ * Returns whether no finding is incomplete or failed.  With the property "strict", no finding may be
+ * unproven either.  Returns false for NULL.
+ */
+KRC_API bool krc_restore_is_complete(const krc_restore *restore);
 
 /* Returns the i-th saved group offset, or NULL after the last one.  krc_admin_restore sets the new
  * offsets.  If a group is left out, the `warning` of its changes gives the reason. */
@@ -1311,9 +1300,10 @@ KRC_API int krc_list_files(const krc_config *config, const char *archive,
                            const krc_options *options, krc_archive_file_list **files,
                            krc_error *error) KRC_MUST_USE;
 
-/* Returns the i-th reason why the list is incomplete, or NULL after the last reason.  A warning
- * means that files may be missing from the list; a higher severity means that they are missing. */
-KRC_API const struct krc_restore_finding *
+/* Returns the i-th reason why the list is incomplete, or NULL after the last reason.
+ * KRC_FINDING_INCOMPLETE means that files are missing from the list, and a lower severity that they
+ * may be. */
+KRC_API const struct krc_finding *
 krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
 
 /* A state of the saved topics and their groups, as krc_back_up has recorded it. */
@@ -1391,14 +1381,17 @@ KRC_API int krc_verify_archive(const krc_config *config, const char *archive,
                                krc_error *error) KRC_MUST_USE;
 
 /*
- * Returns the i-th finding, or NULL after the last one.  KRC_SEVERITY_OBSTACLE means that a file is
- * damaged, and KRC_SEVERITY_INCOMPLETE that something is or may be missing.
+ * Returns the i-th finding, or NULL after the last one.  KRC_FINDING_FAILED means that a file is
+ * damaged, KRC_FINDING_INCOMPLETE that something is missing, and KRC_FINDING_UNPROVEN that something
+ * may be.
  */
-KRC_API const struct krc_restore_finding *
+KRC_API const struct krc_finding *
 krc_verification_finding_at(const krc_verification *verification, size_t i);
 
-/* Returns whether the verification has found nothing worse than warnings.  Returns false for
- * NULL. */
+/*
+ * Returns whether no finding is incomplete or failed.  With the property "strict", no finding may be
+ * unproven either.  Returns false for NULL.
+ */
 KRC_API bool krc_verification_is_sound(const krc_verification *verification);
 
 /* What a prune expires in one history of a partition. */
@@ -1451,7 +1444,7 @@ KRC_API size_t krc_pruning_points(const krc_pruning *pruning);
 
 /* Returns the i-th warning, or NULL after the last one.  The warnings say what is kept despite its
  * age, and which groups have not read the records that expire. */
-KRC_API const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruning *pruning,
+KRC_API const struct krc_finding *krc_pruning_finding_at(const krc_pruning *pruning,
                                                                  size_t i);
 
 /* ---- Transactions --------------------------------------------------------------------------- */

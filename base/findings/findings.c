@@ -110,11 +110,11 @@ static int keep_finding(krc_findings *findings, const struct krc_finding *findin
 {
     struct krc_finding copy = *finding;
     const char **texts[] = {&copy.message, &copy.topic, &copy.file, &copy.group};
-    size_t size = sizeof(struct krc_kept_finding);
+    size_t size = sizeof copy;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         size += *texts[i] == NULL ? 0 : strlen(*texts[i]) + 1;
     KRC_TRY(KRC_GROW(findings->list, findings->count, error));
-    struct krc_kept_finding *kept = malloc(size);
+    struct krc_finding *kept = malloc(size);
     if (kept == NULL)
         return krc_fail_nomem(error, size);
     char *to = (char *)(kept + 1);
@@ -126,12 +126,7 @@ static int keep_finding(krc_findings *findings, const struct krc_finding *findin
         }
     copy.event = NULL;
     copy.error = NULL;
-    enum krc_outcome outcome = outcome_of(copy.severity, findings->is_strict);
-    *kept = (struct krc_kept_finding){copy,
-                                      {outcome == KRC_OUTCOME_FAILED       ? KRC_SEVERITY_OBSTACLE
-                                       : outcome == KRC_OUTCOME_INCOMPLETE ? KRC_SEVERITY_INCOMPLETE
-                                                                           : KRC_SEVERITY_WARNING,
-                                       copy.topic != NULL ? copy.topic : "", copy.message}};
+    *kept = copy;
     findings->list[findings->count++] = kept;
     return KRC_OK;
 }
@@ -213,9 +208,9 @@ int krc_report(krc_findings *findings, enum krc_found kind, struct krc_spot spot
     va_end(args);
     KRC_ASSERT(findings->mutex == NULL);
     uint32_t hash = krc_hash(krc_bytes_of(text));
-    const struct krc_kept_finding *same = krc_index_find(&findings->by_message, hash);
+    const struct krc_finding *same = krc_index_find(&findings->by_message, hash);
     size_t count = findings->count;
-    if (same != NULL && strcmp(same->finding.message, text) == 0)
+    if (same != NULL && strcmp(same->message, text) == 0)
         return KRC_OK;
     KRC_TRY(add_finding(findings, kind, &finding, error));
     return findings->count > count && same == NULL
@@ -228,26 +223,45 @@ int krc_report(krc_findings *findings, enum krc_found kind, struct krc_spot spot
 const struct krc_finding *krc_finding_at(const krc_findings *findings, size_t i)
 {
     lock_findings(findings);
-    const struct krc_finding *finding = i < findings->count ? &findings->list[i]->finding : NULL;
+    const struct krc_finding *finding = i < findings->count ? findings->list[i] : NULL;
     unlock_findings(findings);
     return finding;
 }
 
-const struct krc_restore_finding *krc_findings_released_at(const krc_findings *findings, size_t i)
+static enum krc_finding_severity least_problem(const krc_findings *findings)
 {
-    return i < findings->count ? &findings->list[i]->released : NULL;
+    return findings->is_strict ? KRC_FINDING_UNPROVEN : KRC_FINDING_INCOMPLETE;
 }
 
-const struct krc_restore_finding *krc_findings_first(const krc_findings *findings,
-                                                     enum krc_severity severity)
+bool krc_is_problem(const krc_findings *findings, const struct krc_finding *finding)
 {
-    enum krc_outcome verdict = krc_findings_verdict(findings, findings->is_strict);
-    if (severity > KRC_SEVERITY_WARNING && verdict == KRC_OUTCOME_COMPLETE)
+    return finding->severity >= least_problem(findings);
+}
+
+bool krc_findings_are_sound(const krc_findings *findings)
+{
+    return krc_findings_count_from(findings, least_problem(findings)) == 0;
+}
+
+static const struct krc_finding *first_from(const krc_findings *findings,
+                                            enum krc_finding_severity least)
+{
+    if (krc_findings_count_from(findings, least) == 0) /* the list may contain many warnings */
         return NULL;
     for (size_t i = 0; i < findings->count; i++)
-        if (findings->list[i]->released.severity >= severity)
-            return &findings->list[i]->released;
+        if (findings->list[i]->severity >= least)
+            return findings->list[i];
     return NULL;
+}
+
+const struct krc_finding *krc_findings_first_problem(const krc_findings *findings)
+{
+    return first_from(findings, least_problem(findings));
+}
+
+const struct krc_finding *krc_findings_first_failure(const krc_findings *findings)
+{
+    return first_from(findings, KRC_FINDING_FAILED);
 }
 
 int64_t krc_findings_count_of(const krc_findings *findings, const char *name)

@@ -18,23 +18,16 @@
 /* The list stores this many findings of each kind, and only counts any further findings. */
 enum { KRC_FINDINGS_KEPT = 10000 };
 
-struct krc_kept_finding {
-    struct krc_finding finding;
-    /* The same finding, in the form that krc_restore_finding_at and similar functions return. */
-    struct krc_restore_finding released;
-};
-
 /* A list of findings.  A zeroed struct is an empty list, which only one thread may use. */
 struct krc_findings {
     krc_findings *parent; /* the list that each finding is forwarded to, or NULL */
-    /* In a finding's `released` form, a finding of the severity "unproven" counts as incomplete. */
-    bool is_strict;
+    bool is_strict;       /* an unproven finding is a problem, too */
     bool only_counts;
     pthread_mutex_t *mutex; /* NULL unless threads share the list */
     krc_finding_fn *listener;
     void *listener_arg;
 
-    struct krc_kept_finding **list;
+    struct krc_finding **list;
     size_t count;
     struct krc_index by_message;
     struct krc_index gap_topics; /* the hashes of the topics that have a KRC_FOUND_GAP_UNPROVEN */
@@ -79,15 +72,18 @@ void krc_findings_add(krc_findings *findings, enum krc_found kind, struct krc_fi
 /* Returns the kind with this name, or KRC_FOUND_KINDS if the name is unknown. */
 enum krc_found krc_found_named(const char *name);
 
-/* Returns the first stored finding with at least this severity, or NULL. */
-const struct krc_restore_finding *krc_findings_first(const krc_findings *findings,
-                                                     enum krc_severity severity);
+/* Returns whether a finding makes the list's result incomplete or failed. */
+bool krc_is_problem(const krc_findings *findings, const struct krc_finding *finding);
+
+/* Returns whether no finding that was added is such a problem. */
+bool krc_findings_are_sound(const krc_findings *findings);
+
+/* These return the first stored finding that is a problem, or that is failed; NULL if there is none. */
+const struct krc_finding *krc_findings_first_problem(const krc_findings *findings);
+const struct krc_finding *krc_findings_first_failure(const krc_findings *findings);
 
 /* Returns how many findings with at least this severity were added. */
 int64_t krc_findings_count_from(const krc_findings *findings, enum krc_finding_severity least);
-
-/* Returns the i-th stored finding, or NULL if there are no more. */
-const struct krc_restore_finding *krc_findings_released_at(const krc_findings *findings, size_t i);
 
 /* Frees the contents of a list.  Use it for a list that krc_findings_new did not create. */
 void krc_findings_clear(krc_findings *findings);

@@ -48,7 +48,7 @@ __all__ += ["Properties", "TokenSource", "resolve_properties"]
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
-__all__ += ["Comparison", "Restore", "RestoreFinding", "Restored", "Severity"]
+__all__ += ["Comparison", "Restore", "Restored"]
 __all__ += ["Translated", "Translation"]
 __all__ += ["ArchiveFile", "ArchiveFiles", "Backup", "Presence", "Verification", "Verified",
             "back_up", "list_files", "verify_archive"]
@@ -63,9 +63,9 @@ if _typing.TYPE_CHECKING:
     from ._admin_lists import Offsets, Transactions, Translation
     from ._admin_types import (AdminProgress, ArchiveFile, BackupStatus, Change, ChangeStatus,
                                Committed, Comparison, Group, Lag, Member, Migration, OffsetRange,
-                               Presence, Pruned, Restored, RestoreFinding, RestorePoint, Severity,
-                               Transaction, TransactionalId, TransactionState, TransactionSummary,
-                               Translated, Verdict, Verified)
+                               Presence, Pruned, Restored, RestorePoint, Transaction,
+                               TransactionalId, TransactionState, TransactionSummary, Translated,
+                               Verdict, Verified)
     from ._backup import check_backup, repair, run_backup
     from ._read import Range, read
 else:

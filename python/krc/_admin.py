@@ -6,14 +6,13 @@ from typing import Any
 from . import _admin_native as native
 from . import errors
 from ._admin_calls import (Object, Options, Selection, change_of, comparison_of, each, encoded,
-                           finding_of, groups_of, lag_of, path_of, paths_of, progress_of, row_of)
+                           groups_of, lag_of, path_of, paths_of, progress_of, row_of)
 from ._admin_lists import (AnyOffsets, Offsets, Rows, Transactions, Translation, commit_options,
                            list_of, new_list)
 from ._admin_native import lib
-from ._admin_types import (AdminProgress, Change, Committed, Comparison, Group, Lag, Restored,
-                           RestoreFinding, Severity)
+from ._admin_types import AdminProgress, Change, Committed, Comparison, Group, Lag, Restored
 from ._calls import Config, Path, Properties, call, integer, partition_of, whole
-from ._findings import Findings
+from ._findings import Finding, Findings, finding_of
 from ._handle import Handle, Self, exclusive
 from ._types import EARLIEST, LATEST, STORED
 
@@ -542,10 +541,11 @@ class Plan(Rows[Change]):
 
 class Restore(Rows[Restored]):
     """The partitions of a restore.  Nothing is written before apply()."""
-    findings: tuple[RestoreFinding, ...]
+    findings: tuple[Finding, ...]
     changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
     point: int | None  # the id of the restore point that was chosen
     point_time_ms: int | None
+    is_complete: bool  # no finding is incomplete or failed, or, with the property "strict", unproven
 
     def __init__(self, admin: Admin, plan: Object) -> None:
         self._admin, self._plan = admin, plan
@@ -557,16 +557,12 @@ class Restore(Rows[Restored]):
         self._rows = tuple(row_of(Restored, one) for one in each(lib.krc_restore_at, self._plan))
         self.findings = tuple(map(finding_of, each(lib.krc_restore_finding_at, self._plan)))
         self.changes = tuple(map(change_of, each(lib.krc_restore_change_at, self._plan)))
-
-    @property
-    def is_complete(self) -> bool:
-        """False if a finding is more than a warning."""
-        return all(one.severity is Severity.WARNING for one in self.findings)
+        self.is_complete = lib.krc_restore_is_complete(self._plan)
 
     def apply(self, *, on_progress: OnProgress | None = None) -> None:
         """Creates missing topics, writes the records, commits the groups, and applies saved
-        settings.  After an error or a crash, plan and apply again.  StateError: a finding is an
-        obstacle.  MismatchError: somebody else has written to a partition.
+        settings.  After an error or a crash, plan and apply again.  StateError: a finding has the
+        severity FAILED.  MismatchError: somebody else has written to a partition.
 
         A standby that has finished an interrupted point goes on to the newest point, which this
         object then describes."""

@@ -2,12 +2,12 @@
 from collections.abc import Callable, Iterable
 
 from . import _native, errors
-from ._admin_calls import Object, Options, Selection, each, finding_of, paths_of, row_of
+from ._admin_calls import Object, Options, Selection, each, paths_of, row_of
 from ._admin_lists import Rows
 from ._admin_native import lib
-from ._admin_types import ArchiveFile, Presence, Pruned, RestoreFinding, RestorePoint, Verified
+from ._admin_types import ArchiveFile, Presence, Pruned, RestorePoint, Verified
 from ._calls import Config, Path, Properties, converted, integer, log, text, texts
-from ._findings import Findings
+from ._findings import Finding, Findings, finding_of
 from ._replay import FORMATS, Run, name_partitions
 from ._stats import Stats
 from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult
@@ -61,7 +61,7 @@ def back_up(properties: Properties, *topics: str, to: Path, config_file: Path | 
 
 class ArchiveFiles(Rows[ArchiveFile]):
     """The files of an archive, sorted by topic, partition, history and first offset."""
-    findings: tuple[RestoreFinding, ...]  # why the list may lack files; they are also logged
+    findings: tuple[Finding, ...]  # why the list may lack files; they are also logged
 
     def __init__(self, found: Object) -> None:
         self._rows = tuple(row_of(ArchiveFile, one, presence=Presence(one.presence))
@@ -103,7 +103,7 @@ def list_points(archive: Path, partitions: Selection | None = None, *,
 class Pruning(Rows[Pruned]):
     """The result of prune(), sorted by topic, partition and history."""
     points: int  # restore points that expire
-    findings: tuple[RestoreFinding, ...]  # what is spared, and groups that are behind; also logged
+    findings: tuple[Finding, ...]  # what is spared, and groups that are behind; also logged
 
     def __init__(self, found: Object) -> None:
         self._rows = tuple(row_of(Pruned, one) for one in each(lib.krc_pruning_at, found))
@@ -136,8 +136,8 @@ def prune(archive: Path, partitions: Selection | None = None, *, before_ms: int 
 class Verification:
     """The result of verify_archive().  It is true if the archive is sound."""
     partitions: tuple[Verified, ...]  # sorted by topic, partition and history
-    findings: tuple[RestoreFinding, ...]  # OBSTACLE: damaged; INCOMPLETE: missing, or may be
-    is_sound: bool  # no finding is more than a warning
+    findings: tuple[Finding, ...]  # FAILED: damaged; INCOMPLETE: missing; UNPROVEN: may be missing
+    is_sound: bool  # no finding is incomplete or failed, or, with the property "strict", unproven
 
     def __init__(self, found: Object) -> None:
         self.partitions = tuple(row_of(Verified, one, account=converted(one.account))

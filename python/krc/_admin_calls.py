@@ -12,8 +12,8 @@ from . import _admin_native as native
 from . import _native, errors
 from ._admin_native import lib
 from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group, Lag,
-                           Member, Migration, OffsetRange, Restored, RestoreFinding, Severity,
-                           Transaction, TransactionalId, TransactionState, Verdict)
+                           Member, Migration, OffsetRange, Restored, Transaction, TransactionalId,
+                           TransactionState, Verdict)
 from ._calls import Path, call, exception_of, integer, partition_of, text, values_of
 from ._types import LogOffsets, Progress
 
@@ -167,10 +167,6 @@ def change_of(struct: native.Change) -> Change:
 
 def comparison_of(struct: native.Comparison) -> Comparison:
     return row_of(Comparison, struct)
-
-
-def finding_of(struct: native.RestoreFinding) -> RestoreFinding:
-    return row_of(RestoreFinding, struct, severity=Severity(struct.severity))
 
 
 def transaction_of(struct: native.Transaction) -> Transaction:

@@ -8,7 +8,7 @@ from ctypes import (CFUNCTYPE, POINTER, Structure, c_bool, c_char_p, c_int, c_in
 from typing import Any
 
 from . import _native
-from ._native import ERROR, Error, LogOffsets, P, fields
+from ._native import ERROR, Error, Finding, LogOffsets, P, fields
 
 ALL_PARTITIONS = -1
 TEXT_CSV, TEXT_CSV_ONE_GROUP, TEXT_JSON = range(3)
@@ -119,10 +119,6 @@ class Restored(Structure):
                 *fields(c_bool, "creates_topic changes_offsets")]
 
 
-class RestoreFinding(Structure):
-    _fields_ = [("severity", c_int), *fields(c_char_p, "topic message")]
-
-
 class ArchiveFile(Structure):
     _fields_ = [*fields(c_char_p, "path name topic"), *fields(c_int32, "partition history"),
                 *fields(c_int64, "first_offset last_offset records bytes min_time_ms max_time_ms"),
@@ -223,26 +219,27 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_admin_save_groups": (c_int, P, c_char_p, P, ERROR),
     "krc_restore_at": (POINTER(Restored), P, c_size_t),
     "krc_restore_free": (None, P),
-    "krc_restore_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_restore_is_complete": (c_bool, P),
+    "krc_restore_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_restore_change_at": (POINTER(Change), P, c_size_t),
     "krc_admin_plan_restore": (c_int, P, P, OUT, ERROR),
     "krc_admin_restore": (c_int, P, P, P, ERROR),
     "krc_archive_file_at": (POINTER(ArchiveFile), P, c_size_t),
-    "krc_archive_file_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_archive_file_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_archive_file_list_free": (None, P),
     "krc_restore_point_at": (POINTER(RestorePoint), P, c_size_t),
     "krc_restore_point_list_free": (None, P),
     "krc_restore_point_id": (c_int64, P),
     "krc_restore_point_time_ms": (c_int64, P),
     "krc_pruning_at": (POINTER(Pruned), P, c_size_t),
-    "krc_pruning_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_pruning_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_pruning_points": (c_size_t, P),
     "krc_pruning_free": (None, P),
     "krc_prune": (c_int, P, c_char_p, c_int64, P, OUT, ERROR),
     "krc_list_points": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_list_files": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_verification_at": (POINTER(Verified), P, c_size_t),
-    "krc_verification_finding_at": (POINTER(RestoreFinding), P, c_size_t),
+    "krc_verification_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_verification_is_sound": (c_bool, P),
     "krc_verification_free": (None, P),
     "krc_verify_archive": (c_int, P, c_char_p, P, OUT, ERROR),

@@ -220,21 +220,6 @@ class Restored:
     changes_offsets: bool = False  # known after the restore: see Admin.translate_offsets
 
 
-class Severity(enum.Enum):
-    """How much a finding of a restore matters."""
-    WARNING = 0
-    INCOMPLETE = 1  # the target will differ from the original
-    OBSTACLE = 2  # Restore.apply will not begin
-
-
-@dataclass(frozen=True, kw_only=True)
-class RestoreFinding:
-    """What would go wrong in a restore, or has."""
-    severity: Severity
-    topic: str  # in the backup; "": none
-    message: str
-
-
 class Presence(enum.Enum):
     """Whether a committed file is in its archive."""
     PRESENT = 0  # it may have more than its committed bytes

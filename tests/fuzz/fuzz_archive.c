@@ -86,7 +86,7 @@ static bool is_proven(const krc_config *config, const char *path)
             archives, &(struct krc_archive_checks){krc_options_cover, .findings = &findings},
             &error);
     bool is_good = fuzz_succeeded(rc, &error) && archives->count == 1 &&
-                   krc_findings_first(&findings, KRC_SEVERITY_INCOMPLETE) == NULL;
+                   krc_findings_first_problem(&findings) == NULL;
     krc_findings_clear(&findings);
     krc_archives_close(archives);
     return is_good;

@@ -148,7 +148,7 @@ static int restore(krc_config *config, krc_options *options, krc_admin **admin, 
 /* A second process competes with the first until the faults end. */
 void restore_main(void)
 {
-    const struct krc_restore_finding *finding;
+    const struct krc_finding *finding;
     int64_t began_ms = run.now_ms;
     if (self > 0 && began_ms > run.calm_ms)
         return;
@@ -161,7 +161,7 @@ void restore_main(void)
     bool objects = false;
     trace("p%d ends: %s", self, rc < 0 ? error.message : "done");
     for (size_t i = 0; (finding = krc_restore_finding_at(plan, i)) != NULL; i++)
-        objects |= finding->severity > KRC_SEVERITY_WARNING;
+        objects |= finding->severity > KRC_FINDING_UNPROVEN;
     if (began_ms > run.calm_ms)
         ending = objects ? OBJECTED : rc == KRC_E_BUSY ? BLOCKED : rc < 0 ? UNFINISHED : SUCCEEDED;
     krc_restore_free(plan);

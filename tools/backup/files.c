@@ -26,10 +26,10 @@ const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *
     return files != NULL && i < files->count ? &files->rows[i] : NULL;
 }
 
-const struct krc_restore_finding *krc_archive_file_finding_at(const krc_archive_file_list *files,
+const struct krc_finding *krc_archive_file_finding_at(const krc_archive_file_list *files,
                                                               size_t i)
 {
-    return files != NULL ? krc_findings_released_at(&files->findings, i) : NULL;
+    return files != NULL ? krc_finding_at(&files->findings, i) : NULL;
 }
 
 void krc_archive_file_list_free(krc_archive_file_list *files)

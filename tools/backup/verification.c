@@ -24,10 +24,10 @@ const struct krc_verified *krc_verification_at(const krc_verification *verificat
     return verification != NULL && i < verification->count ? &verification->rows[i] : NULL;
 }
 
-const struct krc_restore_finding *krc_verification_finding_at(const krc_verification *verification,
+const struct krc_finding *krc_verification_finding_at(const krc_verification *verification,
                                                               size_t i)
 {
-    return verification != NULL ? krc_findings_released_at(&verification->findings, i) : NULL;
+    return verification != NULL ? krc_finding_at(&verification->findings, i) : NULL;
 }
 
 void krc_verification_free(krc_verification *verification)
@@ -43,8 +43,7 @@ void krc_verification_free(krc_verification *verification)
 bool krc_verification_is_sound(const krc_verification *verification)
 {
     return verification != NULL &&
-           krc_findings_verdict(&verification->findings, verification->findings.is_strict) ==
-               KRC_OUTCOME_COMPLETE;
+           krc_findings_are_sound(&verification->findings);
 }
 
 static int add_verified(void *arg, const struct krc_archive_summary *s, krc_error *error)

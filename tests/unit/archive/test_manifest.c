@@ -283,7 +283,7 @@ START_TEST(each_reason_is_one_finding_with_its_first_file)
     LEAVES_OUT(SEGMENT("t-0", 15), "unknown");
     SUCCEEDS(krc_report_left_out(histories, &findings, &error));
     ck_assert_uint_eq(findings.count, 2);
-    CHECK_HAS(findings.list[0]->finding.message,
+    CHECK_HAS(findings.list[0]->message,
               "2 files are present but left out, such as memory/" SEGMENT("t-0", 01) ": a prune");
     krc_findings_clear(&findings);
 }

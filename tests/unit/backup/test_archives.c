@@ -152,7 +152,7 @@ START_TEST(a_list_outlives_its_configuration)
 }
 END_TEST
 
-static void check_unsound(enum krc_severity severity)
+static void check_unsound(enum krc_finding_severity severity)
 {
     krc_verification *v;
     OK(krc_verify_archive(config, archive, NULL, &v, &error));
@@ -173,9 +173,9 @@ START_TEST(a_verification_covers_the_saved_groups)
     ck_assert(krc_verification_count(v) == 2 && krc_verification_at(v, 1)->records == 10);
     krc_verification_free(v);
     ck_assert_int_eq(truncate(saved, 100), 0);
-    check_unsound(KRC_SEVERITY_OBSTACLE);
+    check_unsound(KRC_FINDING_FAILED);
     ck_assert_int_eq(unlink(saved), 0);
-    check_unsound(KRC_SEVERITY_INCOMPLETE);
+    check_unsound(KRC_FINDING_INCOMPLETE);
 }
 END_TEST
 

@@ -134,10 +134,10 @@ static krc_options *only(int32_t partition, krc_options *selecting)
     return selecting;
 }
 
-static const char *finding(enum krc_severity severity)
+static const char *finding(enum krc_finding_severity severity)
 {
     static char all[2000];
-    const struct krc_restore_finding *f;
+    const struct krc_finding *f;
     all[0] = '\0';
     for (size_t i = 0; (f = krc_restore_finding_at(restore, i)) != NULL; i++)
         if (f->severity == severity)
@@ -150,8 +150,8 @@ static const char *plan_of(const krc_options *chosen)
 {
     krc_restore_free(restore);
     OK(krc_admin_plan_restore(admin, chosen, &restore, &error));
-    ck_assert_str_eq(finding(KRC_SEVERITY_OBSTACLE), "");
-    return finding(KRC_SEVERITY_INCOMPLETE);
+    ck_assert_str_eq(finding(KRC_FINDING_FAILED), "");
+    return finding(KRC_FINDING_INCOMPLETE);
 }
 
 static const char *restore_of(const krc_options *chosen)
@@ -159,7 +159,7 @@ static const char *restore_of(const krc_options *chosen)
     plan_of(chosen);
     OK(krc_admin_restore(admin, restore, NULL, &error));
     LOCKED((void)0);
-    return finding(KRC_SEVERITY_INCOMPLETE);
+    return finding(KRC_FINDING_INCOMPLETE);
 }
 
 static void be_strict(void)
@@ -230,7 +230,7 @@ START_TEST(a_group_skips_nothing_that_came_after_its_point)
         back_up();
         LOCKED(change = NULL);
         const struct krc_restore_point *first = krc_restore_point_at(points, 0);
-        const struct krc_restore_finding *f;
+        const struct krc_finding *f;
         plan_of(beside("point", text_of(first->id)));
         for (size_t k = 0; (f = krc_restore_finding_at(restore, k)) != NULL; k++)
             ck_assert_msg(!first->is_consistent || strstr(f->message, "skips") == NULL, "%d: %s", i,
@@ -324,7 +324,7 @@ START_TEST(a_run_gives_the_records_of_another_no_stricter_retention)
         const struct world_topic *restored = topic_named(i == 0 ? "r.t" : "s.t");
         ck_assert_str_eq(world_get(restored, "retention.ms"), "-1");
         ck_assert_str_eq(world_get(restored, "message.timestamp.type"), "LogAppendTime");
-        check_says(finding(KRC_SEVERITY_WARNING), "may delete records in its other partitions");
+        check_says(finding(KRC_FINDING_WARNING), "may delete records in its other partitions");
     }
 }
 END_TEST
@@ -338,7 +338,7 @@ START_TEST(holds_stay_while_another_partition_is_being_written)
     LOCKED(put_txn(restored->partitions, 5, 1));
     restore_of(only(1, beside(NULL, NULL)));
     ck_assert_str_eq(world_get(restored, "message.timestamp.type"), "CreateTime");
-    check_says(finding(KRC_SEVERITY_WARNING), "the restore that ends last");
+    check_says(finding(KRC_FINDING_WARNING), "the restore that ends last");
 }
 END_TEST
 
@@ -387,7 +387,7 @@ START_TEST(a_backup_without_points_is_incomplete_only_for_the_strict)
     for (int i = 0; i < 2; i++) {
         back_up_without_point();
         ck_assert_str_eq(plan_of(beside(NULL, NULL)), "");
-        check_says(finding(KRC_SEVERITY_WARNING), "has no restore point");
+        check_says(finding(KRC_FINDING_WARNING), "has no restore point");
         LOCKED(put_transaction(out->partitions));
     }
     be_strict();

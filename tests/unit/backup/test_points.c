@@ -87,9 +87,9 @@ static const char *id_of(size_t number)
 
 static const char *flaw(void)
 {
-    const struct krc_restore_finding *f;
+    const struct krc_finding *f;
     for (size_t i = 0; (f = krc_restore_finding_at(restore, i)) != NULL; i++)
-        if (f->severity > KRC_SEVERITY_WARNING)
+        if (f->severity > KRC_FINDING_UNPROVEN)
             return f->message;
     return "";
 }

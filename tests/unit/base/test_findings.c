@@ -62,10 +62,10 @@ END_TEST
 START_TEST(a_doubt_counts_only_if_strict)
 {
     report(KRC_FOUND_NO_POINT, 1);
+    ck_assert(krc_findings_are_sound(&own) && krc_findings_first_problem(&own) == NULL);
     own.is_strict = true;
-    report(KRC_FOUND_NO_POINT, 2);
-    ck_assert_int_eq(krc_findings_released_at(&own, 0)->severity, KRC_SEVERITY_WARNING);
-    ck_assert_int_eq(krc_findings_released_at(&own, 1)->severity, KRC_SEVERITY_INCOMPLETE);
+    ck_assert(!krc_findings_are_sound(&own) && krc_findings_first_failure(&own) == NULL);
+    ck_assert_int_eq(krc_findings_first_problem(&own)->severity, KRC_FINDING_UNPROVEN);
     ck_assert_int_eq(krc_findings_verdict(shared, false), KRC_OUTCOME_COMPLETE);
     ck_assert_int_eq(krc_findings_verdict(shared, true), KRC_OUTCOME_INCOMPLETE);
 }

@@ -491,15 +491,13 @@ def test_the_place_of_a_missing_file(scene):
     assert [one["file"] for one in lines if one.get("finding") == "file-missing"] == [place["file"]]
 
 
-@pytest.mark.parametrize(
-    "name", ["what is missing", "a\tb is truncated", "x" * 160, "/".join(["y" * 200] * 2)]
-)
+@pytest.mark.parametrize("name", ["what is missing", "a\tb is truncated", "x" * 160, "y/" * 200])
 def test_a_reader_names_a_missing_file_with_an_awkward_path(scene, name):
     scene.out = scene.folder / name
     ROWS["file-missing"][0](scene)
     log = run("read", "-d", scene.out, "-q", "--log-format", "json", status=3).stderr
     files = [json.loads(line).get("file") for line in log.splitlines()]
-    assert list(filter(None, files)) == [str(scene.segment(3)).replace("\t", "\\x09")]
+    assert list(filter(None, files)) == [str(scene.segment(3))]
 
 
 def test_only_what_was_asked_for_counts(scene):

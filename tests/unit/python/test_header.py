@@ -16,7 +16,7 @@ from krc import _admin_native, _native
 HEADER = Path("include/krc.h").read_text()
 ADMIN = re.sub(r"/\*.*?\*/", "", Path("include/krc-admin.h").read_text(), flags=re.S)
 ENUMS = {"range": ("", krc.OffsetRange), "change_status": ("CHANGE_", krc.ChangeStatus),
-         "verdict": ("VERDICT_", krc.Verdict), "severity": ("SEVERITY_", krc.Severity),
+         "verdict": ("VERDICT_", krc.Verdict),
          "presence": ("PRESENCE_", krc.Presence),
          "transaction_state": ("TRANSACTION_", krc.TransactionState)}
 
@@ -88,7 +88,7 @@ def test_python_has_all_of_the_admin_header():
         values = re.findall(r"KRC_(\w+)", re.search(rf"enum krc_{name} {{(.*?)}}", ADMIN, re.S)[1])
         assert set(values) - {"RANGE_UNKNOWN"} == {prefix + one.name for one in kind}
     for name in ("Member", "Group", "Committed", "Lag", "Migration", "Change", "TransactionalId",
-                 "Transaction", "TransactionSummary", "Progress", "Restored", "RestoreFinding",
+                 "Transaction", "TransactionSummary", "Progress", "Restored",
                  "Comparison", "ArchiveFile", "RestorePoint", "Verified", "Pruned", "Translated",
                  "BackupStatus"):
         body = re.search(rf"^struct krc{snake(name)} {{(.*?)}}", ADMIN, re.S | re.M)[1]

@@ -9,14 +9,14 @@ import pytest
 import krc
 from logs import krc as command
 
-STATUSES = {krc.Severity.WARNING: 0, krc.Severity.INCOMPLETE: 3, krc.Severity.OBSTACLE: 1}
+STATUSES = {krc.FindingSeverity.INCOMPLETE: 3, krc.FindingSeverity.FAILED: 1}
 
 
 def verdict(archive, status, name=""):
     result = krc.verify_archive(archive)
     command("verify", "-d", archive, status=status)
     assert bool(result) == result.is_sound == (status == 0)
-    assert status == 0 or any(STATUSES[one.severity] == status and name in one.message
+    assert status == 0 or any(STATUSES.get(one.severity) == status and name in one.message
                               for one in result.findings)
     return result
 

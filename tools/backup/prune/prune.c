@@ -25,9 +25,9 @@ size_t krc_pruning_points(const krc_pruning *pruning)
     return pruning == NULL ? 0 : pruning->points;
 }
 
-const struct krc_restore_finding *krc_pruning_finding_at(const krc_pruning *pruning, size_t i)
+const struct krc_finding *krc_pruning_finding_at(const krc_pruning *pruning, size_t i)
 {
-    return pruning != NULL ? krc_findings_released_at(&pruning->findings, i) : NULL;
+    return pruning != NULL ? krc_finding_at(&pruning->findings, i) : NULL;
 }
 
 void krc_pruning_free(krc_pruning *pruning)

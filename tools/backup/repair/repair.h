@@ -177,6 +177,6 @@ void krc_repair_record_file(struct krc_repairing *r, const struct krc_mended_par
                             const struct krc_manifest_file *file, struct krc_offset_range offsets);
 
 /* Returns why the repair left a partition unchanged, and perhaps damaged; NULL if it left none. */
-const struct krc_restore_finding *krc_repair_failure(const struct krc_repairing *r);
+const struct krc_finding *krc_repair_failure(const struct krc_repairing *r);
 
 #endif

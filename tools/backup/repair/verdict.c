@@ -64,9 +64,9 @@ static bool has_cured(const struct krc_repairing *r, const struct krc_run_record
                : record->cause == KRC_FAILED_ARCHIVE && r->steps > 0 && !has_left_any;
 }
 
-const struct krc_restore_finding *krc_repair_failure(const struct krc_repairing *r)
+const struct krc_finding *krc_repair_failure(const struct krc_repairing *r)
 {
-    return krc_findings_first(&r->findings, KRC_SEVERITY_OBSTACLE);
+    return krc_findings_first_failure(&r->findings);
 }
 
 /* A killed run gets an end, or else its new record would look like a sign of life. */

@@ -29,9 +29,14 @@ const struct krc_restored *krc_restore_at(const krc_restore *r, size_t i)
     return i < krc_restore_count(r) ? &last_stage_of(r)->partitions[i].row : NULL;
 }
 
-const struct krc_restore_finding *krc_restore_finding_at(const krc_restore *r, size_t i)
+const struct krc_finding *krc_restore_finding_at(const krc_restore *r, size_t i)
 {
-    return r != NULL ? krc_findings_released_at(&r->findings, i) : NULL;
+    return r != NULL ? krc_finding_at(&r->findings, i) : NULL;
+}
+
+bool krc_restore_is_complete(const krc_restore *r)
+{
+    return r != NULL && krc_findings_are_sound(&r->findings);
 }
 
 const struct krc_change *krc_restore_change_at(const krc_restore *r, size_t i)

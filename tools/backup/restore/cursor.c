@@ -148,7 +148,7 @@ static void report_event(void *arg, const struct krc_event *event,
     }
     if (c->backup->is_surveyed) {
         if (event->type != KRC_EVENT_NOTE &&
-            krc_findings_first(c->backup->findings, KRC_SEVERITY_INCOMPLETE) == NULL)
+            krc_findings_first_problem(c->backup->findings) == NULL)
             krc_fail(&c->failure, KRC_E_MISMATCH,
                      "%s-%d of the backup has changed since the restore was planned: %s",
                      c->part->topic, (int)c->part->partition, event->message);

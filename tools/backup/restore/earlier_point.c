@@ -168,7 +168,7 @@ static int report_other_points(krc_restore *r)
     struct krc_fitting_points fitting;
     if (r->needs_point || !r->backup.keeps_to_point ||
         krc_option_text(r->options, KRC_OPTION_POINT) != NULL || !continues_without_checkpoint(r) ||
-        krc_findings_first(&r->findings, KRC_SEVERITY_OBSTACLE) != NULL)
+        krc_findings_first_failure(&r->findings) != NULL)
         return KRC_OK;
     int tag = krc_restore_read_tag(r);
     if (tag < 0 || tag == krc_tag_of_point(r->backup.point.id))

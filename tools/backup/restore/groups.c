@@ -342,7 +342,7 @@ static int leave_out(krc_restore *r, struct krc_restore_group *rows, size_t coun
     KRC_TRY(KRC_REPORT(r, GROUPS_MISSING, KRC_IN_GROUP(rows->change.group),
                        "group %s is not restored: %s", rows->change.group, r->error->message));
     for (size_t i = 0; i < count; i++)
-        rows[i].change.warning = r->findings.list[r->findings.count - 1]->finding.message;
+        rows[i].change.warning = r->findings.list[r->findings.count - 1]->message;
     return KRC_OK;
 }
 

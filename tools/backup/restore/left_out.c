@@ -28,7 +28,7 @@ static int count_by_reading(struct left_out *out, int64_t from, int64_t to, krc_
         while (krc_item_next_record(&c.item, &record))
             out->records += krc_is_within_times(&out->backup.range, record.timestamp_ms);
     krc_input_end(&c);
-    out->is_lower_bound |= rc < 0 || krc_findings_first(&findings, KRC_SEVERITY_INCOMPLETE) != NULL;
+    out->is_lower_bound |= rc < 0 || krc_findings_first_problem(&findings) != NULL;
     out->backup.findings = NULL;
     krc_findings_clear(&findings);
     return rc == KRC_E_INTERRUPTED || rc == KRC_E_NOMEM ? rc : KRC_OK;

@@ -150,7 +150,7 @@ static const char *plan(void)
         *end++ = files[i].is_doomed ? 'x' : '.';
     *end = '\0';
     for (size_t i = 0; i < pruning.findings.count; i++)
-        end = stpcpy(stpcpy(end, " "), word_for(pruning.findings.list[i]->finding.message));
+        end = stpcpy(stpcpy(end, " "), word_for(pruning.findings.list[i]->message));
     return text;
 }
 
@@ -512,7 +512,7 @@ START_TEST(groups_are_named_that_have_not_read_what_expires)
     PLANS("x group");
     save_group("behind", 0, 9);
     PLANS("x group group");
-    ck_assert(strstr(pruning.findings.list[0]->finding.message, "up to 9 expire") != NULL);
+    ck_assert(strstr(pruning.findings.list[0]->message, "up to 9 expire") != NULL);
     add_history("t", 0, KRC_HISTORY_TRUNCATED, 1)->account.from = 9;
     PLANS("x group");
     histories->topic_id = id_of(2);

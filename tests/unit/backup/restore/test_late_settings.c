@@ -165,10 +165,10 @@ START_TEST(replaced_timestamps_that_stay_are_never_a_success)
     ck_assert_int_eq(run_restore(), KRC_E_MISMATCH);
     const krc_error first = error;
     OK(run_restore());
-    const struct krc_restore_finding *f;
+    const struct krc_finding *f;
     size_t i = 0;
     while ((f = krc_restore_finding_at(restore, i)) != NULL &&
-           f->severity != KRC_SEVERITY_INCOMPLETE)
+           f->severity != KRC_FINDING_INCOMPLETE)
         i++;
     ck_assert_ptr_nonnull(f);
     ck_assert_ptr_nonnull(strstr(f->message, "has replaced timestamps"));

@@ -92,9 +92,9 @@ static void use_archive(enum krc_replay_format format)
          "t=new", NULL);
 }
 
-static bool has_finding(enum krc_severity severity, const char *text)
+static bool has_finding(enum krc_finding_severity severity, const char *text)
 {
-    const struct krc_restore_finding *f;
+    const struct krc_finding *f;
     for (size_t i = 0; (f = krc_restore_finding_at(restore, i)) != NULL; i++)
         if (f->severity == severity && strstr(f->message, text) != NULL)
             return true;
@@ -131,7 +131,7 @@ START_TEST(a_compressed_batch_is_passed_on_and_a_group_finds_its_record)
     option("force", "true");
     join_group();
     OK(run_restore());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "group g is not restored"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "group g is not restored"));
     ck_assert_int_eq(target->committed, 14);
 }
 END_TEST
@@ -170,7 +170,7 @@ START_TEST(a_part_of_an_archive_has_its_losses)
         with("log-dir", tempdir_path(i == 0 ? "archive/t-0" : "archive/t-1"), "map-topic", "t=new",
              NULL);
         OK(make_plan());
-        ck_assert_int_eq(has_finding(KRC_SEVERITY_INCOMPLETE, "lacks 3 offsets of t-0"), i == 0);
+        ck_assert_int_eq(has_finding(KRC_FINDING_INCOMPLETE, "lacks 3 offsets of t-0"), i == 0);
     }
 }
 END_TEST
@@ -201,12 +201,12 @@ START_TEST(a_recreated_topic_is_restored_as_it_is_now)
     OK(run_restore());
     check_copy(0, 0);
     ck_assert(created->count == 1 && target->committed == 5);
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "history 1 restores the deleted topic"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "history 1 restores the deleted topic"));
     with("log-dir", tempdir_path("archive/t-0.h2"), "map-topic", "t=new", NULL);
     OK(run_restore());
     ck_assert(krc_restore_count(restore) == 1 && krc_restore_at(restore, 0)->found == 7);
     ck_assert_int_eq(krc_restore_change_at(restore, 0)->new_offset, 5);
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, ""));
     option("log-dir", tempdir_path("archive/t-0"));
     FAILS(make_plan(), KRC_E_AMBIGUOUS, "two histories of t-0");
 }
@@ -248,7 +248,7 @@ START_TEST(a_history_that_cannot_be_named_is_absent)
     ck_assert_int_eq(rename(tempdir_path("archive/t-0"), tempdir_path("%s", name)), 0);
     with("log-dir", tempdir_path("%s", name), NULL);
     OK(make_plan());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "several histories"));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, "several histories"));
 }
 END_TEST
 
@@ -257,12 +257,12 @@ START_TEST(groups_of_another_topic_are_left_out)
     archive_and_recreate(KRC_REPLAY_SEGMENT);
     replay(KRC_REPLAY_SEGMENT, KRC_EARLIEST);
     ck_assert_int_eq(planned_records(), 7);
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "without groups and settings"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "without groups and settings"));
     ck_assert_ptr_null(krc_restore_change_at(restore, 0));
     use_archive(KRC_REPLAY_SEGMENT);
     ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
     ck_assert_int_eq(planned_records(), 10);
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "t-0 has several histories"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "t-0 has several histories"));
     ck_assert_ptr_null(krc_restore_change_at(restore, 0));
 }
 END_TEST
@@ -299,7 +299,7 @@ START_TEST(a_truncated_log_is_put_together)
     serve_unlock();
     use_archive(KRC_REPLAY_SEGMENT);
     ck_assert_int_eq(restored_offset(), 10);
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, ""));
     option("start", "8");
     option("until", "12");
     ck_assert_int_eq(planned_records(), 4);
@@ -339,7 +339,7 @@ START_TEST(a_batch_gives_only_the_records_that_were_replayed)
     ck_assert_int_eq(unlink(tempdir_path("archive/log-start-offset-checkpoint")), 0);
     ck_assert_int_eq(restored_offset(), 8 + 2);
     check_copy(14, 8);
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "lacks 4 offsets of t-0"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "lacks 4 offsets of t-0"));
     option("start", "12");
     ck_assert_int_eq(planned_records(), 6);
     option("start", "17");
@@ -354,11 +354,11 @@ START_TEST(saved_settings_show_what_is_missing)
     ck_assert_int_eq(rename(tempdir_path("archive/t-1"), tempdir_path("gone")), 0);
     tempdir_write_text("archive/krc-topics/u.json", "");
     OK(make_plan());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "the backup lacks t-1"));
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "topic u is not restored"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "the backup lacks t-1"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "topic u is not restored"));
     OK(krc_options_select(options, "t", 0, &error));
     OK(make_plan());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, ""));
 }
 END_TEST
 
@@ -373,11 +373,11 @@ START_TEST(a_replay_vouches_for_its_batches)
     use_archive(KRC_REPLAY_SEGMENT);
     ck_assert_int_eq(unlink(tempdir_path("archive/cleaner-offset-checkpoint")), 0);
     OK(make_plan());
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "has no restore point"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "has no restore point"));
     ck_assert_ptr_null(krc_restore_finding_at(restore, 1));
     ck_assert_int_eq(unlink(tempdir_path("archive/t-0/%020d.log", 20)), 0);
     OK(run_restore());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "20.log is missing"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "20.log is missing"));
     check_copy(0, 0);
 }
 END_TEST
@@ -397,9 +397,9 @@ START_TEST(a_later_run_applies_the_settings)
     ck_assert_str_eq(world_get(created, "segment.ms"), "5");
     ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
     ck_assert_ptr_null(world_get(created, "message.timestamp.before.max.ms"));
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "saved retention.ms=1000"));
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "read_committed"));
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "saved unknown"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "saved retention.ms=1000"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "read_committed"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "saved unknown"));
     tempdir_write_text("archive/krc-topics/t.json", "{\"version\":2}");
     FAILS(make_plan(), KRC_E_UNSUPPORTED, "krc-topics/t.json: version 2");
 }
@@ -424,7 +424,7 @@ static void check_nothing_is_deleted(void)
     ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
     ck_assert_str_eq(world_get(created, "retention.bytes"), "-1");
     ck_assert_str_eq(world_get(created, "segment.ms"), "5");
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "retention.ms: without the saved cleanup"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "retention.ms: without the saved cleanup"));
 }
 
 START_TEST(retention_needs_the_saved_policy_even_with_force)
@@ -438,7 +438,7 @@ START_TEST(compaction_needs_the_saved_lag)
 {
     restore_compacted_without("min.compaction.lag.ms", "false");
     check_nothing_is_deleted();
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "policy: without the saved min.compaction"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "policy: without the saved min.compaction"));
 }
 END_TEST
 
@@ -485,7 +485,7 @@ START_TEST(force_applies_a_retention_that_was_left_off)
     use_archive(KRC_REPLAY_SEGMENT);
     for (int i = 0; i < 2; i++) {
         OK(run_restore());
-        ck_assert(has_finding(KRC_SEVERITY_WARNING, "saved retention.ms=1000"));
+        ck_assert(has_finding(KRC_FINDING_WARNING, "saved retention.ms=1000"));
         ck_assert_int_gt(atoll(world_get(created, "retention.ms")), 3600000);
     }
     option("force", "true");
@@ -504,7 +504,7 @@ START_TEST(a_topic_of_the_user_stays_but_one_of_a43ab9e3_is_finished)
     use_archive(KRC_REPLAY_SEGMENT);
     option("force", "true");
     OK(run_restore());
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "retention.ms is -1, and was saved as 9"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "retention.ms is -1, and was saved as 9"));
     ck_assert_str_eq(world_get(created, "retention.ms"), "-1");
     world_set(created, "message.timestamp.before.max.ms", "9223372036854775806");
     world_set(created, "message.timestamp.after.max.ms", "9223372036854775806");
@@ -538,9 +538,9 @@ START_TEST(one_plan_names_all_missing_apis)
     const struct krc_api *const apis[] = {&krc_produce_api, &krc_init_producer_id_api,
                                           &krc_create_topics_api, &krc_end_txn_api,
                                           &krc_incremental_alter_configs_api};
-    const enum krc_severity severities[] = {KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_OBSTACLE,
-                                            KRC_SEVERITY_OBSTACLE, KRC_SEVERITY_WARNING,
-                                            KRC_SEVERITY_INCOMPLETE};
+    const enum krc_finding_severity severities[] = {KRC_FINDING_FAILED, KRC_FINDING_FAILED,
+                                            KRC_FINDING_FAILED, KRC_FINDING_WARNING,
+                                            KRC_FINDING_INCOMPLETE};
     world_set(world.topics, "message.timestamp.type", "LogAppendTime");
     use_archive(KRC_REPLAY_SEGMENT);
     serve_lock();
@@ -651,7 +651,7 @@ START_TEST(directories_by_time_are_merged)
     ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
     option("base64", "true");
     OK(make_plan());
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "has no krc.db"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "has no krc.db"));
     ck_assert_int_eq(krc_restore_at(restore, 0)->found, 150);
 }
 END_TEST
@@ -662,11 +662,11 @@ START_TEST(a_missing_file_is_reported)
     use_archive(KRC_REPLAY_JSONL);
     ck_assert_int_eq(unlink(tempdir_path("archive/t-0.%020d.jsonl", 0)), 0);
     OK(run_restore());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "0.jsonl is missing"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "0.jsonl is missing"));
     check_copy(10, 0);
     option("start", "10");
     OK(make_plan());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "is missing"));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, "is missing"));
 }
 END_TEST
 
@@ -680,12 +680,12 @@ START_TEST(a_moved_file_is_known_by_name_and_size)
         0);
     option("jsonl", tempdir_path("cold"));
     OK(run_restore());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, ""));
     check_copy(0, 0);
     tempdir_write_text("cold/t-0.00000000000000000000.jsonl",
                        "{\"topic\":\"t\",\"partition\":0,\"offset\":0,\"value\":\"\"}\n");
     OK(make_plan());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "0.jsonl is missing: put it back"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "0.jsonl is missing: put it back"));
 }
 END_TEST
 
@@ -832,7 +832,7 @@ START_TEST(groups_that_may_be_hidden_are_reported)
 {
     use_archive(KRC_REPLAY_SEGMENT);
     OK(make_plan());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, "may lack groups"));
     serve_lock();
     world.denies_cluster = true;
     serve_unlock();
@@ -840,7 +840,7 @@ START_TEST(groups_that_may_be_hidden_are_reported)
     ck_assert_int_eq(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error), 1);
     with("log-dir", tempdir_path("archive"), "map-topic", "t=new", NULL);
     OK(make_plan());
-    ck_assert(has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+    ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "may lack groups"));
 }
 END_TEST
 
@@ -852,7 +852,7 @@ START_TEST(a_broker_that_tells_no_rights_has_denied_none)
     serve_reset();
     use_archive(KRC_REPLAY_SEGMENT);
     OK(make_plan());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, "may lack groups"));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, "may lack groups"));
 }
 END_TEST
 
@@ -893,7 +893,7 @@ START_TEST(an_unchanged_offset_is_committed_again_unless_the_group_runs)
     ck_assert_int_eq(krc_restore_change_at(restore, 0)->status, KRC_CHANGE_APPLIED_EARLIER);
     join_group();
     OK(run_restore());
-    ck_assert(!has_finding(KRC_SEVERITY_INCOMPLETE, ""));
+    ck_assert(!has_finding(KRC_FINDING_INCOMPLETE, ""));
     ck_assert_int_eq(target->committed, 4);
 }
 END_TEST
@@ -921,7 +921,7 @@ START_TEST(a_run_puts_back_the_holds_that_another_has_lifted)
                1); /* a retry is checked, too */
     OK(run_restore());
     check_copy(0, 0);
-    ck_assert(has_finding(KRC_SEVERITY_WARNING, "has aborted records"));
+    ck_assert(has_finding(KRC_FINDING_WARNING, "has aborted records"));
     ck_assert_str_eq(world_get(created, "message.timestamp.type"), "LogAppendTime");
 }
 END_TEST
