@@ -130,7 +130,7 @@ static int run(struct arguments *arguments, krc_error *error)
         krc_config_set_caught_up(arguments->source.config, on_caught_up);
     cmd_progress_begin(&arguments->progress, true);
     arguments->last_data_ms = cmd_clock_ms();
-    int rc = arguments->with_groups ? krc_back_up(arguments->source.config, options, error)
+    int rc = arguments->with_groups ? krc_back_up(arguments->source.config, options, NULL, error)
                                     : krc_replay(arguments->source.config, options, error);
     cmd_wipe_progress();
     return rc < 0 ? rc : KRC_OK;

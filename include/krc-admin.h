@@ -1053,47 +1053,6 @@ KRC_API void krc_backup_status_free(struct krc_backup_status *status);
 KRC_API int krc_repair(const krc_config *config, const char *archive, const krc_options *options,
                        krc_error *error) KRC_MUST_USE;
 
-/*
- * Backs up a cluster's topics with their groups, as krc replay --with-groups does.  It combines
- * krc_replay in the format KRC_REPLAY_SEGMENT with krc_admin_save_groups, for the topics in
- * `partitions` and the topics that `wants` accepts.
- *
- * A second thread saves the groups once a minute, and also calls `wants` and `event`.  The groups
- * are saved again at the end, even if `stop` has ended the run.  After an interrupt, this last save
- * may take three seconds.  While a topic fails with KRC_E_TRUNCATED or KRC_E_RECREATED, its
- * previously saved groups are kept.
- *
- * The call also saves a restore point (krc_list_points) in each run, or every few seconds with
- * `follow`.  If it cannot save a point, or cannot prove that the point is consistent, a note says
- * why.  With `join`, the members of a group share one bucket, and each member saves the groups and
- * restore points of all `topics`.
- *
- * Returns the same count as krc_admin_save_groups.  A result above 0 means that the backup may be
- * missing groups or settings or, with the property "strict", a proven restore point.  Lost offsets
- * are reported in the accounts that `result` gets.
- *
- * The call can fail like krc_replay and krc_admin_save_groups.  KRC_E_INVALID: the format is not
- * KRC_REPLAY_SEGMENT, `join` is set without a bucket, `recover` is set, the source is not a
- * cluster, or "auto.offset.reset" would skip records.
- */
-KRC_API int krc_back_up(const krc_config *config, const krc_replay_options *options,
-                        krc_error *error) KRC_MUST_USE;
-
-/*
- * Saves the settings of the selected topics (krc_options_select), and all groups' offsets in these
- * topics, for a later restore.  `directory` is the output of a replay to segments; call this
- * function after krc_replay.
- *
- * Returns the number of groups and topic configurations that the cluster refused to describe, and
- * names each in a note.  Without Describe on the cluster, brokers may hide groups, which adds one
- * to the count.
- *   - KRC_E_STATE: the handle's groups are not in a cluster.
- *   - KRC_E_NOT_FOUND: a topic or the directory does not exist.
- *   - KRC_E_BUSY: another process is saving to the directory.
- */
-KRC_API int krc_admin_save_groups(krc_admin *admin, const char *directory,
-                                  const krc_options *options, krc_error *error) KRC_MUST_USE;
-
 /* ---- Restores ------------------------------------------------------------------------------- */
 
 /* Write a backup into a cluster, exactly once. */
@@ -1306,7 +1265,7 @@ KRC_API int krc_list_files(const krc_config *config, const char *archive,
 KRC_API const struct krc_finding *
 krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
 
-/* A state of the saved topics and their groups, as krc_back_up has recorded it. */
+/* A state of the saved topics and their groups, as a backup has recorded it. */
 struct krc_restore_point {
     int64_t id, time_ms;
     /* krc has proven that each transaction is wholly included or wholly absent, and that the group

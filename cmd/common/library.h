@@ -12,6 +12,7 @@
 #include "archive/storage.h"
 #include "admin/handle.h"
 #include "admin/histories.h"
+#include "backup/back_up.h"    /* replay --with-groups */
 #include "backup/run/status.h" /* krc_last_run_was_mended */
 #include "backup/verify/archive.h"
 #include "backup/verify/logs.h"

@@ -15,7 +15,7 @@ krc.confluent.Consumer takes the place of confluent-kafka's.
 
 read() gives a topic to pyarrow, Polars, pandas or DuckDB.
 
-Admin inspects, resets and migrates consumer groups, and restores what back_up() saves.
+Admin inspects, resets and migrates consumer groups, and restores what run_backup() saves.
 list_files() and verify_archive() inspect an archive.
 
 Resets, losses and what keeps krc waiting are warnings of the logger "krc".
@@ -50,16 +50,16 @@ __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Gr
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]
 __all__ += ["Comparison", "Restore", "Restored"]
 __all__ += ["Translated", "Translation"]
-__all__ += ["ArchiveFile", "ArchiveFiles", "Backup", "Presence", "Verification", "Verified",
-            "back_up", "list_files", "verify_archive"]
+__all__ += ["ArchiveFile", "ArchiveFiles", "Presence", "Verification", "Verified",
+            "list_files", "verify_archive"]
 __all__ += ["RestorePoint", "list_points", "Pruned", "Pruning", "prune"]
 __all__ += ["BackupStatus", "check_backup", "repair", "run_backup"]
 
 if _typing.TYPE_CHECKING:
     from . import sql as sql
     from ._admin import Admin, Plan, Restore
-    from ._admin_archives import (ArchiveFiles, Backup, Pruning, Verification, back_up, list_files,
-                                  list_points, prune, verify_archive)
+    from ._admin_archives import (ArchiveFiles, Pruning, Verification, list_files, list_points,
+                                  prune, verify_archive)
     from ._admin_lists import Offsets, Transactions, Translation
     from ._admin_types import (AdminProgress, ArchiveFile, BackupStatus, Change, ChangeStatus,
                                Committed, Comparison, Group, Lag, Member, Migration, OffsetRange,

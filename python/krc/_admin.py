@@ -338,19 +338,6 @@ class Admin(Handle):
 
     # ---- Backup and restore
 
-    def save_groups(self, directory: Path, topics: Selection) -> int:
-        """Saves the settings of these topics, and all groups' offsets in them, for a restore.
-        `directory` is that of a replay of segments; call this after krc.replay.  Returns how many
-        groups and topics' settings it was refused; the logger names each.  Without Describe on the
-        cluster, brokers may hide groups, which counts as one more."""
-        results: list[int] = []
-
-        def save(*arguments: object) -> int:
-            results.append(lib.krc_admin_save_groups(*arguments))
-            return results[-1]
-        self._call(save, path_of(directory), Options().select(topics))
-        return results[-1]
-
     def plan_restore(
         self,
         *,

@@ -215,8 +215,6 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_repair": (c_int, P, c_char_p, P, ERROR),
     "krc_check_backup": (c_int, P, c_char_p, P, OUT, ERROR),
     "krc_backup_status_free": (None, P),
-    "krc_back_up": (c_int, P, POINTER(_native.ReplayOptions), ERROR),
-    "krc_admin_save_groups": (c_int, P, c_char_p, P, ERROR),
     "krc_restore_at": (POINTER(Restored), P, c_size_t),
     "krc_restore_free": (None, P),
     "krc_restore_is_complete": (c_bool, P),

@@ -230,7 +230,7 @@ class Presence(enum.Enum):
 
 @dataclass(frozen=True, kw_only=True)
 class RestorePoint:
-    """A state of the saved topics and their groups, as back_up() has recorded it."""
+    """A state of the saved topics and their groups, as a backup has recorded it."""
     id: int
     time_ms: int
     is_consistent: bool  # proven: each transaction is whole or absent, and the groups agree

@@ -152,9 +152,8 @@ class Run:
                 return False
         setattr(self.options, name, type(getattr(self.options, name))(guarded))
 
-    def run(self, config: Config,
-            function: Callable[..., int] = lib.krc_replay) -> list[ReplayResult]:
-        config.long_call(function, config.pointer, self.options)
+    def run(self, config: Config) -> list[ReplayResult]:
+        config.long_call(lib.krc_replay, config.pointer, self.options)
         if self.raised is not None:
             raise self.raised
         return sorted(self.results, key=lambda result: (result.topic, result.partition))

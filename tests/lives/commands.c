@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "backup/back_up.h"
 #include "tests/lives/files.h"
 
 struct call {
@@ -51,7 +52,7 @@ static int replay(struct call *c)
         for (int i = 0; i < model.topics[topic].partitions; i++)
             all[options.partition_count++] =
                 (struct krc_replay_partition){topic_names[topic], i, KRC_EARLIEST, KRC_NO_END};
-    return krc_back_up(c->config, &options, &c->error);
+    return krc_back_up(c->config, &options, NULL, &c->error);
 }
 
 static int check_status(struct call *c)

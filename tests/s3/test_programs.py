@@ -6,9 +6,8 @@ import sys
 PROGRAM = """
 import sys, krc
 servers, archive = sys.argv[1:]
-backup = krc.back_up({"bootstrap.servers": servers}, "program", to=archive)
-print(backup.omissions, sum(file.records for file in krc.list_files(archive)),
-      krc.verify_archive(archive).is_sound)
+krc.run_backup({"bootstrap.servers": servers}, topic="program", to=archive, compress="none")
+print(sum(file.records for file in krc.list_files(archive)), krc.verify_archive(archive).is_sound)
 """
 
 
@@ -21,16 +20,16 @@ def test_back_up_list_and_verify(cluster, prefix):
     cluster.helper("create", "program", 1)
     cluster.helper("send", "program", 0, 0, 50, 10)
     cluster.helper("commit", "readers", "program", 0, 23)
-    assert run() == b"0 50 True\n" and b'"offset":23' in prefix.read("krc-topics/program.json")
+    assert run() == b"50 True\n" and b'"offset":23' in prefix.read("krc-topics/program.json")
     name = f"program-0/{0:020}.log"
     prefix.call("put_object", name, Body=prefix.read(name)[:-1] + b"?")
-    assert run() == b"0 50 False\n"
+    assert run() == b"50 False\n"
 
 
 def test_back_up_as_a_member(cluster, prefix):
     properties = {"bootstrap.servers": cluster.bootstrap, "group.id": "programs"}
     program = f"""import krc
-krc.back_up({properties}, "program-member", to="{prefix}", join=True)
+krc.run_backup({properties}, topic="program-member", to="{prefix}", join=True)
 print(krc.list_points("{prefix}")[-1].is_consistent)"""
     cluster.helper("create", "program-member", 1)
     assert subprocess.check_output([sys.executable, "-c", program]) == b"True\n"

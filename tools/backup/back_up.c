@@ -1,5 +1,5 @@
 /*
- * krc_back_up: a replay of segments that also saves groups, settings and restore points.  A thread with
+ * A replay of segments that also saves groups, settings and restore points.  A thread with
  * handles of its own does the saving, so that a slow coordinator delays no record.
  */
 #include "backup/back_up.h"
@@ -258,7 +258,7 @@ static int save_once(struct backing_up *b, krc_error *error)
     if (rc >= 0 && b->round != NULL)
         allow_after_stop(b, LAST_STEP_MS);
     if (rc >= 0 && krc_options_selection(selection) != NULL)
-        rc = krc_save_groups_again(admin, b->options->to, selection, &b->saved, error);
+        rc = krc_save_groups(admin, b->options->to, selection, &b->saved, error);
     if (rc < 0)
         krc_error_in(error, "cannot save the groups");
     else if (b->phase == AFTER_REPLAY)
@@ -426,13 +426,6 @@ static int save_last(struct backing_up *b, int rc, krc_error *error)
 static int check_backup(const krc_config *config, const krc_replay_options *options,
                         krc_error *error)
 {
-    if (options == NULL || options->to == NULL || options->format != KRC_REPLAY_SEGMENT)
-        return krc_fail(
-            error, KRC_E_INVALID,
-            "a backup needs a place to write to (`to`), and the format KRC_REPLAY_SEGMENT");
-    if (config->bootstrap_servers[0] == '\0')
-        return krc_fail(error, KRC_E_INVALID,
-                        "a backup is made from a cluster: set bootstrap.servers");
     if (options->recover)
         return krc_fail(error, KRC_E_INVALID,
                         "the option `recover` cannot be combined with saving groups: recover with "
@@ -542,7 +535,7 @@ static int replay_and_save(struct backing_up *b, krc_error *error)
     return b->has_begun ? save_last(b, rc, error) : rc;
 }
 
-int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
+int krc_back_up(const krc_config *config, const krc_replay_options *options,
                       struct krc_backup_round *round, krc_error *error)
 {
     krc_error why = {0};
@@ -563,9 +556,4 @@ int krc_back_up_round(const krc_config *config, const krc_replay_options *option
     krc_partition_map_free(&b.frozen);
     pthread_mutex_destroy(&b.mutex);
     return krc_return(rc, &why, error);
-}
-
-int krc_back_up(const krc_config *config, const krc_replay_options *options, krc_error *error)
-{
-    return krc_back_up_round(config, options, NULL, error);
 }

@@ -1,4 +1,4 @@
-/* Runs krc_back_up as one round of krc_run_backup (backup/run/). */
+/* A replay of segments that also saves groups, settings and restore points. */
 #ifndef KRC_BACKUP_BACK_UP_H
 #define KRC_BACKUP_BACK_UP_H
 
@@ -29,10 +29,17 @@ struct krc_backup_round {
 };
 
 /*
- * Runs one round.  `config` must be a backup's configuration (krc_runs_as_backup).  Losses of
- * earlier runs are left to the caller.
+ * Runs the replay, whose format must be KRC_REPLAY_SEGMENT.  A second thread saves the groups once a
+ * minute, and also calls `wants` and `event`.  The groups are saved again at the end, even after a
+ * stop.  While a topic fails with KRC_E_TRUNCATED or KRC_E_RECREATED, its saved groups are kept.
+ *
+ * `round` is NULL for krc replay --with-groups.  With a round, `config` must be a backup's
+ * configuration (krc_runs_as_backup), and the losses of earlier runs are left to the caller.
+ *
+ * Returns the result of krc_save_groups.  With the property "strict", a run without a proven restore
+ * point adds one.
  */
-int krc_back_up_round(const krc_config *config, const krc_replay_options *options,
-                      struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
+int krc_back_up(const krc_config *config, const krc_replay_options *options,
+                struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * krc_admin_save_groups: replaces the file of each topic, atomically and durably.
+ * Saves settings and groups by replacing the file of each topic, atomically and durably.
  */
 #include "backup/save_topics.h"
 
@@ -300,13 +300,6 @@ static int reload_topics(krc *source, const krc_committed_list *needed, krc_erro
 
 static int save(struct saving *s, const krc_committed_list *selection)
 {
-    if (s->admin->store != NULL || !krc_admin_has_cluster(s->admin))
-        return krc_fail(s->error, KRC_E_STATE,
-                        "groups are saved from a cluster: set bootstrap.servers, and do not set "
-                        "offset.store.file");
-    if (s->directory == NULL || s->directory[0] == '\0' || selection == NULL)
-        return krc_fail(s->error, KRC_E_INVALID,
-                        "cannot save groups: name a directory, and select topics");
     KRC_TRY(fetch_groups(s));
     KRC_TRY(krc_admin_logs(s->admin, s->admin->isolation, reload_topics, selection, &s->logs,
                            s->error));
@@ -316,14 +309,12 @@ static int save(struct saving *s, const krc_committed_list *selection)
     return s->omissions;
 }
 
-int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_options *options,
-                          struct krc_save_memory *memory, krc_error *error)
+int krc_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
+                    struct krc_save_memory *memory, krc_error *error)
 {
     krc_error why = {0};
     struct saving s = {admin, directory, memory, .error = &why};
-    int rc = krc_options_check(options, KRC_USES(SELECTION), "krc_admin_save_groups", &why);
-    if (rc >= 0)
-        rc = save(&s, krc_options_selection(options));
+    int rc = save(&s, krc_options_selection(options));
     while (s.due_count > 0)
         free(s.due[--s.due_count].text);
     free(s.due);
@@ -331,13 +322,4 @@ int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_opt
     krc_storage_close(s.storage);
     krc_committed_list_free(s.offsets);
     return krc_return(rc, &why, error);
-}
-
-int krc_admin_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
-                          krc_error *error)
-{
-    struct krc_save_memory memory = {0};
-    int rc = krc_save_groups_again(admin, directory, options, &memory, error);
-    krc_save_memory_free(&memory);
-    return rc;
 }

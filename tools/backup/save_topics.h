@@ -1,7 +1,4 @@
-/*
- * Saves topic settings and group offsets like krc_admin_save_groups, for a backup that does so
- * repeatedly.
- */
+/* Saves topic settings and group offsets, for a backup that does so repeatedly. */
 #ifndef KRC_BACKUP_SAVE_TOPICS_H
 #define KRC_BACKUP_SAVE_TOPICS_H
 
@@ -29,9 +26,13 @@ struct krc_save_memory {
     size_t count;
 };
 
-/* Saves settings and groups.  A topic that has not changed costs no request to the storage. */
-int krc_save_groups_again(krc_admin *admin, const char *directory, const krc_options *options,
-                          struct krc_save_memory *memory, krc_error *error) KRC_MUST_USE;
+/*
+ * Saves the settings of the selected topics, and all groups' offsets in them.  A topic that has not
+ * changed costs no request to the storage.  Returns how many groups and settings the cluster has
+ * refused to describe; if it may be hiding groups, that counts as one more.
+ */
+int krc_save_groups(krc_admin *admin, const char *directory, const krc_options *options,
+                    struct krc_save_memory *memory, krc_error *error) KRC_MUST_USE;
 
 /* Returns what is remembered of a topic, or NULL if it was not saved. */
 struct krc_topic_memo *krc_save_memo(const struct krc_save_memory *memory, const char *topic);

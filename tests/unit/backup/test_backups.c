@@ -6,6 +6,7 @@
 
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
+#include "tests/support/saving.h"
 
 #define LOCKED(...) (serve_lock(), __VA_ARGS__, serve_unlock())
 
@@ -90,7 +91,7 @@ static int try_back_up(void)
 {
     struct krc_replay_partition parts[3];
     const krc_replay_options backup = backup_of_all(parts);
-    return krc_back_up(config, &backup, &error);
+    return krc_back_up(config, &backup, NULL, &error);
 }
 
 /* Returns the latest point. */
@@ -111,7 +112,7 @@ static void back_up_without_point(void)
     with(NULL);
     for (size_t i = 1; i < backup.partition_count; i++)
         OK(krc_options_select(options, parts[i].topic, KRC_ALL_PARTITIONS, &error));
-    OK(krc_admin_save_groups(admin, archive, options, &error));
+    OK(save_groups_once(admin, archive, options, &error));
 }
 
 /* ---- Restoring ------------------------------------------------------------------------------- */
@@ -261,12 +262,12 @@ START_TEST(a_topic_that_appears_before_the_point_spoils_it_unless_it_is_empty)
     const krc_replay_options backup = backup_of_all(parts);
     LOCKED(out = world_topic("out", 1));
     for (int i = 0; i < 2; i++) {
-        OK(krc_back_up(config, &backup, &error));
+        OK(krc_back_up(config, &backup, NULL, &error));
         ck_assert_int_eq(strstr(plan_of(beside("point", "latest")), "it lacks out-0") != NULL, i);
         LOCKED(put_plain(out->partitions, 1));
     }
     set("strict", "true");
-    ck_assert_int_eq(krc_back_up(config, &backup, &error), 1);
+    ck_assert_int_eq(krc_back_up(config, &backup, NULL, &error), 1);
     OK(try_back_up());
 }
 END_TEST
@@ -547,7 +548,7 @@ START_TEST(a_topic_that_is_deleted_before_its_settings_are_saved_is_not_found)
     back_up_without_point();
     LOCKED(world_fail(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION, 2),
            awaited = KRC_API_DESCRIBE_CONFIGS, change = delete_output);
-    ck_assert_int_eq(krc_admin_save_groups(admin, archive, options, &error), KRC_E_NOT_FOUND);
+    ck_assert_int_eq(save_groups_once(admin, archive, options, &error), KRC_E_NOT_FOUND);
     ck_assert_str_eq(error.message, "topic out: it was deleted meanwhile");
 }
 END_TEST

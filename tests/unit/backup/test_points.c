@@ -3,6 +3,7 @@
  */
 #include <unistd.h>
 
+#include "backup/back_up.h"
 #include "backup/points/point.h"
 #include "backup/points/recorder.h"
 #include "archive/commit.h"
@@ -59,7 +60,7 @@ static const struct krc_restore_point *back_up_until(bool (*stop)(void *arg))
                                        .partitions = parts,
                                        .partition_count = 2,
                                        .stop = stop};
-    OK(krc_back_up(config, &backup, &error));
+    OK(krc_back_up(config, &backup, NULL, &error));
     krc_restore_point_list_free(points);
     OK(krc_list_points(config, archive, NULL, &points, &error));
     return krc_restore_point_at(points, krc_restore_point_count(points) - 1);

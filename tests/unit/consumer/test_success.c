@@ -194,12 +194,6 @@ static void call_with_cluster(void)
     SUCCEEDS(krc_leave_async, handle, NULL, NULL);
     close_consumer();
     call_replay("from-cluster");
-    const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
-    const krc_replay_options backup = {.to = tempdir_path("backup"),
-                                       .format = KRC_REPLAY_SEGMENT,
-                                       .partitions = &part,
-                                       .partition_count = 1};
-    SUCCEEDS(krc_back_up, config, &backup);
     char *to = strdup(tempdir_path("cluster-backup"));
     struct krc_backup_status *status;
     SUCCEEDS(krc_run_backup, config, to, NULL);
@@ -306,7 +300,7 @@ static void call_admin(void)
     /* this one needs scripted responses: tests/unit/admin/transactions/test_api.c checks it */
     strcat(called, " krc_admin_abort_transaction(");
     /* and these a cluster that takes records: tests/unit/backup/restore/test_restore.c */
-    strcat(called, " krc_admin_save_groups( krc_admin_plan_restore( krc_admin_restore(");
+    strcat(called, " krc_admin_plan_restore( krc_admin_restore(");
 }
 
 /* So that a new function is not forgotten here. */

@@ -36,8 +36,7 @@ def words_of(job):
         "until": ["read", "-t", first, "-o", "0", "--until", f"@{second}"],
         "jsonl": ["replay", "-t", first, "--to", second],
         "parquet": ["replay", "-t", first, "--to", second, "--format", "parquet"],
-        "backup": ["replay", "-t", first, "--to", second, "--format", "segment", "--with-groups"],
-        "cluster": ["backup", "-t", first, "--to", second],
+        "backup": ["backup", "-t", first, "--to", second],
         "status": ["status", first, "--max-age", f"{second[:-3]}s"],
         "repair": ["repair", first],
         "verify": ["verify", "-d", first],
@@ -113,8 +112,6 @@ def by_python(job):
                     job.properties, job.first, to=job.second, format=job.verb, findings=findings
                 )
             case "backup":
-                krc.back_up(job.properties, job.first, to=job.second, findings=findings)
-            case "cluster":
                 krc.run_backup(job.properties, topic=job.first, to=job.second, findings=findings)
             case "status":
                 krc.check_backup(job.first, max_age_ms=job.second, **how)

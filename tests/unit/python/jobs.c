@@ -68,8 +68,7 @@ static int replay_as(enum krc_replay_format format, char *topic, const char *to)
                                         .jobs = 1,
                                         .partitions = partitions,
                                         .partition_count = partition_count};
-    return format == KRC_REPLAY_SEGMENT ? krc_back_up(config, &options, &error)
-                                        : krc_replay(config, &options, &error);
+    return krc_replay(config, &options, &error);
 }
 
 static int look_at_archive(const char *verb, const char *archive, const char *before_ms)
@@ -173,8 +172,7 @@ static int run(const char *verb, char *first, char *second, char **properties)
                ? read_topic(first, "0", KRC_UNTIL_TIME(strtoll(second, NULL, 10)))
            : strcmp(verb, "jsonl") == 0     ? replay_as(KRC_REPLAY_JSONL, first, second)
            : strcmp(verb, "parquet") == 0   ? replay_as(KRC_REPLAY_PARQUET, first, second)
-           : strcmp(verb, "backup") == 0    ? replay_as(KRC_REPLAY_SEGMENT, first, second)
-           : strcmp(verb, "cluster") == 0   ? back_up(first, second)
+           : strcmp(verb, "backup") == 0    ? back_up(first, second)
            : strcmp(verb, "status") == 0    ? check_backup(first, second)
            : strcmp(verb, "repair") == 0    ? plan_repair(first)
            : strcmp(verb, "restore") == 0   ? plan_restore(first, second)

@@ -220,9 +220,8 @@ def test_commit_a_mapping(cluster, java, protocol):
 def test_backup_and_restore(broker, java, mixed, tmp_path):
     servers = {"bootstrap.servers": broker.bootstrap}
     java("commit", "restored", "mixed", *mixed[7][:2])
-    krc.replay(servers, "mixed", to=tmp_path, format="segment")
+    krc.run_backup(servers, topic="mixed", to=tmp_path)
     with krc.Admin(servers) as admin:
-        assert admin.save_groups(tmp_path, "mixed") == 0
         restore, seen = admin.plan_restore(log_dir=tmp_path, map_topic={"mixed": "again"}), []
         assert all(row.creates_topic and row.restored == 0 for row in restore)
         restore.apply(on_progress=seen.append)
@@ -230,26 +229,27 @@ def test_backup_and_restore(broker, java, mixed, tmp_path):
     assert [one.new_offset for one in restore.changes if one.group == "restored"] == [7]
     java("read", "read_committed", tmp_path / "again", "again")
     records, _ = java_read(tmp_path / "again")
-    assert [r["value"] for p in sorted(records) for r in records[p]] == [row[2] for row in mixed]
+    for row in restore:  # a backup also has the committed records behind the open transaction
+        stable = [value for partition, _, value in mixed if partition == row.partition]
+        values = [record["value"] for record in records["again", row.partition]]
+        assert len(values) == row.records and values[: len(stable)] == stable
 
 
 def test_back_up(broker, java, mixed, tmp_path):
     servers = {"bootstrap.servers": broker.bootstrap}
     java("commit", "backed-up", "mixed", *mixed[7][:2])
-    backup = krc.back_up(servers, "mixed", to=tmp_path, jobs=2)
-    assert backup.omissions == 0 and sum(row.account.delivered for row in backup) == len(mixed)
+    krc.run_backup(servers | {"auto.offset.reset": "latest"}, topic="mixed", to=tmp_path, jobs=2)
+    assert sum(file.records for file in krc.list_files(tmp_path)) == len(mixed)
     with krc.Admin(servers) as admin:
         restore = admin.plan_restore(log_dir=tmp_path, topic_prefix="back.", point="latest")
         restore.apply()
     point = krc.list_points(tmp_path, "mixed")[-1]
     assert (point.id, point.is_consistent, point.reason) == (restore.point, True, None)
     assert [one.new_offset for one in restore.changes if one.group == "backed-up"] == [7]
-    with pytest.raises(krc.errors.InvalidError, match="leave existing records out"):
-        krc.back_up(servers | {"auto.offset.reset": "latest"}, "mixed", to=tmp_path)
 
 
 def test_back_up_the_longest_name(broker, java, tmp_path):
     topic = "n" * 249
     java("create", topic, 1)
-    krc.back_up({"bootstrap.servers": broker.bootstrap}, topic, to=tmp_path)
+    krc.run_backup({"bootstrap.servers": broker.bootstrap}, topic=topic, to=tmp_path)
     assert (tmp_path / "krc-topics" / f"{topic}.json").exists()

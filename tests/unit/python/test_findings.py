@@ -389,7 +389,7 @@ def groups_missing(s):
 
 @row(3)
 def settings_missing(s):
-    return Job("cluster", "t", s.out, s.cluster("hidden-settings"))
+    return Job("backup", "t", s.out, s.cluster("hidden-settings"))
 
 
 @row(3)

@@ -1,5 +1,5 @@
 /*
- * The file in which krc_admin_save_groups keeps a topic's settings and its groups' offsets
+ * The file in which a backup keeps a topic's settings and its groups' offsets
  * (docs/reference/archive.md).
  */
 #ifndef KRC_BACKUP_RESTORE_SAVED_H

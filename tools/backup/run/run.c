@@ -117,7 +117,7 @@ static int run_round(struct backup_run *run, struct krc_backup_round *round)
     run->has_failure = false;
     run->earlier_records += run->records;
     run->records = 0;
-    int rc = krc_back_up_round(run->config, &run->replay, round, &error);
+    int rc = krc_back_up(run->config, &run->replay, round, &error);
     if (rc < 0 && !run->has_failure && !(rc == KRC_E_INTERRUPTED && run->replay.follow))
         krc_findings_add_error(run->outcome.findings, &error);
     return rc;

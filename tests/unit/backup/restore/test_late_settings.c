@@ -3,6 +3,7 @@
  */
 #include "consumer/driver/loop.h"
 #include "tests/support/admin_api.h"
+#include "tests/support/saving.h"
 #include "tests/support/broker_produce.h"
 #include "protocol/apis.h"
 
@@ -93,7 +94,7 @@ static void back_up(void)
                                         .partition_count = 1},
                   &error));
     OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
-    OK(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error));
+    OK(save_groups_once(admin, tempdir_path("archive"), options, &error));
     with("log-dir", tempdir_path("archive"), "map-topic", "t=new", NULL);
 }
 

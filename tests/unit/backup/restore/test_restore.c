@@ -9,6 +9,7 @@
 #include "archive/storage.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
+#include "tests/support/saving.h"
 #include "protocol/apis.h"
 
 #define LINE(rest) "{\"topic\":\"new\",\"partition\":0," rest "}\n"
@@ -87,7 +88,7 @@ static void use_archive(enum krc_replay_format format)
 {
     replay(format, KRC_EARLIEST);
     OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
-    OK(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error));
+    OK(save_groups_once(admin, tempdir_path("archive"), options, &error));
     with(format == KRC_REPLAY_SEGMENT ? "log-dir" : "jsonl", tempdir_path("archive"), "map-topic",
          "t=new", NULL);
 }
@@ -837,7 +838,7 @@ START_TEST(groups_that_may_be_hidden_are_reported)
     world.denies_cluster = true;
     serve_unlock();
     OK(krc_options_select(with(NULL), "t", KRC_ALL_PARTITIONS, &error));
-    ck_assert_int_eq(krc_admin_save_groups(admin, tempdir_path("archive"), options, &error), 1);
+    ck_assert_int_eq(save_groups_once(admin, tempdir_path("archive"), options, &error), 1);
     with("log-dir", tempdir_path("archive"), "map-topic", "t=new", NULL);
     OK(make_plan());
     ck_assert(has_finding(KRC_FINDING_INCOMPLETE, "may lack groups"));
