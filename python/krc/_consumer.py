@@ -375,26 +375,6 @@ class Consumer(Handle):
                 self.__reader._returned_by = None
             raise
 
-    def poll_many(self, timeout: float | None = math.inf, *, records: int = 1000) -> list[Batch]:
-        """For worker pools: poll(), and then the batches that are ready, until they have that many
-        records.  An event or an error ends the list, and comes with the next call."""
-        reader = self.__reader
-        batches: list[Batch] = []
-        this_poll = object()
-        try:
-            batch = self.poll(timeout)
-            while batch:
-                batches.append(batch)
-                records -= len(batch)
-                batch = records > 0 and reader._quick_poll(this_poll, 0) or None
-            return batches
-        except BaseException:  # a signal handler has raised it
-            if reader._returned_by is this_poll and reader._pointer_of(batches[-1]) != reader._fetched():
-                reader._returned_by = None
-            for batch in batches if self._handle else ():
-                self.retry(batch)
-            raise
-
     async def poll_async(self, timeout: float | None = math.inf) -> Batch | None:
         """poll() for asyncio.  If it is cancelled, no batch is lost, and a coroutine of `on_event`
         runs to its end."""

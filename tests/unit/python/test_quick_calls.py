@@ -80,41 +80,26 @@ def test_a_batch_outlives_its_consumer(source, protocol):
         assert (repr(copy), copy.value_bytes()) == (repr(batch), batch.values())
 
 
-def test_workers_finish_lists_of_batches(cluster, waiting):
+def test_workers_finish_batches(cluster, waiting):
     cluster.produce(300, size=2)
-    offsets, sizes = [], set()
+    offsets = []
     with ThreadPoolExecutor(4) as pool:
         while len(offsets) < 600:
-            batches = waiting.poll_many(records=15)
-            offsets += [record.offset for batch in batches for record in batch]
-            sizes.add(len(batches))
-            pool.map(waiting.done, batches)
+            batch = waiting.poll()
+            offsets += [record.offset for record in batch]
+            pool.submit(waiting.done, batch)
     waiting.leave()
-    assert offsets == cluster.records[10:] and max(sizes) == 8 and waiting.poll_many() == []
-    assert committed(cluster.properties) == cluster.end
+    assert offsets == cluster.records[10:] and committed(cluster.properties) == cluster.end
 
 
-def test_an_error_follows_the_list(damaged):
-    counts = []
-    for poll in lambda it: [it.poll()], lambda it: it.poll_many():
-        with krc.Consumer(damaged) as consumer, pytest.raises(krc.errors.CorruptError):
-            consumer.assign("txns", 0)
-            counts.append(0)
-            while True:
-                counts[-1] += sum(map(len, poll(consumer)))
-    assert counts[0] == counts[1] > 0
-
-
-@pytest.mark.parametrize("method", ["poll", "poll_many"])
-def test_an_exception_after_the_call_of_c_loses_nothing(singles, method):
+def test_an_exception_after_the_call_of_c_loses_nothing(singles):
     def profile(_, event, function):
-        if event == "c_return" and function.__name__ == "_quick_poll" and calls.pop():
+        if event == "c_return" and function.__name__ == "_quick_poll":
             raise KeyboardInterrupt
-    calls = [True] + [False] * 3 * (method == "poll_many")
     singles.done(singles.poll())
     with pytest.raises(KeyboardInterrupt):
         sys.setprofile(profile)
-        getattr(singles, method)()
+        singles.poll()
     assert {batch[0].offset for batch in singles} == set(range(1, 500))
 
 

@@ -76,8 +76,6 @@ class Model:
     def poll(self):
         if self.random.random() < 0.1:
             return asyncio.run(self.consumer.poll_async(0.002))
-        if self.random.random() < 0.1:
-            return next(iter(self.consumer.poll_many(0.002, records=1)), None)
         return self.consumer.poll(0.002)
 
     def is_at_end(self):
