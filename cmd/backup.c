@@ -164,7 +164,7 @@ static const struct cmd_flag backup_flags[] = {
     {'r', "registry", "URL", "also save the records' schemas from this schema registry",
      .set = set_backup_registry, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
     {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
-     .set = pass_flag, .abbreviation = "f"},
+     .set = pass_flag},
     {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},
     {0, "join", NULL, "share the work with the other members of the group (-g)",
      .set = set_backup_join},

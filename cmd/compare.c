@@ -344,7 +344,7 @@ static const struct cmd_flag flags[] = {
     {0, "timeout-ms", "N", "exit if no response arrives for N ms", .set = cmd_set_number,
      .at = AT(sides.from.source.timeout_ms), .most = INT32_MAX},
     {0, "allow-cleanup", NULL, "accept differences that retention or compaction explains",
-     .set = cmd_set_true, .at = AT(allows_cleanup), .yields_abbreviations = true},
+     .set = cmd_set_true, .at = AT(allows_cleanup)},
     {0, "ignore-timestamps", NULL, "ignore timestamps when comparing records", .set = cmd_set_true,
      .at = AT(sides.ignores_timestamps)},
     {0},

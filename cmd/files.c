@@ -130,8 +130,6 @@ static const struct cmd_flag flags[] = {
 static int check(void *arg)
 {
     struct listing *l = arg;
-    if (l->source.has_servers)
-        return cmd_usage("files: listing a replay's files needs no cluster: leave out -b");
     if ((l->directory == NULL) == (l->source.log_dir == NULL))
         return cmd_usage("files: name one directory: the one that krc replay --to has written");
     if (l->directory == NULL)

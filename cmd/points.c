@@ -107,8 +107,6 @@ static int check(void *arg)
 {
     struct points *a = arg;
     bool has_more_than_names = cmd_each_named(&a->source.selection, is_named, NULL) != 0;
-    if (a->source.has_servers)
-        return cmd_usage("points: listing restore points needs no cluster: leave out -b");
     if ((a->archive == NULL) == (a->source.log_dir == NULL))
         return cmd_usage("points: name one archive: the directory or bucket that a backup or a "
                          "replay has written (its --to)");

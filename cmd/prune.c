@@ -178,10 +178,9 @@ static int check(void *arg)
                          "replay has written (its --to)");
     if (p->archive == NULL)
         p->archive = p->source.log_dir;
-    if (p->source.from.kind != CMD_NOT_GIVEN || p->source.until.kind != CMD_NOT_GIVEN ||
-        (p->before.kind == CMD_NOT_GIVEN) == (p->keep_ms == 0))
+    if ((p->before.kind == CMD_NOT_GIVEN) == (p->keep_ms == 0))
         return cmd_usage("prune: give either --before @TIME (expire older files) or --keep "
-                         "DURATION (keep recent restore points), and no other range");
+                         "DURATION (keep recent restore points)");
     if (p->keep_ms > 0 &&
         (p->source.selection.count > 0 || p->source.selection.partitions != NULL ||
          p->missing_only || p->ignore_points))

@@ -345,7 +345,7 @@ static const struct cmd_flag flags[] = {
      "choose the directory of --partition-by by a time in the decoded value, or in the value as "
      "JSON",
      .set = cmd_set_property, AT(source.config), .property = "partition.time.field",
-     .repeat = CMD_REPEAT_REFUSED, .yields_abbreviations = true},
+     .repeat = CMD_REPEAT_REFUSED},
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
      "a batch's time enters a later period of N minutes, hours or days (m, h, d; UTC)",
@@ -362,7 +362,7 @@ static const struct cmd_flag flags[] = {
     {0, "new-history", NULL,
      "continue in new files (TOPIC-PARTITION.h2...) if the topic was recreated, or the log was "
      "truncated below the offsets already written",
-     .set = cmd_set_true, AT(options.new_history), .abbreviation = "new-"},
+     .set = cmd_set_true, AT(options.new_history)},
     {0, "new-losses-only", NULL, "exit with 3 only for losses that no earlier run has reported",
      .set = cmd_set_property, AT(source.config), .property = "replay.new.losses.only"},
     {0, "new-schema", NULL, "continue although a schema file of --decode has changed",

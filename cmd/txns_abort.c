@@ -118,11 +118,6 @@ static int check(void *arg)
     struct aborting *a = arg;
     if (a->execute && a->dry_run)
         return cmd_usage("txns abort: --execute and --dry-run exclude each other");
-    if (a->source.from.kind != CMD_NOT_GIVEN || a->source.until.kind != CMD_NOT_GIVEN ||
-        a->source.max_messages > 0)
-        return cmd_usage(
-            "txns abort: selects transactions by --start-offset: leave out -o, --until, "
-            "-e, -c and --tail");
     int status = cmd_source_check(&a->source, "txns abort");
     if (status == CMD_DONE && !cmd_source_is_cluster(&a->source))
         return cmd_usage("txns abort: cannot change a log directory: name a cluster with -b");

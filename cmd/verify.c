@@ -289,12 +289,10 @@ static int check(void *arg)
     if (v->json && v->options.dump != KRC_DUMP_NOTHING)
         return cmd_usage(
             "verify: -J prints only JSON on standard output: leave out --batches and --records");
-    if (source->from.kind != CMD_NOT_GIVEN || source->until.kind != CMD_NOT_GIVEN ||
-        source->max_messages > 0)
-        return cmd_usage("verify: reads everything: leave out -o, --until, -e and -c");
     if (krc_config_get(source->config, "offset.store.file") != NULL ||
         krc_config_get(source->config, "group.id") != NULL)
-        return cmd_usage("verify: uses no stored offsets: leave out --store and -g");
+        return cmd_usage("verify: uses no stored offsets: leave out the properties offset.store.file "
+                         "and group.id");
     int status = cmd_source_check(source, "verify"); /* it needs all files of an archive: */
     return status == CMD_DONE ? cmd_configure(source->config, "archive.start.ms", "0") : status;
 }

@@ -46,25 +46,14 @@ struct cmd_flag {
     /* The name of the Kafka property that the flag sets. */
     const char *property;
     enum cmd_repeat repeat;
-    /*
-     * A prefix of `name` that newer flags share.  This prefix and all shorter ones keep meaning
-     * this flag.  May be NULL.
-     */
-    const char *abbreviation;
-    /* An abbreviation that also matches another flag means the other flag.  Set this on a new flag
-     * that many commands share, so that existing abbreviations keep working. */
-    bool yields_abbreviations;
     /* A shorter description for -h, if `help` is long.  May be NULL. */
     const char *brief;
 
     /*
      * Which of the commands that include this table use the flag, as "read|txns abort": only the
-     * commands in `only_in`, or all except those in `not_in`.  The other commands hide the flag.
-     * They accept it for compatibility, and say that it has no effect.
+     * commands in `only_in`, or all except those in `not_in`.  The other commands refuse the flag.
      */
     const char *only_in, *not_in;
-    bool narrows;       /* the flag selects a subset, so ignoring it changes the result */
-    const char *widest; /* the values, as "a|b", with which the flag does not narrow anything */
 };
 
 /* A group of flags that fill the same struct, and appear under one heading of --help. */

@@ -167,6 +167,10 @@ static const struct {
     {"offsets migrate|offsets translate|compare",
      "--from-bootstrap-server|--source-bootstrap-server|--target-bootstrap-server",
      "-b names the source, and --to-bootstrap-server names the copy"},
+    {"files|points|verify", "-b|--bootstrap-server", "leave it out, because this needs no cluster"},
+    {"txns abort", "-d|--log-dir", "a log directory cannot be changed; name a cluster with -b"},
+    {"txns abort", "-o|--offset", "use --start-offset N"},
+    {"prune", "--until", "use --before @TIME"},
     {"offsets migrate", "--save-offsets", "--report FILE saves the offsets, for --undo"},
     {"backup|prune", "--delete", "--keep DURATION says what stays, and the rest is deleted"},
 };

@@ -16,14 +16,12 @@
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 
-enum { FLAGS_MAX = 72, ABBREVIATIONS_MAX = 40 };
+enum { FLAGS_MAX = 72 };
 
 /* What getopt_long needs, and what its numbers mean. */
 struct parser {
-    struct option options[FLAGS_MAX + ABBREVIATIONS_MAX + 4];
+    struct option options[FLAGS_MAX + 2]; /* and --help, and an empty end */
     int option_count;
-    char abbreviations[ABBREVIATIONS_MAX][ABBREVIATIONS_MAX + 1];
-    int abbreviation_count;
     char letters[2 * FLAGS_MAX + 3];
     const struct cmd_flag *flags[FLAGS_MAX];
     void *targets[FLAGS_MAX];
@@ -34,12 +32,6 @@ struct parser {
 /* The codes that getopt_long returns for --help, and for the first flag that has a long name. */
 enum { LONG_HELP = 256, LONG };
 
-static void add_option(struct parser *parser, const char *name, const struct cmd_flag *flag)
-{
-    parser->options[parser->option_count++] = (struct option){
-        name, flag->value != NULL ? required_argument : no_argument, NULL, LONG + parser->count};
-}
-
 static void add_flag(struct parser *parser, const struct cmd_flag *flag, void *target)
 {
     assert(parser->count < FLAGS_MAX);
@@ -49,75 +41,21 @@ static void add_flag(struct parser *parser, const struct cmd_flag *flag, void *t
         parser->letters[len] = flag->value != NULL ? ':' : '\0';
     }
     if (flag->name != NULL)
-        add_option(parser, flag->name, flag);
-    for (size_t len = flag->abbreviation == NULL ? 0 : strlen(flag->abbreviation); len > 0; len--) {
-        assert(parser->abbreviation_count < ABBREVIATIONS_MAX);
-        char *name = parser->abbreviations[parser->abbreviation_count++];
-        add_option(parser, memcpy(name, flag->abbreviation, len), flag);
-    }
+        parser->options[parser->option_count++] =
+            (struct option){flag->name, flag->value != NULL ? required_argument : no_argument, NULL,
+                            LONG + parser->count};
     parser->flags[parser->count] = flag;
     parser->targets[parser->count++] = target;
 }
 
-static bool has_option(const struct parser *parser, const char *name)
-{
-    for (int i = 0; name != NULL && i < parser->option_count; i++)
-        if (strcmp(parser->options[i].name, name) == 0)
-            return true;
-    return false;
-}
-
-static void add_flags(struct parser *parser, const struct cmd_command *self, void *arguments,
-                      bool used)
-{
-    for (const struct cmd_section *s = self->sections; s != NULL && s->flags != NULL; s++)
-        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
-            if (cmd_flag_is_used(flag, self->name) == used &&
-                (used || !has_option(parser, flag->name)))
-                add_flag(parser, flag, (char *)arguments + s->at);
-}
-
-/* The only option besides `name` that has the same first `len` letters; NULL: none, or several. */
-static const struct option *only_rival(const struct parser *parser, const char *name, size_t len)
-{
-    const struct option *found = NULL;
-    for (const struct option *o = parser->options; o < parser->options + parser->option_count;
-         o++) {
-        if (o->name == name || strncmp(o->name, name, len) != 0)
-            continue;
-        if (found != NULL && found->val != o->val)
-            return NULL;
-        found = o;
-    }
-    return found;
-}
-
-static void yield_abbreviations(struct parser *parser, const char *name)
-{
-    for (size_t len = 1; len < strlen(name); len++) {
-        const struct option *rival = only_rival(parser, name, len);
-        if (rival == NULL)
-            continue;
-        assert(parser->abbreviation_count < ABBREVIATIONS_MAX);
-        char *beginning = parser->abbreviations[parser->abbreviation_count++];
-        parser->options[parser->option_count++] =
-            (struct option){memcpy(beginning, name, len), rival->has_arg, NULL, rival->val};
-    }
-}
-
-/* Of two rows with one name, the command gets the one that it uses. */
 static void begin(struct parser *parser, const struct cmd_command *self, void *arguments)
 {
     *parser = (struct parser){.letters = ":h"}; /* ':': a value that is missing has a code */
-    add_flags(parser, self, arguments, true);
-    add_flags(parser, self, arguments, false);
-    for (int i = 0; i < parser->count; i++)
-        if (parser->flags[i]->yields_abbreviations)
-            yield_abbreviations(parser, parser->flags[i]->name);
-    static const char *const help[] = {"help", "he", "h"}; /* --header came in a later release */
-    for (int i = 0; i < 3; i++)
-        parser->options[parser->option_count + i] =
-            (struct option){help[i], no_argument, NULL, LONG_HELP};
+    for (const struct cmd_section *s = self->sections; s != NULL && s->flags != NULL; s++)
+        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
+            if (cmd_flag_is_used(flag, self->name))
+                add_flag(parser, flag, (char *)arguments + s->at);
+    parser->options[parser->option_count++] = (struct option){"help", no_argument, NULL, LONG_HELP};
 }
 
 /* The flag of getopt's number, and how the user may have typed it. */
@@ -237,13 +175,9 @@ static int refuse_one_dash(const struct cmd_command *self, const char *word)
 
 /* Returns the value that was meant for --from, which only abbreviates a flag without one; NULL: none.
  * Call it before getopt reorders the words. */
-static const char *value_of_from(const struct parser *parser, const struct cmd_command *self,
-                                 int argc, char **argv)
+static const char *value_of_from(const struct parser *parser, int argc, char **argv)
 {
-    bool is_used = false;
-    for (int i = 0; i < parser->count; i++)
-        is_used |= cmd_flag_is(parser->flags[i], "--from-beginning") &&
-                   cmd_flag_is_used(parser->flags[i], self->name);
+    bool is_used = is_flag(parser, "--from-beginning");
     for (int i = 1; is_used && i < argc; i++) {
         const char *next = i + 1 < argc ? argv[i + 1] : "-";
         if (strncmp(argv[i], "--from=", 7) == 0)
@@ -297,31 +231,6 @@ static bool wants_json_log(int argc, char **argv)
     return false;
 }
 
-/* The flags of the command line that have no effect, by their numbers in the parser. */
-static struct unused_flag {
-    char typed[40]; /* "": none */
-    bool changes_result;
-} unused[FLAGS_MAX];
-
-static void keep_unused(struct unused_flag *kept, const struct cmd_flag *flag, const char *typed,
-                        const char *value)
-{
-    snprintf(kept->typed, sizeof kept->typed, "%s", typed);
-    kept->changes_result = flag->narrows && !cmd_is_listed(flag->widest, value);
-}
-
-void cmd_report_unused_flags(const struct cmd_command *self)
-{
-    for (const struct unused_flag *flag = unused; flag < unused + FLAGS_MAX; flag++)
-        if (flag->changes_result)
-            cmd_say("warning: %s has no effect on krc %s, so it does not limit the result; krc %s "
-                    "--help lists the flags that do",
-                    flag->typed, self->name, self->name);
-        else if (flag->typed[0] != '\0')
-            CMD_FIND(NOTE, KRC_NOWHERE, "%s has no effect on krc %s: leave it out", flag->typed,
-                     self->name);
-}
-
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv)
 {
     struct parser parser;
@@ -329,7 +238,7 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     int option, status = CMD_DONE;
     begin(&parser, self, arguments);
     cmd_set_json_log(wants_json_log(argc, argv));
-    const char *from = value_of_from(&parser, self, argc, argv);
+    const char *from = value_of_from(&parser, argc, argv);
     while (status == CMD_DONE &&
            (option = getopt_long(argc, argv, parser.letters, parser.options, NULL)) != -1) {
         if (option == '?' && from != NULL)
@@ -343,8 +252,6 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
         int i = flag_of(&parser, option, typed);
         if (optarg != NULL && optarg == argv[optind - 1] && is_flag(&parser, optarg))
             return cmd_usage("%s: %s needs a value, not the flag %s", self->name, typed, optarg);
-        if (!cmd_flag_is_used(parser.flags[i], self->name))
-            keep_unused(&unused[i], parser.flags[i], typed, optarg);
         status = check_repeat(&parser, self, i, optarg);
         if (status == CMD_DONE)
             status = parser.flags[i]->set(parser.targets[i], parser.flags[i], typed, optarg);

@@ -16,8 +16,4 @@ const struct cmd_command *cmd_choose(int argc, char **argv, int *words);
 /* Sets all flags and the operand in `arguments`, or prints --help.  Returns like a cmd_flag_fn. */
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv);
 
-/* Reports the flags that cmd_parse has accepted although the command does not use them.  Call it
- * once -q applies, and the command has had the chance to refuse them. */
-void cmd_report_unused_flags(const struct cmd_command *self);
-
 #endif

@@ -103,10 +103,8 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
     cmd_release_findings();
     if (status == CMD_DONE)
         status = obeying(source, self->check(arguments));
-    if (status == CMD_DONE) {
-        cmd_report_unused_flags(self);
+    if (status == CMD_DONE)
         status = obeying(source, self->run(arguments));
-    }
     cmd_source_free(source);
     return status;
 }

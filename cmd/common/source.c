@@ -336,13 +336,6 @@ static int set_log_format(void *target, const struct cmd_flag *flag, const char 
     return CMD_DONE;
 }
 
-/* Released scripts use --log-format 0.7 for --kafka-0.7. */
-static int set_log_format_or_07(void *target, const struct cmd_flag *flag, const char *typed,
-                                char *value)
-{
-    return (strcmp(value, "0.7") == 0 ? set_kafka_07 : set_log_format)(target, flag, typed, value);
-}
-
 #define AT(field) .at = offsetof(struct cmd_source, field)
 #define CONFIG(name) .set = cmd_set_property, AT(config), .property = name
 #define READERS "read|replay"
@@ -366,7 +359,7 @@ const struct cmd_flag cmd_log_flags[] = {
      "repeatable",
      .set = select_topic, .brief = "select a topic, or all that match ^REGEX; repeatable"},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = select_partitions,
-     .repeat = CMD_REPEAT_WARNS, .abbreviation = "partitio", .not_in = "points", .narrows = true},
+     .repeat = CMD_REPEAT_WARNS, .not_in = "points"},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = set_named_property, .repeat = CMD_REPEAT_BY_NAME},
     {'F', "command-config", "FILE",
@@ -382,28 +375,28 @@ const struct cmd_flag cmd_reading_flags[] = {
      "or a time: @MS, @now, @-10m (s, m, h, d) or @YYYY-MM-DD[Thh:mm:ss[+hh:mm]], by default in "
      "UTC (also s@...). A time after the last record means the end. The default is stored with "
      "--store, with -g and in a replay, and earliest otherwise",
-     .set = set_from, .only_in = READERS, .narrows = true, .widest = "earliest|beginning|0",
+     .set = set_from, .only_in = READERS,
      .brief = "start at earliest, latest, stored, N, -N or @TIME"},
     {0, "from-beginning", NULL, "start at the earliest offset, as -o earliest", .set = set_from,
      .only_in = READERS},
     {0, "tail", "N", "start at the last N records of each partition", .set = set_tail, .least = 1,
-     .most = 10000000, .only_in = READERS, .narrows = true},
+     .most = 10000000, .only_in = READERS},
     {0, "until", "WHERE",
      "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; if the "
      "time is in the future, wait for new records until then",
-     .set = set_until, .only_in = READERS, .narrows = true, .widest = "end",
+     .set = set_until, .only_in = READERS,
      .brief = "stop before offset N or @TIME"},
     {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
      .set = set_until, .only_in = READERS},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),
-     .least = 1, .only_in = READERS, .narrows = true},
+     .least = 1, .only_in = READERS},
     {'g', "group", "GROUP",
      "use this consumer group's offsets, from the offset store if there is one (default group: "
      "\"default\"), and otherwise from the cluster",
-     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .abbreviation = "gr", .only_in = READERS,
+     CONFIG("group.id"), .repeat = CMD_REPEAT_REFUSED, .only_in = READERS,
      .brief = "start at this consumer group's committed offsets"},
     {0, "store", "FILE", "use a SQLite offset store", CONFIG("offset.store.file"),
-     .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st", .only_in = READERS "|files|prune"},
+     .repeat = CMD_REPEAT_REFUSED, .only_in = READERS "|files|prune"},
     {0, "moved-cluster", NULL,
      "use the store's offsets although they belong to another cluster; this is safe only if both "
      "clusters have the same offsets",
@@ -439,7 +432,7 @@ const struct cmd_flag cmd_message_flags[] = {
      "ends",
      .set = set_log_level},
     {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
-     .set = set_log_format_or_07},
+     .set = set_log_format},
     CMD_TRACE_FLAG,
     {'q', "quiet", NULL,
      "print no notes and no table; warnings, losses and errors are always reported",

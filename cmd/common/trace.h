@@ -26,7 +26,6 @@ cmd_flag_fn cmd_set_trace;
      "print each connection, request, response and change of state in these categories: broker, " \
      "security, metadata, group, fetch, store, or all",                                           \
      .set = cmd_set_trace,                                                                        \
-     .repeat = CMD_REPEAT_WARNS,                                                                  \
-     .yields_abbreviations = true}
+     .repeat = CMD_REPEAT_WARNS}
 
 #endif

@@ -73,11 +73,11 @@ static int load_target_properties(void *source, const struct cmd_flag *flag, con
 static const struct cmd_flag from_flags[] = {
     {0, "store", "FILE", "read the offsets from a SQLite store; -b or -d name the logs",
      .set = cmd_set_text, AT(from.store), .property = "offset.store.file",
-     .repeat = CMD_REPEAT_REFUSED, .abbreviation = "st"},
+     .repeat = CMD_REPEAT_REFUSED},
     {'g', "group", "GROUP", "select a group (default in a store: \"default\"); repeatable",
      .set = set_group},
     {0, "all-groups", NULL, "select all groups; groups with members are reported, and not moved",
-     .set = cmd_set_true, AT(all_groups), .abbreviation = "a"},
+     .set = cmd_set_true, AT(all_groups)},
     {0, "skip-corrupt", NULL, "skip batches of the source that fail their checks",
      .set = cmd_set_property, AT(from.source.config), .property = "skip.corrupt.batches"},
     {0},
@@ -147,7 +147,7 @@ static const struct cmd_flag flags[] = {
     {0, "force", NULL, "rewind the target group even if it is ahead", .set = cmd_set_true,
      AT(force)},
     {0, "drop-metadata", NULL, "commit the offsets without their metadata", .set = cmd_set_true,
-     AT(drops_metadata), .yields_abbreviations = true},
+     AT(drops_metadata)},
     {0, "report", "FILE",
      "append a JSON line for each partition as soon as it is found; if the file exists, skip the "
      "partitions that it lists as committed",
@@ -169,12 +169,12 @@ const struct cmd_flag migrate_search_flags[] = {
     {0, "ignore-timestamps", NULL,
      "expect different timestamps in the copies (detected for LogAppendTime). This reads the whole "
      "logs of both source and target",
-     .set = cmd_set_true, AT(ignores_timestamps), .abbreviation = "ignore-"},
+     .set = cmd_set_true, AT(ignores_timestamps)},
     {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
-     .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX, .abbreviation = "un"},
+     .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX},
     {0, "same-offsets", NULL,
      "copy the offsets as they are; the default if cluster and topic have the same ids",
-     .set = cmd_set_true, AT(same_offsets), .abbreviation = "sa"},
+     .set = cmd_set_true, AT(same_offsets)},
     {0, "safe-offsets", NULL,
      "choose offsets that skip no record which only the target has, for example from a producer "
      "that switched clusters early; some records may be read again",

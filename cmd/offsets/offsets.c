@@ -82,8 +82,6 @@ static int add_group(void *target, const struct cmd_flag *flag, const char *type
     (void)flag;
     if (names_group(options, value))
         return CMD_DONE;
-    if (options->group != NULL && *options->group == '\0') /* a later -g replaces an empty one */
-        options->group_count = 0;
     const char **groups = realloc(options->groups, (options->group_count + 1) * sizeof *groups);
     if (groups == NULL)
         return cmd_check_value(typed, value, "out of memory");
@@ -125,8 +123,7 @@ static int add_group(void *target, const struct cmd_flag *flag, const char *type
      "choose where the end is: read_committed (default) or read_uncommitted", \
      .set = cmd_set_property,                                                 \
      AT(source.config),                                                       \
-     .property = "isolation.level",                                           \
-     .not_in = "offsets list|offsets lag"}
+     .property = "isolation.level"}
 #define MOVED_CLUSTER                                                   \
     {0,                                                                 \
      "moved-cluster",                                                   \
@@ -235,7 +232,6 @@ static const struct cmd_flag list_flags[] = {
     STORE,
     GROUP("select a group (default: all)"),
     JSON("print one JSON object per line"),
-    ISOLATION,
     MOVED_CLUSTER,
     TIMEOUT,
     {0},
@@ -266,7 +262,6 @@ static const struct cmd_flag lag_flags[] = {
      "use the offsets of a file or a Spark checkpoint; -g then names their group",
      .set = cmd_set_text, AT(file), .repeat = CMD_REPEAT_REFUSED},
     {0, "exact", NULL, "count the records that would be delivered", .set = cmd_set_true, AT(exact)},
-    ISOLATION,
     MOVED_CLUSTER,
     TIMEOUT,
     {0},

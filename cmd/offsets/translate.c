@@ -229,7 +229,7 @@ static const struct cmd_flag file_flags[] = {
 
 static const struct cmd_flag flags[] = {
     {0, "allow-beyond-end", NULL, "treat an offset beyond the source's end as the end offset",
-     .set = cmd_set_true, .at = AT(allows_beyond_end), .yields_abbreviations = true},
+     .set = cmd_set_true, .at = AT(allows_beyond_end)},
     {'J', "json", NULL, "print the verdicts as JSON lines", .set = cmd_set_true,
      .at = AT(sides.json)},
     {'q', "quiet", NULL, "print no table, notes or progress", .set = cmd_set_true,

@@ -26,10 +26,9 @@ def test_exclude_gets_past_a_topic_that_is_in_use(s):
     assert s.target.dump()["b"][1] == [(["k=live@1"], None)]
 
 
-def test_released_abbreviations_keep_their_meaning(s):
+def test_an_ambiguous_abbreviation_executes_nothing(s):
     s.back_up()
-    plan(s, "--e", status=2)
-    assert "restored 6 records" in plan(s, "--ex", "--no")
+    assert "--exclude, --execute" in plan(s, "--ex", status=2)
 
 
 def test_a_drill_leaves_the_groups_alone(s):

@@ -84,7 +84,7 @@ damaged_logs
 run 1 read -d "$dir/corrupt" --latest-per-key
 same 'without the end, nothing is the latest' '' "$(cat "$dir/out")"
 
-# ---- wrong usage, and the abbreviations of releases
+# ---- wrong usage
 expect 2 '' "krc: read: --latest-per-key needs an end: add -e or --until$more" \
     read -b 127.0.0.1:1 -t t --latest-per-key
 with 2 read --latest-per-key --store "$dir/store"
@@ -94,7 +94,3 @@ for filter in key 'value=1' 'key=%4' 'key=a&'; do
     with 2 replay --to "$dir/never" -X "record.filter=$filter"
 done
 with 2 read --key k31 -X record.filter=key=k3
-run 0 read --he
-run 0 replay -d "$LOGS" -t txns --to "$dir/abbreviated" --gr billing --part 1
-same '--gr and --part' 'billing|1' \
-    "$(sqlite3 "$dir/abbreviated/krc.db" 'SELECT group_id, partition FROM offsets')"

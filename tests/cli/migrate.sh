@@ -265,11 +265,9 @@ run 0 $whole --report "$dir/old.report" --execute
 sql "$dir/old.db" 'SELECT offset FROM offsets ORDER BY partition' '58
 33'
 
-# ---- the flags that ignore fields, and the abbreviations of the oldest
-for flag in --i --ignore --ignore- --ignore-t; do
-    run 0 $whole -p 0 $flag
-    same "$flag" true "$(jq -r .timestampsLeftOut "$dir/out")"
-done
+# ---- the flags that ignore fields
+run 0 $whole -p 0 --ignore-timestamps
+same --ignore-timestamps true "$(jq -r .timestampsLeftOut "$dir/out")"
 run 0 $whole -p 0 --ignore-header a --ignore-header b --ignore-headers --unread-max 3
 same '--unread-max' 'exact false null null null' \
     "$(jq -r '"\(.verdict) \(.timestampsLeftOut) \(.again) \(.missing) \(.incomplete)"' "$dir/out")"

@@ -370,8 +370,6 @@ seq 1 4 | messages 0 | gzip -c | messages 1 >>"$dir/seven-0/00000000000000000000
 same 'as far as -c' 'zero 1 2 ' "$(seven -c 3)"
 same 'the set again' '1 2 3 4 ' "$(seven)"
 same 'and no more' '' "$(seven)"
-same 'the released spelling' 'zero 1 2 3 4 ' \
-    "$("$KRC" read -q -d "$dir/seven-0" --log-format json --log-format 0.7 -f '%s ')"
 run 1 read -d "$dir/seven-0"
 same 'without the flag, the error names it' 1 "$(grep -c -- --kafka-0.7 "$dir/err")"
 

@@ -138,7 +138,3 @@ def test_new_losses_only(kind, replay, topic, brokers, tmp_path):
     forget_reports(tmp_path / "out")
     replay(*new_only, status=3)
     assert "earlier runs counted 20 offsets as lost" in replay(*new_only)
-
-
-def test_new_history_keeps_its_abbreviations(replay):
-    replay("--n", "--new", "--new-")

@@ -88,7 +88,5 @@ def test_both_clusters_are_traced_as_json(cluster: Cluster) -> None:
     assert copy.address in trace
 
 
-def test_abbreviations_keep_their_meaning() -> None:
-    assert b"--transactional-id-prefix needs" in command("restore", "--tra", status=2).stderr
-    assert b"--topic needs" in command("status", "--t", status=2).stderr
-    assert b"must be a list of: broker" in command("read", "--trac", "cgrp", status=2).stderr
+def test_an_unknown_category_is_refused() -> None:
+    assert b"must be a list of: broker" in command("read", "--trace", "cgrp", status=2).stderr
