@@ -2,7 +2,6 @@
  * krc offsets groups: a line for each group, with its state and total lag.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "util/json_writer.h"
 #include "cmd/common/blockers.h"
@@ -17,7 +16,7 @@ struct summary {
     const struct krc_group *group;
     int64_t lag; /* of all partitions that have one; -1: none has, or one could not be measured */
     bool is_upper_bound;
-    bool is_blocked; /* set only for a terminal, because scripts rely on the columns */
+    bool is_blocked;
     size_t rows;     /* partitions with a committed offset */
     size_t left_out; /* of `lag`: they have no log, or their offset is not one of it */
 };
@@ -130,7 +129,7 @@ static bool next(const struct listing *l, size_t *group, size_t *row, struct sum
     *group += has_group;
     for (; r != NULL && strcmp(r->group, s->id) == 0; r = krc_committed_at(l->rows.list, ++*row)) {
         s->is_blocked |=
-            cmd_is_blocked(l->blockers, krc_lag_at(l->lags, *row)) && isatty(STDOUT_FILENO);
+            cmd_is_blocked(l->blockers, krc_lag_at(l->lags, *row));
         s->rows++;
     }
     add_up(s, l->lags, *row - s->rows);

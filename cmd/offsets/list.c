@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "util/commit_metadata.h"
 #include "util/json_writer.h"
@@ -21,7 +20,7 @@ struct listing {
     const struct krc_group *group;   /* NULL: not known */
     const struct krc_member *member; /* the partition's member; NULL: none */
     const struct krc_lag *lag;       /* NULL: no log was named */
-    bool is_blocked; /* set only for a terminal, because scripts rely on the columns */
+    bool is_blocked;
 };
 
 /* A number of a row, with its names in tables and in JSON. */
@@ -335,7 +334,7 @@ static int list_rows(const struct offsets_options *options, krc_admin *admin,
     krc_transaction_list *blockers = cmd_find_blockers(&options->source, admin, lags);
     for (size_t i = 0; rc == KRC_OK && lags != NULL && i < count; i++) {
         listings[i].lag = krc_lag_at(lags, i);
-        listings[i].is_blocked = cmd_is_blocked(blockers, listings[i].lag) && isatty(STDOUT_FILENO);
+        listings[i].is_blocked = cmd_is_blocked(blockers, listings[i].lag);
         *failed |= offsets_report_lag(listings[i].lag);
     }
     if (rc == KRC_OK)

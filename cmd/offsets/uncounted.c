@@ -4,7 +4,6 @@
  * A partition without a committed offset has no row, so a group may seem to have read all of a topic.
  */
 #include <string.h>
-#include <unistd.h>
 
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
@@ -61,11 +60,7 @@ static void free_left_out(struct left_out *l)
 void offsets_report_uncounted(const struct offsets_options *options, krc_admin *admin,
                               const krc_committed_list *list)
 {
-    bool is_lag_in_cluster =
-        strcmp(options->action->command.name, "offsets lag") == 0 && options->source.has_servers;
-    /* Elsewhere, released scripts expect an empty stderr. */
-    if (krc_admin_source(admin) == NULL || options->file != NULL ||
-        !(is_lag_in_cluster || isatty(STDERR_FILENO)))
+    if (krc_admin_source(admin) == NULL || options->file != NULL)
         return;
     struct left_out l = find_left_out(options, admin, list);
     if (l.first != NULL)

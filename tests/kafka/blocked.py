@@ -47,7 +47,6 @@ class Stuck:
             krc("read", *self.source, "-qep3", "-g", group, "--commit", "--isolation-level", level)
         self.expect_silence("a young transaction and empty partitions raise nothing")
         same("neither in krc txns", b"", run("txns", *self.source).expect(0).err)
-        self.tables = [answer.out for answer in self.answers()[1:]]
 
     def check_answers(self):
         time.sleep(max(0, self.old_at - time.monotonic()))
@@ -59,10 +58,8 @@ class Stuck:
         answers = self.answers()
         for answer in answers:
             expect(f"^krc: {sentence}\n$", answer.err.decode())
-        same("scripts get the same tables", self.tables, [answer.out for answer in answers[1:]])
-        for action in "groups", "lag":
-            shown = on_terminal(KRC, "offsets", action, *self.source, "-g", "billing")
-            expect(r" blocked\s", shown.split("krc: ")[0])
+        for answer in answers[1:]:
+            expect(r" blocked\s", answer.out.decode())
         shown = on_terminal("timeout", "--foreground", "5", KRC, "watch", *self.source)
         expect(sentence, " ".join(shown.split()))
         expect(r"billing +stuck-3 .* blocked", shown)
