@@ -37,9 +37,10 @@ bench-s3: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(
 	@$(S3_PYTHON) bench/buckets.py $(BENCH_OUT)
 
 .PHONY: record-buckets
-record-buckets: $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
+record-buckets: $(BUILD)/tests/fault/shim.so $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes # see tests/data/releases/README.md
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/s3/recordings.py $(COMMIT)
 	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/formats/released.py $(COMMIT)
+	@$(subst KRC=$(BUILD)/krc,KRC=$(ITS_KRC),$(S3_PYTHON)) tests/s3/released_time_fields.py $(COMMIT)
 
 bench-backup: $(addprefix $(BUILD)/,krc bench/generate bench/measure bench/delay) $(MINIO) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes ## compression, and a backup and a restore of 2,000 partitions
 	@$(S3_PYTHON) bench/backups.py $(BENCH_OUT)

@@ -1,0 +1,62 @@
+"""Continues the replays with --time-field that releases began: released_time_fields.py."""
+
+import json
+import re
+import shutil
+
+import duckdb
+import pytest
+from conftest import Prefix
+from logs import contents, krc
+from recordings import RELEASES, play
+from released_time_fields import COUNT, FORMATS, flags
+
+SAMPLES = sorted(RELEASES.glob("*-time-fields.tar.xz"))
+WITH_TIMES = [offset for offset in range(COUNT) if offset % 10 in (0, 1, 2, 3, 4, 9)]
+
+
+@pytest.fixture(params=SAMPLES, ids=lambda path: path.name[:8])
+def sample(request, tmp_path):
+    shutil.unpack_archive(request.param, tmp_path)
+    return tmp_path
+
+
+def assert_each_once_in_its_day(directory, name):
+    reader = "read_parquet" if name == "parquet" else "read_json"
+    files = [str(file) for file in directory.glob("t/*/*")]
+    query = f'SELECT "offset", filename FROM {reader}(?, filename = true, union_by_name = true)'
+    connection = duckdb.connect(config={"autoinstall_known_extensions": False})
+    rows = sorted(connection.execute(query, [files]).fetchall())
+    assert [offset for offset, _ in rows] == [*range(COUNT)]
+    days = [re.search("dt=([^/]*)", rows[offset][1])[1] for offset in WITH_TIMES]
+    assert days == [f"2023-11-{14 - offset % 3}" for offset in WITH_TIMES]
+
+
+def visible(files):
+    return {name: data for name, data in files.items() if not re.search(r"(^|/)[._]|\.tmp$", name)}
+
+
+@pytest.mark.parametrize("name", FORMATS)
+def test_killed_on_disk(sample, name):
+    to = sample / name
+    published = visible(contents(to))
+    assert b"--time-field" in krc("replay", "--to", to, *flags(sample, name)[:-2], status=1).stderr
+    krc("replay", "--to", to, *flags(sample, name))
+    krc("verify", "-d", to)
+    assert published and published.items() < contents(to).items()
+    assert_each_once_in_its_day(to, name)
+
+
+@pytest.mark.parametrize("name", FORMATS)
+def test_killed_in_a_bucket(minio, proxy, sample, name):
+    requests = json.loads((sample / f"{name}.requests").read_text())
+    for count in range(len(requests), len(requests) // 4, -7):
+        prefix = Prefix(minio)
+        play(proxy, requests[:count], prefix)
+        published = visible(prefix.contents())
+        krc("replay", "--to", prefix, *flags(sample, name))
+        krc("verify", "-d", prefix)
+        assert published or count < len(requests)
+        assert published.items() <= prefix.contents().items()
+        assert not prefix.uploads()
+        assert_each_once_in_its_day(prefix.download(sample / str(count)), name)
