@@ -130,7 +130,7 @@ include packaging/static.mk
 PIP_INSTALL := pip install -q --disable-pip-version-check $(addprefix -c ,$(wildcard tests/constraints.txt))
 # A tree that only builds the library may lack these folders.
 include $(wildcard tests/tests.mk python/python.mk bench/bench.mk tests/backup/backup.mk \
-                   tests/lives/lives.mk tests/s3/s3.mk tests/releases/releases.mk)
+                   tests/lives/lives.mk tests/s3/s3.mk tests/upgrade/upgrade.mk)
 
 # Objects with rules of their own.
 $(MODEL_OBJ) $(COUNTED) $(MUTATED_SRC:.c=.o): $(OPTIONS)/COMPILING
@@ -154,7 +154,7 @@ downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadP
 	@scripts/format install && scripts/lint install && scripts/lint-new install
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \
-         check-formats check-releases check-slow format lint docs site bench help-all
+         check-formats check-upgrade check-slow format lint docs site bench help-all
 list_targets = @for target in $1; do \
     sed -n "s/^\($$target\):.*\#\# \(.*\)/\1|\2/p" $(filter-out %.d,$(MAKEFILE_LIST)); done | \
     awk -F '|' '{ printf "  make %-17s %s\n", $$1, $$2 }'

@@ -412,17 +412,15 @@ check-cmake: ## build the last commit in another project, with CMake's FetchCont
 SLOW := check-newest model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
         check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
         check-s3 check-old-sqlite check-brokers check-sanitized check-versions check-mirror check-translate check-pip \
-        check-site soak
+        check-site check-upgrade-lakehouse soak
 
 .PHONY: check-slow
 check-slow: ## the rest; run it before a release, as root
-	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %") \
-	    "$(MAKE) --no-print-directory check-releases SUITES=weekly"
+	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %")
 
 .PHONY: slow-parts
 slow-parts: # for .github/workflows/slow.yml, which ends a job after six hours
-	@printf '%s\n' $(filter-out check-arch,$(SLOW)) $(MACHINES:%='check-arch MACHINES=%') \
-	    $(ALL_RELEASES:%='check-releases SUITES=weekly RELEASES=%')
+	@printf '%s\n' $(filter-out check-arch,$(SLOW)) $(MACHINES:%='check-arch MACHINES=%')
 
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL linked

@@ -29,7 +29,7 @@ jobs:
       - run: apt-get update && apt-get install -y ca-certificates git make
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the releases' tests come from the history
+          fetch-depth: 0 # the last release's manual comes from the history
       - run: git config --global --add safe.directory '*'
       - uses: mamba-org/setup-micromamba@v2
       - uses: actions/setup-go@v5

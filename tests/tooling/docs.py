@@ -45,12 +45,12 @@ def steps(text):
     return dict(sorted(found.items()))
 
 
-def run(commands, krc, home):
+def run(commands, krc, home, project=".", variables=os.environ):
     os.makedirs(f"{home}/bin")
     os.makedirs(f"{home}/work")
     os.symlink(os.path.abspath(krc), f"{home}/bin/krc")
-    os.symlink(os.getcwd(), f"{home}/krc")
-    env = {**os.environ, "HOME": home, "PATH": f"{home}/bin:{os.environ['PATH']}", "TZ": "UTC"}
+    os.symlink(os.path.abspath(project), f"{home}/krc")
+    env = {**variables, "HOME": home, "PATH": f"{home}/bin:{variables['PATH']}", "TZ": "UTC"}
     script = "".join(f"{command}\necho '{END}'\n" for command in commands)
     done = subprocess.run(["bash", "-c", script], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                           stdin=subprocess.DEVNULL, cwd=f"{home}/work", env=env, timeout=300, check=False)
@@ -64,17 +64,23 @@ def pattern(lines):
     return re.compile(text)
 
 
+def results(text, krc, *environment):
+    """Each command of a page, with a report if its output differs, and otherwise None."""
+    shown = [part for block in steps(text).values() for part in block]
+    with tempfile.TemporaryDirectory() as home:
+        outputs = run([command for command, _ in shown], krc, home, *environment)
+    for (command, expected), output in zip(shown, outputs):
+        fits = pattern(expected).fullmatch("".join(line + "\n" for line in output))
+        yield command, None if fits else "\n".join(["expected:", *expected, "got:", *output])
+
+
 def check(page, krc):
     with open(page) as file:
-        shown = [part for block in steps(file.read()).values() for part in block]
-    failed = 0
-    with tempfile.TemporaryDirectory() as home:
-        outputs = run([command for command, _ in shown], krc, home)
-    for (command, expected), output in zip(shown, outputs):
-        if not pattern(expected).fullmatch("".join(line + "\n" for line in output)):
-            failed += 1
-            print(f"{page}: $ {command}\nexpected:", *expected, "got:", *output, sep="\n")
-    return len(shown) - failed, failed
+        found = [*results(file.read(), krc)]
+    failures = [f"{page}: $ {command}\n{report}" for command, report in found if report]
+    for failure in failures:
+        print(failure)
+    return len(found) - len(failures), len(failures)
 
 
 def write(page, krc):
@@ -99,4 +105,5 @@ def main():
     return any(bad for _, bad in sums)
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

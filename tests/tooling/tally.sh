@@ -29,10 +29,6 @@ tally 1 '7 passed, 1 failed' 'echo "7 passed, 0 failed"; exit 2'
 tally 1 '0 passed, 1 failed'
 tally 1 '0 passed, 1 failed' 'echo "100%: Checks: 0, Failures: 0, Errors: 0"'
 tally 1 '1 passed, 1 failed' 'scripts/tally inner' true
-export TALLY_MAY_BE_EMPTY=inner
-tally 1 '0 passed, 1 failed' 'scripts/tally inner'
-tally 0 '1 passed, 0 failed' 'scripts/tally inner' true
-unset TALLY_MAY_BE_EMPTY
 
 # ---- several at the same time, and then those that have to be alone
 scripts/tally -j it "until [ -s '$dir/out' ]; do sleep 0.05; done; echo first" 'echo second' \
