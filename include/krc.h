@@ -19,7 +19,8 @@
  *     characters and invalid UTF-8 are written as `\xNN`.  Other strings from brokers and files are
  *     unchanged.
  *   - Initialise the structs that you fill in with `{0}`, so that unset fields have their defaults.
- *   - Structs, functions and constants never change.  Later versions only add new ones.
+ *   - A program runs with any later library that has the same major version, which is also the
+ *     number in the name libkrc.so.1.
  *   - Names that begin with `krc_` or `KRC_` are reserved for krc.  Do not define such names.
  *
  * Threads
@@ -2174,10 +2175,10 @@ KRC_API void krc_arrow_report(krc_arrow *arrow);
 /* Check the versions of the header and the library. */
 
 /* The version of this header. */
-#define KRC_VERSION "0.10.0"
+#define KRC_VERSION "1.0.0"
 
 /* Returns the version of the library, with the optional parts that it was built with, such as
- * "0.10.0 (ISA-L, no libcurl, Kerberos)". */
+ * "1.0.0 (ISA-L, no libcurl, Kerberos)". */
 KRC_API const char *krc_version(void);
 
 /* ---- Static linking ------------------------------------------------------------------------- */

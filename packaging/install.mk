@@ -37,7 +37,7 @@ $P/krc.pc: packaging/krc.pc.in FORCE
 $P/krcConfig.cmake $P/krcConfigVersion.cmake: $P/%: packaging/%.in FORCE
 	@mkdir -p $(@D) && $(SUBST) $< > $@
 
-DOCS := README.md CHANGELOG.md UPGRADES.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
+DOCS := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md bench/RESULTS.md \
         $(wildcard docs/*.md docs/*/*.md docs/*/*/*.md docs/pictures/* examples/*.* examples/*/*) \
         packaging/krc-replay@.service
 PUT  := install -m 644
@@ -93,14 +93,16 @@ $P/krc.c: packaging/amalgamate $(BUILD)/crc32c_table.h FORCE
 
 # ---- The ABI -------------------------------------------------------------------------------------
 
-.PHONY: abi
-abi: $(BUILD)/$(SHARED) ## fails if a released function, type or constant has changed
-	@CC="$(CC)" packaging/check-abi $<
+.PHONY: abi abi-dump
+abi: $(BUILD)/$(SHARED) ## fails if a function or type of packaging/libkrc.abi has changed
+	@packaging/check-abi $<
+abi-dump: $(BUILD)/$(SHARED) ## rewrite packaging/libkrc.abi
+	@packaging/check-abi $< --write
 
 # ---- Debian's packages ---------------------------------------------------------------------------
 
 .PHONY: deb
-deb: ## build/deb/*.deb: krc, libkrc0 and libkrc-dev
+deb: ## build/deb/*.deb: krc, libkrc1 and libkrc-dev
 	@command -v dpkg-buildpackage >/dev/null || { echo "make deb needs: scripts/setup deb" >&2; exit 1; }
 	@rm -rf build/deb && mkdir -p build/deb/krc
 	@tar -c --exclude=./build --exclude=./.git . | tar -x -C build/deb/krc

@@ -14,7 +14,7 @@ from typing import Any, NoReturn
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 from packaging.tags import sys_tags
 
-NATIVE_FILES = ("libkrc.so.0", "_lists.abi3.so", "_command")
+NATIVE_FILES = ("libkrc.so.1", "_lists.abi3.so", "_command")
 MAKE = "gmake" if sys.platform == "darwin" else "make"  # Apple's make is too old
 # Through these, a make that runs pip would pass on its own options and variables.
 MAKE_STATE = ("MAKEFLAGS", "GNUMAKEFLAGS", "MAKEFILES", "MAKELEVEL")

@@ -14,7 +14,7 @@ $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 # The package loads the library by its path, so that has the same name on all systems.
 $(PACKAGE)/_lists.abi3.so: $(wildcard python/krc/* python/krc/*/*.py python/krc/*/*/*.py) $(BUILD)/krc $(EXTENSION) $(PROTOBUF)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp -r python/krc/. $(@D)
-	@strip $(STRIP_FLAGS) -o $(@D)/libkrc.so.0 $(BUILD)/$(SHARED)
+	@strip $(STRIP_FLAGS) -o $(@D)/libkrc.so.1 $(BUILD)/$(SHARED)
 	@$(if $(PROTOBUF),strip $(STRIP_FLAGS) -o $(@D)/$(notdir $(PROTOBUF)) $(PROTOBUF))
 	@strip -o $(@D)/_command $(BUILD)/krc
 	@strip $(STRIP_FLAGS) -o $@ $(EXTENSION)

@@ -14,7 +14,7 @@ VERSION := $(shell sed -n 's/^.define KRC_VERSION "\(.*\)"/\1/p' include/krc.h)
 # WITH_ARCHIVES lets a static program read archives, unless it defines KRC_WITHOUT_ARCHIVES.
 ifdef FOR_MACOS
 SHARED         := libkrc.dylib
-SONAME         := libkrc.0.dylib
+SONAME         := libkrc.1.dylib
 SHARED_FILE    := libkrc.$(VERSION).dylib
 LINK_HARDENED  :=
 LINK_PROGRAM   :=
@@ -25,7 +25,7 @@ ORIGIN         := @loader_path
 STRIP_FLAGS    := -x
 else
 SHARED         := libkrc.so
-SONAME         := libkrc.so.0
+SONAME         := libkrc.so.1
 SHARED_FILE    := libkrc.so.$(VERSION)
 LINK_HARDENED  := -Wl,-z,relro,-z,now
 LINK_PROGRAM   := -pie

@@ -279,7 +279,7 @@ def load() -> ctypes.CDLL:
     if "t" in sys.abiflags:  # the extension module has the stable ABI, and relies on the GIL
         raise ImportError("krc does not support free-threaded Python: use a build with the GIL")
     share_sqlite()
-    return declare(ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.0")), FUNCTIONS)
+    return declare(ctypes.CDLL(os.path.join(os.path.dirname(__file__), "libkrc.so.1")), FUNCTIONS)
 
 
 lib = load()

@@ -5,7 +5,7 @@ me=tests/tooling/abi.sh
 . tests/cli/common
 
 mkdir "$dir/include" "$dir/packaging"
-cp packaging/check-abi packaging/*.abi packaging/released_constants.h "$dir/packaging"
+cp packaging/check-abi packaging/libkrc.abi "$dir/packaging"
 
 # build EDIT: a library of empty functions, from the headers after a sed script on $header
 build() {
@@ -15,9 +15,9 @@ build() {
     awk 'BEGIN { print "#include <krc-admin.h>" } /^KRC_API/ { open = 1 }
         open { sub(/ KRC_MUST_USE/, ""); open = !sub(/;.*/, " {}"); print }' \
         "$dir/include/krc.h" "$dir/include/krc-admin.h" >"$dir/empty.c"
-    # The library also exports this function for the Python package, so the dumps have it.
+    # The library also exports this function for the Python package, so the dump has it.
     echo 'const void *krc_private_decoder_binding(void) {}' >>"$dir/empty.c"
-    (cd "$dir" && ${CC:-cc} -w -g -fPIC -shared -Wl,-soname,libkrc.so.0 -Iinclude empty.c -o empty.so)
+    (cd "$dir" && ${CC:-cc} -w -g -fPIC -shared -Wl,-soname,libkrc.so.1 -Iinclude empty.c -o empty.so)
 }
 
 # check EDIT ERR
@@ -28,17 +28,14 @@ check() {
 }
 
 header=krc.h
-type='a released function or type has changed'
-name='a released constant or name has changed'
+type='a function or type has changed'
 check 's/^KRC_API void krc_close.*/&\nKRC_API void krc_more(krc *krc);/
        s/KRC_STATS_OPENMETRICS }/KRC_STATS_OPENMETRICS, KRC_STATS_MORE }/' ''
 check 's/^} krc_replay_options;/    int more;\n&/' "$type"
 check 's/^    bool base64;/& bool in_padding;/' "$type"
 check 's/(\*wants)(void \*arg, /&int more, /' "$type"
 check '/^KRC_API void krc_wakeup/d' "$type"
-check 's/KRC_E_FENCED, -19/KRC_E_FENCED, -29/' "$name"
-check 's/^#define KRC_NO_END .*/#define KRC_NO_END INT32_MAX/' "$name"
-check 's/^    bool recover;/    bool repair;/' "$name"
+check 's|^    /\* may grow|    int more;\n&|' ''
 
 # ---- rows may gain fields at their ends, and nothing else
 header=krc-admin.h
@@ -50,9 +47,3 @@ check '/^    bool lacks_group;/d' "$type"
 check '/^struct krc_owned/,/^}/s/^};/    int more;\n&/' "$type"
 check 's/^    KRC_CHANGE_APPLIED,/    KRC_CHANGE_MORE,\n&/' "$type"
 check '/^KRC_API void krc_restore_free/d' "$type"
-check 's/KRC_ALL_PARTITIONS = -1/KRC_ALL_PARTITIONS = -2/' "$name"
-
-echo >>"$dir/packaging/libkrc-09e06b4e.abi"
-check '' 'packaging/libkrc-09e06b4e.abi is not the dump of the release: restore it'
-sed -i "s/size-in-bits='1408'/size-in-bits='1472'/" "$dir/packaging/libkrc.abi"
-check '' 'packaging/libkrc.abi is not the dump of the release: restore it'

@@ -11,7 +11,7 @@ PREFIX=$dir/usr
 make --no-print-directory install PREFIX="$PREFIX" >"$dir/out" 2>"$dir/err"
 same 'exit status of make install' 0 $?
 line="export LD_LIBRARY_PATH=$PREFIX/lib"
-same 'its last line' "to let programs find libkrc.so.0, type: $line" "$(tail -n 1 "$dir/out")"
+same 'its last line' "to let programs find libkrc.so.1, type: $line" "$(tail -n 1 "$dir/out")"
 same 'the command' "$(sed -n 's/^#define KRC_VERSION "\(.*\)"/krc \1/p' include/krc.h)" \
     "$("$PREFIX/bin/krc" --version | head -n 1)"
 replays 'make install' "$dir/to" "$PREFIX/bin/krc" replay -d "$LOGS" --to "$dir/to"
@@ -50,7 +50,14 @@ if command -v cmake >/dev/null; then
     cat >"$dir/project/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.16)
 project(reader C)
-find_package(krc 0.1 REQUIRED)
+foreach(version 0.10 1.999 2.0)
+  find_package(krc ${version} QUIET)
+  if(krc_FOUND)
+    message(FATAL_ERROR "find_package has accepted the version ${version}")
+  endif()
+endforeach()
+find_package(krc REQUIRED)
+find_package(krc 1.0 REQUIRED)
 add_executable(shared checksum.c)
 target_link_libraries(shared krc::krc)
 add_executable(static checksum.c)
@@ -121,7 +128,7 @@ same 'what make uninstall leaves' '' "$(find "$PREFIX" ! -type d)"
 make --no-print-directory install DESTDIR="$dir/package" PREFIX=/usr LIBDIR=/usr/lib/x >"$dir/out" 2>"$dir/err"
 same 'exit status with DESTDIR' 0 $?
 same 'nothing is said' '' "$(grep 'to let programs' "$dir/out")"
-same 'the library' libkrc.so.0 "$(readlink "$dir/package/usr/lib/x/libkrc.so")"
+same 'the library' libkrc.so.1 "$(readlink "$dir/package/usr/lib/x/libkrc.so")"
 # shellcheck disable=SC2016
 same 'its folder' 'libdir=${prefix}/lib/x' "$(grep '^libdir' "$dir/package/usr/lib/x/pkgconfig/krc.pc")"
 
@@ -137,6 +144,6 @@ loader() { # loader OUT LIB
 stub ldconfig 'case "$*" in "-N -X -v") echo "/opt/lib: (from somewhere)" ;; *) echo "ran$*" ;; esac'
 stub id 'echo 0'
 loader 'ran' /opt/lib
-loader 'to let programs find libkrc.so.0, type: export LD_LIBRARY_PATH=/opt' /opt
+loader 'to let programs find libkrc.so.1, type: export LD_LIBRARY_PATH=/opt' /opt
 stub id 'echo 1000'
-loader 'to let programs find libkrc.so.0, type: sudo ldconfig' /opt/lib
+loader 'to let programs find libkrc.so.1, type: sudo ldconfig' /opt/lib

@@ -50,6 +50,6 @@ build_fails 'missing program: no-cc' CC=no-cc
 says "$advice"
 build_fails 'missing: make' PATH=/nowhere
 says "$advice.* python3-dev"
-rm "$dir/stub/krc/libkrc.so.0"
+rm "$dir/stub/krc/libkrc.so.1"
 build_fails 'the package was built, but does not run' KRC_PACKAGE="$dir/stub/krc"
 fails_with 'is not installable' python3 -m pip --python "$bin/python" install --no-index --dry-run ./python
