@@ -233,7 +233,8 @@ static int run(void *arguments)
     cmd_stop_begin();
     krc_config_set_interrupt(r->source.config, is_stopped, NULL);
     int rc = plan_and_execute(r, &target, &error);
-    bool is_declined = rc == KRC_E_INCOMPLETE && r->plan != NULL && !krc_restore_is_complete(r->plan);
+    bool is_declined =
+        rc == KRC_E_INCOMPLETE && r->plan != NULL && !krc_restore_is_complete(r->plan);
     cmd_release_findings();
     if (r->json)
         print_json(r->plan);

@@ -291,8 +291,9 @@ static int check(void *arg)
             "verify: -J prints only JSON on standard output: leave out --batches and --records");
     if (krc_config_get(source->config, "offset.store.file") != NULL ||
         krc_config_get(source->config, "group.id") != NULL)
-        return cmd_usage("verify: uses no stored offsets: leave out the properties offset.store.file "
-                         "and group.id");
+        return cmd_usage(
+            "verify: uses no stored offsets: leave out the properties offset.store.file "
+            "and group.id");
     int status = cmd_source_check(source, "verify"); /* it needs all files of an archive: */
     return status == CMD_DONE ? cmd_configure(source->config, "archive.start.ms", "0") : status;
 }

@@ -1262,8 +1262,8 @@ KRC_API int krc_list_files(const krc_config *config, const char *archive,
 /* Returns the i-th reason why the list is incomplete, or NULL after the last reason.
  * KRC_FINDING_INCOMPLETE means that files are missing from the list, and a lower severity that they
  * may be. */
-KRC_API const struct krc_finding *
-krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i);
+KRC_API const struct krc_finding *krc_archive_file_finding_at(const krc_archive_file_list *files,
+                                                              size_t i);
 
 /* A state of the saved topics and their groups, as a backup has recorded it. */
 struct krc_restore_point {
@@ -1344,8 +1344,8 @@ KRC_API int krc_verify_archive(const krc_config *config, const char *archive,
  * damaged, KRC_FINDING_INCOMPLETE that something is missing, and KRC_FINDING_UNPROVEN that something
  * may be.
  */
-KRC_API const struct krc_finding *
-krc_verification_finding_at(const krc_verification *verification, size_t i);
+KRC_API const struct krc_finding *krc_verification_finding_at(const krc_verification *verification,
+                                                              size_t i);
 
 /*
  * Returns whether no finding is incomplete or failed.  With the property "strict", no finding may be
@@ -1403,8 +1403,7 @@ KRC_API size_t krc_pruning_points(const krc_pruning *pruning);
 
 /* Returns the i-th warning, or NULL after the last one.  The warnings say what is kept despite its
  * age, and which groups have not read the records that expire. */
-KRC_API const struct krc_finding *krc_pruning_finding_at(const krc_pruning *pruning,
-                                                                 size_t i);
+KRC_API const struct krc_finding *krc_pruning_finding_at(const krc_pruning *pruning, size_t i);
 
 /* ---- Transactions --------------------------------------------------------------------------- */
 

@@ -60,10 +60,10 @@ static bool recover(const struct call *call, const struct krc_record_spans *span
     PyObject *why = is_of_python ? take_refusal() : PyUnicode_FromString(error->message);
     if (why == NULL)
         return false;
-    PyObject *result = PyObject_CallMethod(
-        &call->decoder->head, "recover", "OOn(iiN)", call->batch, call->topic,
-        (Py_ssize_t)(spans - call->batch->first), is_of_python ? KRC_E_CORRUPT : error->code,
-        is_of_python ? KRC_KIND_OTHER : error->kind, why);
+    PyObject *result = PyObject_CallMethod(&call->decoder->head, "recover", "OOn(iiN)", call->batch,
+                                           call->topic, (Py_ssize_t)(spans - call->batch->first),
+                                           is_of_python ? KRC_E_CORRUPT : error->code,
+                                           is_of_python ? KRC_KIND_OTHER : error->kind, why);
     Py_XDECREF(result);
     return result != NULL;
 }

@@ -31,7 +31,7 @@ struct krc_item {
     /* For RECORDS, the number of offsets that have records.  It differs from `count` in Kafka 0.7,
      * where a set of records shares one offset. */
     int64_t delivered;
-    int32_t epoch; /* the leader epoch of these offsets, or -1 */
+    int32_t epoch;            /* the leader epoch of these offsets, or -1 */
     const char *missing_file; /* the file whose absence has lost the offsets, or NULL */
     /* If `why` is the warning about an unproven gap, the flag to set once it is reported. */
     bool *was_warned;

@@ -384,8 +384,7 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0, "until", "WHERE",
      "stop before N, @TIME (also e@TIME), end, or hwm, the checkpointed high watermark; if the "
      "time is in the future, wait for new records until then",
-     .set = set_until, .only_in = READERS,
-     .brief = "stop before offset N or @TIME"},
+     .set = set_until, .only_in = READERS, .brief = "stop before offset N or @TIME"},
     {'e', "exit", NULL, "exit at the end offsets seen at startup, as --until end; implied by -d",
      .set = set_until, .only_in = READERS},
     {'c', "max-messages", "N", "stop after N records", .set = cmd_set_number, AT(max_messages),

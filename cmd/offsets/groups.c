@@ -128,8 +128,7 @@ static bool next(const struct listing *l, size_t *group, size_t *row, struct sum
         .id = has_group ? g->id : r->group, .group = has_group ? g : &only_offsets, .lag = -1};
     *group += has_group;
     for (; r != NULL && strcmp(r->group, s->id) == 0; r = krc_committed_at(l->rows.list, ++*row)) {
-        s->is_blocked |=
-            cmd_is_blocked(l->blockers, krc_lag_at(l->lags, *row));
+        s->is_blocked |= cmd_is_blocked(l->blockers, krc_lag_at(l->lags, *row));
         s->rows++;
     }
     add_up(s, l->lags, *row - s->rows);

@@ -536,7 +536,7 @@ static int replay_and_save(struct backing_up *b, krc_error *error)
 }
 
 int krc_back_up(const krc_config *config, const krc_replay_options *options,
-                      struct krc_backup_round *round, krc_error *error)
+                struct krc_backup_round *round, krc_error *error)
 {
     krc_error why = {0};
     struct backing_up b = {config, options, round, .losses = {.findings = config->findings}};

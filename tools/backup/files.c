@@ -26,8 +26,7 @@ const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *
     return files != NULL && i < files->count ? &files->rows[i] : NULL;
 }
 
-const struct krc_finding *krc_archive_file_finding_at(const krc_archive_file_list *files,
-                                                              size_t i)
+const struct krc_finding *krc_archive_file_finding_at(const krc_archive_file_list *files, size_t i)
 {
     return files != NULL ? krc_finding_at(&files->findings, i) : NULL;
 }

@@ -25,7 +25,7 @@ const struct krc_verified *krc_verification_at(const krc_verification *verificat
 }
 
 const struct krc_finding *krc_verification_finding_at(const krc_verification *verification,
-                                                              size_t i)
+                                                      size_t i)
 {
     return verification != NULL ? krc_finding_at(&verification->findings, i) : NULL;
 }
@@ -42,8 +42,7 @@ void krc_verification_free(krc_verification *verification)
 
 bool krc_verification_is_sound(const krc_verification *verification)
 {
-    return verification != NULL &&
-           krc_findings_are_sound(&verification->findings);
+    return verification != NULL && krc_findings_are_sound(&verification->findings);
 }
 
 static int add_verified(void *arg, const struct krc_archive_summary *s, krc_error *error)

@@ -49,7 +49,8 @@ static enum krc_health_event event_of_end(const struct krc_partition_writer *wri
 }
 
 /* The next writer may find no commit, and the end of a log moves: it starts where this one did. */
-static void leave_health(struct krc_partition_writer *writer, const struct krc_replay_result *result)
+static void leave_health(struct krc_partition_writer *writer,
+                         const struct krc_replay_result *result)
 {
     struct krc_health *h = writer->health;
     h->writer = NULL;

@@ -12,13 +12,12 @@
 
 struct krc_lossy_account krc_lossy_account_of(const struct krc_replay_result *result)
 {
-    struct krc_lossy_account row = {
-        .partition = result->partition,
-        .history = result->history,
-        .from = result->account.from,
-        .lost = result->account.lost,
-        .skipped = result->account.skipped,
-        .was_reported = result->was_loss_reported};
+    struct krc_lossy_account row = {.partition = result->partition,
+                                    .history = result->history,
+                                    .from = result->account.from,
+                                    .lost = result->account.lost,
+                                    .skipped = result->account.skipped,
+                                    .was_reported = result->was_loss_reported};
     snprintf(row.topic, sizeof row.topic, "%s", result->topic);
     return row;
 }

@@ -103,8 +103,7 @@ static int repair_archive(struct krc_repairing *r, const char *archive, struct k
 static int judge_repair(const struct krc_repairing *r)
 {
     const struct krc_finding *failure = krc_repair_failure(r);
-    const struct krc_finding *lack =
-        krc_findings_first_problem(&r->findings);
+    const struct krc_finding *lack = krc_findings_first_problem(&r->findings);
     if (lack == NULL)
         return r->steps;
     return krc_fail(r->error, failure != NULL ? KRC_E_IO : KRC_E_INCOMPLETE, "%s",

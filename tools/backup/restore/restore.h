@@ -207,8 +207,7 @@ struct krc_restore {
 /* Fails with KRC_E_STATE if the plan has an obstacle. */
 static inline int krc_restore_refuse_obstacle(const krc_restore *r)
 {
-    const struct krc_finding *obstacle =
-        krc_findings_first_failure(&r->findings);
+    const struct krc_finding *obstacle = krc_findings_first_failure(&r->findings);
     return obstacle != NULL
                ? krc_fail(r->error, KRC_E_STATE, "cannot restore: %s", obstacle->message)
                : KRC_OK;

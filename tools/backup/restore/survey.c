@@ -171,8 +171,7 @@ static int survey(struct krc_restore_input *b, struct krc_input_part *part, krc_
         rc = note_epoch(part, &c.item, error);
     }
     part->purged_until = c.purged_until;
-    part->is_incomplete =
-        c.has_met_loss && krc_findings_first_problem(b->findings) != NULL;
+    part->is_incomplete = c.has_met_loss && krc_findings_first_problem(b->findings) != NULL;
     part->read_until = c.tracker.source != NULL ? c.tracker.offsets.position : part->until;
     if (rc >= 0)
         rc = krc_input_report_left_out(&c, error);

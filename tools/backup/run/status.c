@@ -271,8 +271,7 @@ static int check_whole_backup(struct backup_check *c, const char *archive)
         KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));
     s->files = size->measured_ms > 0 ? size->files : -1;
     s->bytes = size->measured_ms > 0 ? size->bytes : -1;
-    const struct krc_finding *problem =
-        krc_findings_first_problem(&c->result->findings);
+    const struct krc_finding *problem = krc_findings_first_problem(&c->result->findings);
     s->is_ok = problem == NULL;
     s->problem = problem != NULL ? problem->message : NULL;
     return KRC_OK;

@@ -458,8 +458,7 @@ static int check_as_backup(struct proving *v)
     int rc = check_saved_files(v, &b);
     for (size_t i = 0; rc >= 0 && i < found.count; i++) {
         const struct krc_finding *f = found.list[i];
-        if (krc_is_problem(&found, f) &&
-            (rc = is_left_to_points(v, &newest, f)) == 0)
+        if (krc_is_problem(&found, f) && (rc = is_left_to_points(v, &newest, f)) == 0)
             rc = krc_report(v->checks.findings, f->kind,
                             KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
                             v->error, "%s", f->message);

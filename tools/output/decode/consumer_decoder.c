@@ -174,8 +174,8 @@ static int visit_for_binding(krc_decoder *d, const struct krc_encoded_field *fie
 
 const void *krc_private_decoder_binding(void)
 {
-    static const struct krc_decoder_binding binding = {
-        visit_for_binding, fetch_schema, text_max_of,
-        krc_config_copy,   krc_date_of,  krc_put_scaled_decimal};
+    static const struct krc_decoder_binding binding = {visit_for_binding, fetch_schema,
+                                                       text_max_of,       krc_config_copy,
+                                                       krc_date_of,       krc_put_scaled_decimal};
     return &binding;
 }

@@ -540,8 +540,8 @@ START_TEST(one_plan_names_all_missing_apis)
                                           &krc_create_topics_api, &krc_end_txn_api,
                                           &krc_incremental_alter_configs_api};
     const enum krc_finding_severity severities[] = {KRC_FINDING_FAILED, KRC_FINDING_FAILED,
-                                            KRC_FINDING_FAILED, KRC_FINDING_WARNING,
-                                            KRC_FINDING_INCOMPLETE};
+                                                    KRC_FINDING_FAILED, KRC_FINDING_WARNING,
+                                                    KRC_FINDING_INCOMPLETE};
     world_set(world.topics, "message.timestamp.type", "LogAppendTime");
     use_archive(KRC_REPLAY_SEGMENT);
     serve_lock();

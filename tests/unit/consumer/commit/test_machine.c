@@ -61,7 +61,8 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {a_queued_commit_counts_as_asked_for, results_are_reported_in_order,
+    const TTest *const tests[] = {a_queued_commit_counts_as_asked_for,
+                                  results_are_reported_in_order,
                                   a_copy_delays_no_commit_to_the_store};
     return run_tests("commit/machine", tests, sizeof tests / sizeof *tests, begin, NULL);
 }
