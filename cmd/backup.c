@@ -56,7 +56,7 @@ static int back_up(void *arg)
 static int run_backup(void *arg)
 {
     struct backup *b = arg;
-    cmd_set_finding_style(b->json ? CMD_JSON : CMD_PLAIN);
+    cmd_set_finding_style(b->json ? CMD_JSON : CMD_MARKED);
     (void)replay_explain_url(b->archive);
     if (b->has_group && !b->joins)
         CMD_FIND(NOTE, KRC_NOWHERE, "-g has no effect without --join: a backup saves all groups");

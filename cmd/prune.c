@@ -131,6 +131,7 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
                                     {"ignore-points", CMD_IF(p->ignore_points), "--ignore-points"}),
                         error));
     KRC_TRY(cmd_filter_and_match(&p->matches, selects, &p->source, *options, error));
+    cmd_set_finding_style(CMD_MARKED);
     cmd_hold_findings();
     cmd_progress_begin(&p->progress, true);
     krc_options_set_progress(*options, show_progress, &p->progress);

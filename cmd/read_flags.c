@@ -124,10 +124,8 @@ static int check_offsets(struct read_options *options, bool is_cluster)
     int status = options->joins
                      ? cmd_source_check_join(&options->source, "read", "follows the topics")
                      : CMD_DONE;
-    if (status != CMD_DONE) {
-        cmd_say("to keep those flags and still move the group, use --commit instead of --join");
+    if (status != CMD_DONE)
         return status;
-    }
     if (options->joins && config->against_commits != NULL)
         cmd_say("warning: --join commits what it prints, despite %s; to leave the group where it "
                 "is, use -g without --join",

@@ -209,6 +209,7 @@ static int execute(struct restore *r, krc_admin *target, krc_error *error)
 
 static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *error)
 {
+    cmd_set_finding_style(CMD_MARKED);
     cmd_hold_findings();
     KRC_TRY(set_options(r, error));
     KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));

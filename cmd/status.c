@@ -154,7 +154,7 @@ static int run_status(void *arg)
     struct status *a = arg;
     struct krc_backup_status *result = NULL;
     krc_error error;
-    cmd_set_finding_style(a->json ? CMD_JSON : CMD_PLAIN);
+    cmd_set_finding_style(a->json ? CMD_JSON : CMD_MARKED);
     cmd_hold_findings();
     int rc = load_status(a, &result, &error);
     if (rc >= 0)

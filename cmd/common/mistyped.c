@@ -169,6 +169,7 @@ static const struct {
      "-b names the source, and --to-bootstrap-server names the copy"},
     {"files|points|verify", "-b|--bootstrap-server", "leave it out, because this needs no cluster"},
     {"txns abort", "-d|--log-dir", "a log directory cannot be changed; name a cluster with -b"},
+    {"verify", "--from", "use -d DIR"},
     {"txns abort", "-o|--offset", "use --start-offset N"},
     {"prune", "--until", "use --before @TIME"},
     {"offsets migrate", "--save-offsets", "--report FILE saves the offsets, for --undo"},

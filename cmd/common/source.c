@@ -567,11 +567,12 @@ int cmd_source_check_join(const struct cmd_source *source, const char *command, 
 {
     if (source->from.kind != CMD_NOT_GIVEN || source->until.kind != CMD_NOT_GIVEN)
         return cmd_usage("%s: --join starts at the group's offsets and %s: leave out -o, -e and "
-                         "--until",
+                         "--until, or use --commit instead of --join",
                          command, end);
     for (size_t i = 0; i < source->selection.count; i++)
         if (!cmd_selects_all_of(&source->selection, i))
-            return cmd_usage("%s: --join gets its partitions from the group: leave out -p",
+            return cmd_usage("%s: --join gets its partitions from the group: leave out -p, or use "
+                             "--commit instead of --join",
                              command);
     return CMD_DONE;
 }

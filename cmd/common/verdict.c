@@ -203,7 +203,7 @@ static bool counts_as_missing(const struct krc_finding *f)
 
 static void log_finding(const struct krc_finding *f)
 {
-    bool is_marked = f->event == NULL && f->severity != KRC_FINDING_NOTE &&
+    bool is_marked = style == CMD_MARKED && f->event == NULL && f->severity != KRC_FINDING_NOTE &&
                      f->severity != KRC_FINDING_FAILED && !counts_as_missing(f);
     const struct cmd_log_line line = {
         .level = f->severity == KRC_FINDING_NOTE                         ? "info"

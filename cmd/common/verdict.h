@@ -39,7 +39,8 @@ void cmd_obey(const struct cmd_messages *flags, const krc_config *config);
 
 /* How findings are printed.  Events and errors are exempt: they are always lines on stderr. */
 enum cmd_finding_style {
-    CMD_PLAIN,  /* on stderr; warnings begin with "warning: " */
+    CMD_PLAIN,
+    CMD_MARKED, /* warnings begin with "warning: " */
     CMD_REPORT, /* on stdout, after "fault: ", "missing: " or "note: " */
     CMD_REPORT_ON_STDERR,
     CMD_JSON, /* all findings are JSON lines on stdout */

@@ -120,7 +120,7 @@ read --from 300|use -o 300 instead
 read --from=300|use -o 300 instead
 read --from -2h -e|use -o @-2h instead
 replay --from yesterday|use -o N or -o @TIME instead
-verify --from /var/lib/kafka|did you mean -d /var/lib/kafka?
+verify --from /var/lib/kafka|use -d DIR
 read --no-commit|moves no group
 count|use krc read -t TOPIC --count
 import|an action of krc offsets

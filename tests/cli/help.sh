@@ -90,7 +90,7 @@ verify --offsets-decoder|verify: unknown flag --offsets-decoder: krc verify --re
 offsets list --reset-offsets|offsets list: unknown flag --reset-offsets: use krc offsets reset
 offsets list --delete-offsets|offsets list: unknown flag --delete-offsets: use krc offsets delete
 txns abort -b x:1|txns abort: no topic: name one with -t, or all that match with -t ^REGEX
-txns abort -d x -t t|txns abort: cannot change a log directory: name a cluster with -b
+txns abort -d x -t t|txns abort: unknown flag -d: a log directory cannot be changed; name a cluster with -b
 txns abort -b x:1 -t t --execute --dry-run|txns abort: --execute and --dry-run exclude each other
 status -d backup|status: name the archive without -d
 status --to backup|status: name the backup without a flag, as in krc status DIR

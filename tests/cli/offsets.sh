@@ -212,13 +212,17 @@ for partition in txns:0 txns:1 txns-open:0 txns-segments:0 compacted:0 trimmed:0
 done
 
 # groups that have a partition in common
+left_out() {
+    echo "krc: the lag leaves out $1 without a committed offset, first in topic txns of group \"$2\";" \
+        "krc read -g GROUP -t TOPIC --count counts all unread records"
+}
 printf 'a,txns,0,57\nb,txns,0,5\nc,txns,0,189\nd,nowhere,3,1\n' |
     "$KRC" offsets import --store "$dir/four.db" >"$dir/plan" 2>"$dir/err"
 expect 0 "$title
 a txns 0 0 57 189 189 189 132 0
 b txns 0 0 5 189 189 189 184 0
 c txns 0 0 189 189 189 189 0 0
-d nowhere 3 - 1 - - - - -" '' lag --store "$dir/four.db" -d "$LOGS"
+d nowhere 3 - 1 - - - - -" "$(left_out '3 partitions' a)" lag --store "$dir/four.db" -d "$LOGS"
 
 # offsets that are none: said, marked, and no lag of 0
 printf 'txns,0,10070\ntrimmed,0,7\nnowhere,3,1\n' >"$dir/none.csv"
@@ -235,7 +239,8 @@ $three_new" \
 expect 0 "$title NOTE
 default nowhere 3 - 1 - - - - - -
 default trimmed 0 52 7 90 90 90 38 0 below the start
-default txns 0 0 10070 189 189 189 - 0 beyond the end" '' lag --store "$dir/none.db" -d "$LOGS"
+default txns 0 0 10070 189 189 189 - 0 beyond the end" "$(left_out '1 partition' default)" \
+    lag --store "$dir/none.db" -d "$LOGS"
 "$KRC" offsets list --store "$dir/none.db" -d "$LOGS" -J >"$dir/list.json"
 same 'list -J' 'null null false below the start 38 false beyond the end null false' \
     "$(jq -r '"\(.range) \(.lag) \(.pending)"' "$dir/list.json" | xargs)"
@@ -391,7 +396,7 @@ audit classic Empty 0 - - 649
 behind classic Empty 0 - - 38
 billing classic Empty 0 - - 311
 manual classic Empty 0 - - 184
-modern consumer Empty 0 - - 0" '' groups -d "$LOGS"
+modern consumer Empty 0 - - 0" "$(left_out '1 partition' manual)" groups -d "$LOGS"
 expect 0 "$title
 billing classic Empty 0 - - 132" '' groups -d "$LOGS" -g billing -t txns:0
 expect 0 '{"group":"modern","type":"consumer","state":"Empty","members":0,"assignor":null,'\

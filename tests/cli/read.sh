@@ -447,9 +447,9 @@ member "--join needs a cluster's group: name both with -b and -g"
 expect 2 '' "krc: read: --commit needs a cluster's group: name both with -b and -g$more" \
     read -d "$LOGS" -t txns -g g --commit
 member "--join uses the group's committed offsets: leave out --store" -g g --store "$dir/x"
-member "--join starts at the group's offsets and follows the topics: leave out -o, -e and --until" \
+member "--join starts at the group's offsets and follows the topics: leave out -o, -e and --until, or use --commit instead of --join" \
     -g g -e
-member '--join gets its partitions from the group: leave out -p' -g g -p 0
+member '--join gets its partitions from the group: leave out -p, or use --commit instead of --join' -g g -p 0
 expect 2 '' "krc: unknown property \"isolation.levl\"; the nearest is isolation.level$more" \
     read -d "$LOGS" -X isolation.levl=read_committed
 expect 2 '' "krc: invalid isolation.level \"some\": must be one of: read_committed, read_uncommitted$more" \

@@ -443,9 +443,9 @@ usage "replay: $group" --to "$dir/no" --join -g g
 usage "replay: --commit needs a cluster's group: name both with -b and -g" \
     --to "$dir/no" --commit -g g
 member '--join commits to the group: leave out --commit' -g g --commit
-member "--join starts at the group's offsets and reads partitions to their end: leave out -o, -e and --until" \
+member "--join starts at the group's offsets and reads partitions to their end: leave out -o, -e and --until, or use --commit instead of --join" \
     -g g -o 5
-member "--join gets its partitions from the group: leave out -p" -g g -p 0
+member "--join gets its partitions from the group: leave out -p, or use --commit instead of --join" -g g -p 0
 member "a member's output has its own offsets: use no other store" \
     -g g --store "$dir/other.db"
 member "a member of a group cannot write segments: the marker that ends a transaction may be in another member's output" \

@@ -40,7 +40,7 @@ refused 2 "use latest, an id" -d "$LOGS" --point newest
 refused 2 "use latest, an id" -d "$LOGS" --point @noon
 refused 2 "excludes -o and --until" -d "$LOGS" --point 1 --until 5
 refused 1 "no such restore point" -d "$LOGS" --point @2030-01-01
-refused 1 'no partition txns-7' -d "$LOGS" -t txns --p 7
+refused 1 'no partition txns-7' -d "$LOGS" -t txns -p 7
 refused 2 "--history" -d "$LOGS" --history 0
 refused 1 "no selected partition has that history" -d "$LOGS" --history 2
 

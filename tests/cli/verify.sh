@@ -103,14 +103,11 @@ fault: the checkpoint does not begin with version 0: DIR/txns-segments-0/leader-
 # ---- usage
 expect 2 '' "krc: verify: no source: name a log directory with -d$more" verify
 expect 2 '' "krc: verify: unexpected argument \"txns\"; did you mean -t txns?$more" verify -d "$LOGS" txns
-for flag in '-e' '-o 5' '--until 5' '-c 1'; do
-    expect 2 '' "krc: verify: reads everything: leave out -o, --until, -e and -c$more" \
-        verify -d "$LOGS" $flag
+for flag in '-e' '-o 5' '--until 5' '-c 1' '-g a' "--store $dir/krc.db"; do
+    expect 2 '' "krc: verify: does not use ${flag% *}, which is a flag of krc read$more" verify -d "$LOGS" $flag
 done
-for flag in '-g a' "--store $dir/krc.db"; do
-    expect 2 '' "krc: verify: uses no stored offsets: leave out --store and -g$more" \
-        verify -d "$LOGS" $flag
-done
+expect 2 '' "krc: verify: uses no stored offsets: leave out the properties offset.store.file and group.id$more" \
+    verify -d "$LOGS" -X group.id=a
 expect 1 '' 'krc: cannot find DIR/nowhere: No such file or directory' verify -d "$dir/nowhere"
 run 0 verify -d "$LOGS"
 same 'what it leaves out' "krc: left out __cluster_metadata, __consumer_offsets, __transaction_state: name internal \

@@ -4,9 +4,9 @@
  */
 #include <time.h>
 
+#include "tests/support/saving.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
-#include "tests/support/saving.h"
 
 #define LOCKED(...) (serve_lock(), __VA_ARGS__, serve_unlock())
 

@@ -79,7 +79,7 @@ def test_translate_does_the_same(rolling):
     done = rolling.translate(120, "-q", "--safe-offsets")
     assert (done.returncode, done.stdout) == (0, "t,0,100")
     assert "at most 20 records are read again" in done.stderr
-    assert rolling.translate(120, "--sa").stdout == "t,0,120"
+    assert rolling.translate(120, "--same-offsets").stdout == "t,0,120"
 
 
 def test_each_group_has_its_own_result(rolling):

@@ -2,8 +2,8 @@
  * Restores into a topic that shows changed settings before its logs have them.
  */
 #include "consumer/driver/loop.h"
-#include "tests/support/admin_api.h"
 #include "tests/support/saving.h"
+#include "tests/support/admin_api.h"
 #include "tests/support/broker_produce.h"
 #include "protocol/apis.h"
 

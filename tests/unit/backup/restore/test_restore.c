@@ -7,9 +7,9 @@
 
 #include "backup/restore/saved.h"
 #include "archive/storage.h"
+#include "tests/support/saving.h"
 #include "tests/support/broker_produce.h"
 #include "tests/support/admin_api.h"
-#include "tests/support/saving.h"
 #include "protocol/apis.h"
 
 #define LINE(rest) "{\"topic\":\"new\",\"partition\":0," rest "}\n"
