@@ -532,7 +532,6 @@ class Restore(Rows[Restored]):
     changes: tuple[Change, ...]  # the saved offsets of groups; apply() sets the new ones
     point: int | None  # the id of the restore point that was chosen
     point_time_ms: int | None
-    is_complete: bool  # no finding is incomplete or failed, or, with the property "strict", unproven
 
     def __init__(self, admin: Admin, plan: Object) -> None:
         self._admin, self._plan = admin, plan
@@ -544,7 +543,12 @@ class Restore(Rows[Restored]):
         self._rows = tuple(row_of(Restored, one) for one in each(lib.krc_restore_at, self._plan))
         self.findings = tuple(map(finding_of, each(lib.krc_restore_finding_at, self._plan)))
         self.changes = tuple(map(change_of, each(lib.krc_restore_change_at, self._plan)))
-        self.is_complete = lib.krc_restore_is_complete(self._plan)
+        self._is_complete: bool = lib.krc_restore_is_complete(self._plan)
+
+    @property
+    def is_complete(self) -> bool:
+        """False if a finding is incomplete or failed or, with the property "strict", unproven."""
+        return self._is_complete
 
     def apply(self, *, on_progress: OnProgress | None = None) -> None:
         """Creates missing topics, writes the records, commits the groups, and applies saved

@@ -13,6 +13,7 @@ LEVELS = ("read_committed", "read_uncommitted")
 FATES = ("delivered", "aborted", "control", "absent", "lost", "skipped")
 RUN_SECONDS = 120  # a run of krc that lasts longer has hung
 
+suite = "check-brokers"
 passed = failed = 0
 failures = []
 
@@ -46,7 +47,7 @@ def same(what, want, got):
 
 def attempt(what, part, *arguments):
     """A part of a scenario; if it fails, the next parts still run."""
-    print(f"check-brokers: {what}", flush=True)
+    print(f"{suite}: {what}", flush=True)
     try:
         part(*arguments)
     except (Exception, SystemExit) as problem:
@@ -58,7 +59,7 @@ def summary():
     """Repeats the first failures, which the output of later scenarios would hide."""
     for failure in failures[:5]:
         print(failure)
-    print(f"check-brokers: {passed} passed, {failed} failed")
+    print(f"{suite}: {passed} passed, {failed} failed")
     return 1 if failed or not passed else 0
 
 

@@ -26,9 +26,6 @@ WITH_CLUSTERS = [f"docs/consume/{name}.md" for name in ("kcat", "daemon")]
 WITH_CLUSTERS += ["docs/migrate/cutover.md", "docs/consume/c.md", "docs/consume/service.md"]
 WITH_DATABASE = [f"docs/consume/{name}.md" for name in ("database", "recipes", "saver")]
 BACKUP, LAKEHOUSE = "docs/archive/backup.md", "docs/archive/lakehouse.md"
-DOCTEST = (
-    "import doctest, sys; sys.exit(doctest.testfile(sys.argv[1], False, optionflags=doctest.ELLIPSIS)[0])"
-)
 
 
 class Release:
@@ -96,7 +93,8 @@ def offline(release, folder):
     for i, page in enumerate(release.pages("pycon")):
         (work := folder / str(i)).mkdir()
         (work / "tests").symlink_to(release.tree / "tests")
-        release.run_program(page, ">>>", "python", "-c", DOCTEST, release.tree / page, cwd=work)
+        doctest = "python", "-m", "doctest", "-o", "ELLIPSIS", release.tree / page
+        release.run_program(page, ">>>", *doctest, cwd=work)
     (release.tree / "python").symlink_to(os.path.abspath("python"))
     typed = "/usr/bin/python3", "-B", os.path.abspath("tests/tooling/typed_manual.py"), folder
     release.run_program("docs", "mypy", *typed, cwd=release.tree)
@@ -138,6 +136,7 @@ def lakehouse(release, _):
 
 
 def main(commit, *chosen):
+    common.suite = "check-upgrade"
     usual = database, clusters, offline, backup, names
     parts = {part.__name__: part for part in (*usual, lakehouse)}
     with tempfile.TemporaryDirectory() as folder:

@@ -22,5 +22,6 @@ def names_in(tree):
         names |= {(name,) for name in found}
     for page in reference.glob("commands/*.md"):
         for row in re.findall(r"(?m)^- \*\*`(-.*?)`\*\*", page.read_text()):
-            names |= {(page.stem.split("-")[-1], flag) for flag in re.findall(r"(?:^|, )(-[^ ,]+)", row)}
+            flags = re.findall(r"(?:^|, )(-[^ ,]+)", row)
+            names |= {(page.stem.split("-")[-1], flag) for flag in flags}
     return names

@@ -339,7 +339,7 @@ START_TEST(holds_stay_while_another_partition_is_being_written)
     LOCKED(put_txn(restored->partitions, 5, 1));
     restore_of(only(1, beside(NULL, NULL)));
     ck_assert_str_eq(world_get(restored, "message.timestamp.type"), "CreateTime");
-    check_says(finding(KRC_FINDING_WARNING), "the restore that ends last");
+    check_says(finding(KRC_FINDING_UNPROVEN), "the restore that ends last");
 }
 END_TEST
 
@@ -388,7 +388,7 @@ START_TEST(a_backup_without_points_is_incomplete_only_for_the_strict)
     for (int i = 0; i < 2; i++) {
         back_up_without_point();
         ck_assert_str_eq(plan_of(beside(NULL, NULL)), "");
-        check_says(finding(KRC_FINDING_WARNING), "has no restore point");
+        check_says(finding(KRC_FINDING_UNPROVEN), "has no restore point");
         LOCKED(put_transaction(out->partitions));
     }
     be_strict();

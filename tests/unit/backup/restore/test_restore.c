@@ -374,7 +374,7 @@ START_TEST(a_replay_vouches_for_its_batches)
     use_archive(KRC_REPLAY_SEGMENT);
     ck_assert_int_eq(unlink(tempdir_path("archive/cleaner-offset-checkpoint")), 0);
     OK(make_plan());
-    ck_assert(has_finding(KRC_FINDING_WARNING, "has no restore point"));
+    ck_assert(has_finding(KRC_FINDING_UNPROVEN, "has no restore point"));
     ck_assert_ptr_null(krc_restore_finding_at(restore, 1));
     ck_assert_int_eq(unlink(tempdir_path("archive/t-0/%020d.log", 20)), 0);
     OK(run_restore());
@@ -652,7 +652,7 @@ START_TEST(directories_by_time_are_merged)
     ck_assert_int_eq(unlink(tempdir_path("archive/krc.db")), 0);
     option("base64", "true");
     OK(make_plan());
-    ck_assert(has_finding(KRC_FINDING_WARNING, "has no krc.db"));
+    ck_assert(has_finding(KRC_FINDING_UNPROVEN, "has no krc.db"));
     ck_assert_int_eq(krc_restore_at(restore, 0)->found, 150);
 }
 END_TEST

@@ -438,11 +438,12 @@ START_TEST(a_callback_may_commit_or_poll)
 }
 END_TEST
 
-START_TEST(a_callback_does_not_overtake_a_waiting_call)
+START_TEST(a_waiting_call_also_runs_the_commit_of_a_callback)
 {
     RETURNS(commit_async(), KRC_OK, "send");
     inside = commit_again;
-    RETURNS(krc_await_commits(&handle, &error), KRC_OK, "wait; answer; done; refused");
+    RETURNS(krc_await_commits(&handle, &error), KRC_OK,
+            "wait; answer; done; accepted; send; wait; answer; done");
     use_mirror();
     RETURNS(commit_async(), KRC_OK, "start worker");
     inside = commit_again;
@@ -537,7 +538,7 @@ int main(void)
     tcase_add_loop_test(tc, closing_writes_a_queued_commit_without_waiting_for_seeks, 0, 2);
     tcase_add_test(tc, closing_abandons_commits_to_the_group);
     tcase_add_test(tc, a_callback_may_commit_or_poll);
-    tcase_add_test(tc, a_callback_does_not_overtake_a_waiting_call);
+    tcase_add_test(tc, a_waiting_call_also_runs_the_commit_of_a_callback);
     tcase_add_test(tc, a_copy_is_sent_when_it_is_due);
     tcase_add_test(tc, a_failed_copy_does_not_fail_the_commit);
     tcase_add_test(tc, no_transaction_waits_for_a_copy);
