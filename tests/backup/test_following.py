@@ -17,7 +17,7 @@ LONG = 10**12  # a retention that keeps all records
 
 
 def words(s, *flags):
-    return s.restore_words("--st", s.folder / "standby.db", *flags)
+    return s.restore_words("--store", s.folder / "standby.db", *flags)
 
 
 def follow(s, *flags, status=0):

@@ -60,7 +60,7 @@ def test_a_follower_makes_a_copy_and_goes_on(s: Scene) -> None:
     s.cluster.configure("b", "delete.retention.ms", 1)
     s.back_up()
     overwrite_keys(s)
-    follower = s.follow("--f", "--full-every", "30d", "-X", "commit.max.delay.ms=200")
+    follower = s.follow("--full-every", "30d", "-X", "commit.max.delay.ms=200")
     wait_until("a point", lambda: len(s.points()) > 1)
     assert s.status()["running"] and restored_records(s) == 2
     follower.send_signal(signal.SIGTERM)

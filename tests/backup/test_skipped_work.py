@@ -172,7 +172,7 @@ def test_a_migration_drops_metadata_also_after_its_commit(m):
     m.source.tell("commit", *PLACE, 7, BIT_SET)
     m.target.tell("commit", *PLACE, 1, "before")
     line = "--report", m.folder / "report", "--execute"
-    for words in ["--d"], ["--dr"], line, line:
+    for words in [], ["--dry-run"], line, line:
         assert "run again with --drop-metadata" in m.migrate(*words)
     assert m.committed() == (6, BIT_SET)
     assert m.migrate(*line, "--drop-metadata") == m.migrate(*line) == ""
@@ -187,7 +187,7 @@ def test_a_restore_drops_metadata_also_after_its_commit(m, has_store):
     m.source.tell("commit", *PLACE, 7, BIT_SET)
     m.back_up()
     line = m.restore_words(*["--store", m.folder / "db"] * has_store)
-    plan = ["--dr" if word == "--execute" else word for word in line]
+    plan = ["--dry-run" if word == "--execute" else word for word in line]
     for words in plan, line, line:
         assert "run again with --drop-metadata" in krc(*words, "-q", status=0).stderr
     assert m.committed() == (6, BIT_SET)

@@ -277,7 +277,7 @@ def test_the_output_remembers_its_field(tmp_path):
     logs = write_log(tmp_path / "logs", [Record(b'{"t":1700000000}')] * 2, per_batch=1)
     replay = "replay", "-d", logs, "--partition-by=hour", "--to"
     krc(*replay, tmp_path / "field", "--time-field=value.t", "--until=1")
-    krc(*replay, tmp_path / "plain", "--until=1", "--time", 5000)  # --timeout-ms, as before
+    krc(*replay, tmp_path / "plain", "--until=1")
     for out, *flags in (
         ["field"],
         ["field", "--time-field=value.u"],

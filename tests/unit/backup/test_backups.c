@@ -146,13 +146,22 @@ static const char *finding(enum krc_finding_severity severity)
     return all;
 }
 
+static const char *what_is_missing(void)
+{
+    const char *missing = finding(KRC_FINDING_INCOMPLETE);
+    if (*missing == '\0' && !krc_restore_is_complete(restore))
+        return finding(KRC_FINDING_UNPROVEN);
+    ck_assert(krc_restore_is_complete(restore) == (*missing == '\0'));
+    return missing;
+}
+
 /* These return what would give status 3. */
 static const char *plan_of(const krc_options *chosen)
 {
     krc_restore_free(restore);
     OK(krc_admin_plan_restore(admin, chosen, &restore, &error));
     ck_assert_str_eq(finding(KRC_FINDING_FAILED), "");
-    return finding(KRC_FINDING_INCOMPLETE);
+    return what_is_missing();
 }
 
 static const char *restore_of(const krc_options *chosen)
@@ -160,7 +169,7 @@ static const char *restore_of(const krc_options *chosen)
     plan_of(chosen);
     OK(krc_admin_restore(admin, restore, NULL, &error));
     LOCKED((void)0);
-    return finding(KRC_FINDING_INCOMPLETE);
+    return what_is_missing();
 }
 
 static void be_strict(void)

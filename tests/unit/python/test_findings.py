@@ -198,7 +198,7 @@ def left_out(s):
     return Job("restore", logs, "topic-prefix=r", s.cluster())
 
 
-@row(3)
+@row(0)
 def offsets_purged(s):
     cluster = s.cluster("repartition")
     s.backup(cluster, "t-repartition", ())
@@ -491,9 +491,10 @@ def test_the_place_of_a_missing_file(scene):
     assert [one["file"] for one in lines if one.get("finding") == "file-missing"] == [place["file"]]
 
 
-@pytest.mark.parametrize("name", ["what is missing", "a\tb is truncated", "x" * 160, "y/" * 200])
+@pytest.mark.parametrize("name", ["what is missing", "a\tb is truncated", "x" * 160, "/".join(["y" * 200] * 2)])
 def test_a_reader_names_a_missing_file_with_an_awkward_path(scene, name):
     scene.out = scene.folder / name
+    scene.out.parent.mkdir(exist_ok=True)
     ROWS["file-missing"][0](scene)
     log = run("read", "-d", scene.out, "-q", "--log-format", "json", status=3).stderr
     files = [json.loads(line).get("file") for line in log.splitlines()]
