@@ -250,7 +250,8 @@ enum { KRC_CATCH_UP = -2 };
  *   - 0: the timeout has passed, krc_wakeup was called, or reading has ended (krc_ended).
  *   - KRC_E_LOST: records are missing or wrong, for example because retention has deleted them.
  *     The error names the partition and the offsets, and the next call continues after them.
- *   - KRC_E_STATE: the handle has been used with krc_poll, or is embedded.
+ *   - KRC_E_STATE: the handle has been used with krc_poll, or is embedded; or a rule below is
+ *     broken.
  *   - Another negative code: an error of krc_poll, or of the last commit.
  *
  * Only finished records are committed.  So if you cannot process a record, do not call krc_read
@@ -262,8 +263,9 @@ enum { KRC_CATCH_UP = -2 };
  * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After
  * krc_stop, or at the end of all partitions, it commits, leaves the group, and returns 0.  It
  * neither commits nor leaves if you have set "enable.auto.commit" to false or "commit.manual" to
- * true, or have attached a database.  "enable.auto.commit" may also be false in the file of
- * "config.file".
+ * true, or have attached a database.  Then only krc_commit commits.  If only a properties file has
+ * enable.auto.commit=false, and the program never commits, krc_read fails with KRC_E_STATE at the
+ * end, or after "max.poll.interval.ms".
  *
  * Between records, it sends heartbeats and takes part in rebalances.  You need "heartbeat.thread"
  * only if a single record may take longer than "session.timeout.ms".
@@ -700,7 +702,7 @@ KRC_API void krc_config_free(krc_config *config);
 /*
  * Sets a property.  A property that is for producers, only tunes librdkafka, or asks for what krc
  * does anyway, is accepted, and krc_open notes that it has no effect.  Setting "config.file" loads
- * that file as krc_config_load does, with the same errors, but obeys its enable.auto.commit=false.
+ * that file as krc_config_load does, with the same errors.
  *   - KRC_E_INVALID: the value is not valid, the property does not apply to krc, or it is unknown.
  *     The message then suggests a similar name.
  *   - KRC_E_UNSUPPORTED: krc does not support the property, and ignoring it would be wrong.
@@ -713,14 +715,13 @@ typedef void krc_ignored_fn(void *arg, const char *name);
 
 /*
  * Loads a Java properties file, like the --command-config option of Kafka's tools.  A later file
- * overrides an earlier one.  krc_config_set overrides any file, whether you call it before or
- * after.
+ * overrides an earlier one, except that it cannot turn automatic commits back on.  krc_config_set
+ * overrides any file, whether you call it before or after.
  *
- * It ignores "enable.auto.commit", the properties that do not apply to krc (such as deserializers
+ * It ignores enable.auto.commit=true, the properties that do not apply to krc (such as deserializers
  * and producer settings), and unknown names that do not resemble an important property.  It calls
  * `ignored` for each of them; if `ignored` is NULL, krc_open notes them.
- * docs/reference/properties.md describes encodings and escapes.  If the file has
- * enable.auto.commit=false, krc_read still commits by itself, and warns; see "config.file".
+ * docs/reference/properties.md describes encodings and escapes.
  *
  * After an error, nothing is set.
  *   - KRC_E_NOT_FOUND, KRC_E_IO, KRC_E_TOO_LARGE: the file cannot be read.

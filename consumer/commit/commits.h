@@ -149,6 +149,10 @@ void krc_commits_set_automatic(krc *handle, bool is_automatic);
 void krc_commit_timer_catch_up(krc *handle);
 void krc_commit_between_polls(krc *handle);
 
+/* Fails once with KRC_E_STATE if only a properties file keeps krc_read from committing, and the
+ * application has read records, but has never committed. */
+int krc_refuse_never_committing(krc *handle, krc_error *error) KRC_MUST_USE;
+
 /* Warns, once, if commits have had nothing to store because nothing was finished. */
 void krc_note_unfinished(krc *handle);
 

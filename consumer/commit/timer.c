@@ -98,7 +98,13 @@ static bool has_resumed_reading(const krc *handle)
     return false;
 }
 
-/* Returns the warning for an application that has never committed, or NULL if it need not commit. */
+static bool has_never_committed(const krc *handle)
+{
+    return !handle->config->auto_commit && handle->commits.ops == NULL && !krc_is_staging(handle) &&
+           !handle->config->commits_manually && !handle->noted_slips[KRC_SLIP_NO_COMMIT];
+}
+
+/* Returns the message for an application that has never committed, or NULL if it need not commit. */
 static const char *missing_commit(const krc *handle)
 {
     if (handle->is_attached)
@@ -111,9 +117,10 @@ static const char *missing_commit(const krc *handle)
         return NULL;
     if (handle->reader.hooks != NULL)
         return handle->reader.is_manual_by_file && has_resumed_reading(handle)
-                   ? "the program has never committed, and krc_read does not, because config.file "
-                     "has enable.auto.commit=false; the next run gets the same records again: call "
-                     "krc_commit, or set that property to true in code"
+                   ? "the program has never committed, and krc_read does not, because a "
+                     "properties file has enable.auto.commit=false; the next run gets the same "
+                     "records again: set that property in code, to true, or to false if the "
+                     "program calls krc_commit"
                    : NULL;
     return krc_is_in_group(handle) && count_uncommitted(handle) > 0
                ? "this member has finished records, but has never committed, so its group will get "
@@ -125,11 +132,19 @@ static const char *missing_commit(const krc *handle)
 
 static void note_no_commit(krc *handle)
 {
-    if (handle->config->auto_commit || handle->commits.ops != NULL || krc_is_staging(handle))
-        return;
-    const char *text = missing_commit(handle);
+    const char *text = has_never_committed(handle) ? missing_commit(handle) : NULL;
     if (text != NULL)
         krc_note_slip(handle, KRC_SLIP_NO_COMMIT, "%s", text);
+}
+
+int krc_refuse_never_committing(krc *handle, krc_error *error)
+{
+    bool applies = handle->reader.is_manual_by_file && has_never_committed(handle);
+    const char *text = applies ? missing_commit(handle) : NULL;
+    if (text == NULL)
+        return KRC_OK;
+    handle->noted_slips[KRC_SLIP_NO_COMMIT] = true;
+    return krc_fail(error, KRC_E_STATE, "%s", text);
 }
 
 /* Like watch_finishing, for the application's own commits.  Returns whether to check again later. */
@@ -156,7 +171,11 @@ static void watch(krc *handle, int64_t now_ms)
         return;
     if (timer->finishing_since_ms == 0)
         timer->finishing_since_ms = now_ms;
-    if (now_ms - timer->finishing_since_ms >= handle->config->max_poll_interval_ms)
+    if (now_ms - timer->finishing_since_ms < handle->config->max_poll_interval_ms)
+        return;
+    if (handle->reader.is_manual_by_file)
+        handle->reader.is_commit_overdue = true;
+    else
         note_no_commit(handle);
 }
 

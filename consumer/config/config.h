@@ -71,8 +71,6 @@ struct krc_config {
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
-    /* krc_config_load has ignored a file's enable.auto.commit=false. */
-    bool ignores_manual_commits;
     bool expects_stored_offsets;  /* enable.auto.offset.store is true */
     int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
     int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */

@@ -15,7 +15,6 @@
 struct listener {
     krc_ignored_fn *ignored;
     void *arg;
-    bool obeys_manual_commits; /* enable.auto.commit=false is applied */
     bool wants_manual_commits; /* the file's last enable.auto.commit is false */
     bool saw_secret;           /* the properties file itself contains a secret */
     bool follows_secret;       /* the line before this one had a secret */
@@ -100,7 +99,7 @@ static int set_line(krc_config *config, const char *name, const char *value,
     note_if_against_commits(config, name, value);
     if (strcmp(name, "enable.auto.commit") == 0) {
         listener->wants_manual_commits = is_false(value);
-        if (listener->wants_manual_commits && listener->obeys_manual_commits)
+        if (listener->wants_manual_commits)
             return KRC_OK;
     }
     /* An unusual name is not quoted, because it may be part of a secret. */
@@ -175,12 +174,10 @@ static int load(krc_config *config, const char *path, struct listener listener, 
                        &listener, error);
     if (rc >= 0 && listener.saw_secret)
         rc = note_exposed(config, path, error);
-    if (rc >= 0 && listener.wants_manual_commits && listener.obeys_manual_commits)
+    if (rc >= 0 && listener.wants_manual_commits)
         rc = krc_config_assign(loaded, "enable.auto.commit", "false", error);
     if (rc >= 0)
         rc = krc_config_merge(config, loaded, error);
-    if (rc >= 0 && listener.wants_manual_commits && !listener.obeys_manual_commits)
-        config->ignores_manual_commits = true;
     if (rc >= 0 && loaded->against_commits != NULL)
         config->against_commits = loaded->against_commits;
     krc_config_free(loaded);
@@ -200,8 +197,7 @@ int krc_config_load(krc_config *config, const char *path, krc_ignored_fn *ignore
 
 static int set_property(krc_config *config, const char *name, const char *value, krc_error *error)
 {
-    struct listener listener = {
-        .ignored = note_at_open, .arg = config, .obeys_manual_commits = true};
+    struct listener listener = {.ignored = note_at_open, .arg = config};
     if (strcmp(name, "config.file") == 0 && *value != '\0')
         KRC_TRY(load(config, value, listener, error));
     return krc_config_assign(config, name, value, error);

@@ -220,9 +220,8 @@ enum {
     P_FLAG(P_ESSENTIAL(5), "enable.auto.commit", "false", auto_commit, \
         "Makes polls commit the records that you have acknowledged, every " \
         "auto.commit.interval.ms. Records that were only delivered are never committed. " \
-        "krc_read commits automatically unless you set this property to false explicitly. The " \
-        "value false also applies in the file of config.file. Otherwise, the property is ignored " \
-        "in files."), \
+        "krc_read commits automatically unless you set this property to false explicitly. A " \
+        "properties file can set it to false, but not to true."), \
     P_FLAG(P_READING, "exclude.internal.topics", "true", exclude_internal_topics, \
         "Keeps patterns from matching internal topics such as __consumer_offsets. You can " \
         "still read such a topic by its full name."), \

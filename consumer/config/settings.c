@@ -289,7 +289,6 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->note = config->note;
     copy->note_arg = config->note_arg;
     memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
-    copy->ignores_manual_commits = config->ignores_manual_commits;
     copy->expects_stored_offsets = config->expects_stored_offsets;
     copy->logger = config->logger;
     copy->tracer = config->tracer;

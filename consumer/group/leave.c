@@ -94,6 +94,8 @@ static int commit_and_leave(krc *handle, krc_error *error)
     krc_batches_take_back(handle);
     bool is_idle_reader = handle->reader.hooks != NULL && !has_something_to_commit(handle);
     int committed = commit_last(handle, error);
+    if (committed >= 0)
+        committed = krc_refuse_never_committing(handle, error);
     begin_to_leave(handle);
     if (has_left(handle))
         return committed;

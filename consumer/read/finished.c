@@ -3,21 +3,6 @@
 
 /* ---- Warnings ------------------------------------------------------------------------------- */
 
-void krc_note_overruled_file(krc *handle)
-{
-    krc_config *config = handle->config;
-    if (!config->ignores_manual_commits || !krc_commits_by_itself(handle) ||
-        !(handle->has_stored_start || krc_is_in_group(handle)) ||
-        krc_config_given(config, "enable.auto.commit") != NULL)
-        return;
-    config->ignores_manual_commits = false;
-    krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "",
-                  "krc_read commits by itself, although a properties file has "
-                  "enable.auto.commit=false, which krc_config_load ignores; a crash may skip "
-                  "records that the program has not saved: set the property in code, or load the "
-                  "file with the property config.file");
-}
-
 /* Returns whether krc_read has finished a record at or after `offset`.  Markers and gaps do not count,
  * because a sound program may acknowledge the previous record only after it has got the next one. */
 static bool has_finished_record_from(const struct krc_assigned_partition *assigned, int64_t offset)
@@ -94,7 +79,6 @@ static void flush(krc *handle)
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
 {
     struct krc_record_reader *reader = &handle->reader;
-    krc_note_overruled_file(handle); /* for partitions that were assigned after the first call */
     if (last == KRC_WITH_LAST_RECORD)
         reader->is_unfinished = false;
     if (reader->flush != NULL && reader->needs_flush && !reader->has_flush_failed)

@@ -45,9 +45,6 @@ int krc_sort_out_batches(krc *handle, krc_batch **open, krc_error *error) KRC_MU
 /* Commits the finished records, and waits for the result. */
 int krc_commit_finished(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* Warns, once, if krc_read commits although a file of krc_config_load has asked it not to. */
-void krc_note_overruled_file(krc *handle);
-
 /* ---- losses.c ------------------------------------------------------------------------------- */
 
 void krc_queue_loss(krc *handle, const struct krc_event *loss);

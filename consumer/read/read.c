@@ -71,7 +71,7 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
                                            : "is embedded: it gets its records through callbacks");
     handle->reader.hooks = &hooks;
     handle->reader.is_manual_by_file =
-        krc_config_is_from_file(handle->config, "enable.auto.commit");
+        !handle->is_attached && krc_config_is_from_file(handle->config, "enable.auto.commit");
     krc_commits_set_automatic(handle, !commits_manually(handle));
     if (logger->write == NULL)
         *logger = (struct krc_logger){.event = print_warning};
@@ -84,8 +84,17 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
     }
     handle->events_told = handle->event_count;
     krc_tell_urgent(handle);
-    krc_note_overruled_file(handle);
     return KRC_OK;
+}
+
+/* Refuses a program whose properties ask for other commits than it gets. */
+KRC_COLD static int check_reading(krc *handle, krc_error *error)
+{
+    struct krc_record_reader *reader = &handle->reader;
+    if (reader->hooks == NULL)
+        KRC_TRY(begin_reading(handle, error));
+    reader->needs_no_checks = !reader->is_manual_by_file;
+    return reader->is_commit_overdue ? krc_refuse_never_committing(handle, error) : KRC_OK;
 }
 
 /* ---- Finding the next record ---------------------------------------------------------------- */
@@ -165,6 +174,7 @@ KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
                                         : commit_last(handle, error));
     if (has_loss(handle))
         return krc_take_loss(handle, error);
+    KRC_TRY(krc_refuse_never_committing(handle, error));
     return is_early ? interrupt_catching_up(handle, error) : 0;
 }
 
@@ -272,8 +282,8 @@ __attribute__((noinline)) static int poll_and_deliver(krc *handle, int timeout_m
     krc_batch *next = NULL;
     KRC_HOLD(handle);
     finish_last_call(handle);
-    if (handle->reader.hooks == NULL)
-        KRC_TRY(begin_reading(handle, error));
+    if (!handle->reader.needs_no_checks)
+        KRC_TRY(check_reading(handle, error));
     int rc = await_record(handle, timeout_ms, &next, &why);
     if (rc == 1)
         begin_batch(handle, next, message);

@@ -71,7 +71,9 @@ struct krc_record_reader {
     bool needs_flush; /* a record has been finished since the last flush, or will be */
     bool has_flush_failed;
     bool noted_late_ack;
-    bool is_manual_by_file; /* config.file has enable.auto.commit=false, and code does not */
+    bool is_manual_by_file; /* only a properties file's enable.auto.commit=false prevents commits */
+    bool is_commit_overdue; /* such a program has been reading for max.poll.interval.ms */
+    bool needs_no_checks;   /* krc_read has begun, and the properties cannot lead to a refusal */
 
     /* The losses that krc_read has not returned yet, and the errors that follow them. */
     struct krc_pending_loss *losses, **last_loss;

@@ -280,7 +280,27 @@ START_TEST(a_database_or_a_file_expects_commits_once_resumed_reading_has_deliver
     if (_i == 1)
         DOES(handle.commits.timer.close(&handle), "");
     handle.reader.is_manual_by_file = true;
-    SAYS(closing_note(), _i == 0 ? "attached database" : "config.file");
+    SAYS(closing_note(), _i == 0 ? "attached database" : "a properties file");
+}
+END_TEST
+
+START_TEST(a_reader_whose_file_prevents_commits_gets_one_error_instead)
+{
+    never_commit();
+    use_reader();
+    krc_commits_expect_work(&handle);
+    a->resumes = a->work.has_delivered = true;
+    RETURNS(krc_refuse_never_committing(&handle, NULL), KRC_OK, "");
+    handle.reader.is_manual_by_file = true;
+    DOES(poll_after(0), "");
+    ck_assert(!handle.reader.is_commit_overdue);
+    DOES(poll_after(MAX_POLL_MS), "");
+    ck_assert(handle.reader.is_commit_overdue);
+    config.commits_manually = true;
+    RETURNS(krc_refuse_never_committing(&handle, NULL), KRC_OK, "");
+    config.commits_manually = false;
+    RETURNS(krc_refuse_never_committing(&handle, NULL), KRC_E_STATE, "");
+    RETURNS(krc_refuse_never_committing(&handle, NULL), KRC_OK, "");
 }
 END_TEST
 
@@ -413,6 +433,7 @@ int main(void)
     tcase_add_test(tc, only_a_member_with_no_other_way_to_commit_is_warned);
     tcase_add_loop_test(tc, a_database_or_a_file_expects_commits_once_resumed_reading_has_delivered,
                         0, 2);
+    tcase_add_test(tc, a_reader_whose_file_prevents_commits_gets_one_error_instead);
     tcase_add_loop_test(tc, vain_commits_get_a_warning_after_a_while_if_a_batch_is_released, 0, 3);
     tcase_add_loop_test(tc, closing_warns_of_vain_commits_unless_a_record_was_finished, 0, 2);
     tcase_add_test(tc, reading_records_commits_only_in_polls_and_watches_no_holds);

@@ -54,11 +54,6 @@ FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, cons
     step(NULL, "note");
 }
 
-FAKE(const char *, krc_config_given, const krc_config *given, const char *prefix)
-{
-    return fails("given") ? prefix : NULL;
-}
-
 /* A batch has records only at even offsets. */
 FAKE(int64_t, krc_count_records, const void *records, int64_t from, int64_t to)
 {
@@ -217,25 +212,6 @@ START_TEST(a_paused_batch_is_fetched_again_if_memory_is_short)
 }
 END_TEST
 
-START_TEST(a_file_is_overruled_only_by_commits_that_code_has_not_asked_for)
-{
-    handle.has_stored_start = true;
-    DOES(krc_note_overruled_file(&handle), "");
-    config.ignores_manual_commits = true;
-    config.auto_commit = false;
-    DOES(krc_note_overruled_file(&handle), "");
-    config.auto_commit = true;
-    fail_at("given", KRC_OK);
-    DOES(krc_note_overruled_file(&handle), "");
-    handle.has_stored_start = false;
-    DOES(krc_note_overruled_file(&handle), "");
-    handle.has_stored_start = _i == 0;
-    handle.joining = _i == 0 ? KRC_NOT_JOINED : KRC_JOINED;
-    DOES(krc_note_overruled_file(&handle), "note");
-    DOES(krc_note_overruled_file(&handle), "");
-}
-END_TEST
-
 static bool is_late(int64_t next_offset)
 {
     reader->noted_late_ack = false;
@@ -278,7 +254,6 @@ int main(void)
     tcase_add_loop_test(tc, a_revocation_acknowledges_only_for_automatic_commits, 0, 2);
     tcase_add_test(tc, finished_and_dropped_batches_are_released);
     tcase_add_test(tc, a_paused_batch_is_fetched_again_if_memory_is_short);
-    tcase_add_loop_test(tc, a_file_is_overruled_only_by_commits_that_code_has_not_asked_for, 0, 2);
     tcase_add_test(tc, an_acknowledgement_is_late_if_a_finished_record_follows_it);
     return end_tests("consumer/read/finished", tc);
 }

@@ -40,20 +40,59 @@ static void begin_as(enum reader reader)
 
 /* ---- Properties files ---- */
 
-START_TEST(config_file_makes_commits_manual_and_warns_if_none_comes)
+static void ignore(void *arg, const char *name)
 {
-    bool commits = _i > LOOKER;
+    (void)arg, (void)name;
+}
+
+static void load_manual_commits(bool by_call)
+{
+    if (by_call)
+        OK(krc_config_load(config, file_with("enable.auto.commit=false"), ignore, NULL, &error));
+    else
+        set("config.file", file_with("enable.auto.commit 0"));
+}
+
+START_TEST(a_file_makes_commits_manual_and_reading_fails_if_none_comes)
+{
+    enum reader reader = _i % (LOOKER + 1);
+    bool commits = _i & 4;
     set("auto.commit.interval.ms", "1");
-    set("config.file", file_with(_i % 2 ? "enable.auto.commit=false\n" : "enable.auto.commit 0"));
-    begin_as(_i % (LOOKER + 1));
+    load_manual_commits(_i & 8);
+    begin_as(reader);
     expect_all(1, 0, 15);
     if (commits)
         OK(krc_commit(handle, &error));
     expect_all(1, 15, 20);
     idle();
-    stop_cleanly();
+    krc_stop(handle);
+    if (!commits && reader != LOOKER) {
+        ck_assert_int_eq(read_within(-1), KRC_E_STATE);
+        check_says(error.message, "set that property in code");
+        OK(read_within(-1));
+        ck_assert(krc_ended(handle));
+    } else {
+        stop_cleanly();
+    }
+    expect_lines(0, NULL);
     ck_assert_int_eq(committed(1), commits ? 15 : -1);
-    expect_lines(_i < LOOKER, "has never committed");
+}
+END_TEST
+
+START_TEST(a_service_or_a_job_that_never_commits_fails_too)
+{
+    enum { SERVICE, LEAVES, ONLY_CLOSES };
+    int rc;
+    load_manual_commits(true);
+    if (_i == SERVICE)
+        set("max.poll.interval.ms", "10");
+    begin_as(_i == SERVICE ? SUBSCRIBER : MEMBER);
+    while ((rc = read_within(_i == SERVICE ? 50 : KRC_CATCH_UP)) == 1 || (rc == 0 && _i == SERVICE))
+        continue;
+    if (_i == LEAVES)
+        rc = krc_leave(handle, &error);
+    ck_assert_int_eq(rc, _i == ONLY_CLOSES ? 0 : KRC_E_STATE);
+    expect_lines(_i == ONLY_CLOSES, "has never committed");
 }
 END_TEST
 
@@ -88,24 +127,15 @@ START_TEST(a_file_cannot_turn_commits_on_or_name_another_file)
 }
 END_TEST
 
-static void ignore(void *arg, const char *name)
+START_TEST(code_overrides_a_loaded_file)
 {
-    (void)arg, (void)name;
-}
-
-START_TEST(a_loaded_file_that_is_overruled_gets_a_warning_at_once)
-{
-    enum { IN_CODE = LOOKER + 1 };
-    OK(krc_config_load(config, file_with("enable.auto.commit=false"), ignore, NULL, &error));
-    if (_i >= IN_CODE)
-        set("enable.auto.commit", _i == IN_CODE ? "true" : "false");
-    begin_as(_i % IN_CODE);
+    load_manual_commits(true);
+    set("enable.auto.commit", _i ? "true" : "false");
+    begin_as(MEMBER);
     expect(1, 0);
-    ck_assert_int_eq(stderr_lines(), _i < LOOKER);
     stop_cleanly();
-    ck_assert_int_eq(committed(1), _i < LOOKER || _i == IN_CODE ? 1 : -1);
-    expect_lines(_i < LOOKER,
-                 "set the property in code, or load the file with the property config");
+    expect_lines(0, NULL);
+    ck_assert_int_eq(committed(1), _i ? 1 : -1);
 }
 END_TEST
 
@@ -293,10 +323,11 @@ END_TEST
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/surprises", set_up, tear_down);
-    tcase_add_loop_test(tc, config_file_makes_commits_manual_and_warns_if_none_comes, 0, 7);
+    tcase_add_loop_test(tc, a_file_makes_commits_manual_and_reading_fails_if_none_comes, 0, 16);
+    tcase_add_loop_test(tc, a_service_or_a_job_that_never_commits_fails_too, 0, 3);
     tcase_add_loop_test(tc, code_overrides_config_file_wherever_it_stands, 0, 2);
     tcase_add_test(tc, a_file_cannot_turn_commits_on_or_name_another_file);
-    tcase_add_loop_test(tc, a_loaded_file_that_is_overruled_gets_a_warning_at_once, 0, 6);
+    tcase_add_loop_test(tc, code_overrides_a_loaded_file, 0, 2);
     tcase_add_loop_test(tc, the_properties_of_producers_are_ignored_unless_misspelt, 0, 3);
     tcase_add_loop_test(tc, storing_offsets_is_explained, 0, 3);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
