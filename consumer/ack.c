@@ -26,7 +26,7 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
     bool is_repeated =
         next_offset == assigned->work.last_ack && next_offset <= offsets->acknowledged;
     if (handle->reader.hooks != NULL)
-        handle->reader.hooks->before_ack(assigned, next_offset);
+        KRC_TRY(handle->reader.hooks->before_ack(assigned, next_offset, error));
     if (krc_is_retry_due(handle))
         krc_batches_take_back(handle);
     int rc = krc_work_ack(&assigned->work, next_offset, krc_count_records, error);

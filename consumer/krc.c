@@ -33,19 +33,6 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     return KRC_OK;
 }
 
-/* A program that sets enable.auto.offset.store=false expects to mark finished records itself. */
-static void note_ignored(krc *handle)
-{
-    const krc_config *config = handle->config;
-    char text[sizeof config->ignored + 80];
-    bool may_read = !config->is_garbage_collected; /* Python has no krc_read */
-    snprintf(text, sizeof text, "%s%s", config->ignored,
-             may_read && strstr(config->ignored, "enable.auto.offset.store") != NULL
-                 ? "; krc_read finishes, and may commit, a record at its next call"
-                 : "");
-    krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", text);
-}
-
 /* Checks combinations of properties, and reports each property that has no effect. */
 static int check_properties(krc *handle, krc_error *error)
 {
@@ -62,7 +49,7 @@ static int check_properties(krc *handle, krc_error *error)
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "the token callback has no effect without sasl.mechanism OAUTHBEARER");
     if (config->ignored[0] != '\0')
-        note_ignored(handle);
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", config->ignored);
     return KRC_OK;
 }
 

@@ -256,8 +256,11 @@ enum { KRC_CATCH_UP = -2 };
  *
  * Only finished records are committed.  So if you cannot process a record, do not call krc_read
  * again, not even after krc_stop.  The next run then gets that record again, as it does after a
- * crash.  krc_commit also finishes the record that you hold, but krc_leave does not.  krc_ack
- * cannot hold a record back: if other threads process your records, use krc_set_flush or krc_poll.
+ * crash.  krc_commit also finishes the record that you hold, but krc_leave does not.  If other
+ * threads process your records, use krc_set_flush or krc_poll.  Nothing else can hold a record back,
+ * so if krc_read commits by itself without a flush function, it refuses
+ * enable.auto.offset.store=false.  A krc_ack below a finished record then fails with KRC_E_STATE, and
+ * so do all later reads and commits.
  *
  * krc_read commits every "auto.commit.interval.ms", at a revocation, before it returns KRC_E_LOST,
  * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After

@@ -156,7 +156,7 @@ static void poll_sender(krc *handle, struct krc_commit_job *job)
 static int start_job(krc *handle, struct krc_commit_job *job, enum krc_commit_manner manner)
 {
     KRC_ASSERT(krc_running_job(krc_machine_of(handle)) == NULL);
-    KRC_TRY(krc_check_flushed(&handle->reader, &job->result));
+    KRC_TRY(krc_check_saved(&handle->reader, &job->result));
     if (handle->store != NULL && krc_commits_to_group(handle))
         KRC_TRY(krc_mirror_prepare(handle, &job->result));
     if (!krc_is_named(job->scope))

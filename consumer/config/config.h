@@ -71,7 +71,8 @@ struct krc_config {
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
     const char *against_commits;
-    bool expects_stored_offsets;  /* enable.auto.offset.store is true */
+    bool expects_stored_offsets;  /* enable.auto.offset.store is true in code */
+    bool stores_offsets_by_hand;  /* it is false in code, or only in a file */
     int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
     int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
     int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */

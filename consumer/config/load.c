@@ -97,6 +97,8 @@ static int set_line(krc_config *config, const char *name, const char *value,
         return refuse_name(error);
     listener->follows_secret = false;
     note_if_against_commits(config, name, value);
+    if (strcmp(name, "enable.auto.offset.store") == 0)
+        config->stores_offsets_by_hand = is_false(value);
     if (strcmp(name, "enable.auto.commit") == 0) {
         listener->wants_manual_commits = is_false(value);
         if (listener->wants_manual_commits)
@@ -178,6 +180,8 @@ static int load(krc_config *config, const char *path, struct listener listener, 
         rc = krc_config_assign(loaded, "enable.auto.commit", "false", error);
     if (rc >= 0)
         rc = krc_config_merge(config, loaded, error);
+    if (rc >= 0 && loaded->stores_offsets_by_hand && !config->expects_stored_offsets)
+        config->stores_offsets_by_hand = true;
     if (rc >= 0 && loaded->against_commits != NULL)
         config->against_commits = loaded->against_commits;
     krc_config_free(loaded);

@@ -57,8 +57,10 @@ static int set_foreign(krc_config *config, const char *name, const char *value, 
     if (krc_config_needless(name, value) == NULL)
         return krc_refuse_name(name, error);
     bool is_storing = strcmp(name, "enable.auto.offset.store") == 0;
-    if (is_storing)
+    if (is_storing) {
         config->expects_stored_offsets = strcasecmp(krc_alias_flag(value), "true") == 0;
+        config->stores_offsets_by_hand = strcasecmp(krc_alias_flag(value), "false") == 0;
+    }
     if (!is_storing || !config->expects_stored_offsets)
         krc_config_ignore(config, name);
     return KRC_OK;
@@ -290,6 +292,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->note_arg = config->note_arg;
     memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
     copy->expects_stored_offsets = config->expects_stored_offsets;
+    copy->stores_offsets_by_hand = config->stores_offsets_by_hand;
     copy->logger = config->logger;
     copy->tracer = config->tracer;
     copy->trace_client = config->trace_client;

@@ -1,7 +1,13 @@
 /* Tracks which records krc_read has finished, and acknowledges them after the application's flush. */
 #include "consumer/read/private.h"
 
-/* ---- Warnings ------------------------------------------------------------------------------- */
+/* ---- Finished records that are not saved ---------------------------------------------------- */
+
+static void end_unsaved(krc *handle)
+{
+    atomic_store(&handle->is_stopped, true);
+    handle->reader.has_ended = true;
+}
 
 /* Returns whether krc_read has finished a record at or after `offset`.  Markers and gaps do not count,
  * because a sound program may acknowledge the previous record only after it has got the next one. */
@@ -18,17 +24,25 @@ static bool has_finished_record_from(const struct krc_assigned_partition *assign
     return is_in_hand && krc_count_records(batch, krc_greatest(offset, batch->item.from), end) > 0;
 }
 
-void krc_note_late_ack(const struct krc_assigned_partition *assigned, int64_t next_offset)
+int krc_check_ack(const struct krc_assigned_partition *assigned, int64_t next_offset,
+                  krc_error *error)
 {
-    struct krc_record_reader *reader = &assigned->krc->reader;
-    if (reader->flush != NULL || reader->noted_late_ack ||
-        !has_finished_record_from(assigned, next_offset))
-        return;
+    krc *handle = assigned->krc;
+    struct krc_record_reader *reader = &handle->reader;
+    if (reader->flush != NULL || !has_finished_record_from(assigned, next_offset))
+        return KRC_OK;
+    if (krc_commits_unasked(handle) && assigned->resumes) {
+        reader->unsaved = KRC_ACKED_LATE;
+        end_unsaved(handle);
+        return krc_check_saved(reader, error);
+    }
+    /* A program that commits by itself may wait for its whole queue before each commit. */
+    if (!reader->noted_late_ack)
+        krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "",
+                      KRC_LATE_ACK
+                      "; a commit may skip records that are still queued: " KRC_LATE_ACK_ADVICE);
     reader->noted_late_ack = true;
-    krc_note_kind(assigned->krc, KRC_KIND_LIKELY_BUG, "",
-                  "krc_ack cannot hold commits back, because krc_read finishes each record at its "
-                  "next call; a crash may skip records that are still queued: wait for your queue "
-                  "in the function of krc_set_flush, or use krc_poll");
+    return KRC_OK;
 }
 
 /* ---- Acknowledging -------------------------------------------------------------------------- */
@@ -66,14 +80,14 @@ static void flush(krc *handle)
     struct krc_record_reader *reader = &handle->reader;
     int64_t began_ms = krc_loop_now_ms();
     krc_client_let_go(handle->client);
-    reader->has_flush_failed = !reader->flush(reader->flush_arg);
+    bool is_saved = reader->flush(reader->flush_arg);
     krc_client_hold(handle->client);
     krc_pace_flushed(&handle->pace, krc_loop_now_ms() - began_ms);
     reader->needs_flush = reader->is_unfinished;
-    if (!reader->has_flush_failed)
+    if (is_saved)
         return;
-    atomic_store(&handle->is_stopped, true);
-    reader->has_ended = true;
+    reader->unsaved = KRC_FLUSH_FAILED;
+    end_unsaved(handle);
 }
 
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
@@ -81,17 +95,17 @@ int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *
     struct krc_record_reader *reader = &handle->reader;
     if (last == KRC_WITH_LAST_RECORD)
         reader->is_unfinished = false;
-    if (reader->flush != NULL && reader->needs_flush && !reader->has_flush_failed)
+    if (reader->flush != NULL && reader->needs_flush && reader->unsaved == KRC_NOTHING_UNSAVED)
         flush(handle);
-    KRC_TRY(krc_check_flushed(reader, error));
+    KRC_TRY(krc_check_saved(reader, error));
     acknowledge_all(handle);
     return KRC_OK;
 }
 
-/* After a failed flush, krc_read has said already that the records will come again. */
+/* If work is unsaved, an error has said already that nothing more is committed. */
 void krc_acknowledge_after_commits(krc *handle)
 {
-    if (!handle->reader.has_flush_failed)
+    if (handle->reader.unsaved == KRC_NOTHING_UNSAVED)
         acknowledge_all(handle);
 }
 

@@ -113,7 +113,7 @@ static void commit_past(struct krc_assigned_partition *assigned)
     if (assigned->reading.batch == NULL && assigned->revocation == KRC_REVOKE_NONE)
         assigned->reading.finished_to = assigned->tracker.offsets.position;
     krc_assigned_changed(assigned);
-    if (krc_commit_finished(handle, &error) < 0 && !handle->reader.has_flush_failed)
+    if (krc_commit_finished(handle, &error) < 0 && handle->reader.unsaved == KRC_NOTHING_UNSAVED)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 

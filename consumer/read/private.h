@@ -24,9 +24,17 @@ static inline bool krc_commits_by_itself(const krc *handle)
     return handle->config->auto_commit;
 }
 
+/* Returns whether a finished record may be committed without any further call of the application. */
+static inline bool krc_commits_unasked(const krc *handle)
+{
+    return krc_commits_by_itself(handle) && handle->reader.flush == NULL &&
+           krc_has_offsets(handle) && (handle->has_stored_start || krc_is_in_group(handle));
+}
+
 /* These implement struct krc_reader_hooks. */
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error) KRC_MUST_USE;
-void krc_note_late_ack(const struct krc_assigned_partition *assigned, int64_t next_offset);
+int krc_check_ack(const struct krc_assigned_partition *assigned, int64_t next_offset,
+                  krc_error *error) KRC_MUST_USE;
 void krc_acknowledge_after_commits(krc *handle);
 void krc_give_up_before_seek(struct krc_assigned_partition *assigned);
 

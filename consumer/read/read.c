@@ -57,7 +57,7 @@ static bool commits_manually(const krc *handle)
 KRC_COLD static int begin_reading(krc *handle, krc_error *error)
 {
     static const struct krc_reader_hooks hooks = {.acknowledge = krc_acknowledge_finished,
-                                                  .before_ack = krc_note_late_ack,
+                                                  .before_ack = krc_check_ack,
                                                   .before_seek = krc_give_up_before_seek,
                                                   .before_rollback = before_rollback,
                                                   .lost = krc_queue_loss,
@@ -93,7 +93,14 @@ KRC_COLD static int check_reading(krc *handle, krc_error *error)
     struct krc_record_reader *reader = &handle->reader;
     if (reader->hooks == NULL)
         KRC_TRY(begin_reading(handle, error));
-    reader->needs_no_checks = !reader->is_manual_by_file;
+    bool stores_by_hand = handle->config->stores_offsets_by_hand;
+    reader->needs_no_checks = !reader->is_manual_by_file && !stores_by_hand;
+    if (stores_by_hand && krc_commits_unasked(handle))
+        return krc_fail(error, KRC_E_STATE,
+                        "enable.auto.offset.store=false cannot hold commits back, because krc_read "
+                        "finishes each record at its next call: save your buffer in the function "
+                        "of krc_set_flush, or set the property to true in code if you save each "
+                        "record at once");
     return reader->is_commit_overdue ? krc_refuse_never_committing(handle, error) : KRC_OK;
 }
 
@@ -125,7 +132,7 @@ static int find_batch(krc *handle, krc_batch **next, krc_error *error)
     krc_batch *open;
     *next = NULL;
     KRC_TRY(follow(handle, error));
-    KRC_TRY(krc_check_flushed(&handle->reader, error));
+    KRC_TRY(krc_check_saved(&handle->reader, error));
     KRC_TRY(krc_sort_out_batches(handle, &open, error));
     if (open != NULL || handle->close_asked || has_loss(handle)) {
         *next = krc_may_deliver(handle) ? open : NULL;
@@ -188,7 +195,7 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
         KRC_TRY(begin_or_end_catching_up(handle, error));
     KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
     for (bool has_waited = false;; has_waited = true) {
-        int rc = krc_is_stopped(handle) ? krc_check_flushed(&handle->reader, error)
+        int rc = krc_is_stopped(handle) ? krc_check_saved(&handle->reader, error)
                                         : find_batch(handle, next, error);
         if (handle->close_asked)
             return krc_refuse_closed(error);

@@ -14,7 +14,8 @@ enum krc_last_record { KRC_WITHOUT_LAST_RECORD, KRC_WITH_LAST_RECORD };
 struct krc_reader_hooks {
     /* Flushes the application's output, and then acknowledges all finished records. */
     int (*acknowledge)(krc *handle, enum krc_last_record last, krc_error *error);
-    void (*before_ack)(const struct krc_assigned_partition *assigned, int64_t next_offset);
+    int (*before_ack)(const struct krc_assigned_partition *assigned, int64_t next_offset,
+                      krc_error *error);
     void (*before_seek)(struct krc_assigned_partition *assigned);
     void (*before_rollback)(krc *handle);
     void (*lost)(krc *handle, const struct krc_event *loss);
@@ -69,7 +70,8 @@ struct krc_record_reader {
     bool (*flush)(void *arg);
     void *flush_arg;
     bool needs_flush; /* a record has been finished since the last flush, or will be */
-    bool has_flush_failed;
+    /* Once finished records are known to be unsaved, nothing more is read or committed. */
+    enum { KRC_NOTHING_UNSAVED, KRC_FLUSH_FAILED, KRC_ACKED_LATE } unsaved;
     bool noted_late_ack;
     bool is_manual_by_file; /* only a properties file's enable.auto.commit=false prevents commits */
     bool is_commit_overdue; /* such a program has been reading for max.poll.interval.ms */
@@ -84,10 +86,17 @@ struct krc_record_reader {
     bool has_ended; /* the last call has seen the end of reading */
 };
 
-static inline int krc_check_flushed(const struct krc_record_reader *reader, krc_error *error)
+#define KRC_LATE_ACK \
+    "krc_ack cannot hold commits back, because krc_read finishes each record at its next call"
+#define KRC_LATE_ACK_ADVICE "wait for your queue in the function of krc_set_flush, or use krc_poll"
+
+static inline int krc_check_saved(const struct krc_record_reader *reader, krc_error *error)
 {
-    if (!reader->has_flush_failed)
+    if (reader->unsaved == KRC_NOTHING_UNSAVED)
         return KRC_OK;
+    if (reader->unsaved == KRC_ACKED_LATE)
+        return krc_fail(error, KRC_E_STATE,
+                        KRC_LATE_ACK "; nothing more is read or committed: " KRC_LATE_ACK_ADVICE);
     return krc_fail(error, KRC_E_IO,
                     "the program's output could not be flushed, so nothing more is read or "
                     "committed; the next run gets the uncommitted records again");

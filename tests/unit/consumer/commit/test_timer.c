@@ -360,7 +360,7 @@ START_TEST(a_failed_flush_prevents_a_timed_commit_without_a_note)
     use_reader();
     fail_at("acknowledge", KRC_E_NOMEM);
     DOES(poll_after(INTERVAL_MS), "acknowledge; note");
-    handle.reader.has_flush_failed = true;
+    handle.reader.unsaved = KRC_FLUSH_FAILED;
     fail_at("acknowledge", KRC_E_IO);
     DOES(poll_after(INTERVAL_MS), "acknowledge");
 }

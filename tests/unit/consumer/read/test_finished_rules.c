@@ -136,7 +136,7 @@ START_TEST(closing_does_not_flush)
     hold(3);
     krc_set_flush(&handle, flush_output, NULL);
     DOES(krc_acknowledge_after_commits(&handle), "ack 0@3!");
-    reader->has_flush_failed = true;
+    reader->unsaved = KRC_FLUSH_FAILED;
     DOES(krc_acknowledge_after_commits(&handle), "");
 }
 END_TEST
@@ -215,7 +215,7 @@ END_TEST
 static bool is_late(int64_t next_offset)
 {
     reader->noted_late_ack = false;
-    krc_note_late_ack(&parts[0], next_offset);
+    ck_assert_int_eq(krc_check_ack(&parts[0], next_offset, NULL), KRC_OK);
     return reader->noted_late_ack;
 }
 
@@ -235,9 +235,21 @@ START_TEST(an_acknowledgement_is_late_if_a_finished_record_follows_it)
     parts[0].reading.last_offset = 8;
     ck_assert(!is_late(8) && is_late(7));
     steps[0] = '\0';
-    DOES(krc_note_late_ack(&parts[0], 7), "");
+    RETURNS(krc_check_ack(&parts[0], 7, NULL), KRC_OK, "");
     krc_set_flush(&handle, flush_output, NULL);
     ck_assert(!is_late(7));
+}
+END_TEST
+
+START_TEST(a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself)
+{
+    parts[0].reading.last_offset = 2;
+    parts[0].tracker.offsets.position = 5;
+    handle.has_stored_start = true;
+    parts[0].resumes = _i != 0;
+    config.auto_commit = _i != 1;
+    RETURNS(krc_check_ack(&parts[0], 2, NULL), _i < 2 ? KRC_OK : KRC_E_STATE, _i < 2 ? "note" : "");
+    ck_assert(krc_is_stopped(&handle) == (_i == 2) && reader->has_ended == (_i == 2));
 }
 END_TEST
 
@@ -255,5 +267,6 @@ int main(void)
     tcase_add_test(tc, finished_and_dropped_batches_are_released);
     tcase_add_test(tc, a_paused_batch_is_fetched_again_if_memory_is_short);
     tcase_add_test(tc, an_acknowledgement_is_late_if_a_finished_record_follows_it);
+    tcase_add_loop_test(tc, a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself, 0, 3);
     return end_tests("consumer/read/finished", tc);
 }

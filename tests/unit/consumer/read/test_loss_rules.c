@@ -89,7 +89,7 @@ END_TEST
 
 START_TEST(a_failed_commit_is_a_warning_unless_the_flush_has_failed)
 {
-    handle.reader.has_flush_failed = _i == 1;
+    handle.reader.unsaved = _i == 1 ? KRC_FLUSH_FAILED : KRC_NOTHING_UNSAVED;
     fail_at("commit", KRC_E_IO);
     lose(0, 10);
     RETURNS(take(), 10, _i == 0 ? "commit 0; warn" : "commit 0");

@@ -162,17 +162,55 @@ START_TEST(storing_offsets_is_explained)
         krc_release(next_batch(1, 0));
     else
         expect(1, 0);
-    expect_lines(_i != 1,
-                 polls ? "has no effect on polls" : "may commit, a record at its next call");
+    expect_lines(_i != 1, polls ? "has no effect on polls" : "have no effect in krc");
 }
 END_TEST
-
-/* ---- Queues ---- */
 
 static bool flush(void *arg)
 {
     return arg == NULL;
 }
+
+START_TEST(storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway)
+{
+    enum { IN_FILE = LOOKER + 1, OVERRIDDEN, FLUSHES, MANUAL };
+    if (_i == OVERRIDDEN)
+        set("enable.auto.offset.store", "true");
+    if (_i == IN_FILE || _i == OVERRIDDEN)
+        set("config.file", file_with("enable.auto.offset.store=false"));
+    else
+        set("enable.auto.offset.store", "false");
+    if (_i == MANUAL)
+        set("enable.auto.commit", "false");
+    begin_as(_i <= LOOKER ? _i : MEMBER);
+    if (_i == FLUSHES)
+        krc_set_flush(handle, flush, NULL);
+    for (int call = 0; call < 2; call++)
+        ck_assert_int_eq(read_within(SOON_MS), _i < LOOKER || _i == IN_FILE ? KRC_E_STATE : 1);
+    if (_i != LOOKER)
+        return;
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    while (read_within(SOON_MS) == 1)
+        ck_assert_int_eq(m.partition, 1);
+    check_says(error.message, "krc_set_flush");
+}
+END_TEST
+
+/* ---- Queues ---- */
+
+START_TEST(an_acknowledgement_behind_finished_records_ends_automatic_commits)
+{
+    begin_as(_i);
+    expect_all(1, 0, 15);
+    ck_assert_int_eq(krc_ack(handle, "t", 1, 3, &error), KRC_E_STATE);
+    check_says(error.message, "krc_set_flush, or use krc_poll");
+    ck_assert_int_eq(read_within(SOON_MS), KRC_E_STATE);
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_STATE);
+    ck_assert_int_eq(krc_leave(handle, &error), KRC_E_STATE);
+    expect_lines(0, NULL);
+    ck_assert_int_eq(committed(1), -1);
+}
+END_TEST
 
 START_TEST(an_acknowledgement_behind_finished_records_gets_one_warning)
 {
@@ -330,6 +368,8 @@ int main(void)
     tcase_add_loop_test(tc, code_overrides_a_loaded_file, 0, 2);
     tcase_add_loop_test(tc, the_properties_of_producers_are_ignored_unless_misspelt, 0, 3);
     tcase_add_loop_test(tc, storing_offsets_is_explained, 0, 3);
+    tcase_add_loop_test(tc, storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway, 0, 8);
+    tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0, 3);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
     tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
     tcase_add_loop_test(tc, closing_after_catching_up_warns_despite_a_flush, 0, 6);
