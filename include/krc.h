@@ -1019,8 +1019,9 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
  * This call does not raise KRC_EVENT_REVOKED.  If you need that event, call krc_unsubscribe and
  * poll first.
  *
- * If krc_read commits by itself, you may call it without having joined.  It then ends reading, and
- * commits as krc_stop would, but without the last record.
+ * After krc_read, it commits only if krc_read commits by itself.  In that case you may also call it
+ * without having joined.  It then ends reading, and commits as krc_stop would, but without the last
+ * record.
  *
  * It can fail like krc_commit, and with:
  *   - KRC_E_FENCED: the partitions were lost, so the acknowledged offsets were not committed.

@@ -23,6 +23,13 @@ static inline bool krc_is_staging(const krc *handle)
     return handle->commits.staging != NULL;
 }
 
+/* Returns whether only the application's own calls commit, and not a rebalance or krc_leave. */
+static inline bool krc_commits_only_if_asked(const krc *handle)
+{
+    return handle->config->commits_manually ||
+           (handle->reader.hooks != NULL && !handle->config->auto_commit);
+}
+
 /* Returns whether offsets that the application has named are on their way to the group. */
 static inline bool krc_is_sending_named(const krc *handle)
 {
@@ -102,6 +109,15 @@ static inline bool krc_commits_linger(krc *handle)
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope);
 
+/* Returns whether such a commit would store any offset. */
+static inline bool krc_has_work_to_commit(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
+            return true;
+    return false;
+}
+
 /*
  * Waits for the commits that were requested before this call; afterwards no commit runs.  Their
  * results go to their callbacks, so only a timeout or an interruption is an error.  Those callbacks
@@ -152,6 +168,9 @@ void krc_commit_between_polls(krc *handle);
 /* Fails once with KRC_E_STATE if only a properties file keeps krc_read from committing, and the
  * application has read records, but has never committed. */
 int krc_refuse_never_committing(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Warns if a program with krc_read and manual commits leaves its group without any commit. */
+void krc_note_leaving_uncommitted(krc *handle);
 
 /* Warns, once, if commits have had nothing to store because nothing was finished. */
 void krc_note_unfinished(krc *handle);

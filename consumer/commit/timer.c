@@ -147,6 +147,16 @@ int krc_refuse_never_committing(krc *handle, krc_error *error)
     return krc_fail(error, KRC_E_STATE, "%s", text);
 }
 
+void krc_note_leaving_uncommitted(krc *handle)
+{
+    if (handle->reader.hooks != NULL && !handle->is_attached && handle->member_id == NULL &&
+        has_never_committed(handle) && has_resumed_reading(handle))
+        krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
+                      "the program has never committed, and with enable.auto.commit=false, "
+                      "krc_leave does not, so the group gets the same records again: call "
+                      "krc_commit first if they are saved");
+}
+
 /* Like watch_finishing, for the application's own commits.  Returns whether to check again later. */
 static bool watch_vain_commits(krc *handle, int64_t now_ms)
 {

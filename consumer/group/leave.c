@@ -53,7 +53,7 @@ static int commit_last(krc *handle, krc_error *error)
 {
     KRC_TRY(krc_await_commits(handle, error));
     krc_tell_urgent(handle);
-    if (!handle->config->commits_manually)
+    if (!krc_commits_only_if_asked(handle))
         return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
     krc_copy_to_group(handle);
     return KRC_OK;
@@ -68,14 +68,6 @@ static int check_leave(const krc *handle, krc_error *error)
 }
 
 /* ---- Waiting -------------------------------------------------------------------------------- */
-
-static bool has_something_to_commit(const krc *handle)
-{
-    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
-        if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
-            return true;
-    return krc_is_committing(handle);
-}
 
 /* If the coordinator does not respond, the member's session times out. */
 static void wait_briefly_until_left(krc *handle)
@@ -92,10 +84,12 @@ static int commit_and_leave(krc *handle, krc_error *error)
             "an embedded consumer cannot wait for broker responses: use krc_leave_async");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     krc_batches_take_back(handle);
-    bool is_idle_reader = handle->reader.hooks != NULL && !has_something_to_commit(handle);
+    bool is_idle_reader = handle->reader.hooks != NULL && !krc_is_committing(handle) &&
+                          (krc_commits_only_if_asked(handle) || !krc_has_work_to_commit(handle));
     int committed = commit_last(handle, error);
     if (committed >= 0)
         committed = krc_refuse_never_committing(handle, error);
+    krc_note_leaving_uncommitted(handle);
     begin_to_leave(handle);
     if (has_left(handle))
         return committed;
@@ -149,7 +143,7 @@ void krc_advance_leaving(krc *handle)
 {
     struct krc_leaving *leaving = handle->leaving;
     if (leaving->step == LEAVING_ASKED && !krc_is_committing(handle)) {
-        bool asks_group = handle->alone == NULL && !handle->config->commits_manually;
+        bool asks_group = handle->alone == NULL && !krc_commits_only_if_asked(handle);
         int rc = asks_group ? krc_commit_begin(handle, KRC_COMMIT_ACKNOWLEDGED, on_committed,
                                                leaving, &leaving->error)
                             : commit_last(handle, &leaving->error);

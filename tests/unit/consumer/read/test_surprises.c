@@ -250,6 +250,26 @@ START_TEST(acknowledging_the_last_or_the_previous_record_is_sound)
 }
 END_TEST
 
+/* ---- Manual commits ---- */
+
+START_TEST(leaving_makes_no_manual_commit)
+{
+    enum { BLOCKS, IN_BACKGROUND, SEEKS_AND_COMMITS };
+    set("enable.auto.commit", "false");
+    begin_as(MEMBER);
+    expect_all(1, 0, 15);
+    if (_i == SEEKS_AND_COMMITS) {
+        OK(krc_seek(handle, "t", 1, m.record.offset, &error));
+        OK(krc_commit(handle, &error));
+    }
+    if (_i == IN_BACKGROUND)
+        OK(krc_leave_async(handle, NULL, NULL, &error));
+    OK(krc_leave(handle, &error));
+    expect_lines(_i != SEEKS_AND_COMMITS, "call krc_commit first");
+    ck_assert_int_eq(committed(1), _i == SEEKS_AND_COMMITS ? 14 : -1);
+}
+END_TEST
+
 /* ---- Runs without progress ---- */
 
 START_TEST(closing_after_catching_up_warns_despite_a_flush)
@@ -372,6 +392,7 @@ int main(void)
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0, 3);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
     tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
+    tcase_add_loop_test(tc, leaving_makes_no_manual_commit, 0, 3);
     tcase_add_loop_test(tc, closing_after_catching_up_warns_despite_a_flush, 0, 6);
     tcase_add_loop_test(tc, an_attached_database_needs_a_commit, 0, 5);
     tcase_add_loop_test(tc, commits_need_a_finished_record, 0, 3);
