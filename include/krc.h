@@ -235,8 +235,8 @@ struct krc_message {
  * first waits for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first,
  * krc_read returns KRC_E_INTERRUPTED.  It warns of what it leaves out, as for KRC_PRESENT_END.
  *
- * Reading does not end there, so nothing is committed: call krc_commit or krc_leave if you close
- * the consumer next.  After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current
+ * Reading does not end there, so nothing is committed yet.  If you close the consumer next, call
+ * krc_commit or krc_leave first to learn whether the commit succeeds.  After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current
  * ends.  If they do not respond within "default.api.timeout.ms", it warns and returns 0, whereas a
  * first catching up keeps waiting.
  */
@@ -322,11 +322,15 @@ KRC_API bool krc_header_next(struct krc_bytes *rest, struct krc_header *header);
 KRC_API void krc_stop(krc *krc);
 
 /*
- * Closes the consumer, and releases all its batches.  It commits nothing new.  It may wait a few
- * seconds to copy an attached database's offsets to the group ("commit.to.group"), or to renew the
- * idle offsets of a group that it commits to without joining it.
- * It does not call the callback of a krc_commit_async in progress.  With "enable.auto.commit", a
- * note warns if finished work remains uncommitted.
+ * Closes the consumer, and releases all its batches.  If krc commits automatically, it first commits
+ * the finished work.  That excludes the last record of krc_read, and the records that the function of
+ * krc_set_flush has not flushed yet, because closing never calls that function.  An embedded
+ * consumer can make this commit only to an offset store.  A note warns of finished work that remains.
+ *
+ * It waits up to five seconds for that commit, to copy an offset store's offsets to the group
+ * ("commit.to.group"), and to renew the idle offsets of a group that it commits to without joining
+ * it.  It does not call the callback of a krc_commit_async in progress.  If another process has locked the
+ * offset store, closing waits for that lock like any commit.
  */
 KRC_API void krc_close(krc *krc);
 
@@ -1013,8 +1017,8 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
 /*
  * Commits the acknowledged offsets, leaves the group, and waits for the coordinator's response.
  * Afterwards, krc_ended returns true.  A static member ("group.instance.id") can come back for its
- * partitions.  krc_close also leaves the group, but commits nothing, and waits for at most a
- * second.
+ * partitions.  krc_close also leaves the group, but waits at most a second for that, and cannot
+ * return an error.
  *
  * This call does not raise KRC_EVENT_REVOKED.  If you need that event, call krc_unsubscribe and
  * poll first.

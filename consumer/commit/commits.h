@@ -87,9 +87,12 @@ static inline struct krc_store *krc_idle_store(const krc *handle)
     return handle->store;
 }
 
-/* Completes the commits to an offset store and their copy, and abandons all others. */
+/* Makes the last automatic commit.  Then it completes the commits to an offset store and their copy,
+ * and abandons all others. */
 static inline void krc_commits_close(krc *handle)
 {
+    if (handle->commits.timer.before_close != NULL)
+        handle->commits.timer.before_close(handle);
     if (handle->commits.ops != NULL)
         handle->commits.ops->close(handle);
     if (handle->commits.timer.close != NULL)

@@ -149,4 +149,13 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
 /* Records that the application asks for a commit, which is in vain if it never finishes a record. */
 void krc_watch_asked_commit(krc *handle);
 
+/* Gives all waits of krc_close one deadline, from the first call of this function on. */
+static inline void krc_limit_closing(krc *handle)
+{
+    enum { CLOSING_MS = 5000 };
+    struct krc_client *client = handle->client;
+    if (client != NULL)
+        client->call_ends_ms = krc_sooner(client->call_ends_ms, krc_loop_now_ms() + CLOSING_MS);
+}
+
 #endif

@@ -109,6 +109,7 @@ void krc_renew_idle_offsets(krc *handle)
     if (count == 0)
         return;
     int64_t deadline_ms = krc_loop_now_ms() + (handle->unfinished > 0 ? STOP_WAIT_MS : END_WAIT_MS);
+    deadline_ms = krc_sooner(deadline_ms, handle->client->call_ends_ms);
     struct idle_offset *offsets = calloc(count, sizeof *offsets);
     struct krc_commit_entry *entries = calloc(count, sizeof *entries);
     if (offsets != NULL && entries != NULL) {

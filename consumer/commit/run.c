@@ -10,8 +10,6 @@
 #include "base/vec.h"
 #include "consumer/commit/private.h"
 
-enum { CLOSE_WAIT_MS = 5000 }; /* how long closing waits for the last copy to the group */
-
 /* ---- Ending --------------------------------------------------------------------------------- */
 
 void krc_commit_job_drop(krc *handle, struct krc_commit_job *job)
@@ -368,8 +366,8 @@ static void close_commits(krc *handle)
     const struct krc_commit_machine *m = krc_machine_of(handle);
     flush_store(handle);
     if (handle->commits.mirror != NULL) {
-        struct krc_client *client = handle->client;
-        client->call_ends_ms = client->cluster.alarm_ms = krc_loop_now_ms() + CLOSE_WAIT_MS;
+        krc_limit_closing(handle);
+        handle->client->cluster.alarm_ms = handle->client->call_ends_ms;
         krc_copy_to_group(handle);
     } else if (m->sender != NULL) {
         krc_commit_job_drop(handle, m->sender);

@@ -21,7 +21,8 @@ struct krc_commit_hooks {
 struct krc_commit_timer {
     void (*tick)(krc *handle); /* called in each poll; NULL until the timer is started */
     int (*commit)(krc *handle, krc_error *error); /* begins a timed commit */
-    void (*close)(krc *handle);
+    /* These are called before and after the other commits are closed. */
+    void (*before_close)(krc *handle), (*close)(krc *handle);
     /* When the next commit is due, and when to check next whether commits are held back. */
     int64_t commit_ms, watch_ms;
     bool is_watching; /* commits are held back, which may have to be reported later */

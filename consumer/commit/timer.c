@@ -85,7 +85,8 @@ static size_t count_uncommitted(const krc *handle)
     size_t count = 0;
     for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         struct krc_choice choice = krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
-        count += !choice.is_tentative && choice.mark.offset > krc_work_committed_offset(&a->work);
+        int64_t from = krc_greatest(krc_work_committed_offset(&a->work), a->tracker.offsets.start);
+        count += !choice.is_tentative && choice.mark.offset > from;
     }
     return count;
 }
@@ -247,10 +248,42 @@ static bool is_expected_to_commit(const krc *handle)
            handle->commits.timer.vain_commit_ms != 0;
 }
 
-/*
- * Warns about finished but uncommitted work when the consumer closes.  With enable.auto.commit, an
- * application may expect krc_close to commit.
- */
+/* The application may have freed what its flush function uses, so closing never calls it. */
+static int commit_without_flush(krc *handle, krc_error *error)
+{
+    bool is_buffered = handle->reader.flush != NULL || handle->reader.has_removed_flush;
+    if (!is_buffered || !handle->reader.needs_flush)
+        KRC_TRY(krc_reader_acknowledge(handle, KRC_WITHOUT_LAST_RECORD, error));
+    krc_batches_take_back(handle);
+    if (count_uncommitted(handle) == 0)
+        return KRC_OK;
+    krc_limit_closing(handle);
+    KRC_TRY(krc_await_commits(handle, error));
+    return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
+}
+
+/* If work is unsaved, an error has said already that nothing more is committed. */
+static bool commits_on_close(const krc *handle)
+{
+    return handle->config->auto_commit && handle->reader.unsaved == KRC_NOTHING_UNSAVED;
+}
+
+/* Commits what the timer would have committed.  An embedded consumer cannot wait for its group. */
+static void commit_on_close(krc *handle)
+{
+    krc_error error;
+    if (!commits_on_close(handle) || (handle->is_embedded && handle->store == NULL))
+        return;
+    int rc = commit_without_flush(handle, &error);
+    if (rc < 0)
+        krc_note_kind(
+            handle, KRC_KIND_COMMIT_FAILED, "",
+            rc == KRC_E_TIMEOUT
+                ? "closing has stopped waiting for its commit: to wait longer, commit first"
+                : error.message);
+}
+
+/* Warns about finished work that closing could not commit. */
 static void warn_of_dropped(krc *handle)
 {
     char text[200];
@@ -262,12 +295,14 @@ static void warn_of_dropped(krc *handle)
     krc_batches_take_back(handle);
     note_no_commit(handle);
     krc_note_unfinished(handle);
-    size_t count = handle->config->auto_commit ? count_uncommitted(handle) : 0;
+    size_t count = commits_on_close(handle) ? count_uncommitted(handle) : 0;
     snprintf(text, sizeof text,
-             "closing commits nothing, so finished work of %zu partition%s will be delivered "
-             "again: %s first",
+             "closing could not commit the finished work of %zu partition%s, which will be "
+             "delivered again%s",
              count, count == 1 ? "" : "s",
-             reader != NULL ? "call krc_leave" : "commit or leave the group");
+             handle->reader.flush != NULL ? ": call krc_leave first, which flushes the output"
+             : handle->is_embedded        ? ": commit or leave the group first"
+                                          : "");
     if (count > 0)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", text);
 }
@@ -288,6 +323,7 @@ void krc_commit_timer_start(krc *handle)
     handle->commits.timer = (struct krc_commit_timer){
         .tick = tick,
         .commit = commit_finished,
+        .before_close = commit_on_close,
         .close = close_timer,
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};

@@ -122,6 +122,7 @@ int krc_commit_finished(krc *handle, krc_error *error)
 void krc_set_flush(krc *handle, bool (*flush_output)(void *arg), void *arg)
 {
     KRC_HOLD(handle);
+    handle->reader.has_removed_flush |= handle->reader.flush != NULL && flush_output == NULL;
     handle->reader.flush = flush_output;
     handle->reader.flush_arg = arg;
 }

@@ -69,7 +69,8 @@ struct krc_record_reader {
 
     bool (*flush)(void *arg);
     void *flush_arg;
-    bool needs_flush; /* a record has been finished since the last flush, or will be */
+    bool has_removed_flush; /* krc_set_flush has replaced a function with NULL */
+    bool needs_flush;       /* a record has been finished since the last flush, or will be */
     /* Once finished records are known to be unsaved, nothing more is read or committed. */
     enum { KRC_NOTHING_UNSAVED, KRC_FLUSH_FAILED, KRC_ACKED_LATE } unsaved;
     bool noted_late_ack;

@@ -95,8 +95,8 @@ class Consumer(Handle):
         self._config.check_archives()
 
     def close(self) -> None:
-        """Leaves the group, and commits nothing; under "enable.auto.commit" it logs a warning if that
-        drops finished work.  Batches stay valid.  A poll that waits returns None, and other calls
+        """Leaves the group.  Under "enable.auto.commit", it first commits the finished work, and
+        logs a warning if that fails.  Batches stay valid.  A poll that waits returns None, and other calls
         that wait raise InterruptError; a commit gets three more seconds."""
         self.__closed_by = threading.get_ident()
         super().close()

@@ -84,14 +84,16 @@ def test_iteration_ends_after_leaving(silent):
         assert list(consumer) == []
 
 
-def test_closing_warns_of_finished_work(stored, caplog):
-    for commits in (True, False):
-        with krc.Consumer(stored | {"enable.auto.commit": True}) as consumer:
-            consumer.assign(*PLACE)
-            consumer.done(consumer.poll())
-            if commits:
-                consumer.commit()
-        assert ("closing commits nothing" in caplog.text) != commits
+def test_closing_commits_finished_work(stored, caplog):
+    with krc.Consumer(stored | {"enable.auto.commit": True}) as consumer:
+        consumer.assign(*PLACE)
+        batch = consumer.poll()
+        finished = batch.next_offset
+        consumer.done(batch)
+    with krc.Consumer(stored) as consumer:
+        consumer.assign(*PLACE)
+        assert consumer.poll()[0].offset >= finished
+    assert "clos" not in caplog.text
 
 
 def test_finishing_does_not_wait_for_a_commit(stored, monkeypatch):

@@ -91,6 +91,7 @@ static void begin(void)
         offsets[i] = i;
         results[i] = KRC_OK;
     }
+    client.call_ends_ms = INT64_MAX;
     answers = 2;
     allocations = 0;
 }

@@ -511,6 +511,7 @@ START_TEST(an_embedded_consumer_lingers_five_seconds_for_its_last_copy)
     use_mirror();
     handle.is_embedded = true;
     RETURNS(commit(), KRC_OK, "write; written; read back; copy; send");
+    client.call_ends_ms = INT64_MAX;
     DOES(krc_commits_close(&handle), "read back");
     pass_time(4999);
     RETURNS(krc_commits_linger(&handle), true, "");

@@ -29,6 +29,11 @@ FAKE(int, krc_commit_now, krc *h, enum krc_commit_scope scope, krc_error *why)
     return step(why, "commit");
 }
 
+FAKE(int, krc_await_commits, krc *h, krc_error *why)
+{
+    return step(why, "await");
+}
+
 FAKE(int, krc_commit_begin, krc *h, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
      krc_error *why)
 {
@@ -165,10 +170,10 @@ START_TEST(closing_warns_of_finished_work_that_is_not_committed)
     DOES(handle.commits.timer.close(&handle), "");
     choice.mark.offset = 0;
     DOES(handle.commits.timer.close(&handle), "note");
-    SAYS(note.message, "1 partition will");
+    SAYS(note.message, "1 partition, which");
     krc_assigned_changed(&parts[1]);
     DOES(handle.commits.timer.close(&handle), "note");
-    SAYS(note.message, "2 partitions will");
+    SAYS(note.message, "2 partitions, which");
     choice.is_tentative = true;
     DOES(handle.commits.timer.close(&handle), "");
 }
@@ -180,15 +185,65 @@ static const char *closing_note(void)
     return note.message;
 }
 
+static bool never_called(void *arg)
+{
+    ck_abort_msg("closing has called the flush function");
+    return arg != NULL;
+}
+
+static void close_with(const char *expected)
+{
+    client.call_ends_ms = INT64_MAX;
+    DOES(handle.commits.timer.before_close(&handle), expected);
+}
+
+START_TEST(closing_makes_the_last_automatic_commit)
+{
+    krc_commits_expect_work(&handle);
+    close_with("");
+    choice.mark.offset = 0;
+    close_with("await; commit");
+    ck_assert(client.call_ends_ms == now_ms + 5000 && collections == 2);
+    fail_at("await", KRC_E_TIMEOUT);
+    close_with("await; note");
+    handle.is_embedded = true;
+    close_with("");
+    use_store();
+    close_with("await; commit");
+    config.auto_commit = false;
+    close_with("");
+}
+END_TEST
+
+START_TEST(closing_acknowledges_only_what_needs_no_flush)
+{
+    use_reader();
+    krc_commits_expect_work(&handle);
+    handle.reader.needs_flush = true;
+    close_with("acknowledge");
+    handle.reader.flush = never_called;
+    close_with("");
+    handle.reader.flush = NULL;
+    handle.reader.has_removed_flush = true;
+    close_with("");
+    handle.reader.needs_flush = false;
+    close_with("acknowledge");
+    handle.reader.unsaved = KRC_ACKED_LATE;
+    close_with("");
+}
+END_TEST
+
 START_TEST(closing_names_the_call_that_would_have_committed)
 {
     krc_commits_expect_work(&handle);
     choice.mark.offset = 5;
     join_group();
+    handle.is_embedded = true;
     SAYS(closing_note(), "commit or leave the group first");
+    handle.is_embedded = false;
     use_reader();
-    SAYS(closing_note(), "call krc_leave first");
-    handle.joining = KRC_NOT_JOINED;
+    ck_assert(strstr(closing_note(), "first") == NULL);
+    handle.reader.flush = never_called;
     SAYS(closing_note(), "call krc_leave first");
     ck_assert(renewals == 3 && last_acknowledgements == 2);
     handle.unfinished = 1;
@@ -427,6 +482,8 @@ int main(void)
     tcase_add_test(tc, without_timed_commits_it_only_watches_unfinished_work);
     tcase_add_test(tc, a_program_that_only_releases_gets_one_warning);
     tcase_add_test(tc, closing_warns_of_finished_work_that_is_not_committed);
+    tcase_add_test(tc, closing_makes_the_last_automatic_commit);
+    tcase_add_test(tc, closing_acknowledges_only_what_needs_no_flush);
     tcase_add_test(tc, closing_names_the_call_that_would_have_committed);
     tcase_add_test(tc, a_member_that_never_commits_is_warned_a_poll_interval_after_its_first_work);
     tcase_add_test(tc, closing_warns_a_member_that_has_work_and_has_never_committed);

@@ -85,13 +85,13 @@ START_TEST(a_commit_includes_the_last_record)
 }
 END_TEST
 
-START_TEST(closing_commits_nothing_and_says_so)
+START_TEST(closing_commits_the_finished_records)
 {
     join_as(0);
     expect_all(1, 0, 3);
     close_consumer();
-    ck_assert_int_eq(committed(1), -1);
-    check_says(stderr_text(), "krc: closing commits nothing");
+    ck_assert_int_eq(committed(1), 2);
+    ck_assert_str_eq(stderr_text(), "");
 }
 END_TEST
 
@@ -437,7 +437,7 @@ int main(void)
         tcase_add_loop_test(tc, in_all_variants[i], 0, ALL_VARIANTS);
     for (size_t i = 0; i < sizeof without_merging / sizeof *without_merging; i++)
         tcase_add_loop_test(tc, without_merging[i], 0, MERGES);
-    tcase_add_test(tc, closing_commits_nothing_and_says_so);
+    tcase_add_test(tc, closing_commits_the_finished_records);
     tcase_add_test(tc, the_end_of_all_partitions_commits_with_their_markers);
     tcase_add_test(tc, the_error_of_the_last_commit_is_returned);
     tcase_add_test(tc, commits_do_not_grow_with_the_batches);

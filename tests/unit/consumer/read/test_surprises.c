@@ -272,6 +272,40 @@ END_TEST
 
 /* ---- Runs without progress ---- */
 
+START_TEST(closing_commits_all_but_the_last_record)
+{
+    bool is_manual = _i > LOOKER;
+    if (is_manual)
+        set("enable.auto.commit", "false");
+    begin_as(_i % (LOOKER + 1));
+    expect_all(1, 0, 15);
+    expect_lines(0, NULL);
+    ck_assert_int_eq(committed(1), _i < LOOKER ? 14 : -1);
+}
+END_TEST
+
+START_TEST(closing_commits_no_records_whose_flush_function_was_removed)
+{
+    begin_as(ASSIGNED);
+    krc_set_flush(handle, flush, NULL);
+    expect_all(1, 0, 15);
+    krc_set_flush(handle, NULL, NULL);
+    close_consumer();
+    ck_assert_int_le(committed(1), 0);
+}
+END_TEST
+
+START_TEST(closing_commits_the_finished_batches_of_polls)
+{
+    set("enable.auto.commit", "true");
+    begin_as(_i ? MEMBER : ASSIGNED);
+    krc_done(next_batch(1, 0));
+    krc_release(next_batch(1, 10));
+    expect_lines(0, NULL);
+    ck_assert_int_eq(committed(1), 10);
+}
+END_TEST
+
 START_TEST(closing_after_catching_up_warns_despite_a_flush)
 {
     bool leaves = _i > ASSIGNED;
@@ -393,6 +427,9 @@ int main(void)
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
     tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
     tcase_add_loop_test(tc, leaving_makes_no_manual_commit, 0, 3);
+    tcase_add_loop_test(tc, closing_commits_all_but_the_last_record, 0, 8);
+    tcase_add_test(tc, closing_commits_no_records_whose_flush_function_was_removed);
+    tcase_add_loop_test(tc, closing_commits_the_finished_batches_of_polls, 0, 2);
     tcase_add_loop_test(tc, closing_after_catching_up_warns_despite_a_flush, 0, 6);
     tcase_add_loop_test(tc, an_attached_database_needs_a_commit, 0, 5);
     tcase_add_loop_test(tc, commits_need_a_finished_record, 0, 3);
