@@ -314,9 +314,7 @@ static int open_consumer(const struct daemon *d, krc **consumer, krc_error *erro
         errx(1, "out of memory");
     krc_config_set_log(config, log_line, NULL);
     krc_config_set_trace(config, trace_line, NULL);
-    int rc = krc_config_set(config, "truncation.reset", "nearest", error);
-    if (rc >= 0)
-        rc = krc_config_load(config, d->properties, NULL, NULL, error);
+    int rc = krc_config_load(config, d->properties, NULL, NULL, error);
     if (rc >= 0)
         rc = krc_open(consumer, config, error);
     if (rc >= 0)

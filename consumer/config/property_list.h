@@ -563,11 +563,11 @@ enum {
         "The categories of the debug trace, separated by commas. The trace has a line per " \
         "connection, request, response and state change (--trace; in C, see " \
         "krc_config_set_trace)."), \
-    P_CHOICE(P_READING, "truncation.reset", "policy, nearest", "policy", krc_value_choice, \
+    P_CHOICE(P_READING, "truncation.reset", "policy, nearest", "nearest", krc_value_choice, \
         truncates_to_nearest, "policy nearest", \
-        "Where to continue after leader epochs have revealed a log truncation. With policy, " \
-        "auto.offset.reset decides, which may repeat or skip records. With nearest, krc " \
-        "continues where the logs diverge, unless auto.offset.reset is none."), \
+        "Where to continue after leader epochs have revealed a log truncation. With nearest, krc " \
+        "continues where the logs diverge, unless auto.offset.reset is none. With policy, " \
+        "auto.offset.reset decides, which may repeat or skip records."), \
     P_KEPT(P_REGISTRY, "value.subject.name.strategy", "class", "", \
         "With TopicNameStrategy or no value, krc looks up a schema id under the subject " \
         "TOPIC-value. With RecordNameStrategy or TopicRecordNameStrategy, it looks the id up " \

@@ -322,8 +322,8 @@ const char *saver_decode_with(saver *s, const struct saver_decoding *calls,
 enum { GROUP_TIMEOUT_MS = 5000 }; /* saving pauses while the coordinator is silent */
 
 /*
- * auto.offset.reset chooses only the first start.  Afterwards, "earliest" would repeat a truncated log,
- * and "latest" would skip records that are still there.  "none" starts at the beginning, and stops at a loss.
+ * auto.offset.reset chooses only the first start.  Afterwards, "latest" would skip records that are
+ * still there.  "none" starts at the beginning, and stops at a loss.
  */
 void join_group(saver *s)
 {

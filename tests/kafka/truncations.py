@@ -196,13 +196,14 @@ def epoch_without_records(scene):
 
 def check_policies(scene, common, new):
     for policy in POLICIES:
-        done = read(scene, "cut", policy, under(policy), "-X", "truncation.reset=nearest")
+        done = read(scene, "cut", policy, under(policy))
         same(policy, (1, []) if policy == "none" else (3, new), done[:2])
     for policy, values, words in (
         ("earliest", common + new, "repeats offsets 0 to 99"),
         ("latest", [], "skips offsets 100 to 149"),
     ):
-        status, got, messages = read(scene, "cut", f"only-{policy}", under(policy))
+        flags = under(policy), "-Xtruncation.reset=policy"
+        status, got, messages = read(scene, "cut", f"only-{policy}", *flags)
         same(f"only {policy}", (3, values, True), (status, got, words in messages))
 
 

@@ -12,7 +12,6 @@ from ._spelling import FOR_PRODUCERS, name_of, text_of, trace_of
 
 DEFAULTS = {
     "auto.offset.reset": "latest",
-    "truncation.reset": "nearest",
     "client.id": "rdkafka",
     "group.protocol": "classic",
     "heartbeat.thread": "true",

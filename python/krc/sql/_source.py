@@ -67,8 +67,8 @@ class Source:
             )
 
     def properties_for_reading(self) -> Properties:
-        """auto.offset.reset chooses only the first start.  Afterwards, "earliest" would repeat a
-        truncated log, and "latest" would skip records that are still there."""
+        """auto.offset.reset chooses only the first start.  Afterwards, "latest" would skip
+        records that are still there."""
         stops = self._settings.get("auto.offset.reset", "").lower() in ("none", "error")
         timeout_ms = self._settings["default.api.timeout.ms"]
         return {

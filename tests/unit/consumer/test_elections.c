@@ -58,7 +58,6 @@ START_TEST(nearest_continues_where_the_logs_diverge)
     static const char *const policies[] = {"earliest", "latest", "by_duration:PT1H", "none"};
     krc_batch *batch;
     set("auto.offset.reset", policies[_i]);
-    set("truncation.reset", "nearest");
     read_epochs(2);
     elect(10, 0, 0);
     resume();
@@ -75,6 +74,7 @@ START_TEST(a_policy_says_what_it_repeats_or_skips)
 {
     read_epochs(3);
     elect(10, 0, 0);
+    set("truncation.reset", "policy");
     set("auto.offset.reset", "earliest");
     resume();
     take_batch(0, 0, 9);

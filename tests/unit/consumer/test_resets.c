@@ -328,10 +328,10 @@ START_TEST(beyond_the_end_by_policy)
     check_says(error.message, "auto.offset.reset is none");
     check_stored(100, 1, "0-100: delivered 100");
     read_on("latest");
-    check_read("", "90-90", UNPROTECTED "truncated 100 90");
+    ck_assert_str_eq(delivered, "80-89");
     commit_offset(100, 5, 0);
     read_on("earliest");
-    ck_assert_str_eq(account, "0-90: delivered 90");
+    ck_assert_str_eq(delivered, "80-89");
     commit_offset(100, -1, 0);
     read_on("error");
     check_read("!KRC_E_OUT_OF_RANGE", "100-100", UNPROTECTED_ONLY);

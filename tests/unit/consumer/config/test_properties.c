@@ -194,7 +194,7 @@ START_TEST(all_properties)
         {"ssl.truststore.type", ""},
         {"strict", "false"},
         {"trace", ""},
-        {"truncation.reset", "policy"},
+        {"truncation.reset", "nearest"},
         {"value.subject.name.strategy", ""},
         {"window.wait.ms", "-1"},
         {"work.between.polls", "false"},
