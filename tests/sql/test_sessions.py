@@ -5,8 +5,6 @@ import gc
 import warnings
 from concurrent.futures import ThreadPoolExecutor
 
-import flask
-import flask_sqlalchemy
 import pandas
 import pytest
 import sqlalchemy
@@ -17,6 +15,7 @@ from sqlalchemy.orm import (
     Mapped,
     Session,
     mapped_column,
+    relationship,
     scoped_session,
     sessionmaker,
 )
@@ -101,27 +100,6 @@ def test_helpers_that_use_and_remove_a_scoped_session(app):
 
     app.connect = scope = scoped_session(app.connect)
     is_atomic(app, handler)
-
-
-def flask_site(app):
-    site = flask.Flask("shop")
-    site.config["SQLALCHEMY_DATABASE_URI"] = app.stack.engine.url
-    extension = flask_sqlalchemy.SQLAlchemy(site)
-    app.connect = lambda: extension.session
-    return site, extension
-
-
-@on(SESSION)
-def test_flask_also_with_a_context_inside_the_handler(app):
-    def handler(_, batches):
-        with site.app_context():
-            add(extension.session, batches)
-            extension.session.commit()
-
-    site, extension = flask_site(app)
-    with site.app_context():
-        is_atomic(app, handler)
-        assert extension.session.query(Saved).count() == 30  # it has its engine again
 
 
 @on(SESSION)
@@ -266,6 +244,53 @@ def test_a_session_that_keeps_its_objects_sees_the_changes_of_other_members(app)
     assert app.query("SELECT m FROM other") == [(330,)]
 
 
+class Desk(DeclarativeBase):
+    pass
+
+
+class Note(Desk):
+    __tablename__ = "notes"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    task: Mapped[int] = mapped_column(sqlalchemy.ForeignKey("tasks.id"))
+
+
+class Task(Desk):
+    __tablename__ = "tasks"
+    id: Mapped[int] = mapped_column(primary_key=True)
+    note = relationship(Note, uselist=False)
+
+
+@pytest.fixture
+def desk(app):
+    Desk.metadata.create_all(app.stack.engine)
+    app.query("INSERT INTO tasks VALUES (1)")
+    yield
+    Desk.metadata.drop_all(app.stack.engine)
+
+
+@on(*SESSIONS)
+def test_a_query_in_an_except_block_after_a_one_to_one_assignment(app, desk):
+    def handler(db, _batches):
+        db.get(Task, 1).note = Note()  # the old value is not loaded
+        try:
+            raise KeyError
+        except KeyError:
+            db.query(Other).count()
+
+    app.run(handler, records=30)
+    assert app.query("SELECT task FROM notes") == [(1,)]
+
+
+@on(CONNECTION)
+def test_a_one_to_one_assignment_that_changes_nothing_needs_no_commit(app, desk):
+    def handler(db, _batches):
+        with Session(db) as session:
+            session.get(Task, 1).note = None
+
+    app.run(handler, records=30)
+    assert app.position() == 30
+
+
 # ---- Changes that are dropped on purpose
 
 
@@ -381,103 +406,6 @@ def merge_and_commit(db, batches):
 def test_a_record_that_fails_at_a_flush_is_set_aside(app, handler):
     app.redefine("CHECK (n NOT IN (3, 4, 25))")
     app.sets_aside([3, 4, 25], handler, records=30)
-
-
-# ---- Scopes
-
-
-@on(*SESSIONS)
-@pytest.mark.filterwarnings("error")
-@pytest.mark.parametrize("helper_writes", [False, True])
-def test_the_context_of_a_helper_keeps_the_objects_of_its_caller(app, caplog, helper_writes):
-    def helper(row):
-        with site.app_context():
-            session.query(Saved).count()
-            n = row.n  # the caller's Session loads this
-            if helper_writes:
-                session.add(Saved(n=n))
-                session.commit()
-            return n
-
-    def handler(_, batches):
-        for n in numbers(batches):
-            with site.app_context() if n % 2 else contextlib.nullcontext():
-                session.add(row := Total(n=n))
-                session.commit()
-                row.m = helper(row)
-                session.commit()
-            if n == 12:
-                raise ValueError
-
-    app.query("ALTER TABLE other ADD m INTEGER")
-    site, extension = flask_site(app)
-    app.connect = session = extension.session
-    with site.app_context():
-        app.run(handler, on_bad=lambda *_: None)
-    good = [n for n in range(30) if n != 12]
-    assert sorted(app.query("SELECT * FROM other")) == [(n, n) for n in good]
-    assert app.saved() == good * helper_writes and len(caplog.messages) == 1
-
-
-@on(*SESSIONS)
-def test_a_caller_and_its_helper_change_the_same_row(app):
-    def increment():
-        (row := session.get(Total, 1)).m += 1
-        return row
-
-    def handler(_, batches):
-        for _ in numbers(batches):
-            row = session.get(Total, 1)
-            row.m += 0
-            with site.app_context():
-                increment()
-                session.commit()
-            row.m += 1
-            with site.app_context():
-                increment()
-
-    app.query("ALTER TABLE other ADD m INTEGER", "INSERT INTO other VALUES (1, 0)")
-    site, extension = flask_site(app)
-    app.connect = session = extension.session
-    with site.app_context():
-        app.run(handler)
-    assert app.query("SELECT m FROM other") == [(90,)]
-
-
-@on(*SESSIONS)
-def test_a_helper_sees_what_the_handler_has_added(app):
-    def handler(db, batches):
-        for n in numbers(batches):
-            with site.app_context():
-                if not extension.session.query(Saved).filter_by(n=n % 3).count():
-                    db.add(Saved(n=n % 3))
-
-    site, extension = flask_site(app)
-    with site.app_context():
-        app.connect = extension.session
-        app.run(handler, records=30)
-        with site.app_context():  # outside a run, each scope has its own Session again
-            inner = extension.session()
-        assert inner is not extension.session()
-    assert app.saved() == [0, 1, 2]
-
-
-@on(*SESSIONS)
-@pytest.mark.parametrize("caller", ["has committed", "has flushed", "has added"])
-def test_a_helper_that_fails_saves_nothing_and_spares_its_caller(app, caller):
-    def handler(db, batches):
-        add(db, batches)
-        {"has committed": db.commit, "has flushed": db.flush, "has added": list}[caller]()
-        with contextlib.suppress(ValueError), site.app_context():
-            extension.session.add(Saved(n=98))
-            if caller == "has committed":
-                extension.session.flush()
-            raise ValueError
-
-    site, extension = flask_site(app)
-    app.connect = extension.session
-    with site.app_context():
-        app.saves_each_once(handler)
 
 
 @on(SESSION, "mysql8: MySQLdb in Session", "mariadb: pymysql in Session")

@@ -19,12 +19,6 @@ WRITE = re.compile(
     r"|WITH\b.*[()]\s*(INSERT\s+INTO|UPDATE|DELETE\s+FROM)\s)",
     re.IGNORECASE | re.DOTALL,
 )
-# This also finds writes after a comment or in a block, and a few statements that only read.
-POSSIBLE_WRITE = re.compile(
-    r"(?!(\s|--[^\n]*\n|/\*([^*]|\*(?!/))*\*/)*SELECT\b)"  # blanks and comments may precede it
-    r".*\b(INSERT|(?<!\bFOR )UPDATE|DELETE|MERGE|REPLACE(?!\s*\()|CALL|DO|TRUNCATE)\b",
-    re.IGNORECASE | re.DOTALL,
-)
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
 PROBABLY_ON_PURPOSE = (
     "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
@@ -36,24 +30,10 @@ PROBABLY_ON_PURPOSE = (
 observers: dict[object, "Observer"] = {}
 
 
-def table_of(execution: object) -> object:
-    compiled = getattr(execution, "compiled", None)
-    return getattr(getattr(compiled, "statement", None), "table", None)
-
-
-def table_of_running_default() -> object:
-    """Returns None unless the function of a column's default has led to this call."""
-    for frame, _ in traceback.walk_stack(sys._getframe()):
-        if frame.f_globals.get("__name__") == "sqlalchemy.engine.default":
-            return table_of(frame.f_locals.get("self"))
-    return None
-
-
 def on_error(context: Any) -> None:
     if observer := observers.get(context.connection):
         observer.errors.append(context.original_exception)
         observer.has_disconnected |= context.is_disconnect
-        observer.failed_table = table_of(context.execution_context)
 
 
 def on_session_transaction(session: Any, transaction: Any) -> None:
@@ -149,7 +129,6 @@ class Savepoint:
 
     name: str
     writes: int
-    possible_writes: int
     sessions: int
     complaint: str
 
@@ -160,11 +139,7 @@ class Observer:
     def __init__(self, connection: Any) -> None:
         self._connection = connection
         self.has_disconnected = False
-        self.failed_table: object = None  # that of the last statement with an error
-        self.writes = 0  # the statements that have written, and are not rolled back
-        self.possible_writes = 0  # those, and the ones that may have written
-        self.on_possible_write: Callable[[], None] = lambda: None
-        self.on_close: Callable[[object], None] = lambda _session: None
+        self._writes = 0  # the statements that have written, and are not rolled back
         self._session_count = 0
         self._sessions: weakref.WeakKeyDictionary[Any, Watch] = weakref.WeakKeyDictionary()
         self.begin()
@@ -202,24 +177,16 @@ class Observer:
         self, _connection: Any, _cursor: Any, text: str, _values: Any, context: Any, _many: bool
     ) -> None:
         if is_write(text, context):
-            self.writes, self.has_written = self.writes + 1, True
-            self._note_possible_write()
+            self._writes, self.has_written = self._writes + 1, True
         elif found := SAVEPOINT.match(text):
             self._note_savepoint(found[1].upper(), found[2])
-        elif POSSIBLE_WRITE.match(text):
-            self._note_possible_write()
         if sys.exc_info()[1] is not None:  # such as for a dead letter, before a `finally` closes
             self._discard_changes(Watch.has_new_exception)
-
-    def _note_possible_write(self) -> None:
-        self.possible_writes += 1
-        self.on_possible_write()
 
     def _note_savepoint(self, verb: str, name: str) -> None:
         savepoints = self._savepoints
         if verb == "SAVEPOINT":
-            counts = self.writes, self.possible_writes, self._session_count
-            savepoints.append(Savepoint(name, *counts, self._complaint))
+            savepoints.append(Savepoint(name, self._writes, self._session_count, self._complaint))
         elif places := [i for i, it in enumerate(savepoints) if it.name == name]:
             savepoint = savepoints[places[-1]]
             del savepoints[places[-1] :]
@@ -227,15 +194,8 @@ class Observer:
                 self._return_to(savepoint)
 
     def _return_to(self, savepoint: Savepoint) -> None:
-        self.writes, self.possible_writes = savepoint.writes, savepoint.possible_writes
-        self._complaint = savepoint.complaint
+        self._writes, self._complaint = savepoint.writes, savepoint.complaint
         self._discard_changes(lambda watch: watch.number > savepoint.sessions)
-
-    def has_writes_in_savepoints(self) -> bool:
-        return any(it.writes < self.writes for it in self._savepoints)
-
-    def may_have_writes_in_savepoints(self) -> bool:
-        return any(it.possible_writes < self.possible_writes for it in self._savepoints)
 
     # ---- Sessions
 
@@ -276,14 +236,13 @@ class Observer:
         return type(outer).close(outer)
 
     def _close_session(self, session: Any, method: str) -> None:
-        watch, writes = self._sessions.get(session), self.writes
+        watch, writes = self._sessions.get(session), self._writes
         loses_changes = watch and watch.would_lose_changes(session)
         self._unwatch(session)
         getattr(session, method)()
-        self.on_close(session)
         if watch is None or watch.is_closed_by_exception or watch.has_new_exception():
             return
-        if self.writes < writes:
+        if self._writes < writes:
             self._complaint = "closed a Session, which has rolled back its uncommitted changes"
         elif loses_changes and watch.begun_under is None and (line := line_that_may_skip_commit()):
             self.warnings.give(PROBABLY_ON_PURPOSE, line)

@@ -8,7 +8,7 @@ from typing import Any
 from .base import Stack, is_a
 from .sqlalchemy_connection import Connection
 from .sqlalchemy_events import binds_of, expunge
-from .sqlalchemy_scopes import Scopes, hooks_of
+from .sqlalchemy_scopes import Scope, factory_of
 
 SECOND_ENGINE = (
     "the Session also uses %r, outside krc's transaction, so what it writes there may be saved "
@@ -31,12 +31,9 @@ class Session(Connection):
         # Flask-SQLAlchemy ignores `bind`.
         self._change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
         self._change(session, "join_transaction_mode", "create_savepoint")
-        self._scopes = scopes = None if scope is None else Scopes(scope, self._observer)
-        if scopes:
-            self._change(hooks_of(scope), "scopes", scopes)
-            self._change(session, "rollback", scopes.rollback)
-            self._changes.enter_context(scopes.listening())
-            self._changes.callback(scopes.close)
+        self._scope = None if scope is None else Scope(scope)
+        if self._scope:
+            self._change(factory_of(scope), "scope", self._scope)
         # The keys of the objects that the Session had at these moments.
         self._at_begin: set[object] = set()
         self._before_handler: set[object] = set()
@@ -63,13 +60,13 @@ class Session(Connection):
 
     def before_handler(self) -> None:
         self._before_handler = set(self._session.identity_map.keys())
-        if self._scopes:
-            self._scopes.callers.reset()
         super().before_handler()
+        if self._scope:  # the last call may have turned the refusal into a bad record's error
+            self._scope.repeat_refusal()
 
     def after_handler(self) -> None:
-        if self._scopes:
-            self._scopes.callers.refuse_loss()
+        if self._scope:
+            self._scope.repeat_refusal()
         if self._session.in_transaction():
             self._session.commit()
         super().after_handler()
