@@ -1,5 +1,6 @@
 """SQLAlchemy's ORM: krc's own Session, and a handler's Session on krc's Connection."""
 
+import asyncio
 import contextlib
 import gc
 import warnings
@@ -10,6 +11,7 @@ import pytest
 import sqlalchemy
 import sqlmodel
 from sites import inserts, numbers, on
+from sqlalchemy.ext.asyncio import AsyncSession
 from sqlalchemy.orm import (
     DeclarativeBase,
     Mapped,
@@ -453,12 +455,86 @@ def test_a_write_through_another_session_gets_one_warning_in_each_run(app, caplo
         assert caplog.text.count(f"{__file__}:{helper.__code__.co_firstlineno + 2}: ") == run
 
 
-@on(SESSION, CONNECTION)
-@pytest.mark.parametrize("is_of_test", [False, True])
-def test_an_outer_transaction_is_committed_with_a_warning(app, caplog, is_of_test):
+# ---- A test's outer transaction
+
+OUTER = "cannot commit inside a transaction"
+FIXTURE = sqlalchemy.insert(Saved).values(n=99)
+COUNT = sqlalchemy.select(sqlalchemy.func.count(Saved.n))
+
+
+def refuses_and_leaves_open(app, db):
+    db.execute(FIXTURE)
+    app.connect = lambda: db
+    with pytest.raises(errors.StateError, match=OUTER):
+        app.run()
+    assert db.scalar(COUNT) == 1 and app.saved() == []
+
+
+@on(CONNECTION, "mariadb: pymysql in Connection", "sqlite: sqlite3 in Connection")
+def test_the_outer_transaction_of_a_connection_is_refused(app):
+    with app.stack.engine.connect() as connection, connection.begin() as outer:
+        refuses_and_leaves_open(app, connection)
+        outer.rollback()
+    assert app.saved() == []
+
+
+@on(SESSION)
+@pytest.mark.parametrize("mode", ["conditional_savepoint", "create_savepoint", "rollback_only"])
+def test_a_session_that_has_joined_an_outer_transaction_is_refused(app, mode):
+    with app.stack.engine.connect() as connection, connection.begin() as outer:
+        with Session(connection, join_transaction_mode=mode) as session:
+            refuses_and_leaves_open(app, session)
+        outer.rollback()
+    assert app.saved() == []
+
+
+@on(SESSION)
+@pytest.mark.parametrize(
+    ("begin", "mode"), [("begin", "create_savepoint"), ("begin_nested", "conditional_savepoint")]
+)
+def test_an_outer_transaction_that_the_test_does_not_keep_is_refused(app, begin, mode):
     with app.stack.engine.connect() as connection:
-        outer = connection.begin() if is_of_test else None
-        connection.exec_driver_sql("SET TIME ZONE 'UTC'")
-        app.connect = sessionmaker(connection) if "Session" in app.name else lambda: connection
+        getattr(connection, begin)()
+        with Session(connection, join_transaction_mode=mode) as session:
+            refuses_and_leaves_open(app, session)
+    assert app.saved() == []
+
+
+@on(SESSION)
+@pytest.mark.parametrize("begin", ["begin", "begin_nested"])
+def test_the_outer_transaction_of_a_session_is_refused(app, begin):
+    with app.connect() as session:
+        getattr(session, begin)()
+        refuses_and_leaves_open(app, session)
+    assert app.saved() == []
+
+
+@on("postgresql: asyncpg in AsyncSession", "postgresql: psycopg in AsyncSession")
+@pytest.mark.parametrize("owner", ["connection", "session"])
+def test_the_outer_transaction_of_an_async_session_is_refused(app, owner):
+    async def main():
+        async with engine.connect() as connection, AsyncSession(connection) as session:
+            outer = await (connection if owner == "connection" else session).begin()
+            await session.execute(FIXTURE)
+            app.connect = lambda: session
+            async with app.join() as consumer:
+                with pytest.raises(errors.StateError, match=OUTER):
+                    await consumer.run_async(app.save)
+            assert await session.scalar(COUNT) == 1
+            await outer.rollback()
+
+    engine = app.connect.kw["bind"]
+    asyncio.run(main())
+    assert app.saved() == []
+
+
+@on(SESSION, CONNECTION)
+@pytest.mark.parametrize("sets_up", ["the connection", "db", "both"])
+def test_statements_that_set_the_connection_up_are_committed(app, caplog, sets_up):
+    with app.stack.engine.connect() as connection:
+        db = Session(connection) if "Session" in app.name else connection
+        for it in {"the connection": [connection], "db": [db], "both": [connection, db]}[sets_up]:
+            it.execute(sqlalchemy.text("SET TIME ZONE 'UTC'"))
+        app.connect = lambda: db
         app.saves_each_once()
-    assert ("which krc now commits" in caplog.text) == (outer is not None)
+    assert not caplog.text

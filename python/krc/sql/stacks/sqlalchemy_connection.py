@@ -10,14 +10,22 @@ from .sqlalchemy_events import Observer
 from .sqlalchemy_strays import StrayWrites
 
 OUTER_TRANSACTION = (
-    "connect() has returned a connection inside a transaction of the program, which krc now "
-    "commits, so a later rollback undoes nothing: give a test a database of its own, or empty the "
-    "tables afterwards, also krc_checkpoints"
+    "run() cannot commit inside a transaction that the program has begun: call it outside, and "
+    "give a test a database of its own, or empty the tables afterwards, also krc_checkpoints"
 )
+
+
+def is_in_outer_transaction(connection: Any) -> bool:
+    """A statement that sets the connection up also begins a transaction, but nobody keeps that."""
+    if connection.in_nested_transaction():
+        return True
+    return bool(connection.in_transaction()) and is_kept_elsewhere(connection, "_transaction")
 
 
 class Connection(Stack):
     def __init__(self, connection: Any, driver_of: Callable[[Any], Stack]) -> None:
+        if is_in_outer_transaction(connection):  # it stays open, so that its owner can roll back
+            raise errors.StateError(OUTER_TRANSACTION)
         super().__init__(connection)
         self._connection = connection
         try:
@@ -32,13 +40,7 @@ class Connection(Stack):
     def use_warnings(self, warnings: Warnings) -> None:
         self._warnings = self._observer.warnings = self._strays.warnings = warnings
 
-    def _expects_rollback(self) -> bool:
-        """A statement that sets the connection up begins a transaction, but nobody keeps that."""
-        return is_kept_elsewhere(self._connection, "_transaction")
-
     def prepare(self) -> None:
-        if self._connection.in_transaction() and self._expects_rollback():
-            self._warnings.give(OUTER_TRANSACTION)
         self._connection.commit()
         self._driver.prepare()
 

@@ -5,8 +5,9 @@ import functools
 from collections.abc import Callable, Sequence
 from typing import Any
 
+from ... import errors
 from .base import Stack, is_a
-from .sqlalchemy_connection import Connection
+from .sqlalchemy_connection import OUTER_TRANSACTION, Connection
 from .sqlalchemy_events import binds_of, expunge
 from .sqlalchemy_scopes import Scope, factory_of
 
@@ -16,17 +17,26 @@ SECOND_ENGINE = (
 )
 
 
+def has_explicit_transaction(session: Any) -> bool:
+    transaction = session.get_nested_transaction() or session.get_transaction()
+    return transaction is not None and transaction.origin.name != "AUTOBEGIN"
+
+
 class Session(Connection):
     def __init__(self, db: Any, driver_of: Callable[[Any], Stack], scope: Any = None) -> None:
         self._session = session = db if scope is None else scope()
+        if has_explicit_transaction(session):
+            raise errors.StateError(OUTER_TRANSACTION)
         if session.in_transaction():
             session.commit()
         binds = binds_of(session)
         self._bind = binds.pop() if session.bind is None and len(binds) == 1 else session.get_bind()
         is_connected = is_a(self._bind, "sqlalchemy.engine")
+        joins = is_connected and session.join_transaction_mode == "create_savepoint"
+        if joins and self._bind.in_transaction():  # SQLAlchemy's recipe for tests
+            raise errors.StateError(OUTER_TRANSACTION)
         super().__init__(self._bind if is_connected else self._bind.connect(), driver_of)
         self.db, self._changes = db, contextlib.ExitStack()
-        self._asks_for_savepoints = session.join_transaction_mode == "create_savepoint"
         self._change(session, "bind", self._connection)
         # Flask-SQLAlchemy ignores `bind`.
         self._change(session, "get_bind", functools.partial(self._get_bind, session.get_bind))
@@ -49,9 +59,6 @@ class Session(Connection):
         if not getattr(named.get("clause"), "is_select", False):
             self._warnings.give(SECOND_ENGINE, bind)
         return bind
-
-    def _expects_rollback(self) -> bool:
-        return self._asks_for_savepoints or super()._expects_rollback()
 
     def begin(self) -> None:
         self._session.expire_all()  # another member may have changed the rows
