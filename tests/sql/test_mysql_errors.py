@@ -1,7 +1,7 @@
-"""The errors of MariaDB and MySQL that one record can cause, and those that every record would."""
+"""The errors of MariaDB and MySQL: those of one record, of every record, and temporary ones."""
 
 import pytest
-from sites import inserts, numbers, on
+from sites import App, inserts, numbers, on
 
 TABLE = """CREATE TABLE cells (n INT, g GEOMETRY, j JSON,
 s VARCHAR(9) COLLATE utf8mb3_general_ci, u VARCHAR(9) COLLATE utf8mb3_unicode_ci)"""
@@ -15,6 +15,11 @@ def setting(column, value):
 
 def geojson(text):
     return setting("g", f"ST_GeomFromGeoJSON('{text}')")
+
+
+def signal(code: int, text: str = "a test has raised this error") -> str:
+    """Raises an error whose real cause needs a cluster, or a damaged server."""
+    return f"SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {code}, MESSAGE_TEXT = '{text}'"
 
 
 def json_table(text, column):
@@ -35,10 +40,14 @@ OF_A_RECORD = {
         1958: setting("s", "FROM_BASE64('!')"),
         1977: setting("s", "CONVERT('😀' USING latin1)"),
         3048: setting("n", "ST_Distance_Sphere(POINT(1, 100), POINT(1, 1))"),
+        4035: setting("n", "JSON_LENGTH(CONVERT(x'2281FF22' USING cp1250))"),
+        4036: setting("n", "JSON_LENGTH(CONCAT('[', CHAR(1), ']'))"),
         4037: setting("n", "JSON_LENGTH('[1')"),
         4038: setting("n", "JSON_LENGTH('[1}')"),
+        4039: setting("n", "JSON_LENGTH(CONVERT(x'225C0122' USING utf8mb4))"),  # an escaped ^A
         4040: setting("n", f"JSON_LENGTH({DEEP})"),
         4048: geojson("{}"),
+        4049: geojson('{"type": "LineString", "coordinates": []}'),
         4050: geojson(OPEN_RING),
         4176: json_table("{}", "INT PATH '$.a' ERROR ON EMPTY"),
         4178: json_table("[1]", "INT PATH '$' ERROR ON ERROR"),
@@ -137,3 +146,51 @@ def test_columns_with_different_collations_end_the_run(app, code, condition):
     with pytest.raises(Exception, match=str(code)):
         app.sets_aside([], handler, max_bad_in_a_row=None)
     assert app.position() == 0
+
+
+@on("mysql8: pymysql", "mysql8: MySQLdb")
+@pytest.mark.parametrize(
+    ("code", "text"),
+    [
+        (4036, "Tablespace t is invalid for SDI operations."),
+        (4037, "Value too long setting SOURCE_COMPRESSION_ALGORITHMS option"),
+        (4078, "Missing data file in regular expression library."),
+    ],
+)
+def test_a_number_that_blames_a_record_only_in_mariadb(app: App, code: int, text: str) -> None:
+    with pytest.raises(Exception, match=str(code)):
+        app.sets_aside([], app.stack.handler(lambda _: [signal(code, text)]), max_bad_in_a_row=None)
+    assert app.position() == 0
+
+
+@on(*SERVERS, "mysql8: pymysql in Session", "mariadb: MySQLdb in Django")
+@pytest.mark.parametrize("code", [1047, 1792, 1836, 3101])
+def test_a_temporary_error_is_retried(
+    app: App, caplog: pytest.LogCaptureFixture, code: int
+) -> None:
+    """After all but a conflict, the service needs another connection, to reach another server."""
+
+    def connect() -> object:
+        connections.append(plain())
+        return connections[-1]
+
+    faults, connections = [[signal(code)]], []
+    plain, app.connect = app.connect, connect
+    caplog.set_level("INFO", "krc")
+    app.sets_aside([], app.stack.handler(lambda it: faults.pop() if faults else inserts(it)))
+    assert f"({code}, " in caplog.text
+    assert len(connections) == (1 if code == 3101 else 2)
+
+
+@on(*SERVERS)
+def test_a_service_leaves_a_read_only_server(app: App, caplog: pytest.LogCaptureFixture) -> None:
+    def connect() -> object:
+        db = plain()
+        if settings:
+            app.stack.execute(db, settings.pop())
+        return db
+
+    settings = ["SET SESSION TRANSACTION READ ONLY"]
+    plain, app.connect = app.connect, connect
+    app.saves_each_once()
+    assert "(1792, " in caplog.text

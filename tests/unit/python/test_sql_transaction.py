@@ -312,10 +312,11 @@ def test_a_change_that_no_rollback_undoes_is_refused():
 
 
 def test_the_causes_of_errors():
-    conflicts = 1020, 1205, 1213, 1317, 1969, 3024, 3572
+    conflicts = 1020, 1205, 1213, 1317, 1969, 3024, 3101, 3572
+    outages = 1047, 1053, 1290, 1792, 1836, 1927, 4031
     causes = {
         Cause.CONFLICT: [of_driver("MySQLdb", n) for n in conflicts],
-        Cause.CONNECTION: [of_driver("pymysql", n) for n in (1053, 1290, 1927, 4031)],
+        Cause.CONNECTION: [of_driver("pymysql", n) for n in outages],
         Cause.DENIED: [of_driver("pymysql", n) for n in (1044, 1142, 1143)],
         Cause.NO_TABLE: [of_driver("pymysql", 1146), of_driver("psycopg2", pgcode="42P01")],
         Cause.NO_COLUMN: [of_driver("pymysql", 1054), sqlite3.Error("no such column: x")],
@@ -329,6 +330,7 @@ def test_the_causes_of_errors():
 def test_only_deadlocks_and_serialization_failures_are_collisions():
     collisions = state(DEADLOCK), state("40001"), of_driver("psycopg2", pgcode="40001")
     collisions += of_driver("asyncpg", sqlstate=DEADLOCK), of_driver("MySQLdb", 1213)
+    collisions += (of_driver("pymysql", 3101),)
     others = state("55P03"), state("57014"), of_driver("pymysql", 1205), ValueError(1213), "text"
     assert all(Doubt(it).is_collision for it in (*collisions, of_driver("pymysql", 1020)))
     assert not any(Doubt(it).is_collision for it in others)

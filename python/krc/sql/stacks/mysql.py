@@ -13,9 +13,13 @@ CAUSES: dict[object, Cause] = {
     1317: Cause.CONFLICT,  # ER_QUERY_INTERRUPTED
     1969: Cause.CONFLICT,  # MariaDB's ER_STATEMENT_TIMEOUT
     3024: Cause.CONFLICT,  # MySQL's ER_QUERY_TIMEOUT
+    3101: Cause.CONFLICT,  # MySQL's ER_TRANSACTION_ROLLBACK_DURING_COMMIT, in Group Replication
     3572: Cause.CONFLICT,  # MySQL's ER_LOCK_NOWAIT
+    1047: Cause.CONNECTION,  # ER_UNKNOWN_COM_ERROR, from a node of Galera that is not ready
     1053: Cause.CONNECTION,  # ER_SERVER_SHUTDOWN
     1290: Cause.CONNECTION,  # ER_OPTION_PREVENTS_STATEMENT, with read_only
+    1792: Cause.CONNECTION,  # ER_CANT_EXECUTE_IN_READ_ONLY_TRANSACTION
+    1836: Cause.CONNECTION,  # ER_READ_ONLY_MODE
     1927: Cause.CONNECTION,  # MariaDB's ER_CONNECTION_KILLED
     4031: Cause.CONNECTION,  # MySQL's ER_CLIENT_INTERACTION_TIMEOUT
     1044: Cause.DENIED,  # ER_DBACCESS_DENIED_ERROR
@@ -82,15 +86,22 @@ CAUSES: dict[object, Cause] = {
     3967: Cause.BAD_DATA,  # MySQL's ER_MULTIPLE_JSON_VALUES
     3988: Cause.BAD_DATA,  # MySQL's ER_IMPOSSIBLE_STRING_CONVERSION
     4025: Cause.BAD_DATA,  # MariaDB's ER_CONSTRAINT_FAILED
-    4037: Cause.BAD_DATA,  # MariaDB's ER_JSON_EOS
-    4038: Cause.BAD_DATA,  # MariaDB's ER_JSON_SYNTAX
-    4040: Cause.BAD_DATA,  # MariaDB's ER_JSON_DEPTH
     4078: Cause.BAD_DATA,  # MariaDB's ER_ILLEGAL_PARAMETER_DATA_TYPES2_FOR_OPERATION
     4176: Cause.BAD_DATA,  # MariaDB's ER_JSON_TABLE_ERROR_ON_FIELD
     4178: Cause.BAD_DATA,  # MariaDB's ER_JSON_TABLE_SCALAR_EXPECTED
     4179: Cause.BAD_DATA,  # MariaDB's ER_JSON_TABLE_MULTIPLE_MATCHES
     6138: Cause.BAD_DATA,  # MySQL's ER_TO_VECTOR_CONVERSION
 }
+# MariaDB's errors for bad JSON.  In MySQL, these numbers have other meanings.
+BAD_JSON = (
+    4035,  # ER_JSON_BAD_CHR
+    4036,  # ER_JSON_NOT_JSON_CHR
+    4037,  # ER_JSON_EOS
+    4038,  # ER_JSON_SYNTAX
+    4039,  # ER_JSON_ESCAPING
+    4040,  # ER_JSON_DEPTH
+)
+BAD_GEOJSON = 4048, 4049, 4050  # ER_GEOJSON_INCORRECT, _TOO_FEW_POINTS and _NOT_CLOSED
 MIXED_COLLATIONS = 1267, 1270  # of two and of three operands, which the message describes
 OPERAND = re.compile(r"\((\w+),([A-Z]+)\)")  # its collation, and where that comes from
 
@@ -153,13 +164,17 @@ def cause_of(error: BaseException) -> Cause:
         return Cause.BAD_DATA
     if code in MIXED_COLLATIONS and has_unfit_literal(str(error)):
         return Cause.BAD_DATA
-    if code in (4048, 4050) and "GeoJSON" in str(error):  # in MySQL, these have other meanings
+    if code in BAD_JSON and "JSON" in str(error):
         return Cause.BAD_DATA
+    if code in BAD_GEOJSON and "GeoJSON" in str(error):
+        return Cause.BAD_DATA
+    if code == 4078 and "regular expression" in str(error):  # MySQL's ER_REGEXP_MISSING_FILE
+        return Cause.OTHER
     return CAUSES.get(code, Cause.OTHER)
 
 
 def is_collision(error: BaseException) -> bool:
-    return error.args[:1] in ((1020,), (1213,))
+    return error.args[:1] in ((1020,), (1213,), (3101,))
 
 
 Library(
