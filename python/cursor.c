@@ -1,7 +1,7 @@
 /*
  * poll and consume of krc.confluent: it walks libkrc's batches, and makes a message of each record.
- * It acknowledges what it has returned when it gives a batch back.  It also stages those offsets, so that
- * libkrc's timer commits them while the program does not poll.
+ * It acknowledges what it has returned when it gives a batch back.  A message is *unfinished* until the
+ * next poll begins.  That poll stages its offset, which libkrc's timer then commits.
  *
  * It calls libkrc with the GIL and without a lock, and never lets libkrc wait.  Python sets `users` while
  * it has the handle.  Then, and for events, the cursor calls its method `attend`.
@@ -14,6 +14,12 @@
 static const double LONGEST_WAIT = 0.1; /* seconds; log directories have nothing that ends a wait */
 static const double TURN = 0.0005;      /* seconds for which a loop of polls keeps the GIL */
 
+/* The unfinished messages of a partition. */
+struct unfinished {
+    int64_t first;
+    struct krc_exact_offset end; /* offset -1: there are no such messages */
+};
+
 struct cursor {
     PyObject head;
     /* Memory of ctypes objects: */
@@ -25,9 +31,8 @@ struct cursor {
     struct krc_batch_info info; /* `records`: those that are left */
     PyObject *topic;
     int64_t returned_to; /* in that batch; -1: nothing yet */
-    /* The ends of the messages that were made, but are not returned yet: */
-    struct krc_exact_offset *unstaged;
-    size_t unstaged_count, unstaged_capacity;
+    struct unfinished *unfinished;
+    size_t unfinished_count, unfinished_capacity;
     /* The end of the newest message, and a dict of the same for the partitions that came before.
      * libkrc forgets a lost partition at once, but the program has it until on_lost. */
     struct {
@@ -44,42 +49,98 @@ struct cursor {
     int users, waiters; /* _lists.pyi describes these and the rest */
     double due_at;
     bool has_news, has_event, has_failed, has_commit_result, wants_ends, is_slow, stages,
-        owes_staging;
+        owes_finishing;
 };
 
 /* ---- Offsets --------------------------------------------------------------------------------- */
 
-/* Returns the entry for the present batch; NULL: there is an exception. */
-static struct krc_exact_offset *unstaged_of_batch(struct cursor *c)
+static struct unfinished *find_unfinished(const struct cursor *c, const char *topic,
+                                          int32_t partition)
 {
-    struct krc_exact_offset *last =
-        c->unstaged_count > 0 ? &c->unstaged[c->unstaged_count - 1] : NULL;
-    if (last != NULL && last->topic == c->info.topic && last->partition == c->info.partition)
-        return last;
-    if (c->unstaged_count == c->unstaged_capacity) {
-        size_t capacity = 2 * c->unstaged_capacity + 8;
-        struct krc_exact_offset *larger = PyMem_Realloc(c->unstaged, capacity * sizeof *larger);
+    for (size_t i = c->unfinished_count; i-- > 0;) {
+        const struct krc_exact_offset *end = &c->unfinished[i].end;
+        if (end->partition == partition && (end->topic == topic || strcmp(end->topic, topic) == 0))
+            return &c->unfinished[i];
+    }
+    return NULL;
+}
+
+/* Returns the entry for the current batch; NULL: there is an exception. */
+static struct unfinished *unfinished_of_batch(struct cursor *c)
+{
+    struct unfinished *u = find_unfinished(c, c->info.topic, c->info.partition);
+    if (u != NULL)
+        return u;
+    if (c->unfinished_count == c->unfinished_capacity) {
+        size_t capacity = 2 * c->unfinished_capacity + 8;
+        struct unfinished *larger = PyMem_Realloc(c->unfinished, capacity * sizeof *larger);
         if (larger == NULL)
             return (void *)PyErr_NoMemory();
-        c->unstaged = larger;
-        c->unstaged_capacity = capacity;
+        c->unfinished = larger;
+        c->unfinished_capacity = capacity;
     }
-    last = &c->unstaged[c->unstaged_count++];
-    *last = (struct krc_exact_offset){c->info.topic, c->info.partition, .offset = -1};
-    return last;
+    u = &c->unfinished[c->unfinished_count++];
+    *u = (struct unfinished){.end = {c->info.topic, c->info.partition, .offset = -1}};
+    return u;
 }
 
 /* Staging fails only if the partition is gone. */
-static void stage_returned(struct cursor *c)
+static void stage(const struct cursor *c, const struct unfinished *u, int64_t offset)
 {
-    for (size_t i = 0; i < c->unstaged_count; i++)
-        if (c->unstaged[i].offset >= 0)
-            (void)!lib.stage_offset(*c->handle, &c->unstaged[i], NULL);
-    c->unstaged_count = 0;
-    c->owes_staging = false;
+    struct krc_exact_offset at = u->end;
+    at.offset = offset;
+    if (c->stages && offset >= 0)
+        (void)!lib.stage_offset(*c->handle, &at, NULL);
 }
 
-/* The offset that Python gives replaces those of messages that are not returned yet. */
+/* A partition without a commit would restart at the log's end, after the unfinished message.  So the
+ * message's own offset is staged.  Inside a batch, the previous message has done that. */
+static void begin_unfinished(const struct cursor *c, struct unfinished *u, int64_t offset)
+{
+    u->first = offset;
+    if (c->returned_to < 0)
+        stage(c, u, offset);
+}
+
+static void finish_all(struct cursor *c)
+{
+    for (size_t i = 0; i < c->unfinished_count; i++)
+        stage(c, &c->unfinished[i], c->unfinished[i].end.offset);
+    c->unfinished_count = 0;
+    c->owes_finishing = false;
+}
+
+static PyObject *finish_before(const struct cursor *c, PyObject *arguments)
+{
+    const char *topic;
+    int partition;
+    long long offset;
+    if (!PyArg_ParseTuple(arguments, "(si)L", &topic, &partition, &offset))
+        return NULL;
+    struct unfinished *u = find_unfinished(c, topic, partition);
+    if (u != NULL && u->first < offset)
+        u->first = offset;
+    return Py_NewRef(Py_None);
+}
+
+static PyObject *list_unfinished(const struct cursor *c)
+{
+    PyObject *firsts = PyDict_New();
+    for (size_t i = 0; firsts != NULL && i < c->unfinished_count; i++) {
+        struct unfinished u = c->unfinished[i];
+        if (u.first >= u.end.offset)
+            continue;
+        PyObject *item =
+            Py_BuildValue("(si)L", u.end.topic, (int)u.end.partition, (long long)u.first);
+        if (item == NULL ||
+            PyDict_SetItem(firsts, PyTuple_GetItem(item, 0), PyTuple_GetItem(item, 1)) < 0)
+            Py_CLEAR(firsts);
+        Py_XDECREF(item);
+    }
+    return firsts;
+}
+
+/* The offset that Python gives replaces that of the unfinished messages. */
 static PyObject *stage_given(struct cursor *c, PyObject *arguments)
 {
     struct krc_exact_offset given;
@@ -90,10 +151,9 @@ static PyObject *stage_given(struct cursor *c, PyObject *arguments)
         return NULL;
     if (*c->handle == NULL || c->forks != forks || (c->users > 0 && !has_handle))
         return Py_NewRef(Py_False);
-    for (size_t i = 0; i < c->unstaged_count; i++)
-        if (c->unstaged[i].partition == given.partition &&
-            strcmp(c->unstaged[i].topic, given.topic) == 0)
-            c->unstaged[i].offset = -1;
+    struct unfinished *u = find_unfinished(c, given.topic, given.partition);
+    if (u != NULL && c->stages)
+        u->end.offset = -1;
     given.offset = offset;
     given.sends_nul = given.metadata != NULL && given.metadata[0] != '\0';
     int rc = lib.stage_offset(*c->handle, &given, NULL);
@@ -219,8 +279,10 @@ static PyObject *take_record(struct cursor *c)
 {
     struct krc_record record;
     PyObject *message = NULL;
-    struct krc_exact_offset unused, *end = c->stages ? unstaged_of_batch(c) : &unused;
-    if (end == NULL)
+    if (c->owes_finishing)
+        finish_all(c);
+    struct unfinished *u = unfinished_of_batch(c);
+    if (u == NULL)
         return NULL;
     int collects = PyGC_Disable();
     if (c->topic == NULL)
@@ -231,7 +293,9 @@ static PyObject *take_record(struct cursor *c)
     if (message == NULL) {
         give_back(c);
     } else {
-        end->offset = c->last.offset = c->returned_to =
+        if (u->end.offset < 0 || record.offset < u->first)
+            begin_unfinished(c, u, record.offset);
+        u->end.offset = c->last.offset = c->returned_to =
             --c->info.records > 0 ? record.offset + 1 : c->info.next_offset;
         c->last.topic = c->info.topic;
         c->last.partition = c->info.partition;
@@ -334,29 +398,32 @@ static PyObject *next_message(struct cursor *c, struct patience *patience, bool 
     return Py_NewRef(Py_None);
 }
 
-static bool check_open(struct cursor *c)
+/* false: there is an exception. */
+static bool begin_poll(struct cursor *c)
 {
-    if (*c->handle == NULL)
+    if (*c->handle == NULL) {
         Py_XDECREF(PyObject_CallMethod(&c->head, "refuse_closed", NULL));
-    return *c->handle != NULL;
+        return false;
+    }
+    if (c->users == 0 && c->forks == forks && !is_shut_out(c))
+        finish_all(c);
+    else /* the thread that has the handle does it, at the end of its call */
+        c->owes_finishing = true;
+    return true;
 }
 
 /* Passes on the result of a poll.  After an exception, the program does not get the messages. */
 static PyObject *end_poll(struct cursor *c, PyObject *result)
 {
-    if (result == NULL || *c->handle == NULL)
-        c->unstaged_count = 0;
-    if (c->users ==
-        0) /* otherwise the thread that has the handle does it, at the end of its call */
-        stage_returned(c);
-    c->owes_staging = c->unstaged_count > 0;
+    if (result == NULL && !c->owes_finishing)
+        c->unfinished_count = 0;
     return result;
 }
 
 static PyObject *poll_one(struct cursor *c, PyObject *timeout)
 {
     struct patience patience = {.seconds = PyFloat_AsDouble(timeout)};
-    if ((patience.seconds == -1 && PyErr_Occurred()) || !check_open(c))
+    if ((patience.seconds == -1 && PyErr_Occurred()) || !begin_poll(c))
         return NULL;
     return next_message(c, &patience, false);
 }
@@ -367,7 +434,7 @@ static PyObject *poll_into(struct cursor *c, PyObject *arguments)
     PyObject *list;
     Py_ssize_t most;
     if (!PyArg_ParseTuple(arguments, "O!nd", &PyList_Type, &list, &most, &patience.seconds) ||
-        !check_open(c))
+        !begin_poll(c))
         return NULL;
     for (Py_ssize_t count = 0; count < most; count++) {
         PyObject *message = next_message(c, &patience, count > 0);
@@ -412,7 +479,7 @@ static void free_cursor(struct cursor *c)
 {
     Py_XDECREF(c->topic);
     Py_XDECREF(c->lasts);
-    PyMem_Free(c->unstaged);
+    PyMem_Free(c->unfinished);
     free_object(&c->head);
 }
 
@@ -430,7 +497,9 @@ static void free_cursor(struct cursor *c)
     X(returned_offsets, METH_O, returned_offsets(c, argument))                       \
     X(progress, METH_O, progress_of(c, argument))                                    \
     X(stage, METH_VARARGS, stage_given(c, argument))                                 \
-    X(stage_returned, METH_NOARGS, (stage_returned(c), Py_NewRef(Py_None)))          \
+    X(unfinished, METH_NOARGS, list_unfinished(c))                                   \
+    X(finish_before, METH_VARARGS, finish_before(c, argument))                       \
+    X(finish_all, METH_NOARGS, (finish_all(c), Py_NewRef(Py_None)))                  \
     X(give_back, METH_NOARGS, (give_back(c), Py_NewRef(Py_None)))
 
 #define METHOD(name, flags, result)                                  \
@@ -448,11 +517,18 @@ CURSOR_METHODS(METHOD)
 int add_cursor_type(PyObject *module)
 {
     static PyMethodDef methods[] = {CURSOR_METHODS(METHOD_ROW){0}};
-    static PyMemberDef members[] = {
-        MEMBER(T_DOUBLE, due_at),     MEMBER(T_INT, users),       MEMBER(T_BOOL, stages),
-        MEMBER(T_BOOL, owes_staging), MEMBER(T_INT, waiters),     MEMBER(T_BOOL, has_news),
-        MEMBER(T_BOOL, has_event),    MEMBER(T_BOOL, has_failed), MEMBER(T_BOOL, has_commit_result),
-        MEMBER(T_BOOL, wants_ends),   MEMBER(T_BOOL, is_slow),    {0}};
+    static PyMemberDef members[] = {MEMBER(T_DOUBLE, due_at),
+                                    MEMBER(T_INT, users),
+                                    MEMBER(T_BOOL, stages),
+                                    MEMBER(T_BOOL, owes_finishing),
+                                    MEMBER(T_INT, waiters),
+                                    MEMBER(T_BOOL, has_news),
+                                    MEMBER(T_BOOL, has_event),
+                                    MEMBER(T_BOOL, has_failed),
+                                    MEMBER(T_BOOL, has_commit_result),
+                                    MEMBER(T_BOOL, wants_ends),
+                                    MEMBER(T_BOOL, is_slow),
+                                    {0}};
     PyType_Slot slots[] = {
         SLOT(tp_dealloc, free_cursor), SLOT(tp_methods, methods), SLOT(tp_members, members), {0}};
     PyType_Spec spec = {"krc._lists.Cursor", sizeof(struct cursor), 0, Py_TPFLAGS_BASETYPE, slots};

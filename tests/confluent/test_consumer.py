@@ -103,6 +103,7 @@ def test_any_sequence_of_calls(config, seed):
                     consumer.resume([T0])
                 case "seek":
                     consumer.seek(TopicPartition("t", 0, following := pick.randrange(50)))
+                    stored = min(stored, following) if stores else stored
                 case "commit":
                     consumer.committed([T0])
                     consumer.commit()
@@ -123,10 +124,78 @@ def test_any_sequence_of_calls(config, seed):
     assert (committed(config) or 0) == kept
 
 
-def test_commits_go_on_without_polls(config):
-    with subscribed(config | {"auto.commit.interval.ms": 10}) as consumer:
-        offsets(consumer, 3)
-        until(lambda: committed(config) == 3)
+def stays(config, offset):
+    """The timer commits this offset, and nothing else in its next intervals."""
+    until(lambda: committed(config) == offset)
+    time.sleep(0.1)
+    return committed(config) == offset
+
+
+@pytest.mark.parametrize("has_thread", [True, False])
+def test_a_timed_commit_covers_a_message_from_the_next_poll_on(config, has_thread):
+    config |= {"auto.commit.interval.ms": 10, "work.between.polls": has_thread}
+    with subscribed(config) as consumer:
+        assert consumer.poll(30).offset() == 0 and stays(config, 0)
+        assert consumer.poll(30).offset() == 1 and stays(config, 1)
+        assert offsets(consumer, 18)[-1] == 19 and stays(config, 2)
+        consumer.pause([T0])
+        assert stays(config, 2)
+        assert consumer.poll(0) is None and stays(config, 20)
+        consumer.resume([T0])
+        assert offsets(consumer, 3)[-1] == 22
+        consumer.commit(asynchronous=False)
+        assert stays(config, 23)
+        offsets(consumer, 2)
+    assert committed(config) == 25
+
+
+def test_a_list_holds_back_each_of_its_partitions(tmp_path):
+    for partition in 0, 1, 0, 1:
+        write_log(tmp_path / "logs", "t", ["a", "b", "c"], partition=partition)
+    config = {"log.dirs": tmp_path / "logs", "offset.store.file": tmp_path / "db", "group.id": "g"}
+    with pytest.raises(ZeroDivisionError), subscribed(config) as consumer:
+        first = consumer.poll(30).partition()
+        assert len(offsets(consumer, 11)) == 11
+        raise ZeroDivisionError
+    assert [committed(config, ("t", one)) for one in (first, 1 - first)] == [1, 0]
+
+
+LAST_STEPS = {
+    "nothing": (lambda c, messages: None, 5),
+    "pause": (lambda c, messages: c.pause([T0]), 5),
+    "seek": (lambda c, messages: c.seek(TopicPartition("t", 0, 5)), 5),
+    "retry": (lambda c, _: (c.seek(TopicPartition("t", 0, 6)), c.pause([T0]), c.poll(0)), 6),
+    "poll": (lambda c, messages: c.poll(30), 15),
+    "commit": (lambda c, messages: c.commit(), 15),
+    "commit a part": (lambda c, messages: c.commit(messages[2]), 8),
+}
+
+
+@pytest.mark.parametrize("step", LAST_STEPS)
+def test_an_exception_that_leaves_with_does_not_commit_the_last_messages(config, step):
+    last_step, expected = LAST_STEPS[step]
+    with pytest.raises(ZeroDivisionError), subscribed(config) as consumer:
+        offsets(consumer, 5)
+        last_step(consumer, consumer.consume(10, 30))
+        raise ZeroDivisionError
+    assert committed(config) == expected
+
+
+def test_on_revoke_does_not_commit_the_message_that_has_raised(config):
+    config["enable.auto.commit"] = False
+    consumer = subscribed(config, on_revoke=lambda c, _: c.commit(asynchronous=False))
+    with pytest.raises(ZeroDivisionError), consumer:
+        while True:
+            print(1 / (consumer.poll(30).offset() - 7))
+    assert committed(config) == 7
+
+
+def test_an_exception_keeps_what_the_program_has_stored(config):
+    config["enable.auto.offset.store"] = False
+    with pytest.raises(ZeroDivisionError), subscribed(config) as consumer:
+        consumer.store_offsets(consumer.consume(10, 30)[6])
+        raise ZeroDivisionError
+    assert committed(config) == 7
 
 
 @pytest.mark.parametrize("stores", [True, False])
@@ -141,10 +210,12 @@ def test_the_library_commits_and_fetches_without_python(cluster, monkeypatch, st
         offsets(consumer, 13 if stores else 25)
         if not stores:
             consumer.store_offsets(offsets=[TopicPartition("t", 0, 13, "why")])
-        until(lambda: committed(config) == 13)
         consumer.pause([T0])
-        until(commits.copy, lambda: consumer.poll(0.01))
-        ((error, (told,)),) = commits
+        assert consumer.poll(0) is None
+        until(lambda: committed(config) == 13)
+        until(lambda: commits and commits[-1][1][0].offset == 13, lambda: consumer.poll(0.01))
+        *starts, (error, (told,)) = commits
+        assert starts in ([], [(None, [T0])] * stores) and all(p.offset == 0 for _, (p,) in starts)
         assert (error, told.offset, told.metadata) == (None, 13, None if stores else "why")
         with pytest.raises(KafkaException, match="_NO_OFFSET"):
             consumer.commit(asynchronous=False)
@@ -154,6 +225,7 @@ def test_the_library_commits_and_fetches_without_python(cluster, monkeypatch, st
 def test_python_commits_if_the_thread_is_turned_off(cluster, name):
     with subscribed(cluster.properties | {"auto.commit.interval.ms": 10, name: False}) as consumer:
         offsets(consumer, 3)
+        offsets(consumer, 1)
         until(lambda: committed(cluster.properties) == 3)
 
 

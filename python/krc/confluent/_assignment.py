@@ -112,6 +112,7 @@ class Assignment:
                           "cannot seek to OFFSET_STORED: get the offset from committed()")
         self._move(place, self._start_of(place, offset))
         self.assigned[place].position, self.assigned[place].target = NO_OFFSET, offset
+        self.offsets.take_back(place, offset)
 
     def unread(self, messages: list[Message]) -> None:
         for place, offset in first_offsets(messages).items():

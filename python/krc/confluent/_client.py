@@ -138,8 +138,8 @@ class Client(Cursor):
                 raise KafkaException(kafka_error(error)) from error
             finally:
                 self.users -= 1
-                if self.owes_staging:
-                    self.stage_returned()
+                if self.owes_finishing:
+                    self.finish_all()
                 if self.is_closed and not self.users:
                     self.give_back()
                     self._close_handle()

@@ -111,7 +111,13 @@ class Consumer(Base):  # type: ignore[misc]
         return self
 
     def __exit__(self, exc_type: Any = None, exc_value: Any = None, traceback: Any = None) -> Any:
-        self.close()
+        """Closes the consumer.  After an exception, the last poll's messages are not committed."""
+        client = self.__client
+        try:
+            if exc_type is not None and not client.is_inherited and not client.is_shut_out():
+                client.use_if_open(self.__offsets.abandon_unfinished)
+        finally:
+            self.close()
 
     def __reduce__(self) -> NoReturn:
         raise TypeError("cannot pickle a consumer: create one in each process")

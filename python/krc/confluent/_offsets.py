@@ -3,6 +3,7 @@
 libkrc has the position: the cursor acknowledges what it returns.  But it commits only what is named
 here ("commit.manual").  Asynchronous commits that find one in progress share the next.
 Stored offsets are also staged in libkrc, whose thread makes the timed commits to a group.
+Timed commits stop before the messages of the last poll, which the program may still be handling.
 """
 
 import dataclasses
@@ -63,6 +64,10 @@ def first_offsets(messages: Iterable[Message]) -> dict[Place, int]:
     return firsts
 
 
+def capped(offset: Offset, limit: int | None) -> Offset:
+    return offset if limit is None or offset[0] <= limit else (limit, *offset[1:])
+
+
 @dataclasses.dataclass
 class Progress:
     start: int  # as the program has assigned it
@@ -76,6 +81,7 @@ class Offsets:
         self.client, self.settings = client, client.settings
         self.assigned: dict[Place, Progress] = {}
         self.unreturned: dict[int, list[Message]] = {}  # the lists that consume() is filling
+        self._abandoned: dict[Place, int] = {}  # see abandon_unfinished()
         self._committed: dict[Place, int] = {}
         self._waiting: list[Commit] = []
         self._sent: list[Commit] = []
@@ -113,6 +119,7 @@ class Offsets:
     def update(self, places: Iterable[Place]) -> None:
         """Also before a seek or pause, which begins libkrc's account anew."""
         firsts = first_offsets(one for some in [*self.unreturned.values()] for one in some)
+        firsts.update(self._abandoned)
         for place in self.assigned.keys() & places:
             if (progress := self.assigned.get(place)) is None:
                 continue  # a signal handler has closed the consumer
@@ -129,6 +136,20 @@ class Offsets:
                 progress.position = (min(returned, firsts.get(place, returned)), None, epoch)
                 if self.settings.stores:
                     progress.stored = progress.position
+
+    def abandon_unfinished(self) -> None:
+        """Takes back the last poll's messages, so that a commit in on_revoke omits them too."""
+        self._abandoned = self.client.unfinished()
+        self.update(self._abandoned)
+        if self.settings.stores:  # after a seek, update() leaves the stored offset as it is
+            for place, progress in self.assigned.copy().items():
+                progress.stored = capped(progress.stored, self._abandoned.get(place))
+
+    def take_back(self, place: Place, offset: int) -> None:
+        """A program that seeks back to a message has not finished it."""
+        if self.settings.stores and offset >= 0:
+            self.assigned[place].stored = capped(self.assigned[place].stored, offset)
+            self.stage(place)
 
     def positions(self, places: list[Place]) -> list[TopicPartition]:
         self.update(places)
@@ -213,9 +234,12 @@ class Offsets:
             self.advance()
 
     def commit_by_clock(self) -> None:
-        commit, objection = self._choose(None, True)
-        if objection is None and not self.is_committing:
-            self.commit_later(commit)
+        stored = self._uncommitted() or {}
+        firsts = self.client.unfinished() if self.settings.stores else {}
+        finished = {place: capped(offset, firsts.get(place)) for place, offset in stored.items()}
+        commit = {at: one for at, one in finished.items() if one[0] > self._committed.get(at, -1)}
+        if commit and not self.is_committing:
+            self.commit_later(dict.fromkeys(self.assigned, NO_OFFSET) | commit)
 
     def advance(self) -> None:
         if self.client.has_commit_result:
@@ -273,6 +297,8 @@ class Offsets:
         """If the program sees a commit of the stored offsets, it lists all assigned partitions."""
         if (commit := self._uncommitted() if named is None else named) is None:
             return {}, KafkaError(KafkaError._ASSIGNMENT_LOST)
+        for place, offset in commit.items():  # so that no later commit takes this one back
+            self.client.finish_before(place, offset[0])
         has_offset = any(offset[0] >= 0 for offset in commit.values())
         if named is None and is_shown:
             commit = {**dict.fromkeys(self.assigned, NO_OFFSET), **commit}

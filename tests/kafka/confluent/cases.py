@@ -311,8 +311,9 @@ def commits_by_the_clock(program):
     ) as c:
         c.subscribe(["shared"])
         take(c, 7)
-        until(lambda: c.committed([At("shared", 0)])[0].offset == 7, nap)
         c.pause(c.assignment())
+        c.poll(0)  # krc commits a message only from the next poll on
+        until(lambda: c.committed([At("shared", 0)])[0].offset == 7, nap)
         poll_until(c, lambda: any(ps[0].offset == 7 for _, ps in commits if ps))
         time.sleep(1)
         c.poll(0.1)

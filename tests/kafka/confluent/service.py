@@ -1,8 +1,9 @@
 """service.py BOOTSTRAP LIBRARY PROTOCOL SEED lives like a service, and says all that it sees.
 
 Unlike sequence.py, it has both timers on: commits at their default interval, and statistics.  In a
-random order, it sleeps, hangs, exits and loses its broker.  After each step it waits, without a
-poll, until the timer has committed what it has stored.  So no line depends on when a timer fires.
+random order, it sleeps, hangs, exits and loses its broker.  After each step it finishes its
+messages, and waits without a poll until the timer has committed them.  So no line depends on when
+a timer fires.
 """
 
 import json
@@ -100,6 +101,7 @@ class Service:
         return self.witness.committed([self.place], PATIENCE)[0].offset
 
     def settle(self) -> None:
+        self.consumer.consume(0, 0)  # krc commits a message only from the next poll on
         wait_for(lambda: self.committed() >= self.stored)
         say("  committed", self.committed())
 
