@@ -61,6 +61,9 @@ enum {
     PROPERTY(group, meaning, P_TEXTS(name, values, standard, words), function, P_FIELD(to))
 #define P_FLAG(group, name, standard, to, meaning) \
     P_CHOICE(group, name, "false, true", standard, krc_value_choice, to, "false true", meaning)
+#define P_KEPT_FLAG(group, name, meaning) \
+    PROPERTY(group, meaning, P_TEXTS(name, "false, true", "false", "false true"), \
+             .parse = krc_value_choice)
 #define P_STORE_TYPE(group, name, to) \
     P_CHOICE(group, name, "PEM, PKCS12, JKS", "", krc_value_choice, to, " PEM PKCS12 JKS", \
              "The type of the file. krc recognises JKS and PKCS12 by their contents.")
@@ -89,6 +92,10 @@ enum {
         "Where to start if there is no committed offset, or if the offset is out of range. " \
         "With nearest, krc starts at the log start offset, or, for an offset beyond the end, " \
         "where the old and the new log diverge. With none or error, the partition fails."), \
+    P_KEPT_FLAG(P_INTERNAL, "auto.offset.reset.start.only", \
+        "Applies auto.offset.reset only if there is no committed offset. An offset that is out " \
+        "of range then continues at the nearest one. krc.confluent sets it if the program does " \
+        "not set auto.offset.reset."), \
     P_KEPT(P_REGISTRY, "basic.auth.credentials.source", "USER_INFO, URL, SASL_INHERIT", "", \
         "Where the schema registry's user name and password come from: basic.auth.user.info, " \
         "schema.registry.url, or the SASL properties. If it is not set, krc looks in the first " \
@@ -322,6 +329,10 @@ enum {
         "Declares that the topics have moved to the current cluster with their offsets " \
         "unchanged (--moved-cluster). krc then ignores the stored topic ids and leader epochs " \
         "of the old cluster. Otherwise it refuses offsets that belong to another cluster."), \
+    P_KEPT_FLAG(P_INTERNAL, "offset.store.ask.group", \
+        "Starts a partition that is missing from the offset store at the group's committed " \
+        "offset, if there is one and auto.offset.reset would skip existing records. " \
+        "krc.confluent sets it."), \
     P_PARSED(P_GROUPS, "partition.assignment.strategy", \
         "range, roundrobin, sticky, cooperative-sticky", "range,cooperative-sticky", \
         krc_value_assignors, \

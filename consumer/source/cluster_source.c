@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/bytes.h"
 
@@ -27,15 +28,23 @@ KRC_COLD static int refuse_group(const struct krc_cluster_source *s, int rc, krc
     return krc_error_set_kind(KRC_KIND_GROUP_DENIED, rc, error);
 }
 
+/* Returns whether the group's offset stands in for one that is missing from the offset store. */
+KRC_COLD static bool falls_back_to_group(const krc_config *config)
+{
+    return config->group_id[0] != '\0' && krc_config_skips_existing(config) &&
+           strcasecmp(krc_config_text(config, "offset.store.ask.group"), "true") == 0;
+}
+
 KRC_COLD static int stored(struct krc_source *source, struct krc_start *start, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
-    if (!source->asks_group)
+    if (!source->asks_group && !falls_back_to_group(source->config))
         return KRC_ANSWERED;
     int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_COMMITTED}, error);
     const struct krc_partition_query *q = &s->fetch->query;
+    /* A consumer with an offset store needs no ACL on its group. */
     if (rc < 0 && q->last_error == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED)
-        return refuse_group(s, rc, error);
+        return source->asks_group ? refuse_group(s, rc, error) : KRC_ANSWERED;
     if (rc <= 0)
         return rc;
     *start = (struct krc_start){.found = q->offset >= 0,

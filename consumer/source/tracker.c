@@ -5,6 +5,7 @@
 #include "consumer/source/tracker.h"
 
 #include <stdio.h>
+#include <strings.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -99,8 +100,16 @@ KRC_COLD static int refused(const struct krc_tracker *t, enum krc_reset_cause ca
     return rc;
 }
 
-static enum krc_reset_policy policy_of(const struct krc_tracker *t)
+/* Returns the policy for a partition that has no committed offset. */
+static enum krc_reset_policy start_policy_of(const struct krc_tracker *t)
 {
+    return t->is_new ? KRC_RESET_EARLIEST : (enum krc_reset_policy)t->config->reset_policy;
+}
+
+KRC_COLD static enum krc_reset_policy policy_of(const struct krc_tracker *t)
+{
+    if (strcasecmp(krc_config_text(t->config, "auto.offset.reset.start.only"), "true") == 0)
+        return KRC_RESET_NEAREST;
     return (enum krc_reset_policy)t->config->reset_policy;
 }
 
@@ -211,7 +220,7 @@ KRC_COLD static int look_up_stored(struct krc_tracker *t, struct krc_offset_even
         t->on_event(t->arg, krc_unprotected(&(struct krc_event){0}, t->place, s->offset), NULL);
     bool same = !s->is_of_other_log && !krc_uuid_differs(&s->topic_id, &t->place->topic_id);
     t->source->resumed = (struct krc_resumption){same && s->found, s->offset, same ? s->absent : 0};
-    enum krc_reset_policy policy = t->is_new && !s->found ? KRC_RESET_EARLIEST : policy_of(t);
+    enum krc_reset_policy policy = s->found ? policy_of(t) : start_policy_of(t);
     *event = krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);
     event->epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
     if (event->type == KRC_ON_STORED_NO_EPOCH && event->epochs != NULL)

@@ -285,6 +285,42 @@ def test_a_loss_is_reported_and_recorded(cluster, tmp_path, caplog):
         assert db.execute("SELECT delivered, lost FROM histories").fetchall() == [(2, 29)]
 
 
+def commit_at(config, offset):
+    with Consumer(config) as consumer:
+        consumer.commit(offsets=[TopicPartition("t", 0, offset)], asynchronous=False)
+
+
+def first_offset(config):
+    """Where a consumer starts, also if that is the end."""
+    with subscribed(config | {"enable.partition.eof": True}) as consumer:
+        return consumer.poll(30).offset()
+
+
+@pytest.mark.parametrize("has_store", [False, True])
+@pytest.mark.parametrize(
+    "reset, at, expected", [(None, None, 50), (None, 10, 20), (None, 70, 50), ("latest", 10, 50)]
+)
+def test_by_default_only_a_first_start_is_latest(cluster, tmp_path, has_store, reset, at, expected):
+    config = cluster.properties | {"auto.offset.reset": reset, "error_cb": (errors := []).append}
+    if has_store:
+        config["offset.store.file"] = tmp_path / "db"
+    if at is not None:
+        commit_at(config, at)
+    cluster.tell("trim t 0 20")
+    assert first_offset(config) == expected
+    assert len(errors) == (at is not None)
+
+
+@pytest.mark.parametrize("reset, expected", [(None, 13), ("latest", 13), ("earliest", 0)])
+def test_a_new_store_does_not_skip_the_backlog_of_the_group(cluster, tmp_path, reset, expected):
+    commit_at(cluster.properties, 13)
+    config = cluster.properties | {"auto.offset.reset": reset, "offset.store.file": tmp_path / "db"}
+    assert first_offset(config) == expected
+    assert (committed(config), committed(cluster.properties)) == (expected + 1, 13)
+    commit_at(cluster.properties, 40)
+    assert first_offset(config) == expected + 1
+
+
 def test_messages(tmp_path):
     write_log(tmp_path, "t", [{"key": b"k", "headers": {"h": None}, "timestamp_ms": 5}, b"abc"])
     with subscribed(

@@ -16,7 +16,7 @@ DEFAULTS = {
     "group.protocol": "classic",
     "heartbeat.thread": "true",
 }
-FIXED = {"commit.manual": "true", "rebalance.sets": "true"}
+FIXED = {"commit.manual": "true", "rebalance.sets": "true", "offset.store.ask.group": "true"}
 RESETS = {"smallest": "earliest", "beginning": "earliest", "largest": "latest", "end": "latest"}
 FLAGS = {"true": True, "t": True, "1": True, "false": False, "f": False, "0": False}
 
@@ -118,6 +118,8 @@ class Settings:
         if trace := trace_of(given.pop("debug", "")):
             given.setdefault("trace", trace)
         properties = DEFAULTS | given | FIXED
+        if "auto.offset.reset" not in given:
+            properties["auto.offset.reset.start.only"] = "true"
         has_thread = properties["heartbeat.thread"].lower() != "false"
         properties.setdefault("work.between.polls", str(has_thread).lower())
         reset = properties["auto.offset.reset"]

@@ -9,6 +9,7 @@ import json
 import random
 import socket
 import sys
+import tempfile
 import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -585,6 +586,26 @@ def no_right_to_the_group(program):
         say(take(c))
         program.allow_bob("GROUP")
         until(lambda: take(c)[0].value() == b"first", nap)
+
+
+@under("eager")
+def a_new_offset_store(program):
+    """krc continues at the group's offset, like librdkafka without a store.  Without an ACL on the
+    group it starts at the end, which librdkafka must be told."""
+    is_krc, latest = "krc" in program.library, {"auto.offset.reset": "latest"}
+    program.create_topic()
+    program.allow_bob("TOPIC")
+    for value in "abc":
+        program.produce(value)
+    with program.consumer() as c:
+        c.commit(offsets=[At(program.name, 0, 1)], asynchronous=False)
+    for user, start in ({}, OFFSET_STORED), (program.as_bob(), OFFSET_END):
+        with tempfile.TemporaryDirectory() as folder:
+            config = user | latest | {"enable.partition.eof": True, "enable.auto.commit": False}
+            config |= {"offset.store.file": f"{folder}/db"} if is_krc else {}
+            with program.consumer(config) as c:
+                c.assign([At(program.name, 0, OFFSET_STORED if is_krc else start)])
+                say([(one.offset(), one.error()) for one in take(c)])
 
 
 @under("eager", "consumer")
