@@ -111,12 +111,12 @@ int add_decoder_type(PyObject *module);
 PyObject *decode_fields(struct batch *batch, const struct krc_record_spans *only, bool is_key,
                         PyObject *arguments, PyObject *named);
 
-#define DECODING_METHOD(name, property)                                                       \
-    {#name, (PyCFunction)(void (*)(void))(name), METH_VARARGS | METH_KEYWORDS,                \
-     #name                                                                                    \
-     "($self, /, type=None)\n--\n\nDecodes by `type`, such as \"json\", or else by " property \
-     ".  Null is None.\nA bad record raises DecodeError.  After its subclass SchemaError, "   \
-     "and after other errors, the record may be sound."}
+#define DECODING_METHOD(name, property)                                                         \
+    {#name, (PyCFunction)(void (*)(void))(name), METH_VARARGS | METH_KEYWORDS,                  \
+     #name                                                                                      \
+     "($self, /, type=None)\n--\n\nDecodes by `type`, such as \"json\", or else by " property   \
+     ".  Null is None.\nA bad record raises DecodeError.  After SchemaError and other errors, " \
+     "the record may be sound."}
 
 /* ---- message.c, cursor.c, owner.c: for krc.confluent ----------------------------------------- */
 

@@ -84,6 +84,10 @@ enum {
     P_KEPT(P_ARCHIVES, "archive.store.file", "path", "", \
         "The offset store of the first archive in log.dirs, if its replay kept the store " \
         "outside the archive."), \
+    P_KEPT_FLAG(P_INTERNAL, "arrow.strict", \
+        "Makes krc_arrow_add and krc_arrow_fill discard their records and return " \
+        "KRC_E_MISMATCH if a key, a value or one of their fields would become null. The Python " \
+        "package sets it, unless krc.read has allow_loss."), \
     P_MS(P_COMMITS, "auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
         "The time between automatic commits."), \
     P_PARSED(P_ESSENTIAL(4), "auto.offset.reset", \

@@ -14,6 +14,8 @@ class Builder:
 
     def __init__(self, config: Config) -> None:
         self.config, self.lock, self._pointer = config, threading.RLock(), ctypes.c_void_p()
+        self.successors: dict[str, Builder] = {}  # for the topics that have outgrown the columns
+        self.rows_of: object = None  # the Source.token of the rows that are not taken yet
 
     @property
     def pointer(self) -> ctypes.c_void_p:
@@ -23,9 +25,13 @@ class Builder:
             when_freed(self, lib.krc_arrow_free, self._pointer, keeping=self.config)
         return self._pointer
 
-    def stream(self, fill: Callable[[], bool | None]) -> object:
-        """`fill` adds the records of one array, and returns whether more follow."""
-        return arrow_stream(Source(self, fill))
+    def stream(self, fill: Callable[[], bool | None], at_once: bool = False) -> object:
+        """`fill` adds the records of one array, and returns whether more follow.  A reader turns
+        its exception into text, unless `at_once` fills the first array here."""
+        source = Source(self, fill)
+        if at_once:
+            source.add_rows()
+        return arrow_stream(source)
 
 
 class Source:
@@ -33,14 +39,23 @@ class Source:
 
     def __init__(self, builder: Builder, fill: Callable[[], bool | None]) -> None:
         self.builder, self.fill, self.has_more = builder, fill, True
+        self.token, self.will_have_more = object(), True
 
     def schema(self, address: int) -> None:
         with self.builder.lock:
             call(lib.krc_arrow_schema, self.builder.pointer, address)
 
+    def add_rows(self) -> None:
+        with self.builder.lock:
+            self.builder.rows_of = None
+            call(lib.krc_arrow_take, self.builder.pointer, None)  # what another stream has left
+            self.will_have_more = bool(self.fill())
+            self.builder.rows_of = self.token
+
     def next(self, address: int) -> None:
         if self.has_more:
             with self.builder.lock:
-                call(lib.krc_arrow_take, self.builder.pointer, None)  # what a failed stream left
-                self.has_more = bool(self.fill())
+                if self.builder.rows_of is not self.token:
+                    self.add_rows()
+                self.builder.rows_of, self.has_more = None, self.will_have_more
                 call(lib.krc_arrow_take, self.builder.pointer, address)

@@ -3,6 +3,7 @@
 A batch is copied once, as a whole, out of libkrc's buffers.  Keys and values are views of that
 copy, so they stay valid for as long as Python keeps them.
 """
+import contextlib
 from array import array
 from collections.abc import Callable
 from typing import Any, overload
@@ -15,6 +16,7 @@ from ._native import lib
 
 ROW = 8  # numbers in a struct krc_record_spans
 NO_TOPIC_ID = bytes(16)
+DECODERS = b"decode.key", b"decode.value"
 ATTRIBUTES = "topic", "partition", "leader_epoch", "next_offset", "timestamp_type"
 
 use_library(lib._handle)
@@ -106,15 +108,33 @@ class Batch(BatchBase):
                 f"before offset {self.next_offset}>")
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
-        """For pyarrow.table() and the like.  All batches of a consumer have the same columns, which
-        the first one that is used in this way decides.  Records that do not fit them become null,
-        so a service should use decoded_values() instead."""
+        """For pyarrow.table() and the like.  A consumer's batches have the same columns, until one
+        needs others, for example because a later schema has added a field.  A bad record raises as
+        in decoded_values(), and a record that fits no columns raises MismatchError."""
         if (found := getattr(self, "_whole", self)._builder) is None:
             raise errors.StateError("an unpickled batch lacks its consumer's columns: convert it "
                                     "to Arrow before you pickle it")
-        builder: Builder = found
+        first: Builder = found
+        with contextlib.suppress(errors.MismatchError):
+            return self._stream_of(first.successors.get(self.topic, first))
+        stream = self._stream_of(successor := Builder(first.config))
+        # Columns of plain JSON would fit all later records, also those with a schema.
+        if b"json" not in (lib.krc_config_get(first.config.pointer, name) for name in DECODERS):
+            first.successors[self.topic] = successor
+        return stream
+
+    def _stream_of(self, builder: Builder) -> object:
         self._pass_to(lib.krc_arrow_preview, builder)
-        return builder.stream(lambda: self._pass_to(lib.krc_arrow_add, builder))
+        try:
+            return builder.stream(lambda: self._pass_to(lib.krc_arrow_add, builder), at_once=True)
+        except errors.MismatchError as error:
+            offset, why = error.offset, error
+        for record in (one for one in self if one.offset == offset):  # a bad one raises here
+            for name, decode in (b"key", record.decoded_key), (b"value", record.decoded_value):
+                if lib.krc_config_get(builder.config.pointer, b"decode." + name) != b"bytes":
+                    decode()
+        why.args = (f"{why}; to decode each record with its own schema, use decoded_values()",)
+        raise why
 
     def _pass_to(self, function: Callable[..., int], builder: Builder) -> None:
         info = _native.BatchInfo.from_buffer_copy(self._info)

@@ -10,7 +10,7 @@ from ._calls import ROUTINE, Config, Path, Properties, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
 from ._native import lib
-from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, LogOffsets, until_time
+from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, Kind, LogOffsets, until_time
 from ._window import WAIT, announce_future, bound, is_time, wait_ms, window_starts
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
@@ -28,7 +28,9 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
 
     The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  If
     offsets are lost or skipped, reading fails; with `allow_loss`, that is only logged, and is in
-    Range.accounts and in `findings`.  A window of time waits up to a minute for open transactions.
+    Range.accounts and in `findings`.  Reading also fails if a record cannot be decoded, or does
+    not fit the columns; with `allow_loss`, the table has null there, and the column "value_error"
+    or "key_error" says why.  A window of time waits up to a minute for open transactions.
     If it may still lack records, that is logged, and is the finding "window-unproven".  In a
     cluster, an `until` in the future waits for that time.  If reading stops at an open
     transaction whose first record is over 16 minutes old, that is logged, and is the finding
@@ -59,7 +61,8 @@ class Range:
             self._topics, self._partitions = topics, consumer.partitions(*topics)
             self._findings = findings
             self._absent = absent_partitions(consumer, topics, until, findings)
-            self._builder = Builder(Config(properties, config_file, None, findings))
+            strict = {"arrow.strict": not allow_loss}
+            self._builder = Builder(Config({**properties, **strict}, config_file, None, findings))
             self._properties[WAIT] = wait_ms(self._builder.config)
             announce_future(self._builder.config, until)
             level = lib.krc_config_get(self._builder.config.pointer, b"isolation.level")
@@ -160,7 +163,10 @@ class Reading:
             if event.type not in (*ROUTINE, EventType.NOTE):
                 self.report_loss(str(event))
         if code < 0:
-            raise consumer._config.failure_of(error)
+            failure = consumer._config.failure_of(error)
+            if failure.kind is Kind.NULL_ROWS:
+                raise errors.IncompleteError(f"{failure}; to get null there, pass allow_loss=True")
+            raise failure
         return code == 1
 
     def report_loss(self, what: str) -> None:

@@ -130,7 +130,7 @@ class DecodeError(CorruptError, ValueError):
     """This key or value cannot be decoded.  Trying again would not help."""
 
 
-class SchemaError(DecodeError):
+class SchemaError(CorruptError):
     """krc cannot use a record's schema.  The record may be sound, so do not set it aside."""
     kind = Kind.UNUSABLE_SCHEMA
 

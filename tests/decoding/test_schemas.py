@@ -60,7 +60,7 @@ def test_an_unusable_schema_has_its_own_error_and_one_warning(topic, caplog, why
     for batch in topic.batches("t", "u"):
         with pytest.raises(errors.SchemaError, match=f"cannot use schema .*{why}") as caught:
             batch.decoded_values()
-        assert isinstance(error := caught.value, ValueError)
+        assert not isinstance(error := caught.value, errors.DecodeError | ValueError)
         assert (error.topic, error.offset) == (batch.topic, batch[0].offset)
     (warning,) = warnings_in(caplog)
     values, said = read(topic)

@@ -7,6 +7,7 @@ import duckdb
 import polars
 import pyarrow
 import pyarrow.parquet
+import pytest
 
 from krc import read
 from logs import krc
@@ -90,15 +91,25 @@ def assert_same(expected, got):
         assert one == other, f"{str(one)[:500]}\n{str(other)[:500]}"
 
 
+def range_of(properties, has_errors):
+    """The topic t, which needs allow_loss exactly if its replay has rows with errors."""
+    if has_errors:
+        with pytest.raises(OSError, match="pass allow_loss=True"):
+            pyarrow.table(read(properties, "t"))
+    return read(properties, "t", allow_loss=has_errors)
+
+
 def assert_same_as_arrow(file, logs, flags):
     """krc.read has the columns and the values of a replay with these flags."""
     portable, flags = "--portable" in flags, [flag for flag in flags if flag != "--portable"]
     flags = dict(zip(flags[::2], flags[1::2], strict=True))
     field, _, type = flags["--decode"].rpartition("=")
-    records = read({"log.dirs": logs, "decode.value": type, "columns.portable": portable,
-                    "decode.key": "bytes" if field else type,
-                    "schema.registry.url": flags.get("--registry", "")}, "t")
-    table, stored = pyarrow.table(records), pyarrow.parquet.ParquetFile(file).read()
+    stored = pyarrow.parquet.ParquetFile(file).read()
+    properties = {"log.dirs": logs, "decode.value": type, "columns.portable": portable,
+                  "decode.key": "bytes" if field else type,
+                  "schema.registry.url": flags.get("--registry", "")}
+    has_errors = any(stored[name].drop_null() for name in ("key_error", "value_error"))
+    table = pyarrow.table(records := range_of(properties, has_errors))
     table.validate(full=True)
     assert table.schema == stored.schema, table.schema
     assert str(table.to_pylist()) == str(stored.to_pylist())  # as text, because of NaN
@@ -118,10 +129,10 @@ def suggested(said):
     return said.partition("together with ")[2].partition(" in DuckDB")[0] or None
 
 
-def streamed(topic, portable=False):
-    return values_of(pyarrow.table(read({
+def streamed(topic, portable=False, has_errors=False):
+    return values_of(pyarrow.table(range_of({
         "log.dirs": topic.logs, "decode.value": topic.type, "columns.portable": portable,
-        "schema.registry.url": topic.registry.url}, "t")))
+        "schema.registry.url": topic.registry.url}, has_errors)))
 
 
 def values_of(table):

@@ -1,4 +1,5 @@
 """pyarrow, Polars, pandas and DuckDB take krc.read() and a consumer's batches."""
+import contextlib
 import doctest
 import os
 import random
@@ -132,7 +133,7 @@ def test_a_range_of_time(tmp_path, kind, zone):
 
 def test_each_use_counts_its_own_undecodable_values(tmp_path, caplog):
     write_log(tmp_path, [Record(b"{"), Record(b"1"), Record(b"}")])
-    records = krc.read({"log.dirs": tmp_path, "decode.value": "json"}, "t")
+    records = krc.read({"log.dirs": tmp_path, "decode.value": "json"}, "t", allow_loss=True)
     for uses in 1, 2, 3:
         pyarrow.table(records)
         assert caplog.text.count("0 keys and 2 values could not be decoded") == uses
@@ -197,16 +198,87 @@ def test_guide(tmp_path):
     assert tried and not failed
 
 
+@pytest.fixture
+def batches(topic):
+    """Returns a function that reads the topic.  Its consumer stays open for the registry."""
+
+    def read():
+        decoding = {"decode.value": "avro", "schema.registry.url": topic.registry.url}
+        consumer = stack.enter_context(krc.Consumer({"log.dirs": topic.logs, **decoding}))
+        consumer.subscribe("t")
+        return [*consumer]
+
+    with contextlib.ExitStack() as stack:
+        yield read
+
+
+def values(records):
+    return pyarrow.table(records)["value"].to_pylist()
+
+
 @pytest.mark.parametrize("name", ["Order", "Refund"])
-def test_a_batch_that_does_not_fit_the_columns_names_the_cure(topic, caplog, name):
+def test_a_batch_that_does_not_fit_the_columns_gets_others(topic, batches, caplog, name):
     order = {"id": 1, "note": "new"}
     schemas = record("Order", id="int"), record(name, id="int", note="string")
     topic.write([topic.avro(schema)(order) for schema in schemas])
     topic.registry.resources["/subjects/t-value/versions?deleted=true"].pop()  # it comes later
-    decoding = {"decode.value": "avro", "schema.registry.url": topic.registry.url}
-    with krc.Consumer({"log.dirs": topic.logs, **decoding}) as consumer:
+    first, second = batches()
+    waiting = pyarrow.RecordBatchReader.from_stream(first)
+    tables = pyarrow.table(first), pyarrow.table(second)
+    assert [*map(values, tables)] == [[{"id": 1}], [order]]
+    assert waiting.read_all() == tables[0]
+    assert values(pyarrow.concat_tables(tables, promote_options="permissive"))[1] == order
+    requests = len(topic.registry.asked)
+    assert values(second) == [order] and len(topic.registry.asked) == requests
+    assert "null" not in caplog.text
+
+
+def test_a_record_without_an_envelope_does_not_change_later_columns(tmp_path):
+    schema = b'{"type":"struct","fields":[{"type":"int32","field":"a"}]}'
+    envelope = b'{"schema":%s,"payload":{"a":1}}' % schema
+    write_log(tmp_path, [Record(text) for text in (envelope, b'{"b":2}', envelope)], per_batch=1)
+    properties = {"log.dirs": tmp_path, "decode.value": "json", "columns.portable": True}
+    with krc.Consumer(properties) as consumer:
         consumer.subscribe("t")
-        first, second = consumer
-        assert pyarrow.table(first).schema == pyarrow.table(second).schema
-    assert "some rows have null" in caplog.text and "decoded_values()" in caplog.text
-    assert second.decoded_values() == [order]
+        assert [*map(values, consumer)] == [[{"a": 1}], ['{"b":2}'], [{"a": 1}]]
+
+
+def test_two_types_in_a_batch_are_not_bad_records(topic, batches):
+    topic.write([topic.avro(record(name, id="int"))({"id": 1}) for name in "AB"], per_batch=2)
+    (batch,) = batches()
+    with pytest.raises(krc.errors.MismatchError, match="the columns are for .*decoded_values"):
+        pyarrow.table(batch)
+    assert values(batch[:1]) == values(batch[1:]) == [{"id": 1}]
+
+
+@pytest.mark.parametrize("field", ["key", "value"])
+def test_a_bad_record_in_a_batch_raises(tmp_path, caplog, field):
+    write_log(tmp_path, [Record(text, key=text) for text in (b"1", b"{", b"3")], per_batch=3)
+    with krc.Consumer({"log.dirs": tmp_path, f"decode.{field}": "json"}) as consumer:
+        consumer.subscribe("t")
+        (batch,) = consumer
+    with pytest.raises(krc.errors.DecodeError, match=f"the {field} at offset 1"):
+        pyarrow.table(batch)
+    assert [pyarrow.table(part)[field].to_pylist() for part in (batch[:1], batch[2:])] == [
+        ["1"], ["3"]]
+    assert "null" not in caplog.text
+
+
+def test_an_unusable_schema_in_a_batch_is_not_a_bad_record(topic, batches):
+    topic.registry.add(70, "no schema")
+    topic.write([b"\0\0\0\0\x46\0"])
+    with pytest.raises(krc.errors.SchemaError):
+        pyarrow.table(*batches())
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_a_bad_record_in_a_range_raises(tmp_path, reader, caplog):
+    write_log(tmp_path, [Record(b"1"), Record(b"{"), Record(None)])
+    properties = {"log.dirs": tmp_path, "decode.value": "json"}
+    records = krc.read(properties, "t")
+    for _ in range(2):
+        with pytest.raises(BaseException, match="value at offset 1 .*JSON.*pass allow_loss=True"):
+            READERS[reader](records)
+    assert "null" not in caplog.text
+    assert values(krc.read(properties, "t", start=2)) == [None]
+    assert values(krc.read(properties, "t", allow_loss=True)) == ["1", None, None]

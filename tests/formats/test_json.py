@@ -20,7 +20,8 @@ def object_of(**properties):
 
 def decoded(topic, values, what="value"):
     topic.write(values, per_batch=100).replay("--portable")
-    assert streamed(topic, portable=True) == query(topic)
+    has_errors = any(query(topic, "value_error"))
+    assert streamed(topic, portable=True, has_errors=has_errors) == query(topic)
     return query(topic, what)
 
 

@@ -192,8 +192,10 @@ def test_types_without_a_schema(tmp_path, type, data, value):
 def test_a_stream_has_the_columns_of_both_ends(tmp_path, avro):
     first, middle, last = (framed(record("R", **{name: "int"}), {name: 1}) for name in "abc")
     write_log(tmp_path, [*map(Record, [first] * 2000 + [middle] + [last] * 2000)])
-    table = pyarrow.table(read({"log.dirs": tmp_path, "decode.value": "avro",
-                                "schema.registry.url": avro[-1]}, "t"))
+    properties = {"log.dirs": tmp_path, "decode.value": "avro", "schema.registry.url": avro[-1]}
+    with pytest.raises(OSError, match="offset 2000 .*pass allow_loss=True"):
+        pyarrow.table(read(properties, "t"))
+    table = pyarrow.table(read(properties, "t", allow_loss=True))
     assert table["value"][1999:2002].to_pylist() == [
         {"a": 1, "c": None}, {"a": None, "c": None}, {"a": None, "c": 1}]
     assert table["value_bytes"].drop_null().to_pylist() == [middle]

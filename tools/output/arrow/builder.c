@@ -2,11 +2,14 @@
  * krc_arrow: collects records as rows (output/columns/), and hands them out as Arrow arrays.
  */
 
+#include <strings.h>
+
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
 #include "output/arrow/export.h"
 #include "output/columns/rows.h"
+#include "output/decode/rules.h"
 #include "output/selection.h"
 
 enum { ARRAY_BYTES = 8 << 20 };
@@ -34,6 +37,9 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
+    a->rows.is_strict = strcasecmp(krc_config_text(config, "arrow.strict"), "true") == 0;
+    if (a->decoder != NULL)
+        a->decoder->is_quiet = a->rows.is_strict;
     if (krc_field_decoder_has_schemas(a->decoder) && config->store_file[0] != '\0')
         KRC_TRY(krc_store_open_as_it_is(&a->store, config->store_file, KRC_STORE_CREATE,
                                         &a->config->interrupt, error));
@@ -73,9 +79,14 @@ void krc_arrow_free(krc_arrow *a)
     free(a);
 }
 
-/* Keeps the first failure, which all later calls return. */
+/* Keeps the first failure, which all later calls return.  A record that arrow.strict refuses only
+ * discards the rows. */
 static int keep_failure(krc_arrow *a, int rc, const krc_error *why, krc_error *error)
 {
+    if (rc < 0 && krc_error_kind(why) == KRC_KIND_NULL_ROWS) {
+        krc_column_clear(a->rows.columns, 2 * ARRAY_BYTES);
+        return krc_return(rc, why, error);
+    }
     if (rc < 0)
         a->failure = *why;
     return krc_return(a->failure.code, &a->failure, error);

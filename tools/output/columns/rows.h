@@ -10,10 +10,13 @@
 
 enum { KRC_ROW_COLUMNS = 16 };
 
-/* Starts zeroed, except for the first three members. */
+/* Starts zeroed, except for the members before `columns`. */
 struct krc_rows {
     struct krc_layout layout;
     bool is_dense; /* nulls take memory in the owner's format */
+    /* A key, value or field that would be null is an error of the kind KRC_KIND_NULL_ROWS.  After that
+     * error, the columns can be cleared and used again. */
+    bool is_strict;
     /* With avro:FILE, keys and values of other schema ids keep their bytes; may be NULL. */
     const int64_t *first_ids[2];
     /* The root column, which stands for the whole row.  The caller reads and clears its members. */

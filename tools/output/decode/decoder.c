@@ -432,6 +432,8 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     suggest_framing(&t, rc);
     field->text.len = 0;
     KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
+    if (rc == KRC_E_CORRUPT && d->is_quiet)
+        return KRC_OK;
     long long failures = rc == KRC_E_CORRUPT ? ++rule->failures : 0;
     if (failures <= DECODER_NOTES_MAX)
         explain(error, rule, place, record);
