@@ -591,7 +591,7 @@ def no_right_to_the_group(program):
 @under("eager")
 def a_new_offset_store(program):
     """krc continues at the group's offset, like librdkafka without a store.  Without an ACL on the
-    group it starts at the end, which librdkafka must be told."""
+    group it starts at the end.  librdkafka always needs that ACL, so it is sent to the end."""
     is_krc, latest = "krc" in program.library, {"auto.offset.reset": "latest"}
     program.create_topic()
     program.allow_bob("TOPIC")
@@ -601,8 +601,8 @@ def a_new_offset_store(program):
         c.commit(offsets=[At(program.name, 0, 1)], asynchronous=False)
     for user, start in ({}, OFFSET_STORED), (program.as_bob(), OFFSET_END):
         with tempfile.TemporaryDirectory() as folder:
-            config = user | latest | {"enable.partition.eof": True, "enable.auto.commit": False}
-            config |= {"offset.store.file": f"{folder}/db"} if is_krc else {}
+            config = latest | {"enable.partition.eof": True, "enable.auto.commit": False}
+            config |= user | {"offset.store.file": f"{folder}/db"} if is_krc else {}
             with program.consumer(config) as c:
                 c.assign([At(program.name, 0, OFFSET_STORED if is_krc else start)])
                 say([(one.offset(), one.error()) for one in take(c)])
