@@ -75,7 +75,8 @@ static void commit_if_due(krc *handle, int64_t now_ms)
         m->queued != NULL || m->reporting != NULL)
         return;
     handle->commits.timer.commit_ms = now_ms + handle->config->commit_interval_ms;
-    if (handle->commits.timer.commit(handle, &error) < 0 && handle->reader.unsaved == KRC_NOTHING_UNSAVED)
+    if (handle->commits.timer.commit(handle, &error) < 0 &&
+        handle->reader.unsaved == KRC_NOTHING_UNSAVED)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 

@@ -67,6 +67,7 @@ struct krc_config {
     char *client_id, *client_rack; /* "" if unset */
     char *group_id;                /* "" if unset */
     char *store_file;              /* offset.store.file, or "" if unset */
+    int64_t asks_group;            /* offset.store.ask.group: 0 or 1 */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
     /* The name of an ignored property whose value turns off commits in other clients. */
@@ -77,6 +78,7 @@ struct krc_config {
     int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
     int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
     int64_t reset_policy;         /* auto.offset.reset: enum krc_reset_policy */
+    int64_t resets_start_only;    /* auto.offset.reset.start.only: 0 or 1 */
     int64_t truncates_to_nearest; /* truncation.reset */
     int64_t reset_duration_ms;
     int64_t max_message_bytes;
@@ -141,6 +143,7 @@ struct krc_config {
     int64_t decode_frame;        /* decode.frame, as an index into its list of choices */
     int64_t saves_schemas;       /* save.schemas: 0 for false, 1 for true, 2 for auto */
     int64_t is_strict;           /* the property "strict": 0 or 1 */
+    int64_t is_arrow_strict;     /* arrow.strict: 0 or 1 */
     int64_t portable_columns;    /* columns.portable: 0 or 1 */
     int64_t reads_columns_ahead; /* columns.read.ahead: 0 or 1 */
     int64_t connect_types;       /* decode.connect.types: 0 or 1 */

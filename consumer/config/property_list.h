@@ -54,7 +54,7 @@ enum {
     P_KEPT(P_ARCHIVES, "archive.store.file", "path", "", \
         "The offset store of the first archive in log.dirs, if its replay kept the store " \
         "outside the archive."), \
-    P_KEPT_FLAG(P_INTERNAL, "arrow.strict", \
+    P_FLAG(P_INTERNAL, "arrow.strict", "false", is_arrow_strict, \
         "Makes krc_arrow_add and krc_arrow_fill discard their records and return " \
         "KRC_E_MISMATCH if a key, a value or one of their fields would become null. The Python " \
         "package sets it, unless krc.read has allow_loss."), \
@@ -66,7 +66,7 @@ enum {
         "Where to start if there is no committed offset, or if the offset is out of range. " \
         "With nearest, krc starts at the log start offset, or, for an offset beyond the end, " \
         "where the old and the new log diverge. With none or error, the partition fails."), \
-    P_KEPT_FLAG(P_INTERNAL, "auto.offset.reset.start.only", \
+    P_FLAG(P_INTERNAL, "auto.offset.reset.start.only", "false", resets_start_only, \
         "Applies auto.offset.reset only if there is no committed offset. An offset that is out " \
         "of range then continues at the nearest one. krc.confluent sets it if the program does " \
         "not set auto.offset.reset."), \
@@ -303,7 +303,7 @@ enum {
         "Declares that the topics have moved to the current cluster with their offsets " \
         "unchanged (--moved-cluster). krc then ignores the stored topic ids and leader epochs " \
         "of the old cluster. Otherwise it refuses offsets that belong to another cluster."), \
-    P_KEPT_FLAG(P_INTERNAL, "offset.store.ask.group", \
+    P_FLAG(P_INTERNAL, "offset.store.ask.group", "false", asks_group, \
         "Starts a partition that is missing from the offset store at the group's committed " \
         "offset, if there is one and auto.offset.reset would skip existing records. " \
         "krc.confluent sets it."), \

@@ -30,9 +30,6 @@
     PROPERTY(group, meaning, P_TEXTS(name, values, standard, words), function, P_FIELD(to))
 #define P_FLAG(group, name, standard, to, meaning) \
     P_CHOICE(group, name, "false, true", standard, krc_value_choice, to, "false true", meaning)
-#define P_KEPT_FLAG(group, name, meaning) \
-    PROPERTY(group, meaning, P_TEXTS(name, "false, true", "false", "false true"), \
-             .parse = krc_value_choice)
 #define P_STORE_TYPE(group, name, to) \
     P_CHOICE(group, name, "PEM, PKCS12, JKS", "", krc_value_choice, to, " PEM PKCS12 JKS", \
              "The type of the file. krc recognises JKS and PKCS12 by their contents.")

@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/bytes.h"
 
@@ -31,8 +30,7 @@ KRC_COLD static int refuse_group(const struct krc_cluster_source *s, int rc, krc
 /* Returns whether the group's offset stands in for one that is missing from the offset store. */
 KRC_COLD static bool falls_back_to_group(const krc_config *config)
 {
-    return config->group_id[0] != '\0' && krc_config_skips_existing(config) &&
-           strcasecmp(krc_config_text(config, "offset.store.ask.group"), "true") == 0;
+    return config->asks_group && config->group_id[0] != '\0' && krc_config_skips_existing(config);
 }
 
 KRC_COLD static int stored(struct krc_source *source, struct krc_start *start, krc_error *error)

@@ -5,7 +5,6 @@
 #include "consumer/source/tracker.h"
 
 #include <stdio.h>
-#include <strings.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -106,9 +105,9 @@ static enum krc_reset_policy start_policy_of(const struct krc_tracker *t)
     return t->is_new ? KRC_RESET_EARLIEST : (enum krc_reset_policy)t->config->reset_policy;
 }
 
-KRC_COLD static enum krc_reset_policy policy_of(const struct krc_tracker *t)
+static enum krc_reset_policy policy_of(const struct krc_tracker *t)
 {
-    if (strcasecmp(krc_config_text(t->config, "auto.offset.reset.start.only"), "true") == 0)
+    if (t->config->resets_start_only)
         return KRC_RESET_NEAREST;
     return (enum krc_reset_policy)t->config->reset_policy;
 }

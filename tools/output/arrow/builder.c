@@ -2,8 +2,6 @@
  * krc_arrow: collects records as rows (output/columns/), and hands them out as Arrow arrays.
  */
 
-#include <strings.h>
-
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
@@ -37,7 +35,7 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
-    a->rows.is_strict = strcasecmp(krc_config_text(config, "arrow.strict"), "true") == 0;
+    a->rows.is_strict = config->is_arrow_strict;
     if (a->decoder != NULL)
         a->decoder->is_quiet = a->rows.is_strict;
     if (krc_field_decoder_has_schemas(a->decoder) && config->store_file[0] != '\0')

@@ -267,6 +267,7 @@ int main(void)
     tcase_add_test(tc, finished_and_dropped_batches_are_released);
     tcase_add_test(tc, a_paused_batch_is_fetched_again_if_memory_is_short);
     tcase_add_test(tc, an_acknowledgement_is_late_if_a_finished_record_follows_it);
-    tcase_add_loop_test(tc, a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself, 0, 3);
+    tcase_add_loop_test(tc, a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself, 0,
+                        3);
     return end_tests("consumer/read/finished", tc);
 }

@@ -422,8 +422,10 @@ int main(void)
     tcase_add_loop_test(tc, code_overrides_a_loaded_file, 0, 2);
     tcase_add_loop_test(tc, the_properties_of_producers_are_ignored_unless_misspelt, 0, 3);
     tcase_add_loop_test(tc, storing_offsets_is_explained, 0, 3);
-    tcase_add_loop_test(tc, storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway, 0, 8);
-    tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0, 3);
+    tcase_add_loop_test(tc, storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway, 0,
+                        8);
+    tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0,
+                        3);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
     tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
     tcase_add_loop_test(tc, leaving_makes_no_manual_commit, 0, 3);
