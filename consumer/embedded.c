@@ -44,6 +44,7 @@ static bool deliver(krc *handle)
     for (int i = 0; i < MOST && !handle->close_asked; i++) {
         if (i > 0 && krc_loop_is_overdue(handle->client->loop))
             return true;
+        krc_judge_rollbacks(handle);
         rc = krc_next_batch(handle, &batch, &error);
         handle->next_batch = batch;
         report_events(handle);

@@ -170,6 +170,22 @@ struct krc_assigner {
     bool (*lingers)(const krc *handle);
 };
 
+/* What a consumer knows of the transactions that SQLite has rolled back in an attached database.
+ * krc_store_sqlite_attach sets the functions, so other programs do not link them. */
+struct krc_rollbacks {
+    /* Judges new rollbacks.  Call it before more records are delivered, and before a commit. */
+    void (*judge)(krc *handle);
+    void (*close)(krc *handle);
+    struct krc_rollback_watch *watch;
+    unsigned judged; /* the watch's count at the last judgement */
+    enum {
+        KRC_RESULTS_INTACT,
+        /* The application held batches, but had not begun to read them with krc_next. */
+        KRC_RESULTS_IN_DOUBT,
+        KRC_RESULTS_UNDONE, /* commits fail until krc_rollback */
+    } results;
+};
+
 /* The state of group membership that the application has asked for. */
 enum krc_joining {
     KRC_NOT_JOINED,
@@ -224,6 +240,7 @@ struct krc {
     /* The offset store. */
     struct krc_store *store; /* NULL if the consumer has no offset store */
     bool is_attached;        /* the store is in the application's own database */
+    struct krc_rollbacks rollbacks;
     /* The store's offsets were checked, as far as possible, to belong to this cluster. */
     bool cluster_checked;
     bool claims_cluster; /* the next commit stores the cluster's id */

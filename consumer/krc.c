@@ -159,6 +159,8 @@ static void close_reading(krc *handle)
     free_batches(handle);
     krc_free_assigned(handle);
     krc_index_free(&handle->by_key);
+    if (handle->rollbacks.close != NULL)
+        handle->rollbacks.close(handle);
     krc_store_close(handle->store);
     handle->store = NULL;
     handle->is_closed = true;

@@ -2,9 +2,9 @@
  * Remembers where a partition began, and where its seeks have led, so that it can return there when
  * the application's database has rolled back the commits since.
  *
- * krc installs no hook on the application's connection, so it never sees a transaction end.  After a
- * rollback it reads the partition's row again, and the row's commit time shows after which seek the
- * row was written.
+ * krc does not see which of the application's transactions and savepoints commit.  After a rollback it
+ * reads the partition's row again, and the row's commit time shows after which seek the row was
+ * written.
  */
 #ifndef KRC_CONSUMER_ORIGIN_H
 #define KRC_CONSUMER_ORIGIN_H

@@ -254,6 +254,7 @@ KRC_INLINE int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
     krc_tell_ignored(handle);
     /* Collect the workers' batches first, because they show that the member is alive. */
     krc_batches_take_back(handle);
+    krc_judge_rollbacks(handle);
     if (handle->client == NULL) {
         if (handle->store_backoff_ms > 0)
             wait_for_store(handle, timeout_ms);

@@ -152,6 +152,12 @@ int krc_check_store(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Schedules another attempt, with a backoff, after the store could not be read. */
 void krc_retry_store_later(krc *handle);
 
+static inline void krc_judge_rollbacks(krc *handle)
+{
+    if (handle->rollbacks.judge != NULL)
+        handle->rollbacks.judge(handle);
+}
+
 /* Describes the cluster or the log directories that the consumer reads. */
 struct krc_cluster_here krc_handle_here(const krc *handle);
 

@@ -269,6 +269,8 @@ static int roll_back(krc *handle, krc_error *error)
     KRC_TRACE(&handle->config->tracer, KRC_TRACE_STORE,
               "rollback: each partition returns to its last durable commit");
     count_returned(handle);
+    krc_judge_rollbacks(handle);
+    handle->rollbacks.results = KRC_RESULTS_INTACT;
     if (handle->reader.hooks != NULL)
         handle->reader.hooks->before_rollback(handle);
     for (struct krc_batch *batch = handle->out; batch != NULL; batch = batch->next)

@@ -1286,6 +1286,12 @@ struct sqlite3;
  * Call krc_rollback after each ROLLBACK.  If krc_poll cannot read the database, for example because
  * it is locked, it returns that error, and later polls try again.
  *
+ * SQLite rolls back a whole transaction by itself after some errors, such as ON CONFLICT ROLLBACK.
+ * If you had read uncommitted records by then, commits return KRC_E_STATE until you call
+ * krc_rollback.  To notice such errors, this function replaces the connection's
+ * sqlite3_rollback_hook, and closing the connection's last handle removes any such hook.  If you set
+ * your own hook after attaching, krc no longer notices them.
+ *
  * With "commit.to.group", the group gets only offsets that the database has committed.  krc sends
  * them in the next krc_poll, krc_commit, krc_leave or krc_close after their transaction, and never
  * waits for a broker inside a transaction.

@@ -1,4 +1,4 @@
-/* Inspects the application's transaction without a hook on its connection. */
+/* Inspects the application's open transaction. */
 #include "store/host.h"
 
 #include <stdio.h>

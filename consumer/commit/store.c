@@ -125,10 +125,43 @@ static int check_second_file(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
+/*
+ * Refuses to store the offsets of records whose results SQLite has rolled back.  Batches that were only
+ * held at that time count as saved if the application has begun a new transaction.
+ */
+static int check_results(krc *handle, krc_error *error)
+{
+    struct krc_rollbacks *rollbacks = &handle->rollbacks;
+    krc_judge_rollbacks(handle);
+    if (rollbacks->results == KRC_RESULTS_IN_DOUBT)
+        rollbacks->results = krc_store_in_transaction(krc_idle_store(handle)) ? KRC_RESULTS_INTACT
+                                                                              : KRC_RESULTS_UNDONE;
+    if (rollbacks->results == KRC_RESULTS_INTACT)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_STATE,
+                    "cannot commit: SQLite has rolled back a transaction after an error, such as "
+                    "ON CONFLICT ROLLBACK or a full disk, so the results of uncommitted records "
+                    "are gone; run ROLLBACK if a transaction is open, and call krc_rollback to get "
+                    "these records again");
+}
+
+static void write_attached(krc *handle, struct krc_store_write *w)
+{
+    bool is_own = !krc_store_in_transaction(w->store);
+    write_rows(w);
+    if (is_own) { /* if SQLite has rolled this transaction back, it contained only offsets */
+        krc_judge_rollbacks(handle);
+        handle->rollbacks.results = KRC_RESULTS_INTACT;
+    }
+    /* Make krc_read poll before its next record, which no earlier rollback can have affected. */
+    handle->reader.poll_ms = 0;
+}
+
 int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_manner manner)
 {
     KRC_ASSERT(manner == KRC_IN_THIS_CALL || (!handle->is_attached && !krc_is_named(job->scope)));
     size_t size = sizeof(struct krc_store_write) + job->count * sizeof(struct written_row);
+    KRC_TRY(check_results(handle, &job->result));
     if (job->count > 0)
         KRC_TRY(check_second_file(handle, &job->result));
     struct krc_store_write *w = job->write = calloc(1, size);
@@ -148,7 +181,10 @@ int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_man
         w->loop = handle->client->loop;
         return krc_thread_start(&w->worker, write_rows, w, w->error);
     }
-    write_rows(w);
+    if (handle->is_attached)
+        write_attached(handle, w);
+    else
+        write_rows(w);
     return KRC_OK;
 }
 

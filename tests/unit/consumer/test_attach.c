@@ -225,6 +225,180 @@ START_TEST(a_commit_that_fails)
 }
 END_TEST
 
+/* ---- Rollbacks by SQLite -------------------------------------------------------------------- */
+
+static void conflict(const char *resolution)
+{
+    char text[100];
+    snprintf(text, sizeof text, "INSERT OR %s INTO krc_schema VALUES (NULL)", resolution);
+    ck_assert_int_eq(sqlite3_exec(db, text, NULL, NULL, NULL), SQLITE_CONSTRAINT);
+}
+
+static void lose_transaction(void)
+{
+    conflict("ROLLBACK");
+    ck_assert(sqlite3_get_autocommit(db));
+}
+
+static void keep_next(krc *handle, int count)
+{
+    for (struct krc_message m; count-- > 0; keep_record(&m.record))
+        ck_assert_int_eq(krc_read(handle, 0, &m, &error), 1);
+}
+
+static void keep_batch(krc_batch *batch)
+{
+    for (struct krc_record record; krc_next(batch, &record) == 1;)
+        keep_record(&record);
+}
+
+static void commit(krc *handle)
+{
+    ck_assert_msg(krc_commit(handle, &error) == KRC_OK, "%s", error.message);
+}
+
+static void check_refused(krc *handle)
+{
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_STATE);
+    check_says(error.message, "call krc_rollback");
+}
+
+/* The program commits at once, reads on into another batch, or begins a new transaction. */
+START_TEST(a_conflict_undoes_results)
+{
+    krc *handle = open_at_stored();
+    for (int way = 0; way < 3; way++) {
+        sql("BEGIN IMMEDIATE");
+        keep_next(handle, 2);
+        lose_transaction();
+        if (way > 0)
+            sql("BEGIN IMMEDIATE");
+        keep_next(handle, way == 2 ? 15 : 0);
+        check_refused(handle);
+        check_refused(handle);
+        if (way > 0)
+            sql("ROLLBACK");
+        ck_assert_int_eq(krc_rollback(handle, &error), KRC_OK);
+        sql("BEGIN IMMEDIATE");
+        keep_next(handle, 4);
+        commit(handle);
+        sql("COMMIT");
+    }
+    krc_close(handle);
+    check_stored(STATE, "12 12 12");
+}
+END_TEST
+
+/* At the next poll, the first batch is unread (as with krc_batch_spans), read, or finished. */
+START_TEST(a_full_disk_undoes_results)
+{
+    krc *handle = open_at_stored();
+    sql("PRAGMA max_page_count = 100");
+    for (int way = 0; way < 3; way++) {
+        krc_batch *first, *second;
+        ck_assert_int_eq(krc_poll(handle, 0, &first), 1);
+        sql("BEGIN IMMEDIATE");
+        if (way > 0)
+            keep_batch(first);
+        ck_assert_int_eq(sqlite3_exec(db, "INSERT INTO results VALUES (0, zeroblob(1e7))", 0, 0, 0),
+                         SQLITE_FULL);
+        ck_assert(sqlite3_get_autocommit(db));
+        if (way == 2)
+            krc_done(first);
+        ck_assert_int_eq(krc_poll(handle, 0, &second), 1);
+        if (way < 2)
+            krc_done(first);
+        krc_done(second);
+        if (way > 0)
+            sql("BEGIN IMMEDIATE");
+        check_refused(handle);
+        if (way > 0)
+            sql("ROLLBACK");
+        ck_assert_int_eq(krc_rollback(handle, &error), KRC_OK);
+    }
+    take_all(handle);
+    krc_close(handle);
+    check_stored(STATE, "100 100 100");
+}
+END_TEST
+
+START_TEST(rollbacks_that_undo_no_results)
+{
+    krc *handle = open_at_stored();
+    keep_next(handle, 3);
+    conflict("ABORT"); /* outside of a transaction */
+    sql("BEGIN IMMEDIATE; ROLLBACK");
+    commit(handle);
+    sql("BEGIN IMMEDIATE"); /* all records so far are committed */
+    lose_transaction();
+    sql("BEGIN IMMEDIATE");
+    keep_next(handle, 3);
+    conflict("ABORT");
+    commit(handle);
+    sql("COMMIT");
+    keep_next(handle, 3);
+    sql("CREATE TEMP TRIGGER no BEFORE INSERT ON krc_histories"
+        " BEGIN SELECT raise(ROLLBACK, 'not now'); END");
+    ck_assert_int_eq(krc_commit(handle, &error), KRC_E_STORE); /* in krc's own transaction */
+    sql("DROP TRIGGER no");
+    commit(handle);
+    krc_close(handle);
+    check_stored(STATE, "9 9 9");
+}
+END_TEST
+
+/* examples/daemon.c tests the disk while batches wait in its queue. */
+START_TEST(a_rollback_before_a_queued_batch_is_saved)
+{
+    krc_batch *batch;
+    krc *handle = open_at_stored();
+    take_and(handle, "COMMIT");
+    ck_assert_int_eq(krc_poll(handle, 0, &batch), 1);
+    sql("BEGIN IMMEDIATE");
+    lose_transaction();
+    ck_assert_int_eq(krc_poll_events(handle), 0);
+    sql("BEGIN IMMEDIATE");
+    keep_batch(batch);
+    krc_done(batch);
+    commit(handle);
+    sql("COMMIT");
+    krc_close(handle);
+    check_stored(STATE, "20 20 20");
+}
+END_TEST
+
+static void count_rollback(void *count)
+{
+    ++*(int *)count;
+}
+
+static bool was_told_of_hook(krc *handle)
+{
+    struct krc_event event;
+    return krc_event_next(handle, &event) == 1 && strstr(event.message, "rollback hook") != NULL;
+}
+
+START_TEST(handles_share_the_rollback_hook)
+{
+    int count = 0;
+    sqlite3_rollback_hook(db, count_rollback, &count);
+    krc *handles[] = {open_attached("a"), open_attached("b"), open_attached("c")};
+    ck_assert(was_told_of_hook(handles[0]) && !was_told_of_hook(handles[1]));
+    krc_close(handles[0]);
+    sql("BEGIN IMMEDIATE");
+    for (int i = 1; i < 3; i++) {
+        consume_assign(handles[i], "t", 0, KRC_STORED, KRC_NO_END);
+        keep_next(handles[i], 1);
+    }
+    lose_transaction();
+    for (int i = 1; i < 3; i++) {
+        check_refused(handles[i]);
+        krc_close(handles[i]);
+    }
+    ck_assert_ptr_null(sqlite3_rollback_hook(db, NULL, NULL));
+}
+END_TEST
+
 /* ---- Several handles, resets, wrong states ------------------------------------------------- */
 
 START_TEST(two_handles_in_one_transaction)
@@ -302,6 +476,11 @@ int main(void)
         killed_again_and_again,
         without_a_transaction,
         a_commit_that_fails,
+        a_conflict_undoes_results,
+        a_full_disk_undoes_results,
+        rollbacks_that_undo_no_results,
+        a_rollback_before_a_queued_batch_is_saved,
+        handles_share_the_rollback_hook,
         two_handles_in_one_transaction,
         a_reset_is_stored_with_its_offset,
         wrong_states,

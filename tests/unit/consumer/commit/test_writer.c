@@ -116,6 +116,11 @@ FAKE(bool, krc_store_shows_durable, const struct krc_store *store)
     return shows_durable;
 }
 
+FAKE(bool, krc_store_in_transaction, const struct krc_store *store)
+{
+    return true;
+}
+
 FAKE(bool, krc_store_is_borrowed, const struct krc_store *store)
 {
     return handle.is_attached;
