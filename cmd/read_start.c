@@ -19,12 +19,12 @@ static int stop_at_wanted_group(void *arg, const char *group, const char *topic,
 {
     struct stored_groups *groups = arg;
     (void)topic, (void)partition, (void)stored;
-    if (groups->other[0] == '\0')
+    if (groups->other[0] == '\0' && strcmp(group, "default") != 0)
         snprintf(groups->other, sizeof groups->other, "%s", group);
     return strcmp(group, groups->wanted) == 0;
 }
 
-/* The consumer reports what is wrong with the store. */
+/* The consumer reports what is wrong with the store, and refuses to ignore the group "default". */
 static void explain_new_group(const krc_config *config)
 {
     struct stored_groups groups = {*config->group_id != '\0' ? config->group_id : "default", ""};

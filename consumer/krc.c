@@ -41,6 +41,8 @@ static int check_properties(krc *handle, krc_error *error)
         return krc_fail(
             error, KRC_E_INVALID,
             "enable.auto.commit needs offset.store.file, or both group.id and bootstrap.servers");
+    if (config->group_commit && config->group_id[0] == '\0')
+        return krc_fail(error, KRC_E_INVALID, KRC_COPY_NEEDS_GROUP);
     if (config->auto_commit && !krc_has_offsets(handle))
         krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
                       "enable.auto.commit saves no offsets when reading log directories, unless "

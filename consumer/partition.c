@@ -90,6 +90,8 @@ int krc_assigned_load(struct krc_assigned_partition *assigned, krc_error *error)
                               krc_store_group(handle->config), follows, &assigned->stored, error);
     if (follows || rc < 0)
         krc_trace_loaded(handle->config, &assigned->place, rc, &assigned->stored, error);
+    if (rc == 0 && follows && assigned->resumes)
+        rc = krc_refuse_renamed_group(handle, &assigned->place, error);
     assigned->loaded = rc >= 0;
     if (rc != 1 || !follows)
         return rc < 0 ? rc : KRC_OK;

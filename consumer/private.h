@@ -149,6 +149,11 @@ int krc_refuse_sink(struct krc_store *store, const char *path, krc_error *error)
  * the cluster's id is known. */
 int krc_check_store(krc *handle, krc_error *error) KRC_MUST_USE;
 
+/* Call it for a partition without a stored offset.  Returns KRC_E_MISMATCH if its offset was stored
+ * without a group.id, because the consumer would then repeat or skip records. */
+int krc_refuse_renamed_group(krc *handle, const struct krc_topic_partition *place,
+                             krc_error *error) KRC_MUST_USE;
+
 /* Schedules another attempt, with a backoff, after the store could not be read. */
 void krc_retry_store_later(krc *handle);
 

@@ -18,6 +18,10 @@ static const char *const statements[KRC_STATEMENTS] = {
     " WHERE o.group_id = coalesce(?, o.group_id) ORDER BY o.group_id, o.topic, o.partition",
     [KRC_LOAD_FIRST_RANGE] = "SELECT from_offset, to_offset FROM @histories WHERE group_id = ?"
                              " AND topic = ? AND partition = ? AND history = 1",
+    [KRC_IS_LEFT_IN_DEFAULT] =
+        "SELECT 1 FROM @offsets WHERE group_id = 'default' AND topic = ?2 AND partition = ?3"
+        " AND NOT EXISTS (SELECT 1 FROM @offsets g JOIN @offsets d USING (topic, partition)"
+        " WHERE g.group_id = ?1 AND d.group_id = 'default' AND g.topic = ?2)",
     [KRC_PUT_OFFSET] =
         "REPLACE INTO @offsets (group_id, topic, partition, history, offset,"
         " leader_epoch, metadata, commit_time_ms, settled) VALUES (?,?,?,?,?,?,?,?,?)",
@@ -93,6 +97,16 @@ int krc_store_load(struct krc_store *store, const char *group, const char *topic
             kept = krc_sql_keep_text(store, &stored->metadata, error);
         rc = kept < 0 ? kept : rc;
     }
+    krc_sql_finish(&q);
+    return rc;
+}
+
+int krc_store_is_left_in_default(struct krc_store *store, const char *group, const char *topic,
+                                 int32_t partition, krc_error *error)
+{
+    struct krc_sql_query q = query(store, KRC_IS_LEFT_IN_DEFAULT);
+    krc_sql_bind_partition(&q, group, topic, partition);
+    int rc = krc_sql_step(&q, "read an offset", error);
     krc_sql_finish(&q);
     return rc;
 }

@@ -419,6 +419,11 @@ bool krc_store_in_transaction(const struct krc_store *store)
     return !sqlite3_get_autocommit(store->db);
 }
 
+const char *krc_store_path(const struct krc_store *store)
+{
+    return store->path;
+}
+
 bool krc_store_is_borrowed(const struct krc_store *store)
 {
     return store->is_borrowed;

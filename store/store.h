@@ -96,6 +96,9 @@ void krc_store_rollback(struct krc_store *store);
 /* Whether the connection has an open transaction, which may be the application's. */
 bool krc_store_in_transaction(const struct krc_store *store);
 
+/* Returns the name of the store's file. */
+const char *krc_store_path(const struct krc_store *store);
+
 /* Whether the store uses the application's own connection. */
 bool krc_store_is_borrowed(const struct krc_store *store);
 
@@ -139,6 +142,10 @@ int krc_store_load(struct krc_store *store, const char *group, const char *topic
                    struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
 int krc_store_put(struct krc_store *store, const char *group, const char *topic, int32_t partition,
                   const struct krc_stored *stored, krc_error *error) KRC_MUST_USE;
+/* Returns 1 if the group "default" has an offset for the partition, and `group` has no offset for any
+ * partition of the topic that "default" has read; otherwise 0. */
+int krc_store_is_left_in_default(struct krc_store *store, const char *group, const char *topic,
+                                 int32_t partition, krc_error *error) KRC_MUST_USE;
 /* Loads the offset range that was read in a partition's first history.  Returns 1 if it was found,
  * otherwise 0. */
 int krc_store_load_first_range(struct krc_store *store, const char *group, const char *topic,

@@ -52,6 +52,7 @@ static int open_shift_reader(krc **reader, krc_config *config, krc_error *error)
 {
     KRC_TRY(krc_config_set(config, "offset.store.file", "", error));
     KRC_TRY(krc_config_set(config, "group.id", "", error));
+    KRC_TRY(krc_config_set(config, "commit.to.group", "false", error));
     KRC_TRY(krc_config_set(config, "enable.auto.commit", "false", error));
     KRC_TRY(krc_config_set(config, "auto.offset.reset", "none", error));
     return krc_open(reader, config, error);

@@ -159,8 +159,8 @@ enum {
         "A member may then also pass partitions that it does not own to krc_commit_exactly."), \
     P_FLAG(P_COMMITS, "commit.to.group", "false", group_commit, \
         "Copies each commit from an offset store to the consumer group in the cluster, so that " \
-        "monitoring tools can see the lag. Without an offset store, krc commits to group.id " \
-        "anyway."), \
+        "monitoring tools can see the lag. It needs group.id. Without an offset store, krc " \
+        "commits to group.id anyway."), \
     P_KEPT(P_ESSENTIAL(2), "config.file", "path", "", \
         "A properties file to load, such as the one that Kafka's tools take. All other " \
         "properties override the file. Inside a file, this property is ignored, and the " \

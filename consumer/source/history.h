@@ -87,4 +87,7 @@ int krc_history_copy(struct krc_history *copy, const struct krc_history *history
 /* group.id, or its default for offset stores. */
 const char *krc_store_group(const krc_config *config);
 
+#define KRC_COPY_NEEDS_GROUP \
+    "commit.to.group has no group to commit to: set group.id, or remove commit.to.group"
+
 #endif

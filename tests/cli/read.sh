@@ -295,7 +295,10 @@ default|1|212|122|64|26' "$(sqlite3 "$db" 'SELECT o.group_id, o.partition, o.off
     ORDER BY o.partition')"
 expect 0 'txns 0 0 189 189 189 189 189
 txns 1 0 212 212 212 212 212' '' read -q -d "$LOGS" -t txns --store "$db" -f '' -O
-same 'another group' 3 "$("$KRC" read -q -d "$LOGS" -t txns -p 0 --store "$db" -g other -c 1 -f %o)"
+run 1 read -q -d "$LOGS" -t txns -p 0 --store "$db" -g other
+said 'the store has its offset under the group "default"'
+same 'another group' 3 \
+    "$("$KRC" read -q -d "$LOGS" -t txns -p 0 --store "$db" -g other -o 0 -c 1 -f %o)"
 same 'its next' 4 "$("$KRC" read -q -d "$LOGS" -t txns -p 0 --store "$db" -g other -c 1 -f %o)"
 same '-o goes before what is stored' 60 \
     "$("$KRC" read -q -d "$LOGS" -t trimmed --store "$db" -o 60 -c 1 -f %o)"

@@ -139,6 +139,7 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
          "different records"},
         {joins && (config->bootstrap_servers[0] == '\0' || config->group_id[0] == '\0'),
          "to join a group, set bootstrap.servers and group.id"},
+        {config->group_commit && config->group_id[0] == '\0', KRC_COPY_NEEDS_GROUP},
         {is_shared && config->store_file[0] != '\0',
          "a replay into a bucket keeps its offsets in the bucket: use no other store"},
         {joins && config->store_file[0] != '\0',

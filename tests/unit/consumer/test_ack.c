@@ -360,12 +360,14 @@ START_TEST(groups_are_independent)
 {
     make_plain(0, 5);
     make_segment(0);
-    run(1, 0);
-    handle = consume_open(tempdir_path("data"), "offset.store.file", tempdir_path("krc.db"),
-                          "group.id", "other", NULL);
-    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
-    ck_assert_str_eq(consume_all(handle), "0-4");
-    krc_close(handle);
+    for (int i = 0; i < 2; i++) {
+        handle = consume_open(tempdir_path("data"), "offset.store.file", tempdir_path("krc.db"),
+                              "group.id", i == 0 ? "one" : "other", NULL);
+        consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+        ck_assert_str_eq(consume_all(handle), "0-4");
+        ck_assert(ack(5) == KRC_OK && krc_commit(handle, &error) == KRC_OK);
+        krc_close(handle);
+    }
 }
 END_TEST
 

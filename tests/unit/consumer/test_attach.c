@@ -441,6 +441,22 @@ START_TEST(a_reset_is_stored_with_its_offset)
 }
 END_TEST
 
+START_TEST(a_program_gains_a_group_id)
+{
+    krc *handle = open_at_stored();
+    take_and(handle, "COMMIT");
+    krc_close(handle);
+    handle = open_attached("it's new");
+    ck_assert_int_eq(krc_assign(handle, "t", 0, KRC_STORED, KRC_NO_END, &error), KRC_E_MISMATCH);
+    check_says(error.message, "app.db -g 'it'\\''s new'");
+    sql("UPDATE krc_offsets SET group_id = 'named'; UPDATE krc_histories SET group_id = 'named'");
+    consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
+    take_and(handle, "COMMIT");
+    krc_close(handle);
+    check_stored("SELECT group_id, offset FROM krc_offsets", "it's new 10 named 10");
+}
+END_TEST
+
 START_TEST(wrong_states)
 {
     krc *handle = open_attached("");
@@ -483,6 +499,7 @@ int main(void)
         handles_share_the_rollback_hook,
         two_handles_in_one_transaction,
         a_reset_is_stored_with_its_offset,
+        a_program_gains_a_group_id,
         wrong_states,
     };
     return run_tests("consumer/attach", tests, sizeof tests / sizeof *tests, setup, teardown);
