@@ -74,6 +74,7 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
         (struct krc_partition_reading){.finished_to = -1, .last_offset = -1, .first_end = -1};
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
+    assigned->count_to_record = -1;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;
     assigned->log_offsets = (struct krc_log_offsets){-1, -1, -1, -1};
     krc_offsets_init(&assigned->tracker.offsets);

@@ -31,10 +31,13 @@ struct krc_assigned_partition {
     } state;
     bool paused;
     bool resumes;       /* the partition was assigned at KRC_STORED */
-    bool is_new;        /* the partition appeared after the subscription's first metadata */
+    bool is_new;        /* the partition appeared after reading had begun */
+    bool may_be_new;    /* a store without a count of partitions has only lower ones */
     bool was_committed; /* a commit has included the partition, even if it has failed */
     bool is_deleted;    /* the last commit to the group showed that its topic is deleted */
-    enum { KRC_BEGINNING_UNKNOWN, KRC_BEGAN_AT_COMMIT, KRC_BEGAN_ELSEWHERE } beginning;
+    bool has_begun;     /* the partition's first position is known */
+    /* The number of the topic's partitions that the next commit records in the offset store, or -1. */
+    int32_t count_to_record;
     uint32_t seeks;
     /* The last seek was to an offset or to an end of the log, not to the committed offset. */
     bool has_target;
@@ -252,7 +255,6 @@ struct krc {
     size_t assigned_count, most_assigned;
     uint64_t openings;
     bool has_stored_start; /* a partition or a topic was assigned at KRC_STORED */
-    bool has_resumed;      /* some partition has begun at a committed offset */
     size_t unfinished;     /* the number of assigned partitions that are not DONE */
     /* Finds assigned partitions by krc_partition_key or, in log directories, by the address of
      * their krc_log_place. */

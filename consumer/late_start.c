@@ -1,41 +1,37 @@
 /*
- * Warns when a partition's start skips records that the application expects.  That happens if
- * auto.offset.reset=latest applies to a partition that was added to a topic which the application
- * was already reading, if a member's topic was recreated between two assignments, and if KRC_LATEST
- * is looked up long after the assignment.
+ * Keeps a partition's start from silently skipping records that the application expects.  With
+ * auto.offset.reset=latest, a partition that was added after reading had begun starts at its
+ * beginning.  krc warns if an offset store cannot tell whether a partition was added, if a member's
+ * topic was recreated between two assignments, and if KRC_LATEST is looked up long after the
+ * assignment.
  */
 #include <stdio.h>
-#include <string.h>
 
 #include "consumer/private.h"
 
-/*
- * Returns whether earlier runs have stored only partitions of the topic with lower numbers.  A group's
- * offsets would show nothing, because those of idle partitions expire, or are never committed.
- */
-static bool follows_resumed(const struct krc_assigned_partition *assigned)
+int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    const krc *handle = assigned->krc;
-    int32_t highest = -1;
-    if (!handle->has_resumed || handle->store == NULL)
-        return false;
-    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (a->beginning == KRC_BEGAN_AT_COMMIT && a->place.partition > highest &&
-            strcmp(a->place.topic, assigned->place.topic) == 0)
-            highest = a->place.partition;
-    return highest >= 0 && highest < assigned->place.partition;
-}
-
-/* Returns whether a member has seen the partition appear.  That counts only once, because the member may
- * read the records, and get the partition again without a commit. */
-static bool take_addition(const struct krc_assigned_partition *assigned)
-{
-    if (assigned->topic == NULL)
-        return false;
-    struct krc_partition_info *partition = &assigned->topic->partitions[assigned->place.partition];
-    bool was_added = partition->was_added;
-    partition->was_added = false;
-    return was_added && assigned->krc->joining != KRC_NOT_JOINED;
+    krc *handle = assigned->krc;
+    const struct krc_topic *topic = assigned->topic;
+    int32_t partition = assigned->place.partition, recorded;
+    if (topic == NULL || assigned->start != KRC_STORED ||
+        handle->config->reset_policy != KRC_RESET_LATEST || partition >= topic->partition_count)
+        return KRC_OK;
+    assigned->is_new |= topic->partitions[partition].was_added;
+    if (handle->store == NULL)
+        return KRC_OK;
+    int rc = krc_store_load_partition_count(krc_idle_store(handle), krc_store_group(handle->config),
+                                            topic->name, &recorded, error);
+    KRC_TRY(rc);
+    if (rc == 1) {
+        assigned->is_new |= partition >= recorded;
+        return KRC_OK;
+    }
+    assigned->count_to_record = assigned->is_new ? partition : krc_topic_live_partitions(topic);
+    rc = krc_store_has_only_lower(krc_idle_store(handle), krc_store_group(handle->config),
+                                  topic->name, partition, error);
+    assigned->may_be_new = rc == 1 && !assigned->is_new;
+    return rc < 0 ? rc : KRC_OK;
 }
 
 static void note_skipped(const struct krc_assigned_partition *assigned, int64_t from, int64_t to)
@@ -44,11 +40,12 @@ static void note_skipped(const struct krc_assigned_partition *assigned, int64_t 
     event.partition = assigned->place.partition;
     event.from = from;
     event.to = to;
-    snprintf(event.message, sizeof event.message,
-             "auto.offset.reset=latest skips offsets %lld to %lld, because this partition has no "
-             "committed offset, although its topic was being read: seek or reset to offset %lld to "
-             "get them; auto.offset.reset=earliest reads added partitions from their start",
-             (long long)from, (long long)to - 1, (long long)from);
+    snprintf(
+        event.message, sizeof event.message,
+        "auto.offset.reset=latest skips offsets %lld to %lld, because the offset store does not "
+        "show whether this partition was added since the last run: seek or reset to offset "
+        "%lld to get them",
+        (long long)from, (long long)to - 1, (long long)from);
     krc_push_event(assigned->krc, &event);
 }
 
@@ -73,26 +70,19 @@ static void note_recreation(const struct krc_assigned_partition *assigned)
 KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read)
 {
     const struct krc_tracker *tracker = &assigned->tracker;
-    struct krc_log_offsets log;
-    bool is_by_policy = assigned->origin.start == KRC_STORED && !assigned->is_new &&
-                        tracker->config->reset_policy == KRC_RESET_LATEST;
     if (tracker->offsets.position < 0 && !has_read)
         return; /* looking up the start may bring newer metadata */
     note_recreation(assigned);
-    if (tracker->stored.found && assigned->seeks == 0) {
-        assigned->beginning = KRC_BEGAN_AT_COMMIT;
-        assigned->krc->has_resumed = true;
-        return;
+    if (assigned->may_be_new && assigned->origin.start == KRC_STORED && !tracker->stored.found) {
+        struct krc_log_offsets log;
+        tracker->source->ops->log_offsets(tracker->source, &log);
+        if (log.log_start_offset < 0 && !has_read)
+            return;
+        int64_t from = krc_greatest(log.log_start_offset, 0);
+        if (from < tracker->offsets.start)
+            note_skipped(assigned, from, tracker->offsets.start);
     }
-    tracker->source->ops->log_offsets(tracker->source, &log);
-    if (is_by_policy && log.log_start_offset < 0 && !has_read)
-        return;
-    assigned->beginning = KRC_BEGAN_ELSEWHERE;
-    int64_t from = krc_greatest(log.log_start_offset, 0);
-    bool was_added = take_addition(assigned);
-    if (is_by_policy && !tracker->stored.found && from < tracker->offsets.start &&
-        (was_added || follows_resumed(assigned)))
-        note_skipped(assigned, from, tracker->offsets.start);
+    assigned->has_begun = true;
 }
 
 void krc_time_assignment(krc *handle, int64_t start)

@@ -159,7 +159,8 @@ static int read_store(struct krc_assigned_partition *assigned, krc_error *error)
     krc *handle = assigned->krc;
     krc_commits_join_writer(handle);
     KRC_TRY(krc_check_store(handle, error));
-    return krc_assigned_load(assigned, error);
+    KRC_TRY(krc_assigned_load(assigned, error));
+    return krc_judge_addition(assigned, error);
 }
 
 int krc_assigned_open_or_end(struct krc_assigned_partition *assigned, krc_error *error)
@@ -242,7 +243,7 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
         if (item->type == KRC_ITEM_PASSED && handle->passed.take != NULL)
             KRC_TRY(handle->passed.take(handle->passed.scan, &assigned->place, item, error));
     } while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
-    if (assigned->beginning == KRC_BEGINNING_UNKNOWN)
+    if (!assigned->has_begun)
         krc_judge_beginning(assigned, item->type != KRC_ITEM_WAIT);
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;

@@ -6,7 +6,7 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
- *     late_start.c                   whether a start at the end skips records by mistake
+ *     late_start.c                   where an added partition starts; warnings about late starts
  *     partition.c                    an assigned partition is opened, read, ended
  *     merge.c                        stored batches are merged into one
  *     commit/                        all commits; commit/commits.h is their interface
@@ -246,7 +246,11 @@ void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
 /* ---- late_start.c --------------------------------------------------------------------------- */
 
-/* Sets `beginning` as soon as it is known, and warns if records of an added partition are skipped.
+/* With auto.offset.reset=latest, sets `is_new` if the metadata or the offset store shows that the
+ * partition was added.  Call it before the partition is opened. */
+int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
+
+/* Sets `has_begun` as soon as the position is known, and warns if a member's topic was recreated.
  * `has_read` says that the partition has delivered a batch, or has ended. */
 void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read);
 

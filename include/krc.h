@@ -578,7 +578,7 @@ enum krc_level {
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
     X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
     X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a start is ignored, or a group is rewound")      \
-    X(KRC_KIND_PASSED_OVER, KRC_LEVEL_WARNING, "a seek or the policy latest skips records")      \
+    X(KRC_KIND_PASSED_OVER, KRC_LEVEL_WARNING, "a seek skips unfinished records")                \
     X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
     X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
     X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \

@@ -26,6 +26,9 @@ typedef char *sqlite3_filename;
 extern const char krc_store_schema[], krc_store_schema_2[], krc_store_sink_schema[],
     krc_store_version_schema[];
 
+/* SQL that creates the optional table of partition counts. */
+extern const char krc_store_counts_schema[];
+
 /* Creates the tables, unless they exist. */
 struct krc_store;
 int krc_store_make_tables(struct krc_store *store, krc_error *error) KRC_MUST_USE;
@@ -49,6 +52,11 @@ enum krc_statement {
     KRC_MOVE_OFFSETS,
     KRC_MOVE_HISTORIES,
     KRC_MOVE_EPOCHS,
+    KRC_HAS_PARTITION_COUNTS,
+    KRC_HAS_ONLY_LOWER,
+    KRC_LOAD_PARTITION_COUNT,
+    KRC_PUT_PARTITION_COUNT,
+    KRC_DELETE_PARTITION_COUNT,
     KRC_ADD_RESET,
     KRC_LOAD_SINK,
     KRC_PUT_SINK,

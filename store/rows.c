@@ -1,5 +1,6 @@
 /*
- * Reads and writes offsets, histories, epochs and cluster ids (schema.c has the columns).
+ * Reads and writes offsets, histories, epochs, partition counts and cluster ids (schema.c has the
+ * columns).
  */
 #include <stdio.h>
 #include <string.h>
@@ -44,6 +45,18 @@ static const char *const statements[KRC_STATEMENTS] = {
     [KRC_PUT_CLUSTER] = "REPLACE INTO @clusters (group_id, cluster_id) VALUES (?,?)",
     [KRC_DELETE_CLUSTER] = "DELETE FROM @clusters WHERE group_id = ?1"
                            " AND NOT EXISTS (SELECT 1 FROM @offsets WHERE group_id = ?1)",
+    [KRC_HAS_PARTITION_COUNTS] =
+        "SELECT 1 FROM main.sqlite_schema WHERE name = '@partition_counts'",
+    [KRC_HAS_ONLY_LOWER] = "SELECT 1 WHERE ?3 > (SELECT max(partition) FROM @offsets"
+                           " WHERE group_id = ?1 AND topic = ?2)",
+    [KRC_LOAD_PARTITION_COUNT] =
+        "SELECT partitions FROM @partition_counts WHERE group_id = ? AND topic = ?",
+    [KRC_PUT_PARTITION_COUNT] =
+        "INSERT INTO @partition_counts (group_id, topic, partitions) VALUES (?1, ?2, ?3)"
+        " ON CONFLICT (group_id, topic) DO UPDATE SET partitions = min(partitions, ?3)",
+    [KRC_DELETE_PARTITION_COUNT] =
+        "DELETE FROM @partition_counts WHERE group_id = ?1 AND topic = ?2"
+        " AND NOT EXISTS (SELECT 1 FROM @offsets WHERE group_id = ?1 AND topic = ?2)",
     [KRC_MOVE_OFFSETS] = "UPDATE @offsets SET leader_epoch = NULL, settled = 0 WHERE group_id = ?",
     [KRC_MOVE_HISTORIES] = "UPDATE @histories SET topic_id = NULL WHERE group_id = ?",
     [KRC_MOVE_EPOCHS] = "DELETE FROM @epochs WHERE group_id = ?",
@@ -52,6 +65,70 @@ static const char *const statements[KRC_STATEMENTS] = {
 static struct krc_sql_query query(struct krc_store *store, enum krc_statement which)
 {
     return krc_sql_prepare(store, which, statements[which]);
+}
+
+/* ---- Partition counts ---------------------------------------------------------------------- */
+
+/* The result is not cached, because the application may roll back the table's creation. */
+static int has_counts(struct krc_store *store, krc_error *error)
+{
+    struct krc_sql_query q = query(store, KRC_HAS_PARTITION_COUNTS);
+    int rc = krc_sql_step(&q, "read a partition count", error);
+    krc_sql_finish(&q);
+    return rc;
+}
+
+static struct krc_sql_query query_count(struct krc_store *store, enum krc_statement which,
+                                        const char *group, const char *topic)
+{
+    struct krc_sql_query q = query(store, which);
+    krc_sql_bind_text(&q, group);
+    krc_sql_bind_text(&q, topic);
+    return q;
+}
+
+int krc_store_load_partition_count(struct krc_store *store, const char *group, const char *topic,
+                                   int32_t *count, krc_error *error)
+{
+    int rc = has_counts(store, error);
+    if (rc <= 0)
+        return rc;
+    struct krc_sql_query q = query_count(store, KRC_LOAD_PARTITION_COUNT, group, topic);
+    if ((rc = krc_sql_step(&q, "read a partition count", error)) == 1)
+        *count = sqlite3_column_int(q.statement, 0);
+    krc_sql_finish(&q);
+    return rc;
+}
+
+int krc_store_has_only_lower(struct krc_store *store, const char *group, const char *topic,
+                             int32_t partition, krc_error *error)
+{
+    struct krc_sql_query q = query_count(store, KRC_HAS_ONLY_LOWER, group, topic);
+    krc_sql_bind_number(&q, partition);
+    int rc = krc_sql_step(&q, "read an offset", error);
+    krc_sql_finish(&q);
+    return rc;
+}
+
+int krc_store_put_partition_count(struct krc_store *store, const char *group, const char *topic,
+                                  int32_t count, krc_error *error)
+{
+    int rc = has_counts(store, error);
+    KRC_TRY(rc == 0 ? krc_store_create(store, krc_store_counts_schema, "create a table", error)
+                    : rc);
+    struct krc_sql_query q = query_count(store, KRC_PUT_PARTITION_COUNT, group, topic);
+    krc_sql_bind_number(&q, count);
+    return krc_sql_run(&q, "write a partition count", error);
+}
+
+static int delete_unused_count(struct krc_store *store, const char *group, const char *topic,
+                               krc_error *error)
+{
+    int rc = has_counts(store, error);
+    if (rc <= 0)
+        return rc;
+    struct krc_sql_query q = query_count(store, KRC_DELETE_PARTITION_COUNT, group, topic);
+    return krc_sql_run(&q, "delete a partition count", error);
 }
 
 /* ---- Offsets and histories ----------------------------------------------------------------- */
@@ -171,6 +248,7 @@ int krc_store_delete(struct krc_store *store, const char *group, const char *top
     struct krc_sql_query cluster = query(store, KRC_DELETE_CLUSTER);
     krc_sql_bind_text(&cluster, group);
     KRC_TRY(krc_sql_run(&cluster, "delete a cluster id", error));
+    KRC_TRY(delete_unused_count(store, group, topic, error));
     return krc_store_put_epochs(store, group, topic, partition, NULL, 0, error);
 }
 

@@ -98,6 +98,15 @@ const char krc_store_sink_schema[] =
     "  value TEXT NOT NULL\n"
     ") STRICT, WITHOUT ROWID;\n";
 
+const char krc_store_counts_schema[] =
+    "CREATE TABLE @partition_counts (  -- later partitions start at their beginning\n"
+    "  group_id TEXT NOT NULL,\n"
+    "  topic TEXT NOT NULL,\n"
+    "  partitions INT NOT NULL        -- when the group first read the topic with latest\n"
+    "    CHECK (partitions BETWEEN 0 AND 0x7fffffff),\n"
+    "  PRIMARY KEY (group_id, topic)\n"
+    ") STRICT, WITHOUT ROWID;\n";
+
 const char krc_store_version_schema[] = "CREATE TABLE @schema (version INT NOT NULL) STRICT;\n";
 
 /* ---- Missing tables ------------------------------------------------------------------------- */

@@ -16,6 +16,7 @@ struct written_row {
     struct krc_history history;
     struct krc_commit_position point;
     int64_t time_ms;
+    int32_t partition_count; /* the number to record for the topic, or -1 */
     bool settled;
 };
 
@@ -42,9 +43,13 @@ static int put_rows(struct krc_store_write *w)
     /* A replay may have taken over the offset store since krc_open. */
     KRC_TRY(krc_refuse_sink(w->store, w->path, w->error));
     KRC_TRY(krc_claim_cluster(w->store, w->group, w->cluster_id, w->error));
-    for (struct written_row *row = w->rows; row < w->rows + w->count; row++)
+    for (struct written_row *row = w->rows; row < w->rows + w->count; row++) {
         KRC_TRY(krc_history_put(&row->history, w->store, w->group, &row->point, row->time_ms,
                                 row->settled, w->error));
+        if (row->partition_count >= 0)
+            KRC_TRY(krc_store_put_partition_count(w->store, w->group, row->place.topic,
+                                                  row->partition_count, w->error));
+    }
     return KRC_OK;
 }
 
@@ -99,6 +104,7 @@ static int copy_rows(struct krc_store_write *w, const struct krc_commit_job *job
                                                   .metadata = chosen->metadata};
         krc_epochs_truncate(&row->point.epochs, row->point.offset);
         row->time_ms = commit_time_ms(a, now_ms);
+        row->partition_count = a->count_to_record;
         row->settled = !krc_is_named(job->scope) && is_settled(a);
         KRC_TRY(krc_history_copy(&row->history, &a->history, &row->place, w->error));
     }
@@ -210,6 +216,7 @@ int krc_write_end(krc *handle, struct krc_commit_job *job)
         const struct written_row *row = &w->rows[i];
         struct krc_assigned_partition *assigned = job->offsets[i].assigned;
         krc_trace_stored(handle->config, &row->place, row->point.offset);
+        assigned->count_to_record = -1;
         if (w->replaces_durable)
             krc_origin_settle(&assigned->origin, &assigned->history);
         krc_history_committed(&assigned->history, &row->history, &row->point);

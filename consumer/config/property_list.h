@@ -65,7 +65,8 @@ enum {
         krc_value_reset, \
         "Where to start if there is no committed offset, or if the offset is out of range. " \
         "With nearest, krc starts at the log start offset, or, for an offset beyond the end, " \
-        "where the old and the new log diverge. With none or error, the partition fails."), \
+        "where the old and the new log diverge. With none or error, the partition fails. With " \
+        "latest, a partition that krc knows to be newly added starts at its beginning."), \
     P_FLAG(P_INTERNAL, "auto.offset.reset.start.only", "false", resets_start_only, \
         "Applies auto.offset.reset only if there is no committed offset. An offset that is out " \
         "of range then continues at the nearest one. krc.confluent sets it if the program does " \

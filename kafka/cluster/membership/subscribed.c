@@ -97,7 +97,7 @@ static int add_found(void *member, struct krc_topic *topic, int32_t partition, b
                      krc_error *error)
 {
     const struct krc_member_settings *s = &((struct krc_membership *)member)->settings;
-    (void)is_new;
+    topic->partitions[partition].was_added |= is_new;
     if (s->accepts != NULL && !s->accepts(s->accepts_arg, topic->name, topic->is_internal))
         return KRC_OK;
     return partition == 0 ? add_topic(member, topic->name, error) : KRC_OK;

@@ -64,7 +64,7 @@ static void squeeze_replicas(struct krc_topic *topic)
     *old = squeezed;
 }
 
-static bool grow(struct krc_topic *topic, int32_t count)
+static bool grow(struct krc_topic *topic, int32_t count, bool are_added)
 {
     if (count <= topic->partition_count)
         return true;
@@ -73,7 +73,7 @@ static bool grow(struct krc_topic *topic, int32_t count)
         return false;
     for (int32_t i = topic->partition_count; i < count; i++)
         grown[i] = (struct krc_partition_info){
-            .leader_id = -1, .leader_epoch = -1, .was_added = topic->partition_count > 0};
+            .leader_id = -1, .leader_epoch = -1, .was_added = are_added};
     topic->partitions = grown;
     topic->partition_count = count;
     return true;
@@ -168,6 +168,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
     struct krc_topic *topic = topic_to_take(metadata, from->name);
     if (topic == NULL)
         return;
+    bool was_missing = topic->error_code == KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
     topic->error_code = from->error_code;
     topic->is_answered = true;
     if (from->error_code != 0)
@@ -182,7 +183,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
         topic->recreations++;
     }
     bool is_news = !topic->is_known || count > topic->partition_count;
-    if (count < 0 || !grow(topic, count)) {
+    if (count < 0 || !grow(topic, count, topic->partition_count > 0 || was_missing)) {
         metadata->is_partial = true;
         return;
     }

@@ -20,7 +20,7 @@ struct krc_partition_info {
     uint32_t replicas;    /* index into the topic's replica lists */
     int16_t error_code;
     bool is_read; /* the partition is being read, so its leader must be known */
-    /* Earlier metadata had the topic without this partition, and nobody here has read it. */
+    /* This client has seen the partition appear, alone or with its topic. */
     bool was_added;
 };
 

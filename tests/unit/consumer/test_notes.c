@@ -49,68 +49,6 @@ START_TEST(a_coordinator_of_another_cluster)
 }
 END_TEST
 
-/* ---- Partitions that are added under auto.offset.reset=latest -------------------------------- */
-
-static void set_partitions(int32_t count)
-{
-    serve_lock();
-    world.topics[0].count = count;
-    put_plain(&p[count - 1], 30);
-    serve_unlock();
-}
-
-static void check_skipped(void)
-{
-    struct krc_event note = await_note(KRC_KIND_PASSED_OVER);
-    ck_assert_int_eq(note.partition, 1);
-    check_says(note.message, "skips offsets 0 to 29");
-}
-
-START_TEST(a_partition_is_added_between_two_runs)
-{
-    set("auto.offset.reset", "latest");
-    set("offset.store.file", _i == 0 ? tempdir_path("store.db") : "");
-    for (int run = 1; run <= 3; run++) {
-        if (run < 3)
-            set_partitions(run);
-        krc_close(handle);
-        open_consumer();
-        OK(krc_subscribe(handle, t, KRC_STORED, KRC_PRESENT_END, &error));
-        UNTIL(krc_ended(handle), poll_once());
-        if (run == 2 && _i == 0) /* a group may lack an offset because it has expired */
-            check_skipped();
-        ck_assert(!was_noted(KRC_KIND_PASSED_OVER));
-        OK(krc_commit(handle, &error));
-    }
-}
-END_TEST
-
-START_TEST(a_partition_is_added_under_a_member)
-{
-    set("auto.offset.reset", "latest");
-    set_partitions(1);
-    open_consumer();
-    OK(krc_join(handle, &t, 1, &error));
-    poll_until(we_are_there);
-    give(1, "t-0");
-    wait_for(KRC_EVENT_CAUGHT_UP, 0);
-    set_partitions(2);
-    give(1, "t-0 t-1");
-    check_skipped();
-    give(1, "t-0");
-    wait_for(KRC_EVENT_REVOKED, 1);
-    UNTIL(krc_list_assignment(handle, NULL, 0) == 1, poll_once());
-    serve_lock();
-    p[1].committed = -1; /* as if the member had read without committing */
-    serve_unlock();
-    give(1, "t-0 t-1");
-    struct krc_position at;
-    UNTIL(krc_position(handle, t, 1, &at) == KRC_OK && at.lag == 0, poll_once());
-    poll_once();
-    ck_assert(!was_noted(KRC_KIND_PASSED_OVER));
-}
-END_TEST
-
 /* ---- Nothing arrives ------------------------------------------------------------------------- */
 
 START_TEST(a_pattern_without_a_topic)
@@ -151,8 +89,6 @@ int main(void)
 {
     TCase *tc = begin_tests("consumer/notes", begin_consumer, end);
     tcase_add_loop_test(tc, a_coordinator_of_another_cluster, 0, 2);
-    tcase_add_loop_test(tc, a_partition_is_added_between_two_runs, 0, 2);
-    tcase_add_test(tc, a_partition_is_added_under_a_member);
     tcase_add_test(tc, a_pattern_without_a_topic);
     tcase_add_test(tc, a_member_without_partitions);
     tcase_add_test(tc, a_slow_batch_names_its_cure);
