@@ -74,6 +74,8 @@ void krc_push_event(krc *handle, const struct krc_event *event)
     struct krc_event *last =
         &handle->events[(handle->event_first + handle->event_count++) % handle->event_capacity];
     *last = *event;
+    if (event->file != NULL && !krc_arena_share_text(&handle->event_files, &last->file, NULL))
+        last->file = NULL; /* the message still names the file */
     handle->minor_events += is_minor(event);
     krc_event_make_printable(last);
     if (is_minor(event) || !(is_urgent_note(event) || krc_is_loss(event)))

@@ -279,6 +279,7 @@ struct krc {
     bool has_released; /* a batch was released since the last check that the member is alive */
     struct krc_event *events; /* a ring buffer */
     size_t event_capacity, event_first, event_count, events_dropped;
+    struct krc_arena event_files; /* the paths in events, which outlive their sources */
     /* Queues events while the heartbeat thread holds the client, and is NULL at other times. */
     const struct krc_event_keeper *event_keeper;
     size_t minor_events; /* the number of queued NOTE and CAUGHT_UP events */

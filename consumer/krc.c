@@ -210,6 +210,7 @@ void krc_close(krc *handle)
     free(handle->set.entries);
     free(handle->member_id);
     krc_arena_free(&handle->answers);
+    krc_arena_free(&handle->event_files);
     krc_places_close(&handle->places);
     krc_codecs_free(handle->codecs);
     krc_config_free(handle->config);

@@ -225,6 +225,18 @@ START_TEST(a_loss_before_the_first_call_is_returned_too)
 }
 END_TEST
 
+START_TEST(an_event_keeps_its_file_after_the_source_has_forgotten_it)
+{
+    char path[] = "t-1/missing.log";
+    struct krc_event event = {.type = KRC_EVENT_LOST, .topic = "t", .partition = 1, .file = path};
+    assign(1, 5);
+    krc_push_event(handle, &event);
+    path[0] = '\0';
+    ck_assert_int_eq(krc_event_next(handle, &event), 1);
+    ck_assert_str_eq(event.file, "t-1/missing.log");
+}
+END_TEST
+
 /* ---- An attached database ---- */
 
 static void attach(void)
@@ -296,6 +308,7 @@ int main(void)
     tcase_add_loop_test(tc, the_log_callback_replaces_standard_error, 0, 2);
     tcase_add_test(tc, only_the_events_of_the_last_call_are_kept);
     tcase_add_loop_test(tc, a_loss_before_the_first_call_is_returned_too, 0, 2);
+    tcase_add_test(tc, an_event_keeps_its_file_after_the_source_has_forgotten_it);
     tcase_add_test(tc, a_rollback_drops_the_held_records_and_the_last_one);
     tcase_add_loop_test(tc, a_rollback_repeats_the_losses_that_are_not_stored, 0, 3);
     return end_tests("consumer/read/losses", tc);
