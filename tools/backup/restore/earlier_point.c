@@ -161,8 +161,8 @@ static bool continues_without_checkpoint(const krc_restore *r)
     return has_begun && lacks_records;
 }
 
-/* Without a tag, an interrupted restore of the newest point looks the same, and its command must continue it,
- * as released.  The option no-groups, which rules marks out, has no such promise. */
+/* Without a tag, an interrupted restore of the newest point looks the same, and its command must continue it.
+ * That does not apply with the option no-groups, which rules marks out. */
 static int report_other_points(krc_restore *r)
 {
     struct krc_fitting_points fitting;
