@@ -64,13 +64,21 @@ def pattern(lines):
     return re.compile(text)
 
 
-def results(text, krc, *environment):
+def showing_failure(command, expected):
+    """A command must succeed, unless the page shows a message of krc for it, or discards its messages."""
+    may_fail = "2>/dev/null" in command or any(line.startswith("krc: ") for line in expected)
+    return command if may_fail else f'{command}\n(exit $?) || echo "(the status is $?)"'
+
+
+def results(text, krc, *environment, checks_status=False):
     """Each command of a page, with a report if its output differs, and otherwise None."""
     shown = [part for block in steps(text).values() for part in block]
+    commands = [showing_failure(*part) if checks_status else part[0] for part in shown]
     with tempfile.TemporaryDirectory() as home:
-        outputs = run([command for command, _ in shown], krc, home, *environment)
+        outputs = run(commands, krc, home, *environment)
     for (command, expected), output in zip(shown, outputs):
         fits = pattern(expected).fullmatch("".join(line + "\n" for line in output))
+        fits = fits and not any(line.startswith("(the status is") for line in output)
         yield command, None if fits else "\n".join(["expected:", *expected, "got:", *output])
 
 

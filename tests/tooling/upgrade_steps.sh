@@ -7,10 +7,11 @@ me=tests/tooling/upgrade_steps.sh
 cat >"$dir/changelog" <<'END'
 ## 2.0.0 (not released yet)
 - `krc_prose` is new.
-| `krc_old`, `krc files --until` | Use of `krc_new` is faster. | Call `krc_new`. <!-- breaks a.md: ./old --> |
-| `krc_stepless` | It is gone. | <!-- breaks a.md: ./stepless --> |
+| `krc_old`, `krc files --until` | Removed. Use of `krc_new` is faster. | Call `krc_new`. <!-- breaks a.md: ./old --> |
+| `krc_stepless` | Removed. | <!-- breaks a.md: ./stepless --> |
+| `krc_changed` | It waits longer. | Set a timeout. |
 ## 1.0.0
-| `krc_ancient` | It is gone. | Remove the call. <!-- breaks a.md: ./ancient --> |
+| `krc_ancient` | Removed. | Remove the call. <!-- breaks a.md: ./ancient --> |
 END
 
 # covers METHOD ARGUMENTS...
@@ -23,7 +24,7 @@ print(getattr(found, "cover_" + sys.argv[1])(*sys.argv[2:]))' "$@" <"$dir/change
 same 'a name' True "$(covers name krc_old)"
 same 'a flag' True "$(covers name files --until)"
 same 'that flag of another command' False "$(covers name read --until)"
-for name in krc_ol krc_new krc_prose krc_stepless krc_ancient; do
+for name in krc_ol krc_new krc_prose krc_stepless krc_changed krc_ancient; do
     same "the name $name" False "$(covers name $name)"
 done
 same 'a command' True "$(covers command a.md './old --flag')"

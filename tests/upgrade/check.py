@@ -60,7 +60,8 @@ class Release:
         """A message must still appear where the page shows one, but its wording may change."""
         text = re.sub("(?m)^krc: .*", "krc: ...", text or self.text(page))
         environment = self.environment(programs, variables)
-        for command, report in docs.results(text, common.KRC, self.tree, environment):
+        results = docs.results(text, common.KRC, self.tree, environment, checks_status=True)
+        for command, report in results:
             self.judge(page, command, report)
 
     def run_program(self, page, name, *command, cwd):
@@ -80,9 +81,11 @@ def two_clusters(folder):
 
 
 def names(release, _):
-    today = names_in(Path())
-    for name in sorted(names_in(release.tree)):
-        is_fine = name in today or release.steps.cover_name(*name)
+    today, earlier = names_in(Path()), names_in(release.tree)
+    gone = earlier - today
+    for name in sorted(earlier):
+        has_gone_with_type = name[:1] in gone and len(name) > 1
+        is_fine = name in today or has_gone_with_type or release.steps.cover_name(*name)
         common.check(" ".join(name), None if is_fine else "it is gone, without an upgrade step")
 
 

@@ -15,8 +15,9 @@ class Steps:
         self.rows = [row for row in rows if len(row) == 3 and MARK.sub("", row[2]).strip()]
 
     def cover_name(self, *words):
-        """Whether the first cell of one row has all these words as code."""
-        return any({*words} <= words_of_code(row[0]) for row in self.rows)
+        """Whether the first cell of a row about a removal has all these words as code."""
+        removed = (used for used, change, _ in self.rows if change.strip().startswith("Removed."))
+        return any({*words} <= words_of_code(used) for used in removed)
 
     def cover_command(self, page, command):
         marks = (mark for row in self.rows for mark in MARK.findall("|".join(row)))
