@@ -491,7 +491,9 @@ def test_the_place_of_a_missing_file(scene):
     assert [one["file"] for one in lines if one.get("finding") == "file-missing"] == [place["file"]]
 
 
-@pytest.mark.parametrize("name", ["what is missing", "a\tb is truncated", "x" * 160, "/".join(["y" * 200] * 2)])
+@pytest.mark.parametrize(
+    "name", ["what is missing", "a\tb is truncated", "x" * 160, "/".join(["y" * 200] * 2)]
+)
 def test_a_reader_names_a_missing_file_with_an_awkward_path(scene, name):
     scene.out = scene.folder / name
     scene.out.parent.mkdir(exist_ok=True)
