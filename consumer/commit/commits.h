@@ -112,15 +112,6 @@ static inline bool krc_commits_linger(krc *handle)
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope);
 
-/* Returns whether such a commit would store any offset. */
-static inline bool krc_has_work_to_commit(const krc *handle)
-{
-    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
-        if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
-            return true;
-    return false;
-}
-
 /*
  * Waits for the commits that were requested before this call; afterwards no commit runs.  Their
  * results go to their callbacks, so only a timeout or an interruption is an error.  Those callbacks

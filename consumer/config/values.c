@@ -114,8 +114,7 @@ int krc_value_choice(krc_config *config, const struct krc_property_row *row, con
     for (const char *p = krc_row_text(row, KRC_ROW_CHOICES); *p != '\0'; number++) {
         size_t n = strcspn(p, " ");
         if (n == len && strncasecmp(p, value, n) == 0) {
-            if (row->field != 0) /* otherwise the property is only kept as text */
-                *number_field(config, row) = number;
+            *number_field(config, row) = number;
             return KRC_OK;
         }
         p += n + (p[n] == ' ');

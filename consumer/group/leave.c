@@ -69,6 +69,18 @@ static int check_leave(const krc *handle, krc_error *error)
 
 /* ---- Waiting -------------------------------------------------------------------------------- */
 
+static bool has_something_to_commit(const krc *handle)
+{
+    if (krc_is_committing(handle))
+        return true;
+    if (krc_commits_only_if_asked(handle))
+        return false;
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
+        if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
+            return true;
+    return false;
+}
+
 /* If the coordinator does not respond, the member's session times out. */
 static void wait_briefly_until_left(krc *handle)
 {
@@ -84,8 +96,7 @@ static int commit_and_leave(krc *handle, krc_error *error)
             "an embedded consumer cannot wait for broker responses: use krc_leave_async");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     krc_batches_take_back(handle);
-    bool is_idle_reader = handle->reader.hooks != NULL && !krc_is_committing(handle) &&
-                          (krc_commits_only_if_asked(handle) || !krc_has_work_to_commit(handle));
+    bool is_idle_reader = handle->reader.hooks != NULL && !has_something_to_commit(handle);
     int committed = commit_last(handle, error);
     if (committed >= 0)
         committed = krc_refuse_never_committing(handle, error);
