@@ -46,7 +46,7 @@ static void append(krc *handle, struct krc_assigned_partition *assigned)
     if (++handle->assigned_count > handle->most_assigned)
         handle->most_assigned = handle->assigned_count;
     handle->unfinished++;
-    handle->reported_end = false;
+    krc_run_continues(handle);
 }
 
 int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
@@ -70,8 +70,8 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
         assigned->place.topic_id = log->topic_id;
     assigned->start = start;
     assigned->resumes = start == KRC_STORED;
-    assigned->reading =
-        (struct krc_partition_reading){.finished_to = -1, .last_offset = -1, .first_end = -1};
+    assigned->reading = (struct krc_partition_reading){
+        .finished_to = -1, .last_offset = -1, .first_end = -1, .refused_at = INT64_MIN};
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
     assigned->count_to_record = -1;
@@ -134,7 +134,10 @@ void krc_drop_assigned(struct krc_assigned_partition *assigned)
         handle->current = assigned->next;
     KRC_LIST_REMOVE(assigned, next, back);
     handle->assigned_count--;
-    handle->unfinished -= assigned->state != KRC_ASSIGNED_DONE;
+    if (assigned->state != KRC_ASSIGNED_DONE) {
+        handle->unfinished--;
+        krc_run_continues(handle);
+    }
     handle->last_found = NULL;
     krc_index_remove(&handle->by_key,
                      key_of(assigned->topic, assigned->log, assigned->place.partition));

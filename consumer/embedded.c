@@ -17,6 +17,16 @@ static void report_events(krc *handle)
         handle->callbacks.event(handle->callbacks.arg, handle, &event);
 }
 
+/* If no callback can get a loss, it is printed. */
+static void report_ignored(krc *handle)
+{
+    krc_error error;
+    if (handle->callbacks.failed == NULL)
+        krc_tell_urgent(handle);
+    while (!handle->close_asked && krc_tell_ignored(handle, &error) < 0)
+        report_error(handle, &error);
+}
+
 static void report_end(krc *handle)
 {
     if (handle->close_asked || handle->reported_end || !krc_ended(handle))
@@ -70,9 +80,10 @@ static bool iterate(void *arg)
     bool more = false;
     if (!handle->close_asked) {
         handle->in_callback = true;
-        krc_tell_ignored(handle);
-        more = deliver(handle);
+        report_ignored(handle);
+        more = !handle->close_asked && deliver(handle);
         krc_offer_urgent(handle);
+        more |= handle->untaken.due > 0;
         report_end(handle);
         handle->in_callback = false;
     }

@@ -1,6 +1,6 @@
 /*
- * Keeps events in a ring buffer until the application reads them.  Losses, slips and
- * incomplete ends are urgent: if the application ignores them, they are printed.
+ * Keeps events in a ring buffer until the application reads them.  A loss that it ignores
+ * becomes an error of the next poll, and a slip that it ignores is printed.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,19 +16,32 @@ bool krc_is_loss(const struct krc_event *event)
 
 static bool is_urgent_note(const struct krc_event *event)
 {
-    enum krc_kind kind = krc_event_kind(event);
-    return event->type == KRC_EVENT_NOTE &&
-           (kind == KRC_KIND_LIKELY_BUG || kind == KRC_KIND_END_INCOMPLETE);
+    return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_LIKELY_BUG;
+}
+
+static bool is_cause_of_failure(const struct krc_event *event)
+{
+    return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_END_INCOMPLETE;
 }
 
 static bool is_minor(const struct krc_event *event)
 {
     return event->type == KRC_EVENT_CAUGHT_UP ||
-           (event->type == KRC_EVENT_NOTE && !is_urgent_note(event));
+           (event->type == KRC_EVENT_NOTE && !is_urgent_note(event) && !is_cause_of_failure(event));
+}
+
+static void take_loss(krc *handle)
+{
+    handle->untaken.count--;
+    handle->untaken.due -= handle->untaken.due > 0;
 }
 
 static void drop_oldest(krc *handle)
 {
+    if (handle->untaken.from > 0)
+        handle->untaken.from--;
+    else if (handle->untaken.count > 0 && krc_is_loss(&handle->events[handle->event_first]))
+        take_loss(handle);
     handle->minor_events -= is_minor(&handle->events[handle->event_first]);
     handle->events_told -= handle->events_told > 0;
     /* An empty ring restarts at index 0, which is likely to be in the CPU cache. */
@@ -61,6 +74,8 @@ void krc_push_event(krc *handle, const struct krc_event *event)
         return;
     }
     krc_log_event(handle->config, event);
+    if (is_cause_of_failure(event))
+        krc_shortfall_add(&handle->end.shortfall, event);
     /* In one poll, each partition may catch up, with a note about its end. */
     if (is_minor(event) && handle->minor_events >= KRC_EVENTS_KEPT &&
         handle->minor_events >= 2 * handle->most_assigned) {
@@ -80,10 +95,30 @@ void krc_push_event(krc *handle, const struct krc_event *event)
     krc_event_make_printable(last);
     if (is_minor(event) || !(is_urgent_note(event) || krc_is_loss(event)))
         return;
-    if (handle->reader.hooks == NULL)
+    if (handle->reader.hooks == NULL) {
         handle->urgency = KRC_URGENT_RAISED;
-    else if (krc_is_loss(event))
+        handle->untaken.count += krc_is_loss(event);
+    } else if (krc_is_loss(event)) {
         handle->reader.hooks->lost(handle, last);
+    }
+}
+
+KRC_COLD int krc_fail_lost(const struct krc_event *loss, krc_error *error)
+{
+    int rc =
+        krc_fail(error, KRC_E_LOST, "%s-%d: %s", loss->topic, (int)loss->partition, loss->message);
+    krc_error_at(error, loss->topic, loss->partition, loss->from, -1);
+    return krc_error_set_kind(krc_event_kind(loss), rc, error);
+}
+
+KRC_COLD const struct krc_event *krc_take_ignored_loss(krc *handle)
+{
+    const struct krc_event *loss;
+    do
+        loss = krc_unread_event(handle, handle->untaken.from++);
+    while (!krc_is_loss(loss));
+    take_loss(handle);
+    return loss;
 }
 
 KRC_COLD void krc_print_event(const struct krc_event *event)
@@ -100,7 +135,8 @@ void krc_tell_urgent(krc *handle)
         return;
     for (; handle->events_told < handle->event_count; handle->events_told++) {
         const struct krc_event *event = krc_unread_event(handle, handle->events_told);
-        if (handle->config->logger.write == NULL && (is_urgent_note(event) || krc_is_loss(event)))
+        bool is_untaken = krc_is_loss(event) && handle->events_told >= handle->untaken.from;
+        if (handle->config->logger.write == NULL && (is_urgent_note(event) || is_untaken))
             krc_print_event(event);
     }
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
@@ -161,6 +197,8 @@ void krc_note_unprotected(krc *handle, const struct krc_topic_partition *place)
 
 void krc_count_error(krc *handle, const krc_error *error)
 {
+    if (error->code == KRC_E_LOST || error->kind == KRC_KIND_END_INCOMPLETE)
+        return;
     krc_stats_add(handle->config->stats, KRC_STAT_ERRORS, 1);
     krc_log_error(handle->config, error);
 }

@@ -29,7 +29,9 @@ struct krc_assigned_partition {
         KRC_ASSIGNED_OPEN,
         KRC_ASSIGNED_DONE,
     } state;
+    int failure; /* the code of the error that has made the partition DONE, or 0 */
     bool paused;
+    bool is_named;      /* the application has assigned the partition itself */
     bool resumes;       /* the partition was assigned at KRC_STORED */
     bool is_new;        /* the partition appeared after reading had begun */
     bool may_be_new;    /* a store without a count of partitions has only lower ones */
@@ -159,6 +161,10 @@ struct krc_assigner {
     void (*refresh)(krc *handle);
     /* Returns whether no more partitions are expected. */
     bool (*is_complete)(const krc *handle);
+    /* Returns whether the run ends although it has no partition.  It may be NULL. */
+    bool (*has_end)(const krc *handle);
+    /* Records the doubts about the topics that the run has asked for.  It may be NULL. */
+    void (*doubt)(krc *handle);
     void (*close)(krc *handle);
     /* Returns whether the delivery of batches must pause.  It may be NULL. */
     bool (*withholds)(const krc *handle);
@@ -187,6 +193,20 @@ struct krc_rollbacks {
         KRC_RESULTS_IN_DOUBT,
         KRC_RESULTS_UNDONE, /* commits fail until krc_rollback */
     } results;
+};
+
+/* The end of a run, or of a catching up. */
+struct krc_run_end {
+    /* Each change of the unfinished partitions returns to the first step. */
+    enum {
+        KRC_RUN_READS,
+        KRC_RUN_IS_JUDGED, /* the doubts are being settled */
+        KRC_RUN_FAILS,     /* the application has yet to get KRC_E_INCOMPLETE */
+        KRC_RUN_COMMITS,   /* the same, and the last timed commit has been requested */
+        KRC_RUN_IS_OVER,
+    } step;
+    bool has_absent; /* the newest metadata did not show an unfinished partition */
+    struct krc_shortfall shortfall;
 };
 
 /* The state of group membership that the application has asked for. */
@@ -230,6 +250,7 @@ struct krc {
     const struct krc_assigner *assigner; /* NULL without a subscription or a group */
     struct krc_commits commits;
     struct krc_record_reader reader;
+    struct krc_run_end end;
     bool has_polled;  /* krc_poll was called, so krc_read is refused */
     bool is_of_tool;  /* krc_open_for_tool has opened it */
     bool is_scanning; /* a tool reads for its own purposes, and not for the application */
@@ -290,6 +311,12 @@ struct krc {
         KRC_URGENT_OFFERED, /* the application has had its chance to read the event */
     } urgency;
     size_t events_told; /* how many of the oldest events krc_tell_urgent has seen */
+    /* The losses in the ring that a polling program has neither read nor got as errors. */
+    struct {
+        size_t from;  /* none is among this many of the oldest events */
+        size_t count; /* all of them */
+        size_t due;   /* those that were there when the last poll returned */
+    } untaken;
     /* Each flag records a warning that is given only once. */
     bool noted_unprotected, noted_lack_of_times;
     bool noted_slips[KRC_SLIP_COUNT];

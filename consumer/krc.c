@@ -13,9 +13,9 @@ int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
 /* ---- Open and close ------------------------------------------------------------------------- */
 
-static void warn_of_end(void *handle, const struct krc_event *warning)
+static void report_left_out(void *handle, const struct krc_event *cause)
 {
-    krc_push_event(handle, warning);
+    krc_push_event(handle, cause);
 }
 
 static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void *handle),
@@ -29,7 +29,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
     }
     KRC_TRY(krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error));
     handle->ending =
-        (struct krc_ending){&handle->client->cluster, config, warn_of_end, .arg = handle};
+        (struct krc_ending){&handle->client->cluster, config, report_left_out, .arg = handle};
     return KRC_OK;
 }
 
@@ -278,6 +278,7 @@ static int assign(krc *handle, const char *topic, int32_t partition, int64_t sta
     else if ((known = krc_topic_want(&handle->client->cluster.metadata, topic)) == NULL)
         return krc_fail_nomem(error, strlen(topic));
     KRC_TRY(krc_add_assigned(handle, known, log, partition, start, until, &assigned, error));
+    assigned->is_named = true;
     krc_time_assignment(handle, start);
     handle->seen_generation = 0; /* the current metadata may already have the partition */
     krc_wake_embedded(handle);

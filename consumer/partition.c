@@ -43,13 +43,11 @@ static void record_reset(struct krc_assigned_partition *assigned, const struct k
     origin->reset.newest = reset->to;
 }
 
-/* Keeps timed commits from passing a loss, unless it is logged at once. */
+/* Keeps timed commits from passing a loss until the application knows of it. */
 KRC_COLD static void hold_commits(struct krc_assigned_partition *assigned,
                                   const struct krc_event *loss)
 {
-    const krc *handle = assigned->krc;
-    bool is_logged = handle->config->logger.write != NULL && handle->event_keeper == NULL;
-    if (is_logged || handle->reader.hooks != NULL)
+    if (assigned->krc->reader.hooks != NULL)
         return;
     if (loss->type == KRC_EVENT_TRUNCATED || loss->type == KRC_EVENT_RECREATED)
         assigned->untold_loss = 0;
@@ -138,6 +136,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
     note_mistaken_end(assigned);
     source->until = assigned->until;
     source->is_look_ahead = handle->is_scanning;
+    source->has_judged_end = !handle->is_scanning && handle->alone == NULL;
     source->asks_group = handle->client != NULL && handle->store == NULL;
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);
     assigned->state = KRC_ASSIGNED_OPEN;
@@ -180,7 +179,7 @@ int krc_assigned_open_or_end(struct krc_assigned_partition *assigned, krc_error 
         rc = assigned->open_again != NULL ? assigned->open_again(assigned, error)
                                           : krc_assigned_open_at(assigned, assigned->start, error);
     if (rc < 0 && rc != KRC_E_INTERRUPTED)
-        krc_assigned_end(assigned);
+        krc_assigned_fail(assigned, rc);
     return rc;
 }
 
@@ -199,7 +198,8 @@ int krc_assigned_reopen(struct krc_assigned_partition *assigned, krc_error *erro
     handle->unfinished++;
     handle->current = NULL;
     handle->seen_generation = 0;
-    handle->reported_end = false;
+    assigned->failure = KRC_OK;
+    krc_run_continues(handle);
     if (assigned->topic != NULL)
         krc_topic_forget_refusal(&handle->client->cluster.metadata, assigned->topic);
     if (assigned->opening == 0)
@@ -305,7 +305,10 @@ void krc_assigned_end(struct krc_assigned_partition *assigned)
         krc_tracker_close(&assigned->tracker);
     }
     krc_assigned_end_suspension(assigned);
-    assigned->krc->unfinished -= assigned->state != KRC_ASSIGNED_DONE;
+    if (assigned->state != KRC_ASSIGNED_DONE) {
+        assigned->krc->unfinished--;
+        krc_run_continues(assigned->krc);
+    }
     assigned->state = KRC_ASSIGNED_DONE;
 }
 

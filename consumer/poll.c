@@ -28,7 +28,7 @@ static void end_waiting(krc *handle)
 {
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state == KRC_ASSIGNED_WAITING)
-            krc_assigned_end(a);
+            krc_assigned_fail(a, KRC_E_MISMATCH);
 }
 
 /* Refreshes the metadata for a missing partition, which may have been added a moment ago. */
@@ -49,7 +49,7 @@ static int open_known(struct krc_assigned_partition *assigned, krc_error *error)
     if (assigned->state != KRC_ASSIGNED_WAITING)
         return KRC_OK;
     if (krc_topic_is_refused(topic)) {
-        krc_assigned_end(assigned);
+        krc_assigned_fail(assigned, KRC_E_REFUSED);
         return refuse(assigned, error);
     }
     int rc = KRC_OK;
@@ -88,11 +88,14 @@ KRC_INLINE int krc_follow_metadata(krc *handle, krc_error *error)
     KRC_TRY(krc_commits_follow_store(handle, error));
     if (!krc_has_new_metadata(handle))
         return KRC_OK;
-    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+    handle->end.has_absent = false;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
         if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_is_sending(a))
             generation = 0; /* wait, because a commit is about to change the partition's offset */
         else
             KRC_TRY(open_known(a, error));
+        handle->end.has_absent |= krc_assigned_is_absent(a);
+    }
     handle->seen_generation = generation; /* not set after an error, so that the loop runs again */
     return KRC_OK;
 }
@@ -126,7 +129,7 @@ static int next_of_folders(krc *handle, struct krc_batch *batch, krc_error *erro
         }
         if (rc == KRC_E_INTERRUPTED)
             return rc; /* the next call continues here */
-        krc_assigned_end(assigned);
+        krc_assigned_fail(assigned, rc);
         if (rc < 0)
             return rc;
     }
@@ -141,22 +144,13 @@ KRC_INLINE bool krc_may_deliver(const krc *handle)
            (assigner == NULL || assigner->withholds == NULL || !assigner->withholds(handle));
 }
 
-/* Reading has not ended while a subscription waits for metadata, or a group may assign more
- * partitions. */
-static bool have_all_ended(const krc *handle)
-{
-    return handle->unfinished == 0 && !krc_is_retry_due(handle) &&
-           (handle->client == NULL || handle->assigned_count > 0) &&
-           (handle->assigner == NULL || handle->assigner->is_complete(handle));
-}
-
 KRC_COLD static void end_in_cluster(struct krc_assigned_partition *assigned, int rc)
 {
     krc *handle = assigned->krc;
-    if (rc == KRC_ITEM_END && assigned->until == KRC_PRESENT_END && !handle->is_scanning)
-        krc_doubt_present_end(&handle->ending, assigned->tracker.source,
-                              assigned->tracker.offsets.position, 0);
-    krc_assigned_end(assigned);
+    if (rc == KRC_ITEM_END)
+        krc_doubt_end(&handle->ending, assigned->tracker.source,
+                      assigned->tracker.offsets.position);
+    krc_assigned_fail(assigned, rc);
     if (handle->unfinished == 0 && handle->assigner != NULL && handle->assigner->ended != NULL)
         handle->assigner->ended(handle);
 }
@@ -184,8 +178,20 @@ static KRC_INLINE int next_of_cluster(krc *handle, struct krc_batch *batch, krc_
         if (rc < 0)
             return rc;
     }
-    if (handle->ending.unsettled > 0 && have_all_ended(handle))
-        krc_judge_end(&handle->ending);
+    return 0;
+}
+
+/* A catching up decides by itself when it is at its end. */
+static int follow_end(krc *handle, krc_error *error)
+{
+    if (handle->is_scanning || krc_is_stopped(handle))
+        return 0;
+    if (krc_is_at_end(handle))
+        return krc_follow_end(handle, error);
+    if (handle->ending.began_ms != 0 && !handle->reader.catching_up.is_running) {
+        krc_ending_interrupt(&handle->ending);
+        krc_run_continues(handle);
+    }
     return 0;
 }
 
@@ -197,16 +203,20 @@ KRC_INLINE int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
         return krc_fail_nomem(error, sizeof *batch);
     int rc = handle->client == NULL ? next_of_folders(handle, batch, error)
                                     : next_of_cluster(handle, batch, error);
-    if (rc > 0)
+    if (rc > 0) {
         *out = batch;
-    else
-        krc_batch_recycle(batch);
-    return rc;
+        return rc;
+    }
+    krc_batch_recycle(batch);
+    return rc < 0 ? rc : follow_end(handle, error);
 }
 
 bool krc_has_read_all(const krc *handle)
 {
-    return krc_is_stopped(handle) || (have_all_ended(handle) && handle->ending.unsettled == 0);
+    if (krc_is_stopped(handle))
+        return true;
+    return handle->unfinished == 0 && krc_is_at_end(handle) &&
+           (handle->end.step > KRC_RUN_IS_JUDGED || handle->is_scanning);
 }
 
 bool krc_is_ending(const krc *handle)
@@ -219,8 +229,13 @@ bool krc_ended(const krc *handle)
 {
     KRC_HOLD(handle);
     const struct krc_record_reader *reader = &handle->reader;
-    return krc_has_read_all(handle) &&
-           (reader->hooks == NULL || reader->has_ended || handle->joining == KRC_LEFT);
+    if (!krc_has_read_all(handle))
+        return false;
+    if (reader->hooks != NULL)
+        return (reader->has_ended && handle->end.step != KRC_RUN_FAILS) ||
+               handle->joining == KRC_LEFT;
+    return handle->is_scanning || (handle->untaken.count == 0 &&
+                                   (handle->end.step == KRC_RUN_IS_OVER || krc_is_stopped(handle)));
 }
 
 static bool has_nothing_to_wait_for(const krc *handle)
@@ -244,6 +259,26 @@ static void wait_for_store(krc *handle, int timeout_ms)
     handle->store_backoff_ms = 0;
 }
 
+/* The application may exit at this error, so commits may pass the loss from now on. */
+KRC_COLD static int fail_for_ignored_loss(krc *handle, krc_error *error)
+{
+    const struct krc_event *loss = krc_take_ignored_loss(handle);
+    struct krc_assigned_partition *assigned =
+        krc_find_assigned(handle, loss->topic, loss->partition);
+    if (assigned != NULL)
+        assigned->has_untold_loss = false;
+    return krc_fail_lost(loss, error);
+}
+
+KRC_INLINE int krc_tell_ignored(krc *handle, krc_error *error)
+{
+    if (handle->untaken.due > 0 && !handle->is_scanning)
+        return fail_for_ignored_loss(handle, error);
+    if (handle->urgency == KRC_URGENT_OFFERED)
+        krc_tell_urgent(handle);
+    return KRC_OK;
+}
+
 KRC_INLINE int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
 {
     if (handle->is_embedded)
@@ -251,9 +286,9 @@ KRC_INLINE int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error)
             error, KRC_E_STATE,
             "an embedded consumer cannot poll: it receives its records through callbacks");
     handle->has_group_events = false;
-    krc_tell_ignored(handle);
     /* Collect the workers' batches first, because they show that the member is alive. */
     krc_batches_take_back(handle);
+    KRC_TRY(krc_tell_ignored(handle, error));
     krc_judge_rollbacks(handle);
     if (handle->client == NULL) {
         if (handle->store_backoff_ms > 0)
@@ -395,8 +430,8 @@ int krc_descriptor(krc *handle, int *timeout_ms)
     stop_delivering(handle);
     int ready_ms = handle->last_call == KRC_POLLED_FOR_EVENTS ? BACK_PRESSURE_MS : 0;
     handle->last_call = KRC_GAVE_DESCRIPTOR;
-    if (handle->has_group_events || atomic_load(&handle->returned) != NULL ||
-        krc_commit_has_result(handle))
+    if (handle->has_group_events || handle->untaken.due > 0 ||
+        atomic_load(&handle->returned) != NULL || krc_commit_has_result(handle))
         *timeout_ms = 0;
     else if (krc_fetch_first_ready(&handle->client->cluster.fetching) && krc_may_deliver(handle) &&
              (*timeout_ms < 0 || *timeout_ms > ready_ms))

@@ -13,6 +13,7 @@
  *     attach.c                       a store in the application's database
  *     ack.c, rollback.c, seek.c      krc_ack; krc_rollback; krc_seek and krc_pause
  *     workers.c                      krc_done and krc_retry, from any thread
+ *     run_end.c, doubted_topics.c    whether a run has ended, and what it has left out
  *     group/                         joining, rebalances and leaving
  *     subscription.c                 partitions that metadata shows
  *     poll.c, krc.c, embedded.c      the calls of the application
@@ -49,6 +50,12 @@ static inline void krc_drop_events(krc *handle)
     handle->minor_events = handle->events_told = 0;
 }
 
+/* Describes a loss as an error, and returns KRC_E_LOST. */
+int krc_fail_lost(const struct krc_event *loss, krc_error *error);
+
+/* Returns the oldest of the untaken losses, which must exist.  Its event can still be read. */
+const struct krc_event *krc_take_ignored_loss(krc *handle);
+
 /* Writes an event to standard error. */
 void krc_print_event(const struct krc_event *event);
 
@@ -58,17 +65,12 @@ void krc_print_event(const struct krc_event *event);
  */
 void krc_tell_urgent(krc *handle);
 
-/* A poll calls the first when it begins, and the second before it returns. */
-static inline void krc_tell_ignored(krc *handle)
-{
-    if (handle->urgency == KRC_URGENT_OFFERED)
-        krc_tell_urgent(handle);
-}
-
+/* A poll calls this before it returns, because the application may now read its events. */
 static inline void krc_offer_urgent(krc *handle)
 {
     if (handle->urgency == KRC_URGENT_RAISED)
         handle->urgency = KRC_URGENT_OFFERED;
+    handle->untaken.due = handle->untaken.count;
 }
 
 /* Warns of a slip, unless it was reported before, or the application commits manually. */
@@ -77,7 +79,7 @@ void krc_note_slip(krc *handle, enum krc_slip slip, const char *format, ...) KRC
 /* Reports a note about a topic ("": no topic), to the configured callback or else as an event. */
 krc_noted_fn krc_note_kind;
 
-/* Counts a poll's error in the metrics, and logs it. */
+/* Counts a poll's error in the metrics, and logs it, unless it only repeats events or errors. */
 void krc_count_error(krc *handle, const krc_error *error);
 
 /* Warns of properties that have an effect with krc_read, but not with polls. */
@@ -238,6 +240,13 @@ static inline bool krc_has_new_metadata(const krc *handle)
     return handle->client->cluster.metadata.generation != handle->seen_generation;
 }
 
+/* Call it when a partition begins or ends, so that the run's next end is judged afresh. */
+static inline void krc_run_continues(krc *handle)
+{
+    handle->end.step = KRC_RUN_READS;
+    handle->reported_end = false;
+}
+
 /* Wakes the application's loop for an embedded consumer, because there may be more to read. */
 void krc_wake_embedded(krc *handle);
 
@@ -300,6 +309,13 @@ void krc_assigned_keep_end(struct krc_assigned_partition *assigned, int64_t end)
 /* Closes the partition's source, at its end or after an error.  krc_position still works. */
 void krc_assigned_end(struct krc_assigned_partition *assigned);
 
+/* Like krc_assigned_end, after the error `rc`. */
+static inline void krc_assigned_fail(struct krc_assigned_partition *assigned, int rc)
+{
+    krc_assigned_end(assigned);
+    assigned->failure = rc < 0 ? rc : KRC_OK;
+}
+
 /* Unassigns the partition. */
 void krc_assigned_remove(struct krc_assigned_partition *assigned);
 
@@ -321,6 +337,36 @@ void krc_assigned_progressed(struct krc_assigned_partition *assigned);
 int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset,
                       krc_error *error) KRC_MUST_USE;
 
+/* Like krc_assigned_jump, to an offset that was read.  The end and the leader epochs stay. */
+int krc_assigned_go_back(struct krc_assigned_partition *assigned, int64_t offset,
+                         krc_error *error) KRC_MUST_USE;
+
+/* ---- run_end.c ------------------------------------------------------------------------------ */
+
+/* Returns whether a run that stops at `until` should end by now, even without its topics. */
+bool krc_end_has_come(const krc *handle, int64_t until);
+
+/* Returns whether the partition is unfinished, and the cluster says that it does not exist. */
+bool krc_assigned_is_absent(const struct krc_assigned_partition *assigned);
+
+/* Returns whether there is nothing more to read, apart from absent partitions. */
+bool krc_is_at_end(const krc *handle);
+
+/* Reports a cause of missing records that concerns no single topic. */
+void krc_leave_out(krc *handle, const char *text);
+
+/* Call it at the end of a run until it returns true, and then call krc_take_verdict. */
+bool krc_judge_run(krc *handle);
+int krc_take_verdict(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Does both for a poll, and makes the last automatic commit in between.  For krc_read, it only judges. */
+int krc_follow_end(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* ---- doubted_topics.c ----------------------------------------------------------------------- */
+
+/* Records the doubts about a subscribed name or pattern.  `resumes`: it starts at KRC_STORED. */
+void krc_doubt_discovery(krc *handle, const struct krc_discovery *discovery, bool resumes);
+
 /* ---- list_offsets.c ------------------------------------------------------------------------- */
 
 /* As krc_source_partition, but by name; false: the source has no such partition. */
@@ -338,6 +384,10 @@ void krc_advance_commits(krc *handle);
 
 /* Advances the group and subscriptions, and opens the partitions that new metadata shows. */
 int krc_follow_metadata(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Deals with the urgent events that the application has not read since the last poll.  It returns
+ * KRC_E_LOST for one loss at a time. */
+int krc_tell_ignored(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* The steps of a poll, which krc_read shares: begin once, and then follow, take a batch and wait. */
 int krc_poll_begin(krc *handle, int timeout_ms, krc_error *error) KRC_MUST_USE;

@@ -52,8 +52,6 @@ static int follow(krc *handle, krc_error *error)
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next) {
         KRC_TRY(krc_discovery_run(&s->discovery, assign_found, s, error));
         krc_discovery_note_unmatched(&s->discovery);
-        if (s->discovery.topic != NULL && s->discovery.is_current)
-            krc_doubt_named_topic(&handle->ending, s->discovery.topic);
     }
     return KRC_OK;
 }
@@ -83,6 +81,22 @@ static bool is_complete(const krc *handle)
     return s == NULL;
 }
 
+static bool has_end(const krc *handle)
+{
+    const struct krc_topic_subscription *s = handle->subscriptions;
+    while (s != NULL && s->until != KRC_NO_END && krc_end_has_come(handle, s->until))
+        s = s->next;
+    return s == NULL;
+}
+
+static void doubt(krc *handle)
+{
+    for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
+        if (krc_end_has_come(handle, s->until))
+            krc_doubt_discovery(handle, &s->discovery, s->start == KRC_STORED);
+    handle->ending.awaits_match = handle->assigned_count == 0 && handle->ending.unsettled == 0;
+}
+
 static void close_all(krc *handle)
 {
     for (struct krc_topic_subscription *s; (s = handle->subscriptions) != NULL; free(s)) {
@@ -95,9 +109,33 @@ static const struct krc_assigner assigner = {.follow = follow,
                                              .ended = refresh_for_time,
                                              .refresh = refresh,
                                              .is_complete = is_complete,
+                                             .has_end = has_end,
+                                             .doubt = doubt,
                                              .close = close_all};
 
 /* ---- In log directories --------------------------------------------------------------------- */
+
+/* Reports the partitions of the name or pattern that a broker's checkpoints prove to be lost. */
+static int report_lost(krc *handle, const char *topic, krc_error *error)
+{
+    const struct krc_lost_folders *lost = &handle->places.lost;
+    krc_pattern *pattern = NULL;
+    if (topic[0] == '^' && lost->count > 0)
+        KRC_TRY(krc_pattern_new(&pattern, topic, error));
+    for (size_t i = 0; i < lost->count; i++) {
+        const struct krc_lost_folder *l = &lost->list[i];
+        if (!l->is_certain || !krc_topic_matches(handle->config, topic, pattern, l->topic))
+            continue;
+        struct krc_event cause = krc_note_event(
+            KRC_KIND_END_INCOMPLETE, l->topic,
+            "the partition has no directory, but the broker's checkpoints list records there: name "
+            "all disks of the broker in log.dirs, or assign the other partitions");
+        cause.partition = l->partition;
+        krc_push_event(handle, &cause);
+    }
+    krc_pattern_free(pattern);
+    return KRC_OK;
+}
 
 /* The partitions of log directories never change, so they are assigned at once: all, or none. */
 static int assign_matching(krc *handle, const char *topic, int64_t start, int64_t until,
@@ -113,6 +151,8 @@ static int assign_matching(krc *handle, const char *topic, int64_t start, int64_
         if (matches[i] && !is_assigned(handle, log->topic, log->partition, false))
             rc = krc_assign(handle, log->topic, log->partition, start, until, error);
     }
+    if (rc >= 0)
+        rc = report_lost(handle, topic, error);
     while (rc < 0 && *added != NULL)
         krc_drop_assigned(*added);
     free(matches);
@@ -158,7 +198,7 @@ static int subscribe(krc *handle, const char *topic, int64_t start, int64_t unti
     handle->assigner = &assigner;
     krc_time_assignment(handle, start);
     handle->seen_generation = 0;
-    handle->reported_end = false;
+    krc_run_continues(handle);
     krc_wake_embedded(handle);
     return KRC_OK;
 }

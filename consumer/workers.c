@@ -52,7 +52,7 @@ static void take_done(krc_batch *batch)
 }
 
 /* Rewinds the position for a retry.  Unlike a seek, it keeps the end offset and leader epochs. */
-static int go_back(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
+int krc_assigned_go_back(struct krc_assigned_partition *assigned, int64_t offset, krc_error *error)
 {
     struct krc_offsets before = assigned->tracker.offsets;
     int64_t end = krc_assigned_known_end(assigned);
@@ -77,7 +77,7 @@ static void take_failed(krc_batch *batch)
     for (krc_batch *old = batch->krc->out; offset >= 0 && old != NULL; old = old->next)
         if (old->assigned == assigned)
             old->retried_from = krc_least(old->retried_from, offset);
-    if (offset >= 0 && go_back(assigned, offset, &error) < 0)
+    if (offset >= 0 && krc_assigned_go_back(assigned, offset, &error) < 0)
         krc_note_kind(batch->krc, KRC_KIND_STALLED, "", error.message);
 }
 

@@ -194,9 +194,13 @@ enum {
 #define KRC_NO_END INT64_MAX
 
 /*
- * As `until`, stops at the end offset that is visible when reading starts.  Before reading ends, a
- * note of the kind KRC_KIND_END_INCOMPLETE warns of each topic that is missing or denied, and of each
- * partition that stops at an open transaction whose first record is over 16 minutes old.
+ * As `until`, stops at the end offset that is visible when reading starts.
+ *
+ * A run with this or any other end may have to leave records out, because a topic is missing or
+ * denied, a partition has failed, or a transaction is stuck.  It then delivers all other records,
+ * raises a note of the kind KRC_KIND_END_INCOMPLETE for each cause, and makes its last automatic commit.
+ * After that, krc_read or krc_poll returns KRC_E_INCOMPLETE once, with the same kind.  You can still
+ * commit.  If nothing else can be read, krc waits "default.api.timeout.ms" for a missing topic.
  */
 #define KRC_PRESENT_END KRC_LATEST
 
@@ -231,14 +235,16 @@ struct krc_message {
 
 /*
  * As the timeout of krc_read, makes it return 0 once each partition has reached the end that it had
- * when this catching up began.  Paused, revoked and failed partitions do not count, and a member
- * first waits for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first,
- * krc_read returns KRC_E_INTERRUPTED.  It warns of what it leaves out, as for KRC_PRESENT_END.
+ * when this catching up began.  Paused and revoked partitions do not count, and a member first waits
+ * for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first, krc_read returns
+ * KRC_E_INTERRUPTED.  If records are left out, it returns KRC_E_INCOMPLETE, as for KRC_PRESENT_END.
  *
- * Reading does not end there, so nothing is committed yet.  If you close the consumer next, call
- * krc_commit or krc_leave first to learn whether the commit succeeds.  After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current
- * ends.  If they do not respond within "default.api.timeout.ms", it warns and returns 0, whereas a
- * first catching up keeps waiting.
+ * Reading does not end there, so a result of 0 commits nothing yet.  If you close the consumer next,
+ * call krc_commit or krc_leave first to learn whether the commit succeeds.
+ *
+ * After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current ends, and tries again
+ * the partitions that a broker has refused.  If the brokers do not respond within
+ * "default.api.timeout.ms", it returns KRC_E_INCOMPLETE, whereas a first catching up keeps waiting.
  */
 enum { KRC_CATCH_UP = -2 };
 
@@ -396,6 +402,10 @@ typedef struct krc_batch krc_batch;
  *     stops at the offset of the error.  The next call continues with the other partitions.
  *
  * An unreachable cluster is not an error, because krc keeps retrying.  These errors are special:
+ *   - KRC_E_LOST: an earlier poll has found that records are missing or wrong, and you have not
+ *     read that event.  You get this error once for each such event, and the partition continues.
+ *   - KRC_E_INCOMPLETE, with the kind KRC_KIND_END_INCOMPLETE: reading has reached its end, but has
+ *     left records out (see KRC_PRESENT_END).
  *   - KRC_E_BUSY: the offset store is locked.  No partition has failed, and a later poll tries
  *     again.
  *   - KRC_E_MISMATCH: the offset store contains offsets from another cluster.  For log directories,
@@ -410,15 +420,15 @@ KRC_API const krc_error *krc_last_error(const krc *krc);
 /*
  * Returns whether there is nothing more to read.  This is true after krc_stop or krc_leave, and
  * when all assigned partitions have reached their ends or failed, and no krc_retry is pending.
- * With krc_read, reading has ended only once that function has seen the end and made its last
- * commit.
+ * It is false while the next poll still has to return KRC_E_LOST or KRC_E_INCOMPLETE.  With krc_read,
+ * reading has ended only once that function has seen the end and made its last commit.
  */
 KRC_API bool krc_ended(const krc *krc);
 
 /*
- * Returns whether all records are delivered, but krc still checks what the run has left out.  That
- * lasts two seconds at most, and a poll with a timeout above 0 waits for it.  A program that keeps its
- * own deadline should also continue to poll, or it misses the warnings.
+ * Returns whether all records are delivered, but krc still checks what the run has left out.  It is
+ * true for two seconds at most, and a poll with a timeout above 0 waits that long.  A program that keeps
+ * its own deadline should also continue to poll, or it misses KRC_E_INCOMPLETE.
  */
 KRC_API bool krc_is_ending(const krc *krc);
 
@@ -519,7 +529,7 @@ KRC_API void krc_wakeup(krc *krc);
     X(KRC_E_TIMEOUT, -18, "timed out")                                              \
     X(KRC_E_FENCED, -19, "another member of the group owns the partition")          \
     X(KRC_E_INTERRUPTED, -20, "interrupted by the application")                     \
-    X(KRC_E_INCOMPLETE, -21, "the broker does not return the last offsets")         \
+    X(KRC_E_INCOMPLETE, -21, "reading has ended, but has left records out")         \
     X(KRC_E_LOST, -22, "records are missing or wrong")
 
 enum krc_code {
@@ -591,7 +601,7 @@ enum krc_level {
     X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")      \
     X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")        \
     X(KRC_KIND_NOT_AS_ASKED, KRC_LEVEL_WARNING, "the result differs from what was asked for")    \
-    X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_WARNING, "a run has ended, but has left records out")
+    X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_ERROR, "a run has ended, but has left records out")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -982,8 +992,8 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
  * count, as in krc_offset_for_time.
  *
  * In a cluster, krc follows the partition until such a record arrives, or the local clock passes
- * that time.  If a transaction that is still open then hides older records, krc raises a note of
- * the kind KRC_KIND_WINDOW_UNPROVEN.  It waits for the transaction only with "window.wait.ms".
+ * that time.  If a transaction that is still open then hides older records, krc waits for it up
+ * to "window.wait.ms", and otherwise fails with KRC_E_INCOMPLETE (see KRC_PRESENT_END).
  */
 #define KRC_UNTIL_TIME(ms) (INT64_MIN + (int64_t)(ms))
 
@@ -1786,6 +1796,8 @@ typedef struct krc_replay_options {
  *   - KRC_E_TRUNCATED, KRC_E_RECREATED: see `new_history`.
  *   - KRC_E_NO_SPACE: the disk is full.  Nothing is lost, so call again when there is space.
  *   - KRC_E_CORRUPT: a batch is corrupt, or the output is shorter than what was committed.
+ *   - KRC_E_INCOMPLETE: all else is written and committed, but records are left out, as described for
+ *     KRC_PRESENT_END.
  *   - KRC_E_INVALID: the options conflict, or a topic name is not valid.
  */
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,

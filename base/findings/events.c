@@ -27,7 +27,7 @@ static enum krc_found found_of_note(const struct krc_event *event)
     case KRC_KIND_COLUMNS_CHANGED:
         return KRC_FOUND_COLUMNS_CHANGED;
     case KRC_KIND_END_INCOMPLETE:
-        return KRC_FOUND_LEFT_OUT;
+        return KRC_FOUND_END_NOT_REACHED;
     case KRC_KIND_IDLE: /* a topic is idle only because a transaction hangs */
         return *event->topic != '\0' ? KRC_FOUND_STALLED : KRC_FOUND_NOTE;
     case KRC_KIND_REMARK:
@@ -159,8 +159,12 @@ void krc_tell_error(krc_findings *findings, enum krc_found kind, const krc_error
                                           .error = error});
 }
 
+/* The error at the end of a run only sums up its notes and earlier errors. */
 void krc_findings_add_error(krc_findings *findings, const krc_error *error)
 {
+    if (error->kind == KRC_KIND_END_INCOMPLETE &&
+        krc_findings_verdict(findings, false) != KRC_OUTCOME_COMPLETE)
+        return;
     krc_tell_error(findings,
                    error->code == KRC_E_INCOMPLETE ? KRC_FOUND_END_NOT_REACHED
                                                    : krc_found_of_failure(error),

@@ -35,8 +35,8 @@
       "An earlier release wrote the file, and stored no checksum for it.", \
       "No action is needed. New files get checksums.") \
     X(LEFT_OUT, "left-out", WARNING, \
-      "Something is left out, such as an internal, missing or denied topic, an earlier history, " \
-      "the records behind a transaction that has not ended, or the column of a field.", \
+      "Something is left out, such as an internal topic, an earlier history, or the column of a " \
+      "field.", \
       "If you want it, do what the message says.") \
     X(OFFSETS_PURGED, "offsets-purged", WARNING, \
       "A repartition topic has missing offsets. Kafka Streams deletes the records of such a " \
@@ -128,10 +128,10 @@
       "Run krc verify on that broker's log directory, and read the range from another replica. If " \
       "no replica has the marker, only the producer's own records tell whether it committed.") \
     X(END_NOT_REACHED, "end-not-reached", INCOMPLETE, \
-      "A partition could not be read to its end: the broker does not return its last offsets, or " \
-      "the topic was deleted meanwhile.", \
-      "If compaction has removed those offsets, grant DescribeConfigs. With " \
-      "log.gaps=compacted, krc counts no gap as lost.") \
+      "A run has ended without records that it was asked for: a topic is missing, denied or was " \
+      "deleted meanwhile, a transaction is stuck, or the broker does not return the last offsets.", \
+      "Follow the message, and run the command again. If compaction has removed the last " \
+      "offsets, grant DescribeConfigs, or set log.gaps=compacted.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
       "A log directory or a backup is missing a partition that its own metadata lists.", \
       "Name all disks or archives with -d, or select only the partitions that exist.") \

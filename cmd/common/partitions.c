@@ -68,14 +68,12 @@ static int set_window_wait(krc_config *config, int64_t ms, krc_error *error)
 /* A wait must end before --timeout-ms takes it for a failure. */
 int cmd_configure_window(const struct cmd_source *source)
 {
-    enum { WAIT_MS = 60000 };
     krc_error error;
-    bool is_short = source->timeout_ms >= 0 && source->timeout_ms / 2 < WAIT_MS;
-    if (source->until.kind != CMD_TIME || source->config->window_wait_ms >= 0)
+    if (source->timeout_ms < 0 || source->timeout_ms / 2 >= source->config->window_wait_ms ||
+        krc_config_given(source->config, "window.wait.ms") != NULL)
         return CMD_DONE;
-    return set_window_wait(source->config, is_short ? source->timeout_ms / 2 : WAIT_MS, &error) < 0
-               ? cmd_fail(&error)
-               : CMD_DONE;
+    return set_window_wait(source->config, source->timeout_ms / 2, &error) < 0 ? cmd_fail(&error)
+                                                                               : CMD_DONE;
 }
 
 static int ask_window(const struct listing *listing, struct krc_offset_query *queries, size_t count,

@@ -59,6 +59,20 @@ static inline void krc_commits_advance(krc *handle)
         handle->commits.timer.tick(handle);
 }
 
+/* Makes the next timed commit due now, if there are timed commits. */
+static inline void krc_hasten_timed_commit(krc *handle)
+{
+    if (handle->commits.timer.tick != NULL && handle->commits.timer.commit_ms != INT64_MAX)
+        handle->commits.timer.commit_ms = 0;
+    krc_commits_advance(handle);
+}
+
+/* Returns whether that commit has yet to begin. */
+static inline bool krc_is_timed_commit_hastened(const krc *handle)
+{
+    return handle->commits.timer.tick != NULL && handle->commits.timer.commit_ms == 0;
+}
+
 /* Finds out which offsets the application's database has committed, and sends them to the group. */
 static inline int krc_commits_follow_store(krc *handle, krc_error *error)
 {

@@ -85,7 +85,7 @@ struct krc_config {
     int64_t max_decompressed_bytes;
     int64_t skip_corrupt;
     int64_t archive_history; /* archive.history, or 0 if unset */
-    int64_t archive_start_ms, replay_start_ms, window_wait_ms;
+    int64_t archive_start_ms, replay_start_ms, window_wait_ms, transaction_stuck_ms;
     int64_t log_gaps; /* enum krc_gap_setting */
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;

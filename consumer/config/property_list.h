@@ -549,6 +549,9 @@ enum {
         "The categories of the debug trace, separated by commas. The trace has a line per " \
         "connection, request, response and state change (--trace; in C, see " \
         "krc_config_set_trace)."), \
+    P_MS(P_READING, "transaction.stuck.ms", "960000", transaction_stuck_ms, 0, INT32_MAX, \
+        "The age from which an open transaction counts as stuck. A run with an end fails if such " \
+        "a transaction hides records. Keep it above the brokers' transaction.max.timeout.ms."), \
     P_CHOICE(P_READING, "truncation.reset", "policy, nearest", "nearest", krc_value_choice, \
         truncates_to_nearest, "policy nearest", \
         "Where to continue after leader epochs have revealed a log truncation. With nearest, krc " \
@@ -558,10 +561,9 @@ enum {
         "With TopicNameStrategy or no value, krc looks up a schema id under the subject " \
         "TOPIC-value. With RecordNameStrategy or TopicRecordNameStrategy, it looks the id up " \
         "without a subject."), \
-    P_MS(P_READING, "window.wait.ms", "-1", window_wait_ms, -1, INT32_MAX, \
-        "How long to wait for an open transaction that hides records from before an end time. " \
-        "With -1, read and replay in the command and in Python wait for a minute, and other " \
-        "callers do not wait."), \
+    P_MS(P_READING, "window.wait.ms", "60000", window_wait_ms, 0, INT32_MAX, \
+        "How long a run with an end waits for an open transaction before it fails: for one that " \
+        "hides records from before an end time, or whose age krc cannot tell."), \
     P_FLAG(P_INTERNAL, "work.between.polls", "false", works_between_polls, \
         "Makes a consumer's heartbeat thread also fetch ahead and make the timed commits. The " \
         "default of buffered.max.bytes is then 16 MB. krc.confluent sets it.")

@@ -29,6 +29,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .receive_max_bytes = c->max_message_bytes,
         .address_family = (enum krc_address_family)c->address_family,
         .request_timeout_ms = c->request_timeout_ms,
+        .transaction_stuck_ms = c->transaction_stuck_ms,
         .connect_timeout_ms = c->connect_timeout_ms,
         .connect_timeout_max_ms = c->connect_timeout_max_ms,
         .reconnect_backoff_ms = c->reconnect_backoff_ms,

@@ -48,7 +48,7 @@ static int want_all_folders(krc *handle, struct krc_sole_member *alone, const ch
             continue;
         if (rc != KRC_E_NOT_FOUND || (!any && i + 1 == count))
             return rc;
-        krc_note_kind(handle, KRC_KIND_END_INCOMPLETE, "", error->message);
+        krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, "", error->message);
     }
     return KRC_OK;
 }
@@ -116,8 +116,6 @@ static int assign_discovered(krc *handle, struct krc_sole_member *alone, krc_err
     for (size_t i = 0; i < alone->count; i++) {
         KRC_TRY(krc_discovery_run(&alone->discoveries[i], accept_found, handle, error));
         krc_discovery_note_unmatched(&alone->discoveries[i]);
-        if (alone->discoveries[i].topic != NULL && alone->discoveries[i].is_current)
-            krc_doubt_named_topic(&handle->ending, alone->discoveries[i].topic);
     }
     return KRC_OK;
 }
@@ -156,6 +154,12 @@ static bool has_all(const krc *handle)
     return handle->joining == KRC_JOINED ? handle->alone->has_assigned : !krc_is_giving_up(handle);
 }
 
+static void doubt_topics(krc *handle)
+{
+    for (size_t i = 0; i < handle->alone->count && krc_end_has_come(handle, KRC_NO_END); i++)
+        krc_doubt_discovery(handle, &handle->alone->discoveries[i], true);
+}
+
 static void close_alone(krc *handle)
 {
     free_sole_member(handle->alone);
@@ -168,6 +172,7 @@ int krc_begin_alone(krc *handle, const char *const *topics, size_t count, krc_er
 {
     static const struct krc_assigner sole = {.follow = follow_alone,
                                              .is_complete = has_all,
+                                             .doubt = doubt_topics,
                                              .close = close_alone,
                                              .set_topics = replace_topics,
                                              .leave = krc_leave};

@@ -231,6 +231,29 @@ static bool is_complete(const krc *handle)
     return handle->joining == KRC_NOT_JOINED;
 }
 
+static bool is_matched(const struct krc_membership *member, const struct krc_topic *topic)
+{
+    for (size_t i = 0; topic->is_known && i < member->pattern_count; i++)
+        if (krc_pattern_matches(member->patterns[i].pattern, topic->name))
+            return true;
+    return false;
+}
+
+/* A member has an end only when it catches up. */
+static void doubt_topics(krc *handle)
+{
+    const struct krc_membership *member = krc_member_of(handle);
+    if (member == NULL)
+        return;
+    for (size_t i = 0; i < member->topic_count; i++) {
+        struct krc_topic *topic = krc_topic_find(member->metadata, krc_bytes_of(member->topics[i]));
+        if (!is_matched(member, topic))
+            krc_doubt_named(&handle->ending, topic, -1);
+    }
+    for (size_t i = 0; i < member->pattern_count; i++)
+        krc_doubt_discovery(handle, &member->patterns[i], true);
+}
+
 static bool withholds(const krc *handle)
 {
     return handle->joining == KRC_JOINED ? krc_member_is_in_doubt(handle->client->cluster.member)
@@ -248,6 +271,7 @@ static int set_topics(krc *handle, const char *const *topics, size_t count, krc_
 
 static const struct krc_assigner assigner = {.follow = follow_group,
                                              .is_complete = is_complete,
+                                             .doubt = doubt_topics,
                                              .close = krc_leave_on_close,
                                              .withholds = withholds,
                                              .set_topics = set_topics,

@@ -14,6 +14,39 @@
 
 /* ---- Which partitions count ------------------------------------------------------------------ */
 
+static int64_t count_partitions(const struct krc_membership *member)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < member->topic_count; i++)
+        count += krc_topic_live_partitions(
+            krc_topic_find(member->metadata, krc_bytes_of(member->topics[i])));
+    return count;
+}
+
+/*
+ * A member learns only from a heartbeat that the group has given out an added partition, and a coordinator
+ * may collect changes for a second.  The wait is limited, because the rebalance may be over already.
+ */
+static bool awaits_added_partitions(struct krc_catching_up *c, struct krc_membership *member)
+{
+    enum { REBALANCE_MS = 3000, HEARTBEAT_MS = 250 };
+    int64_t now_ms = member->link->now_ms;
+    if (!c->has_counted) {
+        int64_t count = count_partitions(member);
+        if (count > c->partition_count && c->has_read_before) {
+            c->old_epoch = member->epoch;
+            c->rebalance_ms = now_ms + REBALANCE_MS;
+        }
+        c->partition_count = count;
+        c->has_counted = true;
+    }
+    if (now_ms >= c->rebalance_ms || member->epoch != c->old_epoch ||
+        (int64_t)member->owned_count >= c->partition_count)
+        return false;
+    member->next_heartbeat_ms = krc_sooner(member->next_heartbeat_ms, now_ms + HEARTBEAT_MS);
+    return true;
+}
+
 /*
  * A group may first give a new member nothing, while other members give partitions up or the coordinator
  * computes the assignment.  So an empty assignment counts only after one more heartbeat, and only if the
@@ -23,7 +56,9 @@ static bool has_assignment(krc *handle, struct krc_membership *member)
 {
     int64_t *empty_since_ms = &handle->reader.catching_up.empty_since_ms;
     bool is_stable = handle->joining == KRC_JOINED && member->state == KRC_MEMBER_STABLE &&
-                     handle->followed_changes == member->changes && member->unresolved == 0;
+                     handle->followed_changes == member->changes && member->unresolved == 0 &&
+                     !member->has_new_topics &&
+                     !awaits_added_partitions(&handle->reader.catching_up, member);
     if (!is_stable || member->owned_count > 0) {
         *empty_since_ms = 0;
         return is_stable;
@@ -33,7 +68,14 @@ static bool has_assignment(krc *handle, struct krc_membership *member)
     return member->lease.renewed_ms != *empty_since_ms && !krc_member_expects_partitions(member);
 }
 
-/* Without a group, krc waits for a topic that does not exist yet, as it does for any other end. */
+static bool is_discovered(const krc *handle)
+{
+    if (handle->subscriptions != NULL)
+        return handle->assigner->is_complete(handle);
+    return handle->assigned_count > 0 || (handle->alone != NULL && handle->client != NULL &&
+                                          handle->client->cluster.metadata.generation > 0);
+}
+
 static bool knows_partitions(krc *handle)
 {
     struct krc_membership *member = krc_member_of(handle);
@@ -42,16 +84,13 @@ static bool knows_partitions(krc *handle)
         return false;
     if (member != NULL)
         return has_assignment(handle, member);
-    return handle->assigned_count > 0 && !krc_is_giving_up(handle) &&
-           (handle->subscriptions == NULL || handle->assigner->is_complete(handle));
+    return !krc_is_giving_up(handle) && is_discovered(handle);
 }
 
-/* A topic that is recreated may have fewer partitions, which a warning has said. */
+/* The judge waits for an absent partition. */
 static bool is_awaited(const struct krc_assigned_partition *assigned)
 {
-    const struct krc_topic *topic = assigned->topic;
-    return !assigned->paused &&
-           (topic == NULL || !krc_partition_is_gone(topic, assigned->place.partition));
+    return !assigned->paused && !krc_assigned_is_absent(assigned);
 }
 
 /* ---- Their ends ------------------------------------------------------------------------------ */
@@ -106,10 +145,9 @@ static void take_end(struct krc_assigned_partition *assigned)
         return;
     }
     krc_error why;
-    char text[440];
     (void)krc_query_explain(query, &why);
-    snprintf(text, sizeof text, "catching up may miss the newest records: %.380s", why.message);
-    krc_note_kind(assigned->krc, KRC_KIND_STALLED, "", text);
+    krc_error_in(&why, "catching up may have missed the newest records");
+    krc_leave_out(assigned->krc, why.message);
     reading->end_query = NULL;
 }
 
@@ -225,8 +263,12 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
     struct krc_catching_up *c = &handle->reader.catching_up;
     c->deadline_ms = 0;
     KRC_TRY(ask_for_ends(handle, error));
+    KRC_TRY(krc_retry_refused(handle, error));
+    krc_run_continues(handle);
     c->is_running = true;
-    if (c->query_count == 0)
+    c->has_counted = c->has_timed_out = false;
+    c->has_read_before = c->has_succeeded || c->query_count > 0;
+    if (!c->has_read_before || handle->client == NULL)
         return KRC_OK;
     c->awaited_generation = handle->client->cluster.metadata.generation + 1;
     krc_metadata_want(&handle->client->cluster.metadata);
@@ -247,7 +289,7 @@ void krc_end_catching_up(krc *handle)
         krc_query_drop(&c->queries[--c->query_count]);
     free(c->queries);
     c->queries = NULL;
-    c->is_running = c->has_doubts = false;
+    c->is_running = false;
 }
 
 bool krc_has_caught_up(krc *handle, const krc_batch *next)
@@ -266,13 +308,13 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
     if (is_any_behind(handle) || !are_known) {
         if (next != NULL || handle->client == NULL || !has_timed_out(handle))
             return false;
-        krc_note_kind(handle, KRC_KIND_STALLED, "",
-                      "catching up ends, but newer records may exist: the brokers did not respond "
-                      "within default.api.timeout.ms, or a topic is gone");
+        krc_leave_out(handle, "newer records may exist, because the brokers did not respond within "
+                              "default.api.timeout.ms");
+        c->has_timed_out = true;
     } else if (!krc_judge_catching_up(handle)) {
+        c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
         return false;
     }
-    krc_end_catching_up(handle);
     c->has_succeeded = true;
     return true;
 }

@@ -1,27 +1,38 @@
-/* Has the end of a catching up judged, as that of any other run (consumer/source/ending.h). */
+/* Has the end of a catching up judged, as that of any other run (consumer/run_end.c). */
 #include "consumer/read/private.h"
-
-/* The topics of a subscription are in doubt already. */
-static void record_doubts(krc *handle)
-{
-    const struct krc_membership *member = krc_member_of(handle);
-    for (size_t i = 0; member != NULL && i < member->topic_count; i++)
-        krc_doubt_named_topic(&handle->ending,
-                              krc_topic_find(member->metadata, krc_bytes_of(member->topics[i])));
-    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (a->state == KRC_ASSIGNED_OPEN && !a->paused)
-            krc_doubt_present_end(&handle->ending, a->tracker.source, krc_next_to_deliver(a),
-                                  a->reading.first_high);
-}
 
 /* Doubts are recorded only once, because a busy topic would always give new ones. */
 bool krc_judge_catching_up(krc *handle)
 {
-    struct krc_catching_up *c = &handle->reader.catching_up;
-    if (handle->ending.cluster == NULL)
-        return true;
-    if (!c->has_doubts)
-        record_doubts(handle);
-    c->has_doubts = !krc_judge_end(&handle->ending);
-    return !c->has_doubts;
+    if (handle->end.step != KRC_RUN_READS || handle->client == NULL)
+        return krc_judge_run(handle);
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->state == KRC_ASSIGNED_OPEN && !a->paused)
+            krc_doubt_present_end(&handle->ending, a->tracker.source, krc_next_to_deliver(a),
+                                  a->reading.first_high);
+    return krc_judge_run(handle);
+}
+
+/* A partition that has never had a position begins again at its start. */
+int krc_retry_refused(krc *handle, krc_error *error)
+{
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        if (a->state != KRC_ASSIGNED_DONE || a->failure != KRC_E_REFUSED || a->topic == NULL)
+            continue;
+        int64_t position = a->tracker.offsets.position;
+        a->reading.refused_at = position;
+        KRC_TRY(position >= 0 ? krc_assigned_go_back(a, position, error)
+                              : krc_assigned_reopen(a, error));
+    }
+    return KRC_OK;
+}
+
+bool krc_is_refused_again(const krc *handle, const krc_error *failure)
+{
+    const struct krc_assigned_partition *a =
+        failure->code == KRC_E_REFUSED
+            ? krc_find_assigned(handle, failure->topic, failure->partition)
+            : NULL;
+    return a != NULL && a->state == KRC_ASSIGNED_DONE &&
+           a->reading.refused_at == a->tracker.offsets.position;
 }

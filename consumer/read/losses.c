@@ -49,10 +49,7 @@ void krc_queue_loss(krc *handle, const struct krc_event *event)
     struct krc_pending_loss *loss = append(handle);
     if (loss == NULL)
         return;
-    int rc = krc_fail(&loss->error, KRC_E_LOST, "%s-%d: %s", event->topic, (int)event->partition,
-                      event->message);
-    krc_error_at(&loss->error, event->topic, event->partition, event->from, -1);
-    krc_error_set_kind(krc_event_kind(event), rc, &loss->error);
+    krc_fail_lost(event, &loss->error);
     const struct krc_assigned_partition *assigned = partition_of(handle, loss);
     loss->history = assigned != NULL ? assigned->history.number : 0;
     loss->end = event->to;

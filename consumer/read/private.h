@@ -72,8 +72,14 @@ void krc_free_losses(krc *handle);
 
 /* ---- left_out.c ----------------------------------------------------------------------------- */
 
-/* Call it when all partitions have caught up, until it returns true.  It warns of what is left out. */
+/* Call it when all partitions have caught up, until it returns true.  krc_take_verdict follows. */
 bool krc_judge_catching_up(krc *handle);
+
+/* Reopens the partitions that a broker has refused, because the permission may be back. */
+int krc_retry_refused(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Returns whether such a partition has failed as before.  The verdict then stands for that error. */
+bool krc_is_refused_again(const krc *handle, const krc_error *failure);
 
 /* ---- catch_up.c ----------------------------------------------------------------------------- */
 
@@ -81,7 +87,7 @@ bool krc_judge_catching_up(krc *handle);
 int krc_begin_catching_up(krc *handle, krc_error *error) KRC_MUST_USE;
 void krc_end_catching_up(krc *handle);
 
-/* Returns true, and ends catching up, once all partitions have caught up or the brokers have timed out.
+/* Returns true once all partitions have caught up or the brokers have timed out.
  * `next` is the batch with the next record, or NULL if no record is ready.  In that case, call it again
  * by handle->reader.catching_up.deadline_ms. */
 bool krc_has_caught_up(krc *handle, const krc_batch *next);

@@ -83,6 +83,7 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
             krc_queue_loss(handle, event);
     }
     handle->events_told = handle->event_count;
+    handle->untaken.count = 0;
     krc_tell_urgent(handle);
     return KRC_OK;
 }
@@ -170,17 +171,30 @@ KRC_COLD static int interrupt_catching_up(krc *handle, krc_error *error)
     return krc_fail(error, KRC_E_INTERRUPTED, "interrupted before all partitions had caught up");
 }
 
+/* The application may exit at the error, so a commit comes first, unless the brokers are silent. */
+KRC_COLD static int finish_catching_up(krc *handle, krc_error *error)
+{
+    bool commits = handle->end.shortfall.causes > 0 && krc_commits_by_itself(handle) &&
+                   !handle->reader.catching_up.has_timed_out;
+    krc_end_catching_up(handle);
+    if (commits)
+        KRC_TRY(krc_commit_finished(handle, error));
+    return krc_take_verdict(handle, error);
+}
+
 /* Makes the last commit, and leaves the group.  That commit may find another loss. */
 KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
 {
-    bool is_early =
-        timeout_ms == KRC_CATCH_UP && krc_is_stopped(handle) && !handle->reader.has_ended;
+    bool is_stopped = krc_is_stopped(handle);
+    bool is_early = timeout_ms == KRC_CATCH_UP && is_stopped && !handle->reader.has_ended;
     handle->reader.has_ended = true;
     if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
                                         : commit_last(handle, error));
     if (has_loss(handle))
         return krc_take_loss(handle, error);
+    if (!is_stopped || handle->end.step == KRC_RUN_FAILS)
+        KRC_TRY(krc_take_verdict(handle, error));
     KRC_TRY(krc_refuse_never_committing(handle, error));
     return is_early ? interrupt_catching_up(handle, error) : 0;
 }
@@ -199,6 +213,8 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
                                         : find_batch(handle, next, error);
         if (handle->close_asked)
             return krc_refuse_closed(error);
+        if (rc < 0 && catches_up && krc_is_refused_again(handle, error))
+            continue;
         if (rc < 0 && has_loss(handle))
             krc_queue_failure(handle, error);
         if (has_loss(handle))
@@ -212,7 +228,7 @@ static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error
         if (is_woken)
             return catches_up ? interrupt_catching_up(handle, error) : 0;
         if (catches_up && krc_has_caught_up(handle, *next))
-            return 0;
+            return finish_catching_up(handle, error);
         if (*next != NULL)
             return 1;
         if (deadline_ms == 0 && timeout_ms > 0)
@@ -298,7 +314,7 @@ __attribute__((noinline)) static int poll_and_deliver(krc *handle, int timeout_m
         return rc;
     if (handle->reader.catching_up.is_running)
         krc_end_catching_up(handle); /* the next call may come much later, and needs newer ends */
-    if (rc != KRC_E_INTERRUPTED && rc != KRC_E_LOST)
+    if (rc != KRC_E_INTERRUPTED)
         krc_count_error(handle, &why);
     return krc_return(rc, &why, error);
 }

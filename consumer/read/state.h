@@ -33,6 +33,7 @@ struct krc_partition_reading {
     int64_t last_offset;
     int64_t first_end;  /* the offset at which the partition has caught up; -1: not known yet */
     int64_t first_high; /* the high watermark that `end_query` has found, or 0 */
+    int64_t refused_at; /* the position at which a refusal was returned; INT64_MIN: none */
     /* The query for `first_end`, or NULL if fetches show the end.  krc_catching_up owns it. */
     struct krc_partition_query *end_query;
 };
@@ -40,15 +41,22 @@ struct krc_partition_reading {
 /* The state of KRC_CATCH_UP. */
 struct krc_catching_up {
     bool is_running;
-    bool has_doubts;    /* all partitions have caught up, and the end is being judged */
-    bool has_delivered; /* the last examination was followed by a batch for the application */
-    bool has_succeeded; /* an earlier catching up has ended with 0 */
+    bool has_delivered;   /* the last examination was followed by a batch for the application */
+    bool has_read_before; /* partitions were open at the beginning, or it is not the first one */
+    bool has_counted;     /* `partition_count` is from this catching up */
+    bool has_timed_out;   /* the brokers have not responded */
+    bool has_succeeded;   /* an earlier catching up has reached its ends */
     struct krc_partition_query *queries;
     size_t query_count;
     uint64_t awaited_generation; /* of the metadata */
     int64_t examined_ms;         /* the event loop's time when all partitions were last examined */
     /* The time of the heartbeat that has brought an empty assignment, or 0. */
     int64_t empty_since_ms;
+    /* How many partitions a member's topics had at the last look, and, after that number has grown,
+     * its epoch and until when it waits for a new one. */
+    int64_t partition_count;
+    int32_t old_epoch;
+    int64_t rebalance_ms;
     /* When waiting for the brokers times out, or 0 before the first wait; and the number of
      * responses that the client had received at the last wait. */
     int64_t deadline_ms;

@@ -89,14 +89,34 @@ static void note_waiting(const struct krc_cluster_source *s)
     krc_note(queries->link, KRC_KIND_REMARK, s->fetch->topic->name, text);
 }
 
-static void warn_of_hidden(const struct krc_cluster_source *s)
+#define HIDDEN_RECORDS                                                                         \
+    "an open transaction at offset %lld hides records from before the end time, so they were " \
+    "not read; repeat this range when it has ended (krc txns lists it)"
+
+bool krc_source_ends_short(const struct krc_cluster_source *s, int64_t position,
+                           struct krc_event *cause)
+{
+    if (krc_source_is_stuck(s)) {
+        *cause = krc_stuck_search_note(s->blocker, position);
+        return true;
+    }
+    *cause = krc_note_event(KRC_KIND_END_INCOMPLETE, s->fetch->topic->name, "");
+    cause->partition = s->fetch->index;
+    cause->from = position;
+    cause->to = s->unstable.hidden_to;
+    snprintf(cause->message, sizeof cause->message, HIDDEN_RECORDS, (long long)s->end);
+    return s->unstable.hidden_to > 0;
+}
+
+/* The scans of the tools have no judge, so they get a note. */
+static void give_up_hidden(struct krc_cluster_source *s)
 {
     char text[280];
-    snprintf(text, sizeof text,
-             "partition %d: an open transaction at offset %lld hides records from before the end "
-             "time, so they were not read; repeat this range when it has ended (krc txns lists it)",
-             (int)s->fetch->index, (long long)s->end);
-    krc_note(s->fetch->fetching->link, KRC_KIND_WINDOW_UNPROVEN, s->fetch->topic->name, text);
+    s->unstable.hidden_to = s->unstable.high;
+    snprintf(text, sizeof text, "partition %d: " HIDDEN_RECORDS, (int)s->fetch->index,
+             (long long)s->end);
+    if (!s->base.has_judged_end)
+        krc_note(s->fetch->fetching->link, KRC_KIND_WINDOW_UNPROVEN, s->fetch->topic->name, text);
 }
 
 /* Waits until the last stable offset has moved, or the time is up. */
@@ -125,7 +145,7 @@ int krc_source_check_hidden(struct krc_cluster_source *s, int64_t position, krc_
     if (!search_hidden(s, u->search))
         return KRC_NOT_YET;
     if (u->search->has_older && u->seen_ms >= u->deadline_ms) {
-        warn_of_hidden(s);
+        give_up_hidden(s);
     } else if (u->search->has_older) {
         int rc = await_stable(s, error);
         if (rc <= 0)

@@ -118,8 +118,10 @@ static void forget_end(struct krc_cluster_source *s, int64_t earlier_end)
 {
     s->earlier_end = earlier_end;
     s->end = s->present_end = -1;
+    s->unstable.hidden_to = 0;
     krc_source_cancel_search(s);
     krc_source_cancel_hidden_search(s);
+    krc_source_cancel_stuck_search(s);
 }
 
 /*
@@ -130,7 +132,8 @@ static void forget_end(struct krc_cluster_source *s, int64_t earlier_end)
 static void doubt_end(struct krc_cluster_source *s)
 {
     krc_query_drop(&s->fetch->side_query);
-    forget_end(s, s->end >= 0 && !krc_source_ends_at_transaction(s) ? s->end : s->earlier_end);
+    bool is_held_back = krc_source_ends_at_transaction(s) || krc_source_is_stuck(s);
+    forget_end(s, s->end >= 0 && !is_held_back ? s->end : s->earlier_end);
 }
 
 KRC_COLD __attribute__((noinline)) static enum krc_notice follow_change(struct krc_source *source)
@@ -255,6 +258,7 @@ static void close_source(struct krc_source *source)
     krc_index_free(&s->gaps.producers);
     krc_source_cancel_search(s);
     krc_source_cancel_hidden_search(s);
+    krc_source_cancel_stuck_search(s);
     krc_fetch_close(s->fetch);
     free(s);
 }

@@ -9,6 +9,7 @@
  *   cluster_gaps.c    offsets that the broker does not return
  *   cluster_inquiry.c what the log itself shows about those offsets
  *   cluster_hidden.c  records that an open transaction hides from an end time
+ *   cluster_blocked.c a stuck transaction before an end offset
  *   cluster_batch.c   where the next batch begins, to tell compaction from a truncation
  *   cluster_query.c   queries to brokers, such as ListOffsets
  */
@@ -17,6 +18,7 @@
 
 #include "kafka/cluster/cluster.h"
 #include "txnfilter/txn_fates.h"
+#include "consumer/source/stuck_search.h"
 #include "consumer/source/time_search.h"
 
 /* What the broker says about offsets for which it returns no records. */
@@ -73,6 +75,7 @@ struct krc_unstable_end {
     int64_t seen_ms; /* when that was */
     int64_t deadline_ms; /* until when the reader waits for open transactions; 0: not set yet */
     struct krc_hidden_search *search;
+    int64_t hidden_to; /* older records up to this offset were not read; 0: there are none */
 };
 
 struct krc_batch_search {
@@ -102,6 +105,8 @@ struct krc_cluster_source {
      * batch must be checked for it. */
     bool watches_time;
     struct krc_unstable_end unstable;
+    /* The search behind an open transaction that keeps the reader from its end offset, or NULL. */
+    struct krc_stuck_search *blocker;
     int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
     bool fetched;         /* a fetch response has arrived since the last seek */
     bool has_new_leader;  /* the leader has changed since the last batch was read */
@@ -156,6 +161,11 @@ void krc_cluster_source_pause(struct krc_source *source, bool paused);
 
 /* Continues a source that no poll has served for a while.  It reports the end of the log again. */
 void krc_cluster_source_continue(struct krc_source *source);
+
+/* Returns whether an open transaction has ended the source before its end offset or time, and describes
+ * that in `cause`. */
+bool krc_source_ends_short(const struct krc_cluster_source *source, int64_t position,
+                           struct krc_event *cause);
 
 /* ---- Between these files -------------------------------------------------------------------- */
 
@@ -270,10 +280,21 @@ static inline bool krc_source_ends_at_transaction(const struct krc_cluster_sourc
 }
 
 /* Call it when the reader has reached such an end.  If older records lie beyond it, this function
- * warns; or it waits for the transaction, and then sets `end` to -1. */
+ * records that; or it waits for the transaction, and then sets `end` to -1. */
 int krc_source_check_hidden(struct krc_cluster_source *source, int64_t position,
                             krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
+
+/* Call it while a reader waits for its end offset.  If a stuck transaction is in the way, this function
+ * moves `end` to `position`. */
+int krc_source_watch_blocker(struct krc_cluster_source *source, int64_t position,
+                             krc_error *error) KRC_MUST_USE;
+void krc_source_cancel_stuck_search(struct krc_cluster_source *source);
+
+static inline bool krc_source_is_stuck(const struct krc_cluster_source *s)
+{
+    return s->blocker != NULL && s->blocker->step == KRC_STUCK_PROVEN;
+}
 
 /* Returns the milliseconds until the end time of a KRC_UNTIL_TIME. */
 int64_t krc_source_ms_to_end(const struct krc_cluster_source *source);

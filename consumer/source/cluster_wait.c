@@ -18,6 +18,9 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
 {
     struct krc_partition_fetch *r = s->fetch;
     krc_fetch_want(r, item->from);
+    if (s->base.has_judged_end && s->base.until >= 0 && s->base.until != KRC_NO_END &&
+        item->from < s->end && s->fetched && krc_reads_committed(&s->base))
+        KRC_TRY(krc_source_watch_blocker(s, item->from, error));
     /* At or past the end offset, still allow one fetch, which shows whether the position is out of
      * range (is_at_end). */
     r->until = item->from < s->end ? s->end : item->from + 1;
@@ -30,7 +33,7 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
     bool is_empty = krc_probe_at(&r->probe, item->from) != KRC_PROBE_NONE;
     bool has_tail = is_empty && krc_least(r->probe.end, krc_fetch_visible_end(r)) > item->from;
     s->fetched = s->fetched || is_empty;
-    if (!s->fetched || (s->caught_up_at == item->from && !has_tail))
+    if (!s->fetched || (s->caught_up_at == item->from && !has_tail && !krc_source_is_stuck(s)))
         return krc_source_awaits_time(s) ? krc_source_wait_for_time(s, error) : KRC_NOT_YET;
     if (item->from >= s->end) {
         krc_fetch_want(r, -1);

@@ -4,6 +4,7 @@
 
 #include "txnfilter/lookahead.h"
 #include "consumer/source/source.h"
+#include "consumer/source/stuck.h"
 
 struct krc_folder_source {
     struct krc_source base;
@@ -24,6 +25,8 @@ struct krc_folder_source {
     bool lacks_times;  /* a record was looked for by time, but records have no timestamps */
     /* How many records were returned at or after the high watermark. */
     int64_t beyond_high_watermark;
+    bool is_stuck; /* reading has stopped at a stuck transaction, which `evidence` describes */
+    struct krc_txn_evidence evidence;
 };
 
 /* Allocates and opens a source.  Its `close` operation frees it. */

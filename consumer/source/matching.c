@@ -3,12 +3,18 @@
 
 #include <string.h>
 
-#include "base/pattern.h"
-
 static bool is_kafkas_own(const char *topic)
 {
     return strcmp(topic, "__consumer_offsets") == 0 || strcmp(topic, "__transaction_state") == 0 ||
            strcmp(topic, "__share_group_state") == 0 || strcmp(topic, "__cluster_metadata") == 0;
+}
+
+bool krc_topic_matches(const krc_config *config, const char *topic, krc_pattern *pattern,
+                       const char *name)
+{
+    bool is_excluded = config->exclude_internal_topics && is_kafkas_own(name);
+    return pattern != NULL ? !is_excluded && krc_pattern_matches(pattern, name)
+                           : strcmp(name, topic) == 0;
 }
 
 int krc_places_match(const struct krc_log_places *places, const krc_config *config,
@@ -18,13 +24,9 @@ int krc_places_match(const struct krc_log_places *places, const krc_config *conf
     bool any = false;
     if (topic[0] == '^')
         KRC_TRY(krc_pattern_new(&pattern, topic, error));
-    for (size_t i = 0; i < places->count; i++) {
-        const char *name = places->list[i].topic;
-        bool is_excluded = config->exclude_internal_topics && is_kafkas_own(name);
-        if (pattern != NULL ? !is_excluded && krc_pattern_matches(pattern, name)
-                            : strcmp(name, topic) == 0)
+    for (size_t i = 0; i < places->count; i++)
+        if (krc_topic_matches(config, topic, pattern, places->list[i].topic))
             matches[i] = any = true;
-    }
     krc_pattern_free(pattern);
     if (any)
         return KRC_OK;

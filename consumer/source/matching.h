@@ -2,7 +2,12 @@
 #ifndef KRC_CONSUMER_SOURCE_MATCHING_H
 #define KRC_CONSUMER_SOURCE_MATCHING_H
 
+#include "base/pattern.h"
 #include "consumer/source/places.h"
+
+/* Returns whether `name` is `topic`, or matches `pattern` if `topic` was compiled to that. */
+bool krc_topic_matches(const krc_config *config, const char *topic, krc_pattern *pattern,
+                       const char *name);
 
 /* Sets `matches[i]` if the i-th place belongs to `topic`, which is a name or a pattern with a leading ^.
  * KRC_E_NOT_FOUND: no place matches. */

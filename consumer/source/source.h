@@ -60,6 +60,7 @@ struct krc_source {
     int64_t until;            /* where to stop reading, as passed to krc_assign */
     bool is_sated;            /* the reader wants no more records, so it ends where it is */
     bool is_look_ahead;       /* the records are not delivered to the application */
+    bool has_judged_end;      /* the run fails if an open transaction makes it leave records out */
     bool asks_group;          /* the committed offset is in the group, not in a store */
     struct krc_resumption {
         bool is_stored;         /* the reader continues at a committed offset of this log */

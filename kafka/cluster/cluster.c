@@ -196,5 +196,6 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
     next_ms = krc_sooner(next_ms, update_stats(cluster));
     next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->alarm_ms));
     next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->retry_alarm_ms));
+    next_ms = krc_sooner(next_ms, next_alarm(cluster, cluster->end_alarm_ms));
     return krc_sooner(next_ms, krc_nodes_next_ms(&cluster->nodes));
 }

@@ -45,6 +45,7 @@ struct krc_cluster {
      * limit. */
     int64_t alarm_ms;
     int64_t retry_alarm_ms; /* a second alarm, for when the owner retries what has failed */
+    int64_t end_alarm_ms;   /* a third one, while the owner waits for the verdict on its run */
     krc_stats *stats;       /* receives the metrics; may be NULL */
     int64_t counted[KRC_STAT_COUNT]; /* how much this cluster has added to `stats` */
 };

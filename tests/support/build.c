@@ -175,12 +175,20 @@ void build_plain_batch(struct krc_buffer *out, const struct build_batch *batch, 
 void build_marker(struct krc_buffer *out, int64_t offset, int64_t producer_id,
                   int16_t producer_epoch, int type)
 {
+    build_marker_at(out, offset, producer_id, producer_epoch, type, 0);
+}
+
+void build_marker_at(struct krc_buffer *out, int64_t offset, int64_t producer_id,
+                     int16_t producer_epoch, int type, int64_t time_ms)
+{
     const uint8_t key[] = {0, 0, 0, (uint8_t)type};
     const uint8_t value[6] = {0};
     struct build_record record = {.key = {key, sizeof key}, .value = {value, sizeof value}};
     struct build_batch batch = {.base_offset = offset,
                                 .transactional = true,
                                 .control = true,
+                                .base_timestamp = time_ms,
+                                .max_timestamp = time_ms,
                                 .producer_id = producer_id,
                                 .producer_epoch = producer_epoch,
                                 .base_sequence = -1,

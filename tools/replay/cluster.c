@@ -186,7 +186,7 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
     if (rc >= 0 && item.type != KRC_ITEM_END)
         return true;
     if (rc >= 0) {
-        krc_job_doubt_end(job, writer);
+        krc_doubt_end(&job->ending, writer->tracker.source, writer->tracker.offsets.position);
         krc_job_end_soon(job, writer);
     } else {
         krc_job_end(job, writer, rc, &error);

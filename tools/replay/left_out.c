@@ -1,19 +1,9 @@
 /* Finds the topics that a replay by pattern no longer sees, and waits for the verdict on its end. */
 #include "replay/left_out.h"
 
-#include "base/pattern.h"
-#include "kafka/cluster/cluster.h"
+#include "consumer/source/former_topics.h"
 #include "output/policy.h"
 #include "output/stored_topics.h"
-
-/* A backup saves the records behind an open transaction in its restore point. */
-void krc_job_doubt_end(struct krc_replay_job *job, const struct krc_partition_writer *writer)
-{
-    const struct krc_tracker *tracker = &writer->tracker;
-    if (writer->until == KRC_PRESENT_END && !tracker->source->is_sated &&
-        job->run->config->policy == NULL)
-        krc_doubt_present_end(&job->ending, tracker->source, tracker->offsets.position, 0);
-}
 
 struct former_topics {
     struct krc_replay_job *job;
@@ -21,26 +11,11 @@ struct former_topics {
     size_t count;
 };
 
-static bool matches_any_pattern(const struct former_topics *f, const char *topic)
-{
-    for (size_t i = 0; i < f->count; i++)
-        if (krc_pattern_matches(f->patterns[i], topic))
-            return true;
-    return false;
-}
-
-/* The cluster leaves a denied topic out of the list of all topics, so krc asks for it by name. */
 static int doubt_if_unseen(void *arg, const char *name, krc_error *error)
 {
     const struct former_topics *f = arg;
-    struct krc_metadata *metadata = &f->job->client->cluster.metadata;
-    struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(name));
-    if ((topic != NULL && topic->is_known) || !matches_any_pattern(f, name))
-        return KRC_OK;
-    metadata->all_wanted = false;
-    if ((topic = krc_topic_want(metadata, name)) == NULL)
-        return krc_fail_nomem(error, strlen(name));
-    krc_doubt_former_topic(&f->job->ending, topic);
+    for (size_t i = 0; i < f->count; i++)
+        KRC_TRY(krc_doubt_former_topic(&f->job->ending, name, f->patterns[i], error));
     return KRC_OK;
 }
 
@@ -80,7 +55,7 @@ void krc_job_judge_end(struct krc_replay_job *job)
     if (run->state == KRC_RUN_GOES_ON && looks_for_former_topics(job) &&
         doubt_former_topics(job, &error) < 0) {
         krc_error_in(&error, "cannot check whether the cluster denies a topic of the output");
-        krc_run_note_kind(run, KRC_KIND_NOT_AS_ASKED, "", error.message);
+        krc_run_note_kind(run, KRC_KIND_END_INCOMPLETE, "", error.message);
     }
     while (run->state == KRC_RUN_GOES_ON && !krc_judge_end(&job->ending)) {
         int64_t now_ms = krc_loop_now_ms();

@@ -1,11 +1,8 @@
-/* Warns of what a replay of a cluster has left out when it ends (consumer/source/ending.h). */
+/* Reports what a replay of a cluster has left out when it ends (consumer/source/ending.h). */
 #ifndef KRC_REPLAY_LEFT_OUT_H
 #define KRC_REPLAY_LEFT_OUT_H
 
 #include "replay/job.h"
-
-/* Call it when a partition has reached its end. */
-void krc_job_doubt_end(struct krc_replay_job *job, const struct krc_partition_writer *writer);
 
 /* Call it after the job's last commit. */
 void krc_job_judge_end(struct krc_replay_job *job);

@@ -352,8 +352,10 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
         rc = krc_committer_store_cluster(&run->committer, error);
     if (rc >= 0)
         rc = take_guard_step(run, krc_file_guard_end, error);
-    if (rc >= 0)
-        return krc_output_checkpoint(&run->output, false, error);
+    if (rc >= 0) {
+        KRC_TRY(krc_output_checkpoint(&run->output, false, error));
+        return krc_shortfall_take(&run->shortfall, error);
+    }
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */
     (void)!krc_output_checkpoint(&run->output, true, &ignored);
     krc_file_guard_note_failure(run->output.guard);

@@ -10,6 +10,7 @@
 #include "archive/identity.h"
 #include "base/partition_map.h"
 #include "consumer/driver/client.h"
+#include "consumer/source/ending.h"
 #include "replay/losses.h"
 #include "replay/protocol.h"
 #include "replay/group/lineage.h"
@@ -72,6 +73,7 @@ struct krc_replay_run {
     atomic_size_t next_partition; /* for log directories: the next partition for a job to take */
     /* Collects the lost offsets for findings.  `mutex` guards it. */
     struct krc_replay_losses losses;
+    struct krc_shortfall shortfall;
     pthread_mutex_t mutex; /* guards the fields below, and the callbacks */
     _Atomic(enum krc_run_state) state;
     /* The group's coordinator does not respond, so no more offsets are sent to it. */

@@ -30,7 +30,7 @@ struct krc_cluster_settings {
     int32_t fetch_max_wait_ms, fetch_min_bytes, fetch_max_bytes, partition_max_bytes;
     int fetch_connections_max;
     int64_t buffered_max_bytes, receive_max_bytes;
-    int64_t request_timeout_ms;
+    int64_t request_timeout_ms, transaction_stuck_ms;
     int64_t connect_timeout_ms, connect_timeout_max_ms;
     int64_t reconnect_backoff_ms, reconnect_backoff_max_ms;
     int64_t retry_backoff_ms, retry_backoff_max_ms;

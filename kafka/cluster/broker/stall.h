@@ -10,9 +10,6 @@
 
 #include "kafka/cluster/broker/link.h"
 
-/* By default, a broker aborts a transaction after at most 15 minutes (transaction.max.timeout.ms). */
-enum { KRC_STUCK_TRANSACTION_MS = 16 * 60 * 1000 };
-
 /* When to report an object's error next, by the cluster's clock.  0: the object has no error. */
 struct krc_stall {
     int64_t note_ms;

@@ -160,21 +160,21 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_
 
 /* A long transaction is no fault, so it gets a warning only when the broker should have aborted it. */
 static const struct patience {
-    int64_t ms;
     enum krc_kind kind;
     const char *text;
 } patiences[] = {
-    {30 * 1000, KRC_KIND_OPEN_TRANSACTION, "half a minute"},
-    {KRC_STUCK_TRANSACTION_MS, KRC_KIND_IDLE,
-     "longer than Kafka's default transaction.max.timeout.ms"},
+    {KRC_KIND_OPEN_TRANSACTION, "half a minute"},
+    {KRC_KIND_IDLE, "longer than transaction.stuck.ms"},
 };
 
-enum { PATIENCES = sizeof patiences / sizeof *patiences };
+enum { PATIENCES = sizeof patiences / sizeof *patiences, HALF_A_MINUTE_MS = 30000 };
 
 /* Returns each patience once, when an open transaction has kept records from the reader for that long. */
 static const struct patience *ended_patience(struct krc_partition_fetch *r, int64_t now_ms)
 {
     int64_t stable = r->last_stable_offset;
+    int64_t patience_ms =
+        r->blocked_notes == 0 ? HALF_A_MINUTE_MS : r->fetching->link->settings.transaction_stuck_ms;
     if (r->paused || stable < 0 || r->wanted < stable || r->wanted >= r->until ||
         r->high_watermark <= r->wanted) {
         r->blocked_since_ms = 0;
@@ -182,8 +182,7 @@ static const struct patience *ended_patience(struct krc_partition_fetch *r, int6
         r->blocked_at = stable;
         r->blocked_since_ms = now_ms;
         r->blocked_notes = 0;
-    } else if (r->blocked_notes < PATIENCES &&
-               now_ms - r->blocked_since_ms >= patiences[r->blocked_notes].ms) {
+    } else if (r->blocked_notes < PATIENCES && now_ms - r->blocked_since_ms >= patience_ms) {
         return &patiences[r->blocked_notes++];
     }
     return NULL;

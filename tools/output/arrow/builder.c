@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "base/vec.h"
-#include "consumer/config/config.h"
+#include "consumer/handle.h"
 #include "output/arrow/export.h"
 #include "output/columns/rows.h"
 #include "output/decode/rules.h"
@@ -254,6 +254,8 @@ int krc_arrow_fill(krc_arrow *a, krc *consumer, int timeout_ms, krc_error *error
         if (rc <= 0)
             return krc_return(rc, krc_last_error(consumer), error);
         KRC_TRY(take_batch(a, batch, error));
+        if (consumer->untaken.count > 0)
+            break; /* the caller must get its chance to read that event */
     }
     return is_full(a->rows.columns);
 }

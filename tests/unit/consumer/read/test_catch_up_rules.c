@@ -38,7 +38,7 @@ FAKE(int, krc_query_explain, const struct krc_partition_query *q, krc_error *why
     return krc_fail(why, q->rc, "refused");
 }
 
-FAKE(void, krc_note_kind, void *arg, enum krc_kind kind, const char *topic, const char *text)
+FAKE(void, krc_leave_out, krc *consumer, const char *text)
 {
     step(NULL, "note");
 }
@@ -53,34 +53,54 @@ FAKE(void, krc_metadata_want, struct krc_metadata *metadata)
 static struct krc_topic topic_t;
 static int32_t gone_partition;
 
-FAKE(bool, krc_partition_is_gone, const struct krc_topic *topic, int32_t index)
+FAKE(bool, krc_assigned_is_absent, const struct krc_assigned_partition *assigned)
 {
-    ck_assert(topic != NULL);
-    return index == gone_partition;
+    return assigned->place.partition == gone_partition;
 }
 
-static bool is_judged;
+static bool shows_doubts, is_judged;
+static int32_t partitions_per_topic;
 
 FAKE(struct krc_topic *, krc_topic_find, const struct krc_metadata *metadata, struct krc_bytes name)
 {
-    step(NULL, "find %c", name.data[0]);
-    return NULL;
+    return &topic_t;
 }
 
-FAKE(void, krc_doubt_named_topic, struct krc_ending *end, struct krc_topic *topic)
+FAKE(int32_t, krc_topic_live_partitions, const struct krc_topic *topic)
 {
-    step(NULL, "doubt");
+    return partitions_per_topic;
+}
+
+FAKE(int, krc_assigned_go_back, struct krc_assigned_partition *assigned, int64_t offset,
+     krc_error *why)
+{
+    return step(why, "back %d@%d", (int)assigned->place.partition, (int)offset);
+}
+
+FAKE(int, krc_assigned_reopen, struct krc_assigned_partition *assigned, krc_error *why)
+{
+    return step(why, "reopen %d", (int)assigned->place.partition);
+}
+
+FAKE(struct krc_assigned_partition *, krc_find_assigned, const krc *consumer, const char *topic,
+     int32_t partition)
+{
+    return partition >= 0 ? &parts[partition] : NULL;
 }
 
 FAKE(void, krc_doubt_present_end, struct krc_ending *end, struct krc_source *source,
      int64_t position, int64_t known_high)
 {
-    step(NULL, "end %d@%d%s", (int)(source - sources), (int)position, known_high ? " high" : "");
+    if (shows_doubts)
+        step(NULL, "end %d@%d%s", (int)(source - sources), (int)position,
+             known_high ? " high" : "");
 }
 
-FAKE(bool, krc_judge_end, struct krc_ending *end)
+FAKE(bool, krc_judge_run, krc *consumer)
 {
-    step(NULL, "judge");
+    if (shows_doubts)
+        step(NULL, "judge");
+    consumer->end.step = is_judged ? KRC_RUN_READS : KRC_RUN_IS_JUDGED;
     return is_judged;
 }
 
@@ -101,7 +121,8 @@ static void set_up(void)
     config.api_timeout_ms = 100;
     allocations = 0;
     gone_partition = -1;
-    is_metadata_slow = false;
+    is_metadata_slow = shows_doubts = false;
+    is_judged = true;
     topic_t.id = (struct krc_uuid){0};
     for (int i = 0; i < 2; i++) {
         parts[i].topic = &topic_t;
@@ -111,10 +132,19 @@ static void set_up(void)
     }
 }
 
+/* Ends the catching up as krc_read does. */
+static bool has_caught_up(const krc_batch *next)
+{
+    bool is_over = krc_has_caught_up(&handle, next);
+    if (is_over)
+        krc_end_catching_up(&handle);
+    return is_over;
+}
+
 static bool has_caught_up_at(int64_t position)
 {
     parts[0].tracker.offsets.position = position;
-    return krc_has_caught_up(&handle, NULL);
+    return has_caught_up(NULL);
 }
 
 START_TEST(the_first_end_counts_until_it_is_reached)
@@ -172,14 +202,14 @@ START_TEST(other_partitions_are_examined_only_when_the_loop_has_run)
 {
     set_end(0, 9);
     set_end(1, -1);
-    ck_assert(!krc_has_caught_up(&handle, &batches[0]));
+    ck_assert(!has_caught_up(&batches[0]));
     set_end(1, 4);
-    ck_assert(!krc_has_caught_up(&handle, &batches[0]) && parts[1].reading.first_end == -1);
+    ck_assert(!has_caught_up(&batches[0]) && parts[1].reading.first_end == -1);
     client.cluster.link.now_ms++;
-    ck_assert(!krc_has_caught_up(&handle, &batches[0]) && parts[1].reading.first_end == 4);
+    ck_assert(!has_caught_up(&batches[0]) && parts[1].reading.first_end == 4);
     parts[0].tracker.offsets.position = 9;
     parts[1].tracker.offsets.position = 4;
-    ck_assert(krc_has_caught_up(&handle, &batches[0]));
+    ck_assert(has_caught_up(&batches[0]));
 }
 END_TEST
 
@@ -206,13 +236,25 @@ START_TEST(without_a_group_the_partitions_must_be_known)
     ck_assert(!has_caught_up_at(0));
     is_complete = true;
     ck_assert(has_caught_up_at(0));
+    handle.assigned_count = 0; /* the judge waits for the topics */
+    ck_assert(has_caught_up_at(0));
+    handle.subscriptions = NULL;
+    handle.alone = (void *)parts;
+    ck_assert(!has_caught_up_at(0));
+    client.cluster.metadata.generation = 1;
+    ck_assert(has_caught_up_at(0));
+    handle.client = NULL;
+    parts[0].state = parts[1].state = KRC_ASSIGNED_DONE;
+    ck_assert(!has_caught_up_at(0));
 }
 END_TEST
 
 static void join(size_t owned)
 {
-    member = (struct krc_membership){
-        .state = KRC_MEMBER_STABLE, .owned_count = owned, .lease.renewed_ms = 1};
+    member = (struct krc_membership){.link = &client.cluster.link,
+                                     .state = KRC_MEMBER_STABLE,
+                                     .owned_count = owned,
+                                     .lease.renewed_ms = 1};
     client.cluster.member = &member;
     handle.joining = KRC_JOINED;
 }
@@ -225,27 +267,23 @@ START_TEST(a_member_needs_a_stable_assignment)
     member.state += _i == 1;
     member.changes += _i == 2;
     member.unresolved += _i == 3;
+    member.has_new_topics = _i == 4;
     ck_assert(!has_caught_up_at(0));
 }
 END_TEST
 
 START_TEST(doubts_are_recorded_once_and_then_awaited)
 {
-    enum { OPEN, PAUSED, ENDED, MEMBER };
-    const char *const doubts[] = {"end 0@3; end 1@0; judge", "end 0@3; judge", "end 0@3; judge",
-                                  "find a; doubt; find b; doubt; end 0@3; end 1@0; judge"};
-    const char *names[] = {"a", "b"};
-    handle.ending.cluster = &client.cluster;
+    enum { OPEN, PAUSED, ENDED };
+    const char *const doubts[] = {"end 0@3; end 1@0; judge", "end 0@3; judge", "end 0@3; judge"};
+    shows_doubts = true;
     parts[1].paused = _i == PAUSED;
     parts[1].state = _i == ENDED ? KRC_ASSIGNED_DONE : KRC_ASSIGNED_OPEN;
-    if (_i == MEMBER)
-        join(2);
-    member.topics = names;
-    member.topic_count = 2;
     set_end(0, 3);
     is_judged = false;
     RETURNS(has_caught_up_at(3), false, doubts[_i]);
     RETURNS(has_caught_up_at(3), false, "judge");
+    ck_assert_int_eq(handle.reader.catching_up.deadline_ms, config.api_timeout_ms);
     is_judged = true;
     RETURNS(has_caught_up_at(3), true, "judge");
 }
@@ -361,9 +399,8 @@ END_TEST
 
 START_TEST(a_transaction_lowers_the_end_and_is_doubted)
 {
-    handle.ending.cluster = &client.cluster;
+    shows_doubts = true;
     config.read_uncommitted = _i;
-    is_judged = true;
     begin_at(5);
     answer(KRC_OK, 8);
     RETURNS(has_caught_up_at(5), false, _i ? "ask 0@5 all; later" : "ask 0@5; later");
@@ -397,7 +434,7 @@ START_TEST(an_end_of_0_is_known)
 }
 END_TEST
 
-START_TEST(a_failed_query_gets_a_warning)
+START_TEST(a_failed_query_may_leave_records_out)
 {
     begin_at(5);
     answer(KRC_E_REFUSED, 9);
@@ -405,11 +442,74 @@ START_TEST(a_failed_query_gets_a_warning)
 }
 END_TEST
 
+START_TEST(a_member_waits_for_the_rebalance_after_an_added_partition)
+{
+    enum { NEW_EPOCH, ALL_OWNED, TIMED_OUT, NOT_GROWN };
+    const char *names[] = {"a", "b"};
+    config.api_timeout_ms = 60000;
+    parts[0].state = parts[1].state = KRC_ASSIGNED_DONE;
+    join(1);
+    member.topics = names;
+    member.topic_count = 2;
+    member.epoch = 7;
+    member.next_heartbeat_ms = 5000;
+    partitions_per_topic = 1;
+    *now_ms = 10;
+    ck_assert(begin() == KRC_OK && has_caught_up(NULL));
+    partitions_per_topic += _i != NOT_GROWN;
+    ck_assert(begin() == KRC_OK && has_caught_up(NULL) == (_i == NOT_GROWN));
+    ck_assert_int_eq(member.next_heartbeat_ms, _i == NOT_GROWN ? 5000 : 260);
+    *now_ms += 2999;
+    member.owned_count = 3;
+    partitions_per_topic += _i != NOT_GROWN; /* a catching up counts only once */
+    ck_assert(has_caught_up(NULL) == (_i == NOT_GROWN));
+    member.epoch += _i == NEW_EPOCH;
+    member.owned_count += _i == ALL_OWNED;
+    *now_ms += _i == TIMED_OUT;
+    ck_assert(has_caught_up(NULL));
+}
+END_TEST
+
+START_TEST(only_a_refused_partition_of_a_cluster_is_tried_again)
+{
+    enum { AT_POSITION, WITHOUT_POSITION, OTHER_ERROR, IN_FOLDER, OPEN };
+    const char *const retries[] = {"back 0@0", "reopen 0", "", "", "ask 0@0 all"};
+    parts[0].next = NULL;
+    parts[0].state = _i == OPEN ? KRC_ASSIGNED_OPEN : KRC_ASSIGNED_DONE;
+    parts[0].failure = _i == OTHER_ERROR ? KRC_E_CORRUPT : KRC_E_REFUSED;
+    parts[0].topic = _i == IN_FOLDER ? NULL : &topic_t;
+    parts[0].tracker.offsets.position = _i == WITHOUT_POSITION ? -1 : 0;
+    handle.end.step = KRC_RUN_IS_OVER;
+    if (_i <= WITHOUT_POSITION) {
+        fail_at(retries[_i], KRC_E_NOMEM);
+        RETURNS(begin(), KRC_E_NOMEM, retries[_i]);
+    }
+    RETURNS(begin(), KRC_OK, retries[_i]);
+    ck_assert(handle.end.step == KRC_RUN_READS);
+    krc_end_catching_up(&handle);
+}
+END_TEST
+
+START_TEST(a_refusal_is_old_news_only_where_it_was_tried_again)
+{
+    enum { SAME, OTHER_ERROR, NO_PARTITION, OPEN, LATER };
+    const krc_error failure = {.code = _i == OTHER_ERROR ? KRC_E_CORRUPT : KRC_E_REFUSED,
+                               .partition = _i == NO_PARTITION ? -1 : 0};
+    parts[0].state = KRC_ASSIGNED_DONE;
+    parts[0].failure = KRC_E_REFUSED;
+    parts[0].tracker.offsets.position = 5;
+    ck_assert_int_eq(krc_retry_refused(&handle, &error), KRC_OK);
+    parts[0].state = _i == OPEN ? KRC_ASSIGNED_OPEN : KRC_ASSIGNED_DONE;
+    parts[0].tracker.offsets.position += _i == LATER;
+    ck_assert(krc_is_refused_again(&handle, &failure) == (_i == SAME));
+}
+END_TEST
+
 static bool has_caught_up_after(int64_t ms, uint64_t responses)
 {
     *now_ms += ms;
     client.cluster.link.answers += responses;
-    return krc_has_caught_up(&handle, NULL);
+    return has_caught_up(NULL);
 }
 
 START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
@@ -418,7 +518,7 @@ START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
     RETURNS(has_caught_up_after(1000, 0), false, "");
     RETURNS(has_caught_up_after(99, 1), false, "");
     *now_ms += 1;
-    RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
+    RETURNS(has_caught_up(&batches[0]), false, "");
     RETURNS(has_caught_up_after(0, 1), true, "note; drop 0");
     ck_assert(handle.reader.catching_up.has_succeeded);
     RETURNS(begin(), KRC_OK, "ask 0@5 all");
@@ -430,11 +530,11 @@ END_TEST
 START_TEST(the_time_that_a_program_needs_for_records_is_no_wait)
 {
     begin_at(5);
-    RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
+    RETURNS(has_caught_up(&batches[0]), false, "");
     RETURNS(has_caught_up_after(1000, 0), false, "");
     RETURNS(has_caught_up_after(60, 0), false, "");
     for (int i = 0; i < 2; i++, *now_ms += 5000)
-        RETURNS(krc_has_caught_up(&handle, &batches[0]), false, "");
+        RETURNS(has_caught_up(&batches[0]), false, "");
     RETURNS(has_caught_up_after(0, 0), false, "");
     RETURNS(has_caught_up_after(39, 0), false, "");
     RETURNS(has_caught_up_after(1, 0), true, "note; drop 0");
@@ -508,8 +608,8 @@ int main(void)
     tcase_add_loop_test(tc, only_paused_and_ended_partitions_need_no_end, 0, 2);
     tcase_add_test(tc, other_partitions_are_examined_only_when_the_loop_has_run);
     tcase_add_test(tc, without_a_group_the_partitions_must_be_known);
-    tcase_add_loop_test(tc, a_member_needs_a_stable_assignment, 0, 4);
-    tcase_add_loop_test(tc, doubts_are_recorded_once_and_then_awaited, 0, 4);
+    tcase_add_loop_test(tc, a_member_needs_a_stable_assignment, 0, 5);
+    tcase_add_loop_test(tc, doubts_are_recorded_once_and_then_awaited, 0, 3);
     tcase_add_test(tc, an_empty_assignment_must_outlast_a_heartbeat);
     tcase_add_test(tc, an_empty_assignment_needs_an_empty_target_in_the_same_epoch);
     tcase_add_test(tc, only_partitions_with_a_source_in_a_cluster_need_a_query);
@@ -518,7 +618,10 @@ int main(void)
     tcase_add_loop_test(tc, a_transaction_lowers_the_end_and_is_doubted, 0, 2);
     tcase_add_test(tc, new_metadata_must_have_confirmed_the_topic_id);
     tcase_add_test(tc, an_end_of_0_is_known);
-    tcase_add_test(tc, a_failed_query_gets_a_warning);
+    tcase_add_loop_test(tc, a_member_waits_for_the_rebalance_after_an_added_partition, 0, 4);
+    tcase_add_loop_test(tc, only_a_refused_partition_of_a_cluster_is_tried_again, 0, 5);
+    tcase_add_loop_test(tc, a_refusal_is_old_news_only_where_it_was_tried_again, 0, 5);
+    tcase_add_test(tc, a_failed_query_may_leave_records_out);
     tcase_add_test(tc, other_responses_do_not_extend_the_wait_for_an_end);
     tcase_add_test(tc, the_time_that_a_program_needs_for_records_is_no_wait);
     tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);

@@ -103,33 +103,6 @@ START_TEST(a_program_that_reads_no_events_is_told_at_its_close)
 }
 END_TEST
 
-static void count_warning(void *count, const struct krc_event *warning)
-{
-    *(int *)count += warning->type == KRC_EVENT_NOTE;
-}
-
-/* A request for all topics may still be under way when a replay asks for a topic by name. */
-START_TEST(only_a_request_by_name_tells_a_denied_topic_from_a_deleted_one)
-{
-    int warnings = 0;
-    open_consumer();
-    struct krc_ending end = {.cluster = &handle->client->cluster,
-                             .config = handle->config,
-                             .warn = count_warning,
-                             .arg = &warnings};
-    struct krc_topic *topic = krc_topic_want(&end.cluster->metadata, "other");
-    krc_doubt_former_topic(&end, topic);
-    topic->is_omitted = true;
-    topic->error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
-    ck_assert(!krc_judge_end(&end));
-    topic->is_omitted = false;
-    if (_i)
-        topic->error_code = KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
-    ck_assert(krc_judge_end(&end) && warnings == _i);
-    krc_ending_free(&end);
-}
-END_TEST
-
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/left out", set_up, tear_down);
@@ -140,6 +113,5 @@ int main(void)
     tcase_add_loop_test(tc, a_young_transaction_is_no_cause_for_a_warning, 0, 2);
     tcase_add_test(tc, a_timeout_waits_for_the_verdict_and_the_last_commit);
     tcase_add_test(tc, a_program_that_reads_no_events_is_told_at_its_close);
-    tcase_add_loop_test(tc, only_a_request_by_name_tells_a_denied_topic_from_a_deleted_one, 0, 2);
     return end_tests("consumer/read/left out", tc);
 }

@@ -1,0 +1,73 @@
+/* The rules that tell a stuck transaction from a young one.  They do no I/O. */
+#include "consumer/source/stuck.h"
+
+#include <stdio.h>
+
+#include "base/bytes.h"
+
+enum { MINUTE_MS = 60000, CLOCK_SKEW_MS = MINUTE_MS };
+
+bool krc_evidence_needs_more(const struct krc_txn_evidence *e)
+{
+    return e->next < e->end && e->bytes < KRC_EVIDENCE_BYTES &&
+           (e->broker_ms < 0 || !e->has_others);
+}
+
+void krc_evidence_add(struct krc_txn_evidence *e, const struct krc_batch_header *h)
+{
+    if (h->last_offset < e->next)
+        return;
+    bool is_data_of_transaction = h->transactional && !h->control;
+    bool has_broker_time = h->control || h->timestamp_type == KRC_LOG_APPEND_TIME;
+    if (e->bytes == 0 && is_data_of_transaction) {
+        e->producer_id = h->producer_id;
+        e->own_ms = has_broker_time || h->has_delete_horizon ? h->max_timestamp : h->base_timestamp;
+    }
+    if (has_broker_time && e->broker_ms < 0 && h->max_timestamp > 0)
+        e->broker_ms = h->max_timestamp;
+    e->has_others |= !is_data_of_transaction || h->producer_id != e->producer_id;
+    e->bytes += h->size;
+    e->next = h->last_offset + 1;
+}
+
+bool krc_timestamp_is_recent(int64_t timestamp_ms, int64_t now_ms, int64_t stuck_ms)
+{
+    return timestamp_ms >= krc_greatest(0, now_ms - stuck_ms) &&
+           timestamp_ms <= now_ms + CLOCK_SKEW_MS;
+}
+
+enum krc_txn_age krc_evidence_age(const struct krc_txn_evidence *e, int64_t now_ms,
+                                  int64_t stuck_ms)
+{
+    if (e->broker_ms >= 0)
+        return e->broker_ms < now_ms - stuck_ms ? KRC_TXN_STUCK : KRC_TXN_YOUNG;
+    return krc_timestamp_is_recent(e->own_ms, now_ms, stuck_ms) ? KRC_TXN_YOUNG
+                                                                : KRC_TXN_AGE_UNKNOWN;
+}
+
+static void describe_age(int64_t ms, char *text, size_t size)
+{
+    static const struct {
+        int64_t ms;
+        const char *name;
+    } units[] = {{24 * 60 * MINUTE_MS, "days"}, {60 * MINUTE_MS, "hours"}, {MINUTE_MS, "minutes"}};
+    for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+        if (ms >= 2 * units[i].ms) {
+            snprintf(text, size, "has been open for at least %lld %s",
+                     (long long)(ms / units[i].ms), units[i].name);
+            return;
+        }
+}
+
+void krc_describe_stuck(const struct krc_txn_evidence *e, int64_t position, int64_t now_ms,
+                        char *text, size_t size)
+{
+    char age[64] = "has not ended";
+    long long count = e->end - position;
+    if (e->broker_ms >= 0)
+        describe_age(now_ms - e->broker_ms, age, sizeof age);
+    snprintf(text, size,
+             "reading has stopped at offset %lld, because %lld offset%s behind a transaction that "
+             "%s: krc txns shows its producer, and how to end it",
+             (long long)position, count, count == 1 ? " waits" : "s wait", age);
+}
