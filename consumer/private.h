@@ -240,11 +240,16 @@ static inline bool krc_has_new_metadata(const krc *handle)
     return handle->client->cluster.metadata.generation != handle->seen_generation;
 }
 
+static inline bool krc_is_stopped(const krc *handle)
+{
+    return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
+}
+
 /* Call it when a partition begins or ends, so that the run's next end is judged afresh. */
 static inline void krc_run_continues(krc *handle)
 {
     handle->end.step = KRC_RUN_READS;
-    handle->reported_end = false;
+    handle->reported_end &= krc_is_stopped(handle);
 }
 
 /* Wakes the application's loop for an embedded consumer, because there may be more to read. */
@@ -396,11 +401,6 @@ int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *err
 
 /* Returns KRC_E_STATE, because a callback has called krc_close. */
 int krc_refuse_closed(krc_error *error);
-
-static inline bool krc_is_stopped(const krc *handle)
-{
-    return atomic_load_explicit(&handle->is_stopped, memory_order_relaxed);
-}
 
 /* Returns false after a stop, and while a member may have lost its partitions. */
 bool krc_may_deliver(const krc *handle);

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/kind.h"
+#include "consumer/source/stuck_log.h"
 #include "consumer/source/time_rule.h"
 #include "kafka/logdir/times.h"
 
@@ -73,6 +74,7 @@ static int move(struct krc_folder_source *s, int64_t position, bool settled, krc
     s->expected = -1;
     s->stable = INT64_MAX;
     s->is_stuck = false;
+    s->evidence.end = 0;
     s->settled = settled;
     KRC_TRY(krc_reader_seek(s->reader, position, error));
     if (krc_reads_committed(&s->base)) {
@@ -178,14 +180,28 @@ KRC_COLD static int corrupt(struct krc_folder_source *s, struct krc_item *item, 
     return KRC_OK;
 }
 
+KRC_COLD static int stop_at_transaction(struct krc_folder_source *s, int64_t position,
+                                        krc_error *error)
+{
+    int64_t end = krc_least(until_of(&s->base), s->log_end);
+    if (!s->base.has_judged_end || position >= end || s->evidence.end > 0)
+        return KRC_OK;
+    s->evidence = krc_evidence_between(s->stable, end);
+    int rc = krc_log_is_stuck(s->log, &s->evidence, s->base.config->transaction_stuck_ms, error);
+    s->is_stuck = rc > 0;
+    return rc;
+}
+
 /* Finds out whether a batch's transaction was committed.  An open transaction sets the last stable
  * offset. */
 static int fate(struct krc_source *source, const struct krc_batch_header *header, krc_error *error)
 {
     struct krc_folder_source *s = krc_folder_source_of(source);
     int found = krc_lookahead_fate(&s->ahead, header, error);
-    if (found == KRC_TXN_UNDECIDED)
-        s->stable = header->base_offset;
+    if (found != KRC_TXN_UNDECIDED)
+        return found;
+    s->stable = header->base_offset;
+    KRC_TRY(stop_at_transaction(s, s->stable, error));
     return found;
 }
 
@@ -271,32 +287,6 @@ KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_tim
     return KRC_OK;
 }
 
-/* A scanner that fails leaves the evidence incomplete, like one that has reached its bound. */
-KRC_COLD static int judge_blocker(struct krc_folder_source *s, int64_t end, krc_error *error)
-{
-    int64_t now_ms = krc_now_ms(), stuck_ms = s->base.config->transaction_stuck_ms;
-    struct krc_txn_evidence *e = &s->evidence;
-    struct krc_scanner *scanner;
-    struct krc_log_batch batch;
-    krc_error ignored;
-    *e = krc_evidence_between(s->stable, end);
-    KRC_TRY(krc_scanner_open(&scanner, s->log, error));
-    int rc = krc_scanner_seek(scanner, s->stable, &ignored);
-    while (rc >= 0 && krc_evidence_needs_more(e) && krc_scanner_next(scanner, &batch, &ignored) > 0)
-        krc_evidence_add(e, &batch.header);
-    krc_scanner_close(scanner);
-    enum krc_txn_age age = krc_evidence_age(e, now_ms, stuck_ms);
-    s->is_stuck = age != KRC_TXN_YOUNG && !krc_evidence_hides_nothing(e);
-    if (!s->is_stuck || age == KRC_TXN_STUCK)
-        return KRC_OK;
-    s->has_batch = false;
-    s->expected = -1; /* the reader moves */
-    if (krc_reader_seek_time(s->reader, now_ms - stuck_ms, &ignored) >= 0 &&
-        krc_reader_next(s->reader, &batch, &ignored) > 0 && batch.header.base_offset < s->stable)
-        s->is_stuck = !krc_timestamp_is_recent(batch.header.max_timestamp, now_ms, stuck_ms);
-    return KRC_OK;
-}
-
 /* ---- As a source --------------------------------------------------------------------------- */
 
 struct krc_folder_source *krc_folder_source_of(struct krc_source *source)
@@ -368,15 +358,6 @@ static int take_from_folder(struct krc_source *source, struct krc_item *item, in
     return KRC_ANSWERED;
 }
 
-KRC_COLD static int end_at_transaction(struct krc_folder_source *s, int64_t position,
-                                       krc_error *error)
-{
-    int64_t end = krc_least(until_of(&s->base), s->log_end);
-    if (s->base.has_judged_end && position < end)
-        KRC_TRY(judge_blocker(s, end, error));
-    return KRC_ANSWERED;
-}
-
 static int show_in_folder(struct krc_source *source, bool settled, struct krc_item *item,
                           krc_error *error)
 {
@@ -397,7 +378,7 @@ static int show_in_folder(struct krc_source *source, bool settled, struct krc_it
     if (position >= until || source->is_sated)
         return KRC_ANSWERED;
     if (position >= s->stable)
-        return end_at_transaction(s, position, error);
+        return stop_at_transaction(s, position, error) < 0 ? error->code : KRC_ANSWERED;
     int rc = have_batch(s, position, error);
     if (rc <= 0) {
         rc = rc < 0 ? corrupt(s, item, until, rc, error) : pass_to_end(s, item, until, error);

@@ -26,7 +26,7 @@ struct krc_folder_source {
     /* How many records were returned at or after the high watermark. */
     int64_t beyond_high_watermark;
     bool is_stuck; /* reading has stopped at a stuck transaction, which `evidence` describes */
-    struct krc_txn_evidence evidence;
+    struct krc_txn_evidence evidence; /* its `end` is 0 until a transaction has been judged */
 };
 
 /* Allocates and opens a source.  Its `close` operation frees it. */

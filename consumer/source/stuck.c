@@ -30,10 +30,15 @@ void krc_evidence_add(struct krc_txn_evidence *e, const struct krc_batch_header 
     e->next = h->last_offset + 1;
 }
 
+bool krc_timestamp_is_future(int64_t timestamp_ms, int64_t now_ms)
+{
+    return timestamp_ms > now_ms + CLOCK_SKEW_MS;
+}
+
 bool krc_timestamp_is_recent(int64_t timestamp_ms, int64_t now_ms, int64_t stuck_ms)
 {
     return timestamp_ms >= krc_greatest(0, now_ms - stuck_ms) &&
-           timestamp_ms <= now_ms + CLOCK_SKEW_MS;
+           !krc_timestamp_is_future(timestamp_ms, now_ms);
 }
 
 enum krc_txn_age krc_evidence_age(const struct krc_txn_evidence *e, int64_t now_ms,

@@ -47,7 +47,10 @@ static inline bool krc_evidence_hides_nothing(const struct krc_txn_evidence *evi
 enum krc_txn_age krc_evidence_age(const struct krc_txn_evidence *evidence, int64_t now_ms,
                                   int64_t stuck_ms);
 
-/* Returns whether a producer's timestamp is from the last `stuck_ms`, and not from the future. */
+/* Returns whether a producer's timestamp is further ahead than a slightly wrong clock explains. */
+bool krc_timestamp_is_future(int64_t timestamp_ms, int64_t now_ms);
+
+/* Returns whether it is from the last `stuck_ms`, and not from the future. */
 bool krc_timestamp_is_recent(int64_t timestamp_ms, int64_t now_ms, int64_t stuck_ms);
 
 /* Writes the message for a reader that a stuck transaction has stopped at `position`. */

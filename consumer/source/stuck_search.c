@@ -20,10 +20,12 @@ static bool examine_behind(const struct krc_partition_query *query,
 {
     struct krc_txn_evidence *e = &((struct krc_stuck_search *)query->examiner)->evidence;
     struct krc_batch_view batch;
+    if (p->high_watermark >= 0) /* the log may have been truncated */
+        e->end = krc_least(e->end, p->high_watermark);
     for (struct krc_bytes rest = p->records;
          krc_evidence_needs_more(e) && krc_split_off_batch(&rest, &batch);)
         krc_evidence_add(e, &batch.header);
-    return e->next > query->position;
+    return e->next > query->position || e->next >= e->end;
 }
 
 struct krc_stuck_search krc_stuck_search_at(struct krc_queries *queries, const krc_config *config,
@@ -93,8 +95,7 @@ static enum krc_stuck_step take_batches(struct krc_stuck_search *s)
 static enum krc_stuck_step take_recent(struct krc_stuck_search *s)
 {
     const struct krc_partition_query *q = &s->query;
-    if (q->rc >= 0 && q->offset >= 0 &&
-        krc_timestamp_is_recent(q->found_timestamp, utc_ms(s), s->config->transaction_stuck_ms))
+    if (q->rc >= 0 && q->offset >= 0 && !krc_timestamp_is_future(q->found_timestamp, utc_ms(s)))
         return KRC_STUCK_HARMLESS;
     if (s->deadline_ms == 0)
         s->deadline_ms = s->queries->link->now_ms + s->config->window_wait_ms;
@@ -109,10 +110,11 @@ static void note_waiting(const struct krc_stuck_search *s)
     if (now_ms < s->queries->search_note_ms || s->config->window_wait_ms - left_ms < NOTE_AFTER_MS)
         return;
     s->queries->search_note_ms = s->deadline_ms + NOTE_AFTER_MS;
-    snprintf(text, sizeof text,
-             "partition %d: waiting up to %lld s to see whether the open transaction at offset %lld "
-             "ends",
-             (int)s->query.partition, (long long)(left_ms + 999) / 1000, (long long)s->stable);
+    snprintf(
+        text, sizeof text,
+        "partition %d: waiting up to %lld s to see whether the open transaction at offset %lld "
+        "ends",
+        (int)s->query.partition, (long long)(left_ms + 999) / 1000, (long long)s->stable);
     krc_note(s->queries->link, KRC_KIND_REMARK, s->query.topic->name, text);
 }
 

@@ -102,8 +102,10 @@ static int read_all(krc *handle, const struct job *job, krc_error *error)
     krc_batch *batch;
     struct krc_batch_info info;
     int rc;
-    while ((rc = krc_poll(handle, -1, &batch)) == 1) {
+    while ((rc = krc_poll(handle, -1, &batch)) == 1 || rc == KRC_E_LOST) {
         struct krc_record record;
+        if (rc == KRC_E_LOST)
+            continue;
         while (krc_next(batch, &record) == 1)
             continue;
         krc_batch_info(batch, &info);

@@ -50,11 +50,11 @@ void build_batch_of(struct krc_buffer *out, const struct build_batch *batch,
  * on. */
 void build_plain_batch(struct krc_buffer *out, const struct build_batch *batch, int32_t count);
 
-/* A transaction's marker: type 0 abort, 1 commit. */
-void build_marker_at(struct krc_buffer *out, int64_t offset, int64_t producer_id,
-                     int16_t producer_epoch, int type, int64_t time_ms);
+/* A transaction's marker: type 0 abort, 1 commit.  The first one has no time. */
 void build_marker(struct krc_buffer *out, int64_t offset, int64_t producer_id,
                   int16_t producer_epoch, int type);
+void build_marker_at(struct krc_buffer *out, int64_t offset, int64_t producer_id,
+                     int16_t producer_epoch, int type, int64_t time_ms);
 
 /* A message of magic 0 or 1; attributes: codec, and 8 for LogAppendTime. */
 void build_message(struct krc_buffer *out, int magic, int64_t offset, int64_t timestamp,

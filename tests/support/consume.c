@@ -61,6 +61,14 @@ static void add_offset(struct offsets *o, int64_t offset)
     o->last = offset;
 }
 
+int consume_poll(krc *handle, int timeout_ms, krc_batch **batch)
+{
+    int rc;
+    while ((rc = krc_poll(handle, timeout_ms, batch)) == KRC_E_LOST)
+        continue;
+    return rc;
+}
+
 const char *consume_all(krc *handle)
 {
     static struct offsets o;
@@ -70,7 +78,7 @@ const char *consume_all(krc *handle)
     struct krc_record record;
     int rc;
     o = (struct offsets){.first = -1};
-    while ((rc = krc_poll(handle, -1, &batch)) == 1) {
+    while ((rc = consume_poll(handle, -1, &batch)) == 1) {
         int32_t count = 0;
         for (; krc_next(batch, &record) == 1; count++)
             add_offset(&o, record.offset);

@@ -37,4 +37,7 @@ struct krc_position consume_position(krc *handle, const char *topic, int32_t par
 /* Fails the test if `message` does not contain `piece`. */
 void check_says(const char *message, const char *piece);
 
+/* Polls, but passes over KRC_E_LOST, for the tests that read the events of losses later. */
+int consume_poll(krc *handle, int timeout_ms, krc_batch **batch);
+
 #endif

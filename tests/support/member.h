@@ -142,7 +142,7 @@ static inline krc_batch *next_batch(int32_t partition, int64_t first)
     struct krc_record record;
     came = NULL;
     for (int i = 0; i < SOON_MS / 10 && batch == NULL; i++)
-        ck_assert_int_ge(krc_poll(handle, 10, &batch), 0);
+        ck_assert_int_ge(consume_poll(handle, 10, &batch), 0);
     ck_assert_ptr_nonnull(batch);
     krc_batch_info(batch, &info);
     ck_assert_int_eq(info.partition, partition);

@@ -62,7 +62,7 @@ static inline krc_batch *next_batch(int32_t partition, int64_t first, int64_t la
     struct krc_batch_info info;
     struct krc_record record, at_last = {.offset = -1};
     int64_t from = -1;
-    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), 1);
+    ck_assert_int_eq(consume_poll(handle, SOON_MS, &batch), 1);
     krc_batch_info(batch, &info);
     while (krc_next(batch, &record) == 1) {
         if (from < 0)

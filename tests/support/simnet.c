@@ -489,6 +489,7 @@ void sim_open(void)
                      .buffered_max_bytes = 64 << 20,
                      .receive_max_bytes = 100000000,
                      .request_timeout_ms = 30000,
+                     .transaction_stuck_ms = 960000,
                      .connect_timeout_ms = 10000,
                      .connect_timeout_max_ms = 30000,
                      .reconnect_backoff_ms = 50,

@@ -519,7 +519,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     struct krc_start start;
     source->until = writer->until;
     /* A backup saves the records behind an open transaction in its restore point. */
-    source->has_judged_end = source->config->policy == NULL;
+    source->has_judged_end = source->config->supervisor == NULL && source->config->policy == NULL;
     writer->records_left = run->records_left;
     krc_tracker_open(&writer->tracker, &writer->place, source, on_event, writer);
     writer->tracker.taker = taker_for(writer);

@@ -322,7 +322,7 @@ START_TEST(settled_or_not)
     make_segment(15);
     open_with_store();
     consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
-    ck_assert_str_eq(consume_all(handle), "");
+    ck_assert_str_eq(consume_all(handle), "!KRC_E_INCOMPLETE");
     krc_close(handle);
 }
 END_TEST

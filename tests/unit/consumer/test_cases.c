@@ -170,14 +170,14 @@ START_TEST(an_open_transaction_blocks_all_after_it)
     make_plain(15, 1000);
     make_segment(0);
     see_committed();
-    check_saw("0-4", "0-5: delivered 5");
+    check_saw("0-4 !KRC_E_INCOMPLETE", "0-5: delivered 5");
     ck_assert_int_eq(saw.at.undecided, 1010);
     ck_assert_int_eq(saw.at.last_stable_offset, 5);
     ck_assert_int_eq(saw.at.log_end_offset, 1015);
     see_from(500, "isolation.level", "read_committed");
-    check_saw("", "500-500");
+    check_saw("!KRC_E_INCOMPLETE", "500-500");
     see_from(KRC_LATEST, "isolation.level", "read_committed");
-    check_saw("", "5-5");
+    check_saw("!KRC_E_INCOMPLETE", "5-5");
     see_from(KRC_LATEST, "isolation.level", "read_uncommitted");
     check_saw("", "1015-1015");
 }
@@ -192,10 +192,10 @@ START_TEST(several_open_transactions)
     make_plain(46, 4);
     make_segment(5);
     see_committed();
-    check_saw("5-9", "5-10: delivered 5");
+    check_saw("5-9 !KRC_E_INCOMPLETE", "5-10: delivered 5");
     for (int64_t start = 10; start < 50; start += 13) {
         see_from(start, "isolation.level", "read_committed");
-        ck_assert_str_eq(saw.delivered, "");
+        ck_assert_str_eq(saw.delivered, "!KRC_E_INCOMPLETE");
         ck_assert_int_eq(saw.at.last_stable_offset, 10);
         ck_assert_int_eq(saw.at.undecided, 40);
     }
@@ -240,11 +240,11 @@ START_TEST(a_removed_transaction_that_is_open)
     make_segment(10);
     snapshot(15, 7, 3);
     see_committed();
-    check_saw("", "10-10");
+    check_saw("!KRC_E_INCOMPLETE", "10-10");
     ck_assert_int_eq(saw.at.last_stable_offset, 10);
     ck_assert_int_eq(saw.at.undecided, 5);
     see_from(12, "isolation.level", "read_committed");
-    check_saw("", "12-12");
+    check_saw("!KRC_E_INCOMPLETE", "12-12");
     see_from(KRC_EARLIEST, "isolation.level", "read_uncommitted");
     check_saw("10-14", "10-15: delivered 5");
 }

@@ -150,7 +150,9 @@ static void check_partition(const char *path, const struct topic *topic, int par
         ck_assert_int_eq(krc_ack(handle, info.topic, partition, info.next_offset, NULL), KRC_OK);
         krc_release(batch);
     }
-    ck_assert_msg(rc == 0, "%s", krc_last_error(handle)->message);
+    bool is_held_back = consume_position(handle, topic->name, partition).undecided > 0;
+    ck_assert_msg(rc == (is_held_back ? KRC_E_INCOMPLETE : 0), "%s",
+                  krc_last_error(handle)->message);
     ck_assert_msg(!more || !expected.is_record || expected.offset >= until,
                   "offset %lld of %s-%d is missing", (long long)expected.offset, topic->name,
                   partition);
@@ -218,7 +220,9 @@ static void read_digests(const char *path, const struct topic *topic, int partit
         }
         krc_release(batch);
     }
-    ck_assert_int_eq(krc_last_error(handle)->code, KRC_OK);
+    bool is_held_back = consume_position(handle, topic->name, partition).undecided > 0;
+    ck_assert(krc_last_error(handle)->code == KRC_OK ||
+              (krc_last_error(handle)->code == KRC_E_INCOMPLETE && is_held_back));
     out->position = consume_position(handle, topic->name, partition).position;
     snprintf(out->account, sizeof out->account, "%s",
              consume_account(handle, topic->name, partition));

@@ -27,7 +27,7 @@ static void open_with_store(void)
 static void poll_batches(int count)
 {
     for (int i = 0; i < count; i++)
-        ck_assert_msg(krc_poll(handle, 0, &batches[i]) == 1, "batch %d", i);
+        ck_assert_msg(consume_poll(handle, 0, &batches[i]) == 1, "batch %d", i);
 }
 
 /* ---- Assigning, polling, events -------------------------------------------------------------- */
@@ -182,7 +182,7 @@ START_TEST(an_error_of_one_partition)
     consume_assign(handle, "codec-none", 0, 740, KRC_NO_END);
     ck_assert_str_eq(consume_all(handle), "0-4 !KRC_E_CORRUPT");
     ck_assert_str_eq(krc_last_error(handle)->topic, "t");
-    ck_assert_str_eq(consume_all(handle), "740-749");
+    ck_assert_str_eq(consume_all(handle), "740-749 !KRC_E_INCOMPLETE");
     ck_assert_str_eq(consume_all(handle), "");
     ck_assert_str_eq(consume_account(handle, "t", 0), "0-5: delivered 5");
     ck_assert_str_eq(consume_account(handle, "codec-none", 0), "740-750: delivered 10");

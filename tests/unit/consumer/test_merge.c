@@ -186,7 +186,7 @@ START_TEST(it_ends_before_a_loss_or_an_error)
         &(struct build_batch){log_end++, .count = 1, .records = &(struct build_record){0}},
         build_text("no records here"));
     add_plain(4, 1);
-    EXPECT(NULL, NULL, "2 lost 3 KRC_E_CORRUPT");
+    EXPECT(NULL, NULL, "2 lost 3 KRC_E_CORRUPT KRC_E_INCOMPLETE");
     EXPECT("skip.corrupt.batches", "true", "2 lost 3 skipped 4");
 }
 END_TEST
@@ -218,7 +218,7 @@ START_TEST(looking_ahead_does_not_turn_corruption_into_a_loss)
     open_with(NULL, NULL);
     ck_assert_int_eq(krc_poll(handle, 0, &batch), 1);
     ck_assert_int_eq(krc_checkpoint(handle, "t", 0, &saved, NULL), KRC_OK);
-    ck_assert_str_eq(poll_all(), "KRC_E_CORRUPT");
+    ck_assert_str_eq(poll_all(), "KRC_E_CORRUPT KRC_E_INCOMPLETE");
 }
 END_TEST
 

@@ -18,9 +18,10 @@ START_TEST(to_the_present_end)
     put_abort(p0, 1);
     put_txn(p0, 2, 2);
     put_plain(p0, 4);
+    set("window.wait.ms", "0");
     open_consumer();
     consume_assign(handle, "t", 0, KRC_EARLIEST, KRC_PRESENT_END);
-    ck_assert_str_eq(consume_all(handle), "0-4");
+    ck_assert_str_eq(consume_all(handle), "0-4 !KRC_E_INCOMPLETE");
     ck_assert(krc_ended(handle));
     struct krc_position at = position(0);
     ck_assert_int_eq(at.position, 9);

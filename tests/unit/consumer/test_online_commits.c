@@ -62,7 +62,7 @@ START_TEST(a_store_of_another_cluster)
     consume_assign(handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
     consume_assign(handle, "t", 1, KRC_STORED, KRC_PRESENT_END);
     ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_MISMATCH);
-    ck_assert_str_eq(consume_all(handle), "");
+    ck_assert_str_eq(consume_all(handle), "!KRC_E_INCOMPLETE");
     krc_close(handle);
     set("offset.store.moved.cluster", "true");
     open_consumer();

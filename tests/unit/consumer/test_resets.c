@@ -179,7 +179,7 @@ START_TEST(a_reset_is_stored_once)
     krc *handle =
         consume_open(tempdir_path("data"), "offset.store.file", tempdir_path("krc.db"), NULL);
     consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
-    while (krc_poll(handle, 0, &batch) == 1) {
+    while (consume_poll(handle, 0, &batch) == 1) {
         at = consume_position(handle, "t", 0);
         ck_assert_int_eq(krc_ack(handle, "t", 0, at.position, &error), KRC_OK);
         ck_assert_int_eq(krc_commit(handle, &error), KRC_OK);
@@ -286,7 +286,7 @@ START_TEST(truncated_into_a_transaction)
     make_epochs(80);
     commit_offset(100, 5, 0);
     read_on("nearest");
-    check_read("", "80-80", UNPROTECTED "truncated 100 80");
+    check_read("", "80-80", UNPROTECTED "truncated 100 80; note 80 90");
     ck_assert_int_eq(at.last_stable_offset, 70);
 }
 END_TEST

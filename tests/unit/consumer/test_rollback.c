@@ -233,6 +233,7 @@ START_TEST(a_missing_table_ends_the_partition_until_a_rollback)
     start_at(KRC_STORED);
     sql(other, "ALTER TABLE krc_offsets RENAME TO hidden");
     poll_fails_with(KRC_E_STORE);
+    nothing_within(0);
     ck_assert(krc_ended(handle));
     sql(other, "ALTER TABLE hidden RENAME TO krc_offsets");
     recover(BY_CALL);

@@ -57,15 +57,13 @@ START_TEST(a_timed_commit_waits_for_the_poll_to_return)
         use_log();
     assign(1, KRC_STORED);
     UNTIL(consume_position(handle, "t", 1).position == 20, (void)!krc_poll(handle, 200, &batch));
-    if (_i < 2)
-        ck_assert(committed(1) == 5 && stderr_lines() == 0);
+    ck_assert_int_eq(committed(1), 5);
     for (struct krc_event event; _i == 1 && krc_event_next(handle, &event) == 1;)
         continue;
+    if (_i != 1)
+        ck_assert_int_eq(krc_poll(handle, 0, &batch), KRC_E_LOST);
     UNTIL(committed(1) == 20, poll_once());
-    if (_i == 0)
-        expect_one_line("krc: t-1: the offset is before the log start offset");
-    else
-        expect_silence();
+    ck_assert_int_eq(stderr_lines(), 0);
 }
 END_TEST
 
@@ -115,6 +113,45 @@ START_TEST(an_unread_loss_is_printed_by_any_commit_or_at_the_close)
         OK(krc_commit_exactly(handle, &(struct krc_exact_offset){"t", 1, .offset = 20}, 1, &error));
     ck_assert_int_eq(stderr_lines(), _i < 2);
     expect_one_line("offsets 5 to 19 are lost");
+}
+END_TEST
+
+static void lose_records_of_both(void)
+{
+    for (int i = 0; i < 2; i++)
+        LOCKED((put_plain(&p[i], 20), world_delete(&p[i], 20), p[i].committed = 5));
+    subscribe(KRC_STORED, KRC_PRESENT_END);
+}
+
+START_TEST(each_unread_loss_is_an_error_before_the_end)
+{
+    int seen = 0, events = 0;
+    lose_records_of_both();
+    for (krc_batch *batch; !krc_ended(handle);) {
+        int rc = krc_poll(handle, SOON_MS, &batch);
+        const krc_error *loss = krc_last_error(handle);
+        ck_assert(rc == 0 || (rc == KRC_E_LOST && loss->offset == 5));
+        seen += rc < 0 ? 1 << 4 * loss->partition : 0;
+    }
+    ck_assert_int_eq(seen, 0x11);
+    for (struct krc_event event; krc_event_next(handle, &event) == 1;)
+        events += event.type == KRC_EVENT_RESET;
+    ck_assert_int_eq(events, 2);
+    expect_silence();
+}
+END_TEST
+
+START_TEST(a_loss_that_is_read_is_no_error)
+{
+    int events = 0;
+    lose_records_of_both();
+    for (krc_batch *batch; !krc_ended(handle);) {
+        ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), 0);
+        for (struct krc_event event; krc_event_next(handle, &event) == 1;)
+            events += event.type == KRC_EVENT_RESET;
+    }
+    ck_assert_int_eq(events, 2);
+    expect_silence();
 }
 END_TEST
 
@@ -286,6 +323,8 @@ int main(void)
     TCase *tc = begin_tests("consumer/slips", set_up, tear_down);
     tcase_add_loop_test(tc, a_timed_commit_waits_for_the_poll_to_return, 0, 3);
     tcase_add_test(tc, the_work_before_a_loss_is_committed);
+    tcase_add_test(tc, each_unread_loss_is_an_error_before_the_end);
+    tcase_add_test(tc, a_loss_that_is_read_is_no_error);
     tcase_add_loop_test(tc, an_unread_loss_is_printed_by_any_commit_or_at_the_close, 0, 3);
     tcase_add_loop_test(tc, stopping_inside_a_batch_gets_one_warning, 0, 3);
     tcase_add_loop_test(tc, sound_uses_of_krc_done_get_no_warning, 0, 9);

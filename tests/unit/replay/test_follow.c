@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "tests/support/online.h"
 
 static bool stop_now;
@@ -365,12 +366,18 @@ static const char *replay_to_segments(int64_t until, int64_t max_records)
 /* Without the later markers, the transactions would seem to be open. */
 START_TEST(segments_that_end_inside_transactions_get_their_markers)
 {
+    int64_t now_ms = krc_now_ms();
     put_txn(p0, 1, 2);
     put_txn(p0, 2, 2);
     put_txn(p0, 3, 2);
     put_abort(p0, 3);
     put_commit(p0, 2);
-    put_txn(p0, 4, 2); /* the last stable offset is 8 */
+    put(p0,
+        (struct build_batch){.transactional = true,
+                             .producer_id = 4,
+                             .base_timestamp = now_ms,
+                             .max_timestamp = now_ms},
+        2); /* the last stable offset is 8 */
     put_commit(p0, 1);
     ck_assert_str_eq(replay_to_segments(3, 0), "0-1"); /* whole batches only */
     ck_assert_str_eq(replay_to_segments(4, 0), "0-3");

@@ -197,9 +197,10 @@ START_TEST(all_properties)
         {"ssl.truststore.type", ""},
         {"strict", "false"},
         {"trace", ""},
+        {"transaction.stuck.ms", "960000"},
         {"truncation.reset", "nearest"},
         {"value.subject.name.strategy", ""},
-        {"window.wait.ms", "-1"},
+        {"window.wait.ms", "60000"},
         {"work.between.polls", "false"},
     };
     struct krc_property p;

@@ -153,8 +153,9 @@ START_TEST(a_later_catching_up_gives_up_on_silent_brokers)
         serve_hold(KRC_API_LIST_OFFSETS);
     else
         LOCKED(world_fail(KRC_API_LIST_OFFSETS, 0, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED, 1));
-    ck_assert_int_eq(catch_up(), 0);
-    check_says(stderr_text(), _i == REFUSING ? "may miss the newest" : "newer records may exist");
+    ck_assert_int_eq(read_within(KRC_CATCH_UP), KRC_E_INCOMPLETE);
+    check_says(error.message,
+               _i == REFUSING ? "may have missed the newest" : "newer records may exist");
 }
 END_TEST
 
@@ -177,7 +178,7 @@ START_TEST(a_busy_topic_is_caught_up_with_at_the_ends_first_seen)
 }
 END_TEST
 
-START_TEST(paused_and_failed_partitions_do_not_count)
+START_TEST(paused_and_failed_partitions_are_not_awaited)
 {
     put_into_both(5);
     set("auto.offset.reset", "none");
@@ -188,7 +189,8 @@ START_TEST(paused_and_failed_partitions_do_not_count)
     if (_i)
         OK(krc_pause(handle, "t", 0));
     int rc, records = 0, errors = 0;
-    while ((rc = read_within(KRC_CATCH_UP)) != 0) {
+    while ((rc = read_within(KRC_CATCH_UP)) != (_i ? 0 : KRC_E_INCOMPLETE)) {
+        ck_assert_int_ne(rc, 0);
         records += rc == 1;
         errors += rc == KRC_E_OUT_OF_RANGE;
     }
@@ -513,7 +515,7 @@ int main(void)
     tcase_add_test(tc, partitions_that_a_new_topic_lacks_do_not_count);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
-    tcase_add_loop_test(tc, paused_and_failed_partitions_do_not_count, 0, 3);
+    tcase_add_loop_test(tc, paused_and_failed_partitions_are_not_awaited, 0, 3);
     tcase_add_test(tc, a_paused_batch_leaves_memory_for_a_fetch);
     tcase_add_test(tc, a_position_beyond_the_end_has_not_caught_up);
     tcase_add_test(tc, a_truncation_lowers_the_end);

@@ -87,6 +87,7 @@ END_TEST
 /* krc does not wait for a transaction that is open then. */
 START_TEST(a_transaction_is_open_then)
 {
+    reader_set("window.wait.ms", "0");
     struct reader *r = read_to("t", 0, 0, KRC_UNTIL_TIME(3000));
     sim_run(500);
     put(p, (struct build_batch){.max_timestamp = 1500, .transactional = true, .producer_id = 1}, 5);
@@ -102,7 +103,6 @@ END_TEST
 
 START_TEST(the_wait_for_a_transaction_has_a_limit)
 {
-    reader_set("window.wait.ms", "60000");
     sim.is_quiet = true;
     put(p, (struct build_batch){.max_timestamp = 500, .transactional = true, .producer_id = 1}, 5);
     struct reader *r = read_to("t", 0, 0, KRC_UNTIL_TIME(900));
