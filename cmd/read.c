@@ -496,6 +496,8 @@ int read_all(void *arg)
     r.commit_at_ms = r.last_data_ms + r.commit_interval_ms;
     cmd_advise_for(r.commits && (r.is_group_store || options->commits) ? KRC_API_OFFSET_COMMIT
                                                                        : KRC_API_FETCH);
+    if (!r.commits && cmd_configure(source->config, "commit.manual", "true") != 0)
+        return CMD_FAILED;
     cmd_stop_begin();
     krc_config_set_interrupt(source->config, is_to_end, &r);
     int rc = begin(&r, &error);

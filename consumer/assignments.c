@@ -75,6 +75,7 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
     assigned->count_to_record = -1;
+    assigned->last_commit = -1;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;
     assigned->log_offsets = (struct krc_log_offsets){-1, -1, -1, -1};
     krc_offsets_init(&assigned->tracker.offsets);
@@ -153,6 +154,19 @@ int krc_refuse_member(const krc *handle, const char *topic, krc_error *error)
                     "cannot assign %s: the consumer has joined a group, which assigns its "
                     "partitions",
                     topic);
+}
+
+/* A time is far below 0, so any other negative value would lie hundreds of millions of years ahead. */
+int krc_check_until(const char *topic, int64_t until, krc_error *error)
+{
+    if (until != KRC_CATCH_UP && (until >= KRC_STORED || until <= INT64_MIN / 2))
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "%s: invalid end %lld, because %s: to read to the current end, pass "
+                    "KRC_PRESENT_END",
+                    topic, (long long)until,
+                    until == KRC_CATCH_UP ? "KRC_CATCH_UP is only a timeout of krc_read"
+                                          : "offsets do not count from the end");
 }
 
 void krc_wake_embedded(krc *handle)

@@ -58,15 +58,18 @@ static int watch_rollbacks(krc *handle, krc_error *error)
     struct krc_rollback_watch *watch;
     int has_replaced = krc_rollback_watch_open(&watch, handle->store, error);
     KRC_TRY(has_replaced);
+    if (has_replaced) {
+        krc_rollback_watch_close(watch);
+        return krc_fail(
+            error, KRC_E_STATE,
+            "cannot attach a connection that has a rollback hook: krc needs that hook "
+            "to notice when SQLite rolls back results, and has removed yours; set it "
+            "after attaching, and call krc_rollback after each rollback that it reports");
+    }
     handle->rollbacks = (struct krc_rollbacks){.judge = judge_rollbacks,
                                                .close = stop_watching,
                                                .watch = watch,
                                                .judged = krc_rollback_count(watch)};
-    if (has_replaced)
-        krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "",
-                      "krc_store_sqlite_attach has replaced the connection's rollback hook, to "
-                      "notice when SQLite rolls back results: if you need your hook, set it after "
-                      "attaching, and call krc_rollback after each rollback that it reports");
     return KRC_OK;
 }
 

@@ -17,6 +17,17 @@
 #include "consumer/source/history.h"
 #include "offsets/work.h"
 
+/* The newest position that krc has chosen for a partition, which commit/positions.c stores. */
+struct krc_chosen_position {
+    struct krc_work_mark mark;
+    /* The mark is valid only while the partition has these values.  `opening` is 0 without a mark. */
+    uint64_t opening;
+    uint32_t seek_generation;
+    bool awaits_step; /* a loss was reported, and the position is about to pass it */
+    /* Whether the first batch waits until the partition's start is stored. */
+    enum { KRC_START_FREE, KRC_START_DUE, KRC_START_STORING, KRC_START_TRIED } start;
+};
+
 /* An assigned partition. */
 struct krc_assigned_partition {
     krc *krc;
@@ -34,12 +45,14 @@ struct krc_assigned_partition {
     bool is_named;      /* the application has assigned the partition itself */
     bool resumes;       /* the partition was assigned at KRC_STORED */
     bool is_new;        /* the partition appeared after reading had begun */
-    bool may_be_new;    /* a store without a count of partitions has only lower ones */
-    bool was_committed; /* a commit has included the partition, even if it has failed */
+    bool is_added;      /* the offset store has recorded fewer partitions in an earlier run */
+    bool was_committed; /* a commit or a renewal has included it, even if that has failed */
     bool is_deleted;    /* the last commit to the group showed that its topic is deleted */
-    bool has_begun;     /* the partition's first position is known */
+    bool has_begun;     /* the partition's first position is known, and reading may begin */
     /* The number of the topic's partitions that the next commit records in the offset store, or -1. */
     int32_t count_to_record;
+    struct krc_chosen_position chosen;
+    int64_t last_commit; /* this consumer's last committed offset, in any history, or -1 */
     uint32_t seeks;
     /* The last seek was to an offset or to an end of the log, not to the committed offset. */
     bool has_target;
@@ -233,7 +246,6 @@ enum krc_slip {
     KRC_SLIP_UNREAD_DONE,  /* krc_done finishes records that krc_next has not returned */
     KRC_SLIP_NO_COMMIT,    /* the application never commits, or finishes nothing before it does */
     KRC_SLIP_NOT_STORED,   /* polls are expected to finish records (enable.auto.offset.store) */
-    KRC_SLIP_MISTAKEN_END, /* `until` is KRC_CATCH_UP, or a negative offset */
     KRC_SLIP_LATE_START,   /* KRC_LATEST is looked up long after the assignment */
     KRC_SLIP_RESUBSCRIBED, /* krc_subscribe names a topic that has ended */
     KRC_SLIP_COUNT
@@ -268,6 +280,12 @@ struct krc {
     /* The store's offsets were checked, as far as possible, to belong to this cluster. */
     bool cluster_checked;
     bool claims_cluster; /* the next commit stores the cluster's id */
+    /* The topic whose number of partitions was looked up last, or NULL; and that number, or -1. */
+    struct {
+        const struct krc_topic *topic;
+        int32_t count;
+    } recorded;
+    bool has_counts_to_record; /* a partition may have a `count_to_record` */
     /* The backoff after the last failed read of the store, or 0 if the last read has succeeded. */
     int64_t store_backoff_ms;
 

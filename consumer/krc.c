@@ -86,7 +86,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
         krc_close(handle);
         return rc;
     }
-    if (config->auto_commit && krc_linked_commit_timer != NULL)
+    if ((config->auto_commit || handle->store != NULL) && krc_linked_commit_timer != NULL)
         krc_linked_commit_timer(handle);
     else if (config->auto_commit)
         krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
@@ -273,6 +273,7 @@ static int assign(krc *handle, const char *topic, int32_t partition, int64_t sta
     const struct krc_log_place *log = NULL;
     struct krc_assigned_partition *assigned;
     KRC_TRY(check_assign(handle, topic, partition, start, error));
+    KRC_TRY(krc_check_until(topic, until, error));
     if (handle->client == NULL)
         log = krc_log_places_get(&handle->places, topic, partition);
     else if ((known = krc_topic_want(&handle->client->cluster.metadata, topic)) == NULL)

@@ -1,59 +1,103 @@
 /*
- * Keeps a partition's start from silently skipping records that the application expects.  With
- * auto.offset.reset=latest, a partition that was added after reading had begun starts at its
- * beginning.  krc warns if an offset store cannot tell whether a partition was added, if a member's
- * topic was recreated between two assignments, and if KRC_LATEST is looked up long after the
- * assignment.
+ * Keeps a partition's start from silently skipping records that the application expects.  A partition
+ * that was added after reading had begun starts at its beginning, and a start that the next run might
+ * choose differently is stored before the first record is delivered.
  */
-#include <stdio.h>
-
 #include "consumer/private.h"
+
+/* ---- Added partitions ------------------------------------------------------------------------ */
+
+static int load_count(krc *handle, const struct krc_topic *topic, krc_error *error)
+{
+    int32_t count = -1;
+    if (handle->recorded.topic == topic)
+        return KRC_OK;
+    KRC_TRY(krc_store_load_partition_count(krc_idle_store(handle), krc_store_group(handle->config),
+                                           topic->name, &count, error));
+    handle->recorded.topic = topic;
+    handle->recorded.count = count;
+    return KRC_OK;
+}
 
 int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error)
 {
     krc *handle = assigned->krc;
     const struct krc_topic *topic = assigned->topic;
-    int32_t partition = assigned->place.partition, recorded;
-    if (topic == NULL || assigned->start != KRC_STORED ||
-        handle->config->reset_policy != KRC_RESET_LATEST || partition >= topic->partition_count)
+    int32_t partition = assigned->place.partition;
+    if (topic == NULL || assigned->start != KRC_STORED || partition >= topic->partition_count)
         return KRC_OK;
-    assigned->is_new |= topic->partitions[partition].was_added;
+    if (handle->config->reset_policy == KRC_RESET_LATEST)
+        assigned->is_new |= topic->partitions[partition].was_added;
     if (handle->store == NULL)
         return KRC_OK;
-    int rc = krc_store_load_partition_count(krc_idle_store(handle), krc_store_group(handle->config),
-                                            topic->name, &recorded, error);
-    KRC_TRY(rc);
-    if (rc == 1) {
-        assigned->is_new |= partition >= recorded;
-        return KRC_OK;
+    KRC_TRY(load_count(handle, topic, error));
+    int32_t recorded = handle->recorded.count;
+    if (recorded < 0) {
+        assigned->count_to_record = assigned->is_new ? partition : krc_topic_live_partitions(topic);
+        handle->has_counts_to_record = true;
+        if (assigned->stored.found && krc_stores_positions(handle))
+            krc_commits_expect_positions(handle);
+    } else if (partition >= recorded && handle->config->reset_policy != KRC_RESET_NONE) {
+        assigned->is_new = true;
+        /* A whole topic that has appeared may be an old one, which an ACL had hidden. */
+        assigned->is_added = recorded > 0;
     }
-    assigned->count_to_record = assigned->is_new ? partition : krc_topic_live_partitions(topic);
-    rc = krc_store_has_only_lower(krc_idle_store(handle), krc_store_group(handle->config),
-                                  topic->name, partition, error);
-    assigned->may_be_new = rc == 1 && !assigned->is_new;
-    return rc < 0 ? rc : KRC_OK;
+    return KRC_OK;
 }
 
-static void note_skipped(const struct krc_assigned_partition *assigned, int64_t from, int64_t to)
+/* ---- Positions that krc chooses -------------------------------------------------------------- */
+
+static bool keep_mark(struct krc_assigned_partition *assigned, struct krc_work_mark mark)
 {
-    struct krc_event event = krc_note_event(KRC_KIND_PASSED_OVER, assigned->place.topic, "");
-    event.partition = assigned->place.partition;
-    event.from = from;
-    event.to = to;
-    snprintf(
-        event.message, sizeof event.message,
-        "auto.offset.reset=latest skips offsets %lld to %lld, because the offset store does not "
-        "show whether this partition was added since the last run: seek or reset to offset "
-        "%lld to get them",
-        (long long)from, (long long)to - 1, (long long)from);
-    krc_push_event(assigned->krc, &event);
+    struct krc_chosen_position *chosen = &assigned->chosen;
+    if (!assigned->resumes || !krc_stores_positions(assigned->krc))
+        return false;
+    chosen->mark = mark;
+    chosen->opening = assigned->opening;
+    chosen->seek_generation = assigned->tracker.offsets.seek_generation;
+    krc_commits_expect_positions(assigned->krc);
+    return true;
+}
+
+KRC_COLD void krc_keep_position(struct krc_assigned_partition *assigned)
+{
+    struct krc_work_mark mark = krc_position_mark(&assigned->tracker.offsets);
+    mark.account = krc_account_join(&assigned->work.base, &mark.account);
+    assigned->chosen.awaits_step = false;
+    keep_mark(assigned, mark);
+}
+
+/* Returns whether auto.offset.reset has chosen the start, and a restart could choose a later one. */
+static bool has_fleeting_start(const struct krc_assigned_partition *assigned)
+{
+    return krc_has_moving_start(assigned->krc->config) && assigned->tracker.has_no_commit &&
+           assigned->seeks == 0 && !assigned->is_added;
 }
 
 /*
- * Kafka deletes a group's offsets with their topic, so only the member's metadata shows that there was an
- * older one.  An offset store and a checkpoint keep the old topic id, and lead to the event RECREATED.
+ * A broker's records take a further round trip, so the partition can simply wait.  A log directory
+ * has returned the first batch along with the start, which is therefore stored at once.
  */
-static void note_recreation(const struct krc_assigned_partition *assigned)
+static void keep_start(struct krc_assigned_partition *assigned, int read)
+{
+    int64_t start = assigned->tracker.offsets.start;
+    struct krc_work_mark mark = {start, -1, {.from = start, .to = start}};
+    if (assigned->chosen.opening == 0 && !keep_mark(assigned, mark))
+        return;
+    if (read == KRC_ITEM_WAIT && assigned->krc->client != NULL)
+        assigned->chosen.start = KRC_START_DUE;
+    else if (read == KRC_ITEM_RECORDS)
+        krc_commits_store_positions(assigned->krc);
+    krc_commits_expect_positions(assigned->krc);
+}
+
+/* ---- The beginning --------------------------------------------------------------------------- */
+
+/*
+ * Kafka deletes a group's offsets with their topic, so only the member's metadata shows that there was an
+ * older one.  An offset store and a checkpoint keep the old topic id, and lead to this event by themselves.
+ */
+static void report_recreation(const struct krc_assigned_partition *assigned)
 {
     struct krc_topic *topic = assigned->topic;
     krc *handle = assigned->krc;
@@ -62,28 +106,32 @@ static void note_recreation(const struct krc_assigned_partition *assigned)
         assigned->origin.sought != NULL)
         return;
     topic->reported_recreations = topic->recreations;
-    krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, topic->name,
-                  "the topic was recreated, so any records of the old topic that the group had not "
-                  "read are lost");
+    struct krc_event event = {.type = KRC_EVENT_RECREATED,
+                              .topic = topic->name,
+                              .partition = assigned->place.partition,
+                              .from = -1,
+                              .to = assigned->tracker.offsets.start,
+                              .message = "the topic was recreated, so any records of the old topic "
+                                         "that the group had not read are lost"};
+    krc_push_event(handle, &event);
 }
 
-KRC_COLD void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read)
+KRC_COLD bool krc_judge_beginning(struct krc_assigned_partition *assigned, int read)
 {
-    const struct krc_tracker *tracker = &assigned->tracker;
-    if (tracker->offsets.position < 0 && !has_read)
-        return; /* looking up the start may bring newer metadata */
-    note_recreation(assigned);
-    if (assigned->may_be_new && assigned->origin.start == KRC_STORED && !tracker->stored.found) {
-        struct krc_log_offsets log;
-        tracker->source->ops->log_offsets(tracker->source, &log);
-        if (log.log_start_offset < 0 && !has_read)
-            return;
-        int64_t from = krc_greatest(log.log_start_offset, 0);
-        if (from < tracker->offsets.start)
-            note_skipped(assigned, from, tracker->offsets.start);
-    }
+    const struct krc_chosen_position *chosen = &assigned->chosen;
+    if (assigned->tracker.offsets.position < 0 && read == KRC_ITEM_WAIT)
+        return true; /* looking up the start may bring newer metadata */
+    report_recreation(assigned);
+    if (chosen->start == KRC_START_FREE && has_fleeting_start(assigned))
+        keep_start(assigned, read);
+    if (chosen->start == KRC_START_DUE || chosen->start == KRC_START_STORING)
+        return false;
     assigned->has_begun = true;
+    krc_commits_expect_renewal(assigned->krc);
+    return true;
 }
+
+/* ---- KRC_LATEST ------------------------------------------------------------------------------ */
 
 void krc_time_assignment(krc *handle, int64_t start)
 {

@@ -56,6 +56,12 @@ KRC_COLD static void hold_commits(struct krc_assigned_partition *assigned,
     assigned->has_untold_loss = true;
 }
 
+/* Without an offset, the next run could not report records that retention deletes meanwhile. */
+static bool is_idle_without_offset(const struct krc_assigned_partition *assigned)
+{
+    return !assigned->work.has_delivered && krc_work_committed_offset(&assigned->work) < 0;
+}
+
 static void on_event(void *arg, const struct krc_event *event,
                      const struct krc_offset_update *reset)
 {
@@ -68,8 +74,12 @@ static void on_event(void *arg, const struct krc_event *event,
         begin_history(assigned, true);
     if (event->type == KRC_EVENT_RECREATED && assigned->topic != NULL)
         assigned->topic->reported_recreations = assigned->topic->recreations;
-    if (event->type != KRC_EVENT_CAUGHT_UP && krc_is_loss(event))
+    if (event->type != KRC_EVENT_CAUGHT_UP && krc_is_loss(event)) {
         hold_commits(assigned, event);
+        assigned->chosen.awaits_step = true;
+    }
+    if (reset != NULL || (event->type == KRC_EVENT_CAUGHT_UP && is_idle_without_offset(assigned)))
+        krc_keep_position(assigned);
     if (krc_event_kind(event) == KRC_KIND_NO_TOPIC_ID)
         krc_note_unprotected(assigned->krc, &assigned->place);
     else
@@ -110,19 +120,6 @@ static int new_source(struct krc_assigned_partition *assigned, struct krc_source
                                   assigned, error);
 }
 
-/* A small negative `until` is a time, hundreds of millions of years from now. */
-static void note_mistaken_end(const struct krc_assigned_partition *assigned)
-{
-    int64_t until = assigned->until;
-    if (until == KRC_CATCH_UP || (until < KRC_STORED && until > INT64_MIN / 2))
-        krc_note_slip(assigned->krc, KRC_SLIP_MISTAKEN_END,
-                      "until is %lld, so %s: to read to the current end, pass KRC_PRESENT_END",
-                      (long long)until,
-                      until == KRC_CATCH_UP
-                          ? "nothing is read (KRC_CATCH_UP is only a timeout of krc_read)"
-                          : "reading does not end (offsets do not count from the end)");
-}
-
 int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start, krc_error *error)
 {
     krc *handle = assigned->krc;
@@ -133,7 +130,6 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
     KRC_TRY(rc);
     if (assigned->topic != NULL)
         krc_cluster_source_expect(source, &assigned->place.topic_id);
-    note_mistaken_end(assigned);
     source->until = assigned->until;
     source->is_look_ahead = handle->is_scanning;
     source->has_judged_end = !handle->is_scanning && handle->alone == NULL;
@@ -143,6 +139,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
     assigned->tracker.has_sought = assigned->opening > 0;
     assigned->opening = ++handle->openings;
     assigned->tracker.is_new = assigned->is_new;
+    assigned->tracker.is_added = assigned->is_added;
     assigned->tracker.slices.records_max = &handle->pace.records_max;
     if (handle->client != NULL)
         assigned->tracker.slices.held = &handle->client->cluster.link.frames->held;
@@ -237,14 +234,18 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
     /* Reserve memory before reading, because the position must not pass a batch that cannot be
      * delivered. */
     KRC_TRY(reserve_delivery(assigned->krc, &assigned->work, error));
+    if (!assigned->has_begun && !krc_judge_beginning(assigned, KRC_ITEM_WAIT))
+        return KRC_ITEM_WAIT;
     do {
         const krc *handle = assigned->krc;
         KRC_TRY(krc_tracker_next(&assigned->tracker, &batch->scratch, item, error));
+        if (item->type != KRC_ITEM_RECORDS && assigned->chosen.awaits_step)
+            krc_keep_position(assigned);
         if (item->type == KRC_ITEM_PASSED && handle->passed.take != NULL)
             KRC_TRY(handle->passed.take(handle->passed.scan, &assigned->place, item, error));
     } while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
     if (!assigned->has_begun)
-        krc_judge_beginning(assigned, item->type != KRC_ITEM_WAIT);
+        krc_judge_beginning(assigned, (int)item->type);
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;
         batch->place = assigned->place;

@@ -259,7 +259,7 @@ static void wait_for_store(krc *handle, int timeout_ms)
     handle->store_backoff_ms = 0;
 }
 
-/* The application may exit at this error, so commits may pass the loss from now on. */
+/* The application may exit at this error, so the step over the loss is stored first. */
 KRC_COLD static int fail_for_ignored_loss(krc *handle, krc_error *error)
 {
     const struct krc_event *loss = krc_take_ignored_loss(handle);
@@ -267,7 +267,9 @@ KRC_COLD static int fail_for_ignored_loss(krc *handle, krc_error *error)
         krc_find_assigned(handle, loss->topic, loss->partition);
     if (assigned != NULL)
         assigned->has_untold_loss = false;
-    return krc_fail_lost(loss, error);
+    int rc = krc_fail_lost(loss, error);
+    krc_commits_store_positions(handle);
+    return rc;
 }
 
 KRC_INLINE int krc_tell_ignored(krc *handle, krc_error *error)

@@ -6,7 +6,7 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
- *     late_start.c                   where an added partition starts; warnings about late starts
+ *     late_start.c                   where a partition starts, and which positions krc has chosen
  *     partition.c                    an assigned partition is opened, read, ended
  *     merge.c                        stored batches are merged into one
  *     commit/                        all commits; commit/commits.h is their interface
@@ -192,6 +192,9 @@ void krc_free_assigned(krc *handle); /* frees all assigned partitions */
  * partitions. */
 int krc_refuse_member(const krc *handle, const char *topic, krc_error *error) KRC_MUST_USE;
 
+/* Returns KRC_E_INVALID if `until` is neither an offset, nor a time, nor a constant for an end. */
+int krc_check_until(const char *topic, int64_t until, krc_error *error) KRC_MUST_USE;
+
 /* Returns the membership, or NULL if the consumer is not joining or in a coordinator's group. */
 static inline struct krc_membership *krc_member_of(const krc *handle)
 {
@@ -227,6 +230,23 @@ static inline bool krc_has_offsets(const krc *handle)
     return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
 }
 
+/* Returns whether krc stores the positions that it chooses, for partitions that began at KRC_STORED. */
+static inline bool krc_stores_positions(const krc *handle)
+{
+    const krc_config *config = handle->config;
+    if (krc_commits_only_if_asked(handle) || handle->is_attached || handle->is_of_tool ||
+        krc_is_staging(handle) || handle->member_id != NULL || !krc_has_commit_timer(handle))
+        return false;
+    return config->auto_commit || handle->store != NULL || krc_is_in_group(handle);
+}
+
+/* Returns whether auto.offset.reset may choose another start in the next run. */
+static inline bool krc_has_moving_start(const krc_config *config)
+{
+    return config->reset_policy == KRC_RESET_LATEST ||
+           config->reset_policy == KRC_RESET_BY_DURATION;
+}
+
 /* Lets krc_read acknowledge its finished records before a commit. */
 static inline int krc_reader_acknowledge(krc *handle, enum krc_last_record last, krc_error *error)
 {
@@ -260,13 +280,18 @@ void krc_assigned_changed(struct krc_assigned_partition *assigned);
 
 /* ---- late_start.c --------------------------------------------------------------------------- */
 
-/* With auto.offset.reset=latest, sets `is_new` if the metadata or the offset store shows that the
- * partition was added.  Call it before the partition is opened. */
+/* Sets `is_new` and `is_added` if the metadata or the offset store shows that the partition was added.
+ * Call it before the partition is opened. */
 int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
 
-/* Sets `has_begun` as soon as the position is known, and warns if a member's topic was recreated.
- * `has_read` says that the partition has delivered a batch, or has ended. */
-void krc_judge_beginning(struct krc_assigned_partition *assigned, bool has_read);
+/* Remembers the partition's current position as one that krc has chosen, and must store. */
+void krc_keep_position(struct krc_assigned_partition *assigned);
+
+/*
+ * Until it has set `has_begun`, call it before and after the partition is read; `read` is the type of the
+ * item, or KRC_ITEM_WAIT.  Returns false while the partition must wait for its start to be stored.
+ */
+bool krc_judge_beginning(struct krc_assigned_partition *assigned, int read);
 
 /* Call the first for each assignment, and the second in each poll.  They warn if KRC_LATEST is looked
  * up so late that it may skip records that the application expects. */

@@ -192,6 +192,7 @@ static void forget_row(struct krc_assigned_partition *assigned)
     assigned->loaded = false;
     assigned->opening = 0;
     assigned->open_again = handle->store != NULL ? open_again : NULL;
+    handle->recorded.topic = NULL;
     if (handle->is_attached)
         handle->cluster_checked = false; /* the row with the cluster's id may be gone, too */
 }

@@ -181,6 +181,7 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
 static int subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)
 {
     KRC_TRY(check_subscribe(handle, topic, start, error));
+    KRC_TRY(krc_check_until(topic, until, error));
     if (handle->client == NULL)
         return assign_matching(handle, topic, start, until, error);
     struct krc_topic_subscription *s = malloc(sizeof *s);

@@ -172,7 +172,7 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  * commit an offset without reading, call krc_set_commit_offset first, or use krc_admin_set_offsets,
  * which needs no consumer.
  *   - KRC_E_NOT_FOUND: the log directories do not contain the partition.
- *   - KRC_E_INVALID: the topic name, the partition or `start` is not valid.
+ *   - KRC_E_INVALID: the topic name, the partition, `start` or `until` is not valid.
  *   - KRC_E_STATE: the partition is already assigned; or `start` is KRC_STORED, but there is
  *     neither an offset store nor a "group.id" in a cluster.
  */
@@ -266,7 +266,8 @@ enum { KRC_CATCH_UP = -2 };
  * threads process your records, use krc_set_flush or krc_poll.  Nothing else can hold a record back,
  * so if krc_read commits by itself without a flush function, it refuses
  * enable.auto.offset.store=false.  A krc_ack below a finished record then fails with KRC_E_STATE, and
- * so do all later reads and commits.
+ * so do all later reads and commits.  With manual commits, krc_commit fails instead, for as long as
+ * such acknowledgements lag behind.
  *
  * krc_read commits every "auto.commit.interval.ms", at a revocation, before it returns KRC_E_LOST,
  * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After
@@ -334,8 +335,8 @@ KRC_API void krc_stop(krc *krc);
  * consumer can make this commit only to an offset store.  A note warns of finished work that remains.
  *
  * It waits up to five seconds for that commit, to copy an offset store's offsets to the group
- * ("commit.to.group"), and to renew the idle offsets of a group that it commits to without joining
- * it.  It does not call the callback of a krc_commit_async in progress.  If another process has locked the
+ * ("commit.to.group"), to store the positions that krc has chosen, and to renew idle offsets.  It
+ * does not call the callback of a krc_commit_async in progress.  If another process has locked the
  * offset store, closing waits for that lock like any commit.
  */
 KRC_API void krc_close(krc *krc);
@@ -815,9 +816,8 @@ KRC_API bool krc_config_property(size_t i, struct krc_property *property);
  * this second step only raises a KRC_EVENT_NOTE.
  *
  * Without an offset store, the group gets the offsets and leader epochs, and no accounts are kept.
- * Only offsets that have changed are committed.  Kafka expires the other offsets unless a member
- * subscribes to their topic (offsets.retention.minutes, 7 days by default).  So a consumer that has
- * not joined, and is not embedded, renews them once: at the end of krc_read, or else in krc_close.
+ * Only offsets that have changed are committed.  krc renews the other offsets of a group, so that
+ * Kafka does not expire them; docs/reference/commits.md says when.
  *   - KRC_E_STATE: there is neither an offset store nor a "group.id" in a cluster, or a replay uses
  *     the store.
  *   - KRC_E_MISMATCH: the stored offset is not the one that this handle last read or committed,
@@ -1092,7 +1092,8 @@ struct krc_group_metadata {
 
 /*
  * Gets the member's current metadata.  Call it for each transaction.  The strings are valid until
- * the next call of this function, or krc_close.
+ * the next call of this function, or krc_close.  From the first call on, krc no longer stores or
+ * renews offsets by itself; that call may wait for such a commit that is on its way.
  *   - KRC_E_STATE: no group was joined.
  *   - KRC_E_FENCED: the consumer is currently not a member.
  */
@@ -1298,24 +1299,24 @@ struct sqlite3;
  *
  * SQLite rolls back a whole transaction by itself after some errors, such as ON CONFLICT ROLLBACK.
  * If you had read uncommitted records by then, commits return KRC_E_STATE until you call
- * krc_rollback.  To notice such errors, this function replaces the connection's
- * sqlite3_rollback_hook, and closing the connection's last handle removes any such hook.  If you set
- * your own hook after attaching, krc no longer notices them.
+ * krc_rollback.  To notice such errors, this function sets the connection's sqlite3_rollback_hook,
+ * and closing the connection's last handle removes any such hook.  If you set your own hook after
+ * attaching, krc no longer notices them.
  *
  * With "commit.to.group", the group gets only offsets that the database has committed.  krc sends
  * them in the next krc_poll, krc_commit, krc_leave or krc_close after their transaction, and never
  * waits for a broker inside a transaction.
  *
  * Keep your results in the main database.  In WAL mode, SQLite commits each attached file
- * separately, so a crash can separate such a file from the offsets.  krc cannot always detect this
- * mistake.
+ * separately, so a crash can separate such a file from the offsets.  A commit returns KRC_E_STATE if
+ * it detects this mistake, which it cannot if the transaction also locks the main database.
  *
  * Missing tables are created in a separate transaction; docs/reference/store.md describes them.
  * `db` must belong to the SQLite library that krc is linked to.  Its settings apply, such as the
  * busy timeout, `synchronous` and `trusted_schema`.  Several handles in one thread may share `db`.
  * Close them before you close `db`.
  *   - KRC_E_STATE: the handle already has an offset store, stages offsets or has an assigned
- *     partition, or a transaction is open.
+ *     partition; a transaction is open; or `db` had a rollback hook, which is gone now.
  *   - KRC_E_STORE: other tables have the names of krc's tables, one of krc's tables is missing, a
  *     newer krc created them, or `db` is the file of an offset store.
  *   - KRC_E_BUSY: `db` stays locked for longer than its busy timeout.

@@ -47,8 +47,6 @@ static const char *const statements[KRC_STATEMENTS] = {
                            " AND NOT EXISTS (SELECT 1 FROM @offsets WHERE group_id = ?1)",
     [KRC_HAS_PARTITION_COUNTS] =
         "SELECT 1 FROM main.sqlite_schema WHERE name = '@partition_counts'",
-    [KRC_HAS_ONLY_LOWER] = "SELECT 1 WHERE ?3 > (SELECT max(partition) FROM @offsets"
-                           " WHERE group_id = ?1 AND topic = ?2)",
     [KRC_LOAD_PARTITION_COUNT] =
         "SELECT partitions FROM @partition_counts WHERE group_id = ? AND topic = ?",
     [KRC_PUT_PARTITION_COUNT] =
@@ -96,16 +94,6 @@ int krc_store_load_partition_count(struct krc_store *store, const char *group, c
     struct krc_sql_query q = query_count(store, KRC_LOAD_PARTITION_COUNT, group, topic);
     if ((rc = krc_sql_step(&q, "read a partition count", error)) == 1)
         *count = sqlite3_column_int(q.statement, 0);
-    krc_sql_finish(&q);
-    return rc;
-}
-
-int krc_store_has_only_lower(struct krc_store *store, const char *group, const char *topic,
-                             int32_t partition, krc_error *error)
-{
-    struct krc_sql_query q = query_count(store, KRC_HAS_ONLY_LOWER, group, topic);
-    krc_sql_bind_number(&q, partition);
-    int rc = krc_sql_step(&q, "read an offset", error);
     krc_sql_finish(&q);
     return rc;
 }

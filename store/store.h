@@ -170,9 +170,6 @@ int krc_store_load_partition_count(struct krc_store *store, const char *group, c
 /* Records that number, unless a lower one is recorded. */
 int krc_store_put_partition_count(struct krc_store *store, const char *group, const char *topic,
                                   int32_t count, krc_error *error) KRC_MUST_USE;
-/* Returns 1 if the topic has offsets, and all of them are for partitions below this one. */
-int krc_store_has_only_lower(struct krc_store *store, const char *group, const char *topic,
-                             int32_t partition, krc_error *error) KRC_MUST_USE;
 
 /* A leader epoch that was read in a partition's newest history.  Lists of these entries are sorted.
  * An epoch of -1 means that the epochs from `first_offset` on are unknown. */

@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "base/vec.h"
 #include "consumer/commit/private.h"
+#include "consumer/source/cluster_source.h"
 
 static const struct krc_choice nothing = {.mark.offset = -1};
 
@@ -23,35 +24,54 @@ static struct krc_choice stop_before_loss(const struct krc_assigned_partition *a
     return choice;
 }
 
-/* Returns whether reading has reached the partition's end without a record. */
-static bool is_idle(const struct krc_assigned_partition *assigned)
+static struct krc_choice choose_by(const struct krc_assigned_partition *assigned,
+                                   struct krc_commit_rules rules)
 {
-    const struct krc_tracker *tracker = &assigned->tracker;
-    return !assigned->work.has_delivered && (tracker->offsets.state == KRC_ENDED ||
-                                             tracker->offsets.position == tracker->reported_end);
+    rules.needs_account = assigned->krc->store != NULL;
+    struct krc_choice choice = krc_work_choose(&assigned->work, rules);
+    return assigned->has_untold_loss && !rules.is_asked ? stop_before_loss(assigned, choice)
+                                                        : choice;
+}
+
+/* Returns the position that krc has chosen, unless it is stored, or unfinished work precedes it. */
+static struct krc_choice chosen_position(const struct krc_assigned_partition *assigned)
+{
+    const struct krc_chosen_position *chosen = &assigned->chosen;
+    const struct krc_work *work = &assigned->work;
+    if (chosen->opening == 0 || chosen->opening != assigned->opening ||
+        chosen->seek_generation != work->offsets->seek_generation ||
+        chosen->mark.offset <= krc_work_committed_offset(work) ||
+        (work->progress != KRC_PROGRESS_NONE && work->progress != KRC_PROGRESS_SINCE_SEEK))
+        return nothing;
+    struct krc_commit_rules rules = {.keeps_start = true, .keeps_passed = true};
+    bool is_reached = choose_by(assigned, rules).mark.offset >= chosen->mark.offset;
+    return is_reached ? (struct krc_choice){chosen->mark, .is_tentative = true} : nothing;
 }
 
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope)
 {
-    const krc_config *config = assigned->krc->config;
-    bool resumes = assigned->start == KRC_STORED;
-    bool has_moving_start =
-        config->reset_policy == KRC_RESET_LATEST || config->reset_policy == KRC_RESET_BY_DURATION;
-    /* Without an offset, the next run could not report records that retention deletes meanwhile. */
-    bool is_idle_reader = assigned->krc->reader.hooks != NULL && is_idle(assigned);
+    const krc *handle = assigned->krc;
+    bool stores = assigned->start == KRC_STORED && krc_stores_positions(handle);
     struct krc_commit_rules rules = {.is_asked = scope == KRC_COMMIT_ALL,
-                                     .needs_account = assigned->krc->store != NULL,
-                                     .keeps_start = resumes && (has_moving_start || is_idle_reader),
-                                     .keeps_passed = resumes && config->auto_commit};
+                                     .keeps_start = stores && krc_has_moving_start(handle->config),
+                                     .keeps_passed = stores && handle->config->auto_commit};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
         return nothing;
-    if (!rules.is_asked && assigned->krc->reader.hooks != NULL && !assigned->resumes)
+    if (!rules.is_asked && handle->reader.hooks != NULL && !assigned->resumes)
         return nothing; /* krc_read does not let a look at a topic move the group */
-    struct krc_choice choice = krc_work_choose(&assigned->work, rules);
-    return assigned->has_untold_loss && !rules.is_asked ? stop_before_loss(assigned, choice)
-                                                        : choice;
+    struct krc_choice choice = scope == KRC_COMMIT_POSITIONS ? nothing : choose_by(assigned, rules);
+    return choice.mark.offset < 0 && stores ? chosen_position(assigned) : choice;
+}
+
+void krc_release_start(struct krc_assigned_partition *assigned)
+{
+    if (assigned->chosen.start != KRC_START_DUE && assigned->chosen.start != KRC_START_STORING)
+        return;
+    assigned->chosen.start = KRC_START_TRIED;
+    if (assigned->state == KRC_ASSIGNED_OPEN)
+        krc_cluster_source_continue(assigned->tracker.source);
 }
 
 /*
@@ -81,7 +101,7 @@ int krc_commit_job_add(struct krc_commit_job *job, struct krc_chosen_offset offs
     if (a != NULL) {
         if (a->krc->store == NULL && a->topic != NULL && krc_assigned_is_gone(a))
             return KRC_OK;
-        a->was_committed = true;
+        a->was_committed |= job->scope != KRC_COMMIT_RENEWAL;
         offset.topic = a->topic;
         offset.partition = a->place.partition;
         offset.topic_id = a->place.topic_id;
@@ -120,6 +140,8 @@ int krc_record_commit(const struct krc_chosen_offset *chosen, enum krc_commit_sc
     struct krc_assigned_partition *assigned = chosen->assigned;
     struct krc_tracker *tracker = &assigned->tracker;
     int64_t offset = chosen->mark.offset;
+    assigned->last_commit = offset;
+    krc_release_start(assigned);
     if (chosen->history != assigned->history.number)
         return KRC_OK;
     bool has_jumped = chosen->opening != assigned->opening ||

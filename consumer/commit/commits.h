@@ -23,6 +23,26 @@ static inline bool krc_is_staging(const krc *handle)
     return handle->commits.staging != NULL;
 }
 
+/* Returns whether polls run the commit timer, which a program without any commit code cannot. */
+static inline bool krc_has_commit_timer(const krc *handle)
+{
+    return handle->commits.timer.tick != NULL;
+}
+
+/* Makes the next poll store positions and partition counts, without waiting for a broker first. */
+static inline void krc_commits_expect_positions(krc *handle)
+{
+    handle->commits.are_positions_due = true;
+    if (handle->client != NULL)
+        krc_loop_wake(handle->client->loop);
+}
+
+/* Makes the next poll renew the offsets of the partitions that have begun. */
+static inline void krc_commits_expect_renewal(krc *handle)
+{
+    handle->commits.is_renewal_due = true;
+}
+
 /* Returns whether only the application's own calls commit, and not a rebalance or krc_leave. */
 static inline bool krc_commits_only_if_asked(const krc *handle)
 {
@@ -71,6 +91,17 @@ static inline void krc_hasten_timed_commit(krc *handle)
 static inline bool krc_is_timed_commit_hastened(const krc *handle)
 {
     return handle->commits.timer.tick != NULL && handle->commits.timer.commit_ms == 0;
+}
+
+/*
+ * Stores the positions that krc has chosen, and waits for the result, except that an embedded consumer
+ * cannot wait for its group.  A failure becomes a note.  It leaves out losses that are still untold, and
+ * may call the callbacks of earlier commits.
+ */
+static inline void krc_commits_store_positions(krc *handle)
+{
+    if (handle->commits.timer.store_positions != NULL)
+        handle->commits.timer.store_positions(handle);
 }
 
 /* Finds out which offsets the application's database has committed, and sends them to the group. */
@@ -145,9 +176,12 @@ int krc_commit_begin(krc *handle, enum krc_commit_scope scope, krc_committed_fn 
  * except in the application's event loop or database transaction. */
 void krc_copy_to_group(krc *handle);
 
-/* At the end of a run that commits to a group without joining it, sends the offsets of the partitions
- * that it has not committed back to the group.  It waits only briefly, and ignores failures. */
+/* At the end of a run, completes the renewal of the group's offsets.  It waits only briefly, and
+ * ignores failures. */
 void krc_renew_idle_offsets(krc *handle);
+
+/* Waits for a renewal or for positions that are on their way to the group, if that is possible here. */
+int krc_await_upkeep(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- Timed commits, and warnings about unfinished work --------------------------------------- */
 
@@ -177,8 +211,8 @@ void krc_commit_between_polls(krc *handle);
  * application has read records, but has never committed. */
 int krc_refuse_never_committing(krc *handle, krc_error *error) KRC_MUST_USE;
 
-/* Warns if a program with krc_read and manual commits leaves its group without any commit. */
-void krc_note_leaving_uncommitted(krc *handle);
+/* Warns, once, if the application should have committed by now, but never has. */
+void krc_note_no_commit(krc *handle, bool is_leaving);
 
 /* Warns, once, if commits have had nothing to store because nothing was finished. */
 void krc_note_unfinished(krc *handle);

@@ -104,6 +104,7 @@ int krc_commit_exactly(krc *handle, const struct krc_exact_offset *offsets, size
     KRC_HOLD(handle);
     KRC_TIME_CALL(handle->client);
     struct krc_commit_job *job;
+    krc_commit_timer_start(handle); /* it renews the other offsets */
     KRC_TRY(krc_await_commits(handle, error));
     KRC_TRY(krc_commit_job_new(handle, KRC_COMMIT_NAMED, NULL, NULL, &job, error));
     return commit_named(handle, job, KRC_IN_THIS_CALL, offsets, count, error);
@@ -119,6 +120,8 @@ int krc_commit_exactly_async(krc *handle, const struct krc_exact_offset *offsets
         return krc_fail(error, KRC_E_STATE,
                         "krc_commit_exactly_async needs a cluster and group.id, and does not work "
                         "with an offset store: use krc_commit_exactly");
+    krc_commit_timer_start(handle);
+    krc_postpone_upkeep(handle);
     if (!krc_commit_may_begin(handle) ||
         (krc_machine_of(handle)->queued != NULL && !handle->in_callback))
         return krc_fail(error, KRC_E_BUSY, "a commit is in progress: wait for its callback");

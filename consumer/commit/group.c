@@ -1,8 +1,8 @@
 /*
  * Sends a commit to the group in the cluster, and records the result when the response has arrived.
- * In two cases, krc first fetches the group's current offsets: if an offset must not overwrite
- * another client's commit (it is "tentative", see offsets/work.h), and before a partition's offset
- * is copied from an offset store for the first time.
+ * In three cases, krc first fetches the group's current offsets: if an offset must not overwrite
+ * another client's commit (it is "tentative", see offsets/work.h), before a partition's offset is
+ * copied from an offset store for the first time, and for a renewal, which sends them back.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,12 +10,17 @@
 
 #include "consumer/commit/private.h"
 
+struct check {
+    struct krc_partition_query query;
+    char *metadata; /* only a renewal asks for it */
+};
+
 /* Both arrays have an element for each offset of the job. */
 struct krc_group_send {
     struct krc_group_commit commit;
     /* In the state CHECKING, the queries for the group's current offsets.  A query is IDLE if its
      * offset needs no check. */
-    struct krc_partition_query *checks;
+    struct check *checks;
     struct krc_commit_entry entries[];
 };
 
@@ -40,14 +45,16 @@ bool krc_send_covers(const struct krc_assigned_partition *assigned)
     const struct krc_commit_job *job = krc_machine_of(assigned->krc)->sender;
     struct krc_chosen_offset key = {.topic = assigned->topic,
                                     .partition = assigned->place.partition};
-    return job->scope != KRC_COMMIT_COPY && job->count > 0 &&
+    return job->scope != KRC_COMMIT_COPY && job->scope != KRC_COMMIT_RENEWAL && job->count > 0 &&
            bsearch(&key, job->offsets, job->count, sizeof key, by_topic) != NULL;
 }
 
 static void drop_checks(struct krc_commit_job *job)
 {
-    for (size_t i = 0; job->send->checks != NULL && i < job->count; i++)
-        krc_query_drop(&job->send->checks[i]);
+    for (size_t i = 0; job->send->checks != NULL && i < job->count; i++) {
+        krc_query_drop(&job->send->checks[i].query);
+        free(job->send->checks[i].metadata);
+    }
     free(job->send->checks);
     job->send->checks = NULL;
 }
@@ -94,10 +101,13 @@ static int ask_for_offset(krc *handle, struct krc_commit_job *job, size_t i)
             return krc_fail_nomem(&job->result, job->count * sizeof *send->checks);
         krc_commit_job_step(krc_machine_of(handle), job, KRC_JOB_ON_CHECK);
     }
-    send->checks[i] = (struct krc_partition_query){.type = KRC_QUERY_COMMITTED,
-                                                   .topic = job->offsets[i].topic,
-                                                   .partition = job->offsets[i].partition};
-    krc_query_ask(&handle->client->cluster.queries, &send->checks[i]);
+    struct check *check = &send->checks[i];
+    check->query = (struct krc_partition_query){
+        .type = KRC_QUERY_COMMITTED,
+        .topic = job->offsets[i].topic,
+        .partition = job->offsets[i].partition,
+        .metadata = job->scope == KRC_COMMIT_RENEWAL ? &check->metadata : NULL};
+    krc_query_ask(&handle->client->cluster.queries, &check->query);
     return KRC_OK;
 }
 
@@ -139,7 +149,9 @@ int krc_send_begin(krc *handle, struct krc_commit_job *job)
                                                              KRC_GROUP, handle->config->group_id);
     if (coordinator == NULL || (job->send = calloc(1, size)) == NULL)
         return krc_fail_nomem(&job->result, size);
-    job->send->commit = (struct krc_group_commit){.member = committing_member(handle),
+    /* A renewal is never repeated, because each delay gives another client time to commit. */
+    job->send->commit = (struct krc_group_commit){.once = job->scope == KRC_COMMIT_RENEWAL,
+                                                  .member = committing_member(handle),
                                                   .coordinator = coordinator,
                                                   .entries = job->send->entries};
     if (job->count > 1)
@@ -154,7 +166,9 @@ int krc_send_begin(krc *handle, struct krc_commit_job *job)
 
 /* ---- Checking ------------------------------------------------------------------------------- */
 
-bool krc_check_is_over(const struct krc_partition_query *query)
+/* A query that would need a retry, such as for an offset in an open transaction, counts as failed, unless
+ * the coordinator has only moved or is loading. */
+static bool is_over(const struct krc_partition_query *query)
 {
     bool is_refused = query->last_error != 0 && !krc_coordinator_moved(query->last_error) &&
                       query->last_error != KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS;
@@ -164,7 +178,7 @@ bool krc_check_is_over(const struct krc_partition_query *query)
 static bool is_checked(const struct krc_commit_job *job)
 {
     for (size_t i = 0; i < job->count; i++)
-        if (!krc_check_is_over(&job->send->checks[i]))
+        if (!is_over(&job->send->checks[i].query))
             return false;
     return true;
 }
@@ -188,11 +202,36 @@ static void note_rewind(krc *handle, const struct krc_partition_query *q, int64_
     krc_note_kind(handle, KRC_KIND_OTHER_START, q->topic->name, text);
 }
 
+/* Makes a renewal send what the group has.  Returns 0 if it has no offset, and otherwise 1 or an error. */
+static int take_for_renewal(struct krc_commit_job *job, size_t i)
+{
+    const struct check *check = &job->send->checks[i];
+    struct krc_commit_entry *entry = &job->send->entries[i];
+    struct krc_bytes metadata = {(const uint8_t *)check->metadata, check->query.metadata_len};
+    entry->offset = check->query.offset;
+    entry->epoch = check->query.found_epoch;
+    if (entry->offset < 0 || check->metadata == NULL)
+        return entry->offset >= 0;
+    metadata.data = (const uint8_t *)krc_arena_text(&job->send->commit.arena, metadata);
+    entry->metadata = metadata;
+    return metadata.data != NULL ? 1 : krc_fail_nomem(&job->result, metadata.len);
+}
+
+/* A truncation makes the partition forget its committed offset, but the group still has that offset. */
+static bool is_own_offset(const struct krc_assigned_partition *assigned, int64_t offset)
+{
+    const struct krc_start *loaded = &assigned->tracker.stored;
+    if (offset == krc_work_committed_offset(&assigned->work))
+        return true;
+    return assigned->last_commit >= 0 ? offset == assigned->last_commit
+                                      : loaded->found && offset == loaded->offset;
+}
+
 /* Decides, from the group's current offset, whether to commit an offset.  Returns 1 to send it, 0
  * to drop it, or an error. */
 static int judge_offset(krc *handle, struct krc_commit_job *job, size_t i)
 {
-    const struct krc_partition_query *q = &job->send->checks[i];
+    const struct krc_partition_query *q = &job->send->checks[i].query;
     const struct krc_membership *member = job->send->commit.member;
     struct krc_assigned_partition *assigned = find_again(handle, &job->offsets[i]);
     if (job->scope == KRC_COMMIT_COPY) {
@@ -206,7 +245,13 @@ static int judge_offset(krc *handle, struct krc_commit_job *job, size_t i)
     if (assigned == NULL || q->state != KRC_QUERY_DONE || q->rc < 0 ||
         (member != NULL && !krc_member_owns(member, q->topic, q->partition)))
         return 0;
-    if (q->offset < 0 || q->offset == krc_work_committed_offset(&assigned->work))
+    if (handle->member_id != NULL) /* a transactional producer may be committing by now */
+        return 0;
+    if (job->scope == KRC_COMMIT_RENEWAL) {
+        assigned->was_committed = q->offset < 0;
+        return take_for_renewal(job, i);
+    }
+    if (q->offset < 0 || is_own_offset(assigned, q->offset))
         return 1;
     krc_work_foreign(&assigned->work);
     return 0;
@@ -252,7 +297,8 @@ static int record_entry(const krc *handle, struct krc_commit_job *job, size_t i)
     if (assigned == NULL)
         return KRC_OK;
     assigned->is_deleted = commit->entries[i].is_dropped;
-    if (!chosen->is_accepted || job->scope == KRC_COMMIT_COPY)
+    assigned->was_committed |= job->scope == KRC_COMMIT_RENEWAL;
+    if (!chosen->is_accepted || job->scope == KRC_COMMIT_COPY || job->scope == KRC_COMMIT_RENEWAL)
         return KRC_OK;
     krc_history_committed(&assigned->history, &assigned->history,
                           &(struct krc_commit_position){.offset = chosen->mark.offset});
@@ -277,6 +323,7 @@ int krc_send_advance(krc *handle, struct krc_commit_job *job)
     int rc = commit->request.rc < 0 ? krc_group_commit_explain(commit, &job->result) : 1;
     if (rc != KRC_E_REFUSED || commit->member == NULL || !lacks_only_deleted(job))
         return rc;
-    krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", job->result.message);
+    if (!krc_is_upkeep(job->scope))
+        krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", job->result.message);
     return 1;
 }

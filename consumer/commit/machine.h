@@ -32,6 +32,8 @@ enum krc_commit_scope {
     KRC_COMMIT_NAMED,        /* the offsets that were passed to krc_commit_exactly */
     KRC_COMMIT_STAGED,       /* the offsets that were passed to krc_stage_offset */
     KRC_COMMIT_COPY,         /* durable offsets of the offset store, for commit.to.group */
+    KRC_COMMIT_POSITIONS,    /* starts and steps over losses, which krc has chosen */
+    KRC_COMMIT_RENEWAL,      /* the group's own offsets, so that they do not expire */
 };
 
 /* Returns whether the application has asked for the commit, so that the callbacks are its own. */
@@ -43,6 +45,12 @@ static inline bool krc_is_asked_for(enum krc_commit_scope scope)
 static inline bool krc_is_named(enum krc_commit_scope scope)
 {
     return scope == KRC_COMMIT_NAMED || scope == KRC_COMMIT_STAGED;
+}
+
+/* Returns whether krc makes the commit for its own purposes, and not for the application's work. */
+static inline bool krc_is_upkeep(enum krc_commit_scope scope)
+{
+    return scope == KRC_COMMIT_POSITIONS || scope == KRC_COMMIT_RENEWAL;
 }
 
 struct krc_commit_caller {

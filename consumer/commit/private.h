@@ -7,8 +7,9 @@
  *     store.c             the writer of the offset store, in the caller's thread or in a worker
  *     group.c             the sender to the group
  *     mirror.c            which of the store's offsets the group lacks, for commit.to.group
- *     renew.c             sends the offsets of idle partitions back, so that they do not expire
  *     run.c               drives the machine: begins, awaits, ends and reports commits
+ *     positions.c         stores the starts and the steps over losses that krc has chosen
+ *     renew.c             sends the group's offsets back, so that they do not expire
  *     timer.c             timed commits of finished work, and warnings about a lack of commits
  *     calls.c, exactly.c  krc_commit and krc_commit_async; the same for named offsets
  *     staged.c            timed commits of staged offsets
@@ -67,6 +68,9 @@ bool krc_watch_holds(krc *handle, int64_t now_ms);
  * its offset, or apply it to other records. */
 bool krc_assigned_is_gone(const struct krc_assigned_partition *assigned);
 
+/* Lets a partition deliver its first batch, if it has waited for its start to be stored. */
+void krc_release_start(struct krc_assigned_partition *assigned);
+
 /* Adds an offset to a job.  If `offset.assigned` is set, the partition's name and state are filled
  * in.  A commit to the group leaves out a partition that is gone. */
 int krc_commit_job_add(struct krc_commit_job *job, struct krc_chosen_offset offset,
@@ -96,11 +100,6 @@ bool krc_write_is_over(const struct krc_commit_job *job);
 /* Waits for the worker if there is one, and records the result in the partitions. */
 int krc_write_end(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
 void krc_write_free(struct krc_commit_job *job);
-
-/* Returns whether a query for a group's offset has ended.  A query that would need a retry, such as for
- * an offset in an open transaction, counts as failed, unless the coordinator has only moved or is
- * loading. */
-bool krc_check_is_over(const struct krc_partition_query *query);
 
 int krc_send_begin(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
 /* Returns 0 while a response is awaited.  Otherwise it records the result in the partitions, and
@@ -137,12 +136,27 @@ int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_f
 int krc_commit_job_add_caller(struct krc_commit_job *job, krc_committed_fn *done, void *arg,
                               krc_error *error) KRC_MUST_USE;
 
+/* Abandons a renewal or a commit of positions to the group, and makes it due again. */
+void krc_postpone_upkeep(krc *handle);
+
 /* Each of the following functions takes over a new job.  The first two do what krc_commit_now and
- * krc_commit_begin do; a job of named offsets must have them already. */
+ * krc_commit_begin do; a job of named offsets or of upkeep must have its offsets already. */
 int krc_commit_job_run(krc *handle, struct krc_commit_job *job, krc_error *error) KRC_MUST_USE;
 int krc_commit_job_begin(krc *handle, struct krc_commit_job *job, krc_error *error) KRC_MUST_USE;
 void krc_commit_job_defer(krc *handle, struct krc_commit_job *job);
 void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
+
+/* ---- positions.c and renew.c ---------------------------------------------------------------- */
+
+/* Each begins its commit if that is due and possible.  struct krc_commits says when it is due. */
+void krc_positions_tick(krc *handle, int64_t now_ms);
+void krc_renewal_tick(krc *handle, int64_t now_ms);
+
+/* Implements krc_commits_store_positions. */
+void krc_store_positions(krc *handle);
+
+/* Calls krc_renew_idle_offsets for the last time, and frees what renewals have needed. */
+void krc_close_renewal(krc *handle);
 
 /* ---- timer.c -------------------------------------------------------------------------------- */
 

@@ -51,7 +51,7 @@ static int end_job(krc *handle, struct krc_commit_job *job, int rc, krc_error *e
 {
     explain_fence(handle, rc, &job->result);
     job->result.code = rc = krc_return(rc < 0 ? rc : KRC_OK, &job->result, error);
-    if (job->send != NULL && job->count > 0)
+    if (job->send != NULL && job->count > 0 && job->scope != KRC_COMMIT_RENEWAL)
         krc_stats_count_group_commit(handle->config->stats, rc);
     if (job->scope == KRC_COMMIT_COPY)
         krc_mirror_sent(handle, job);
@@ -118,11 +118,25 @@ static void join_writer(krc *handle)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", error.message);
 }
 
+void krc_postpone_upkeep(krc *handle)
+{
+    struct krc_commit_job *job = krc_machine_of(handle)->sender;
+    if (job == NULL || !krc_is_upkeep(job->scope))
+        return;
+    handle->commits.is_renewal_due |= job->scope == KRC_COMMIT_RENEWAL;
+    handle->commits.are_positions_due |= job->scope == KRC_COMMIT_POSITIONS;
+    krc_commit_job_drop(handle, job);
+}
+
 /* Waits for the sender's job, if there is one.  Returns an error only if the wait was cut short. */
 static int join_sender(krc *handle, krc_error *error)
 {
     struct krc_commit_job *job = krc_machine_of(handle)->sender;
     krc_error why;
+    if (job != NULL && job->scope == KRC_COMMIT_RENEWAL && job->state == KRC_JOB_CHECKING) {
+        krc_postpone_upkeep(handle); /* it has sent nothing yet */
+        return KRC_OK;
+    }
     int rc = job != NULL ? await_job(handle, job, &why) : KRC_OK;
     return rc == KRC_E_TIMEOUT || rc == KRC_E_INTERRUPTED ? krc_return(rc, &why, error) : KRC_OK;
 }
@@ -142,7 +156,7 @@ static void poll_sender(krc *handle, struct krc_commit_job *job)
                       "the group coordinator did not accept a commit within %lld ms "
                       "(default.api.timeout.ms)",
                       (long long)timeout_ms);
-    if (rc < 0 && job->scope != KRC_COMMIT_COPY)
+    if (rc < 0 && job->scope != KRC_COMMIT_COPY && !krc_is_upkeep(job->scope))
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", job->result.message);
     if (rc != 0)
         end_job(handle, job, rc, NULL);
@@ -157,7 +171,7 @@ static int start_job(krc *handle, struct krc_commit_job *job, enum krc_commit_ma
     KRC_TRY(krc_check_saved(&handle->reader, &job->result));
     if (handle->store != NULL && krc_commits_to_group(handle))
         KRC_TRY(krc_mirror_prepare(handle, &job->result));
-    if (!krc_is_named(job->scope))
+    if (!krc_is_named(job->scope) && !krc_is_upkeep(job->scope))
         KRC_TRY(krc_choose_offsets(handle, job, &job->result));
     if (handle->store == NULL)
         return krc_send_begin(handle, job);
@@ -283,6 +297,14 @@ int krc_await_commits(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
+int krc_await_upkeep(krc *handle, krc_error *error)
+{
+    const struct krc_commit_job *job = krc_machine_of(handle)->sender;
+    bool is_sent = job != NULL && krc_is_upkeep(job->scope) && job->state == KRC_JOB_SENDING;
+    return is_sent && !handle->is_embedded && !handle->in_callback ? join_sender(handle, error)
+                                                                   : KRC_OK;
+}
+
 /* ---- Copies to the group -------------------------------------------------------------------- */
 
 /* Begins a copy if the sender is free, and the group lacks offsets that are due by `time_ms`. */
@@ -376,7 +398,6 @@ static void close_commits(krc *handle)
         krc_commit_job_drop(handle, m->queued);
     while (m->reporting != NULL)
         krc_commit_job_drop(handle, m->reporting);
-    krc_renew_idle_offsets(handle);
 }
 
 /* ---- New jobs ------------------------------------------------------------------------------- */
@@ -409,6 +430,8 @@ int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_f
     }
     job->scope = scope;
     handle->commits.ops = &ops;
+    if (!handle->commits.has_committed && !krc_is_upkeep(scope))
+        handle->commits.has_committed = handle->commits.is_renewal_due = true;
     *out = job;
     return KRC_OK;
 }

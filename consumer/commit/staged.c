@@ -141,6 +141,7 @@ static void close_staging(krc *handle)
         drop_first_result(&staging->ended);
     free(staging);
     handle->commits.staging = NULL;
+    krc_close_renewal(handle);
 }
 
 int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, krc_error *error)

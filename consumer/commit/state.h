@@ -23,6 +23,7 @@ struct krc_commit_timer {
     int (*commit)(krc *handle, krc_error *error); /* begins a timed commit */
     /* These are called before and after the other commits are closed. */
     void (*before_close)(krc *handle), (*close)(krc *handle);
+    void (*store_positions)(krc *handle); /* see krc_commits_store_positions */
     /* When the next commit is due, and when to check next whether commits are held back. */
     int64_t commit_ms, watch_ms;
     bool is_watching; /* commits are held back, which may have to be reported later */
@@ -44,8 +45,15 @@ struct krc_commits {
     struct krc_commit_timer timer;
     struct krc_staging *staging; /* NULL unless krc_begin_staging was called */
     struct krc_mirror *mirror;   /* NULL until the first commit with commit.to.group */
-    /* Each flag records a warning that is given only once. */
-    bool noted_rewind, noted_second_file;
+    bool has_committed;          /* there was a commit, apart from positions and renewals */
+    bool noted_rewind;
+    /* krc has chosen positions that it has not tried to store; and when to retry, or 0. */
+    bool are_positions_due;
+    int64_t positions_retry_ms;
+    /* A partition has begun since the last renewal; and when to renew all offsets, or 0. */
+    bool is_renewal_due;
+    int64_t renew_all_ms;
+    struct krc_group_inquiry *inquiry; /* NULL until a renewal asks for the kind of the group */
 };
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/thread.h"
+#include "base/vec.h"
 #include "consumer/commit/private.h"
 #include "consumer/source/store_trace.h"
 #include "store/host.h"
@@ -16,8 +17,12 @@ struct written_row {
     struct krc_history history;
     struct krc_commit_position point;
     int64_t time_ms;
-    int32_t partition_count; /* the number to record for the topic, or -1 */
     bool settled;
+};
+
+struct written_count {
+    const char *topic;
+    int32_t partitions;
 };
 
 /* All that a worker may use.  Until it is joined, the handle's thread reads only `is_over`. */
@@ -32,24 +37,30 @@ struct krc_store_write {
     int rc;
     krc_error *error;
     int64_t took_ms;
+    struct written_count *topics;
+    size_t topic_count;
     size_t count;
     struct written_row rows[];
 };
 
 /* ---- In either thread ----------------------------------------------------------------------- */
 
+static bool is_empty(const struct krc_store_write *w)
+{
+    return w->count == 0 && w->topic_count == 0;
+}
+
 static int put_rows(struct krc_store_write *w)
 {
     /* A replay may have taken over the offset store since krc_open. */
     KRC_TRY(krc_refuse_sink(w->store, w->path, w->error));
     KRC_TRY(krc_claim_cluster(w->store, w->group, w->cluster_id, w->error));
-    for (struct written_row *row = w->rows; row < w->rows + w->count; row++) {
+    for (struct written_row *row = w->rows; row < w->rows + w->count; row++)
         KRC_TRY(krc_history_put(&row->history, w->store, w->group, &row->point, row->time_ms,
                                 row->settled, w->error));
-        if (row->partition_count >= 0)
-            KRC_TRY(krc_store_put_partition_count(w->store, w->group, row->place.topic,
-                                                  row->partition_count, w->error));
-    }
+    for (size_t i = 0; i < w->topic_count; i++)
+        KRC_TRY(krc_store_put_partition_count(w->store, w->group, w->topics[i].topic,
+                                              w->topics[i].partitions, w->error));
     return KRC_OK;
 }
 
@@ -57,7 +68,7 @@ static void *write_rows(void *arg)
 {
     struct krc_store_write *w = arg;
     int64_t began_ms = krc_monotonic_ms();
-    if (w->count > 0 && (w->rc = krc_store_begin(w->store, w->error)) >= 0)
+    if (!is_empty(w) && (w->rc = krc_store_begin(w->store, w->error)) >= 0)
         w->rc = krc_store_end(w->store, put_rows(w), w->error);
     w->took_ms = krc_monotonic_ms() - began_ms;
     atomic_store(&w->is_over, true);
@@ -104,31 +115,55 @@ static int copy_rows(struct krc_store_write *w, const struct krc_commit_job *job
                                                   .metadata = chosen->metadata};
         krc_epochs_truncate(&row->point.epochs, row->point.offset);
         row->time_ms = commit_time_ms(a, now_ms);
-        row->partition_count = a->count_to_record;
         row->settled = !krc_is_named(job->scope) && is_settled(a);
         KRC_TRY(krc_history_copy(&row->history, &a->history, &row->place, w->error));
     }
     return KRC_OK;
 }
 
-/* Warns, once, if the application's transaction is not atomic. */
+/*
+ * Lists the topics whose number of partitions the store is missing.  A commit without offsets records
+ * them only if it is not a timed one, and if the store has an offset of such a topic already.
+ */
+static int copy_counts(const krc *handle, struct krc_store_write *w,
+                       const struct krc_commit_job *job)
+{
+    bool is_due = job->count > 0;
+    if (!handle->has_counts_to_record ||
+        !(is_due || job->scope == KRC_COMMIT_ALL || job->scope == KRC_COMMIT_POSITIONS))
+        return KRC_OK;
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        const struct written_count *last =
+            w->topic_count > 0 ? &w->topics[w->topic_count - 1] : NULL;
+        if (a->count_to_record < 0)
+            continue;
+        is_due |= a->stored.found;
+        if (last != NULL && last->topic == a->place.topic && last->partitions <= a->count_to_record)
+            continue;
+        KRC_TRY(KRC_GROW(w->topics, w->topic_count, w->error));
+        w->topics[w->topic_count++] = (struct written_count){a->place.topic, a->count_to_record};
+    }
+    if (!is_due)
+        w->topic_count = 0;
+    return KRC_OK;
+}
+
+/* Refuses a transaction whose results are all in a file that SQLite commits apart from the offsets. */
 static int check_second_file(krc *handle, krc_error *error)
 {
-    char name[64], text[400];
-    if (!handle->is_attached || handle->commits.noted_second_file)
+    char name[64];
+    if (!handle->is_attached)
         return KRC_OK;
     int rc = krc_store_find_second_file(krc_idle_store(handle), name, sizeof name, error);
     if (rc <= 0)
         return rc;
-    handle->commits.noted_second_file = true;
-    snprintf(text, sizeof text,
-             "the transaction includes the database \"%s\" from ATTACH, which SQLite commits "
-             "separately from the offsets (as it does in WAL mode), so a crash can lose or repeat "
-             "results there: keep them in the main database, or use a rollback journal for both "
-             "files",
-             name);
-    krc_note_kind(handle, KRC_KIND_NOT_ATOMIC, "", text);
-    return KRC_OK;
+    rc = krc_fail(error, KRC_E_STATE,
+                  "cannot commit: the transaction writes to the database \"%s\" from ATTACH, which "
+                  "SQLite commits separately from the offsets (as it does in WAL mode), so a crash "
+                  "could lose or repeat results; keep them in the main database, or use a rollback "
+                  "journal for both files",
+                  name);
+    return krc_error_set_kind(KRC_KIND_NOT_ATOMIC, rc, error);
 }
 
 /*
@@ -182,6 +217,7 @@ int krc_write_begin(krc *handle, struct krc_commit_job *job, enum krc_commit_man
     if (handle->claims_cluster)
         snprintf(w->cluster_id, sizeof w->cluster_id, "%s", krc_cluster_id_here(&here));
     KRC_TRY(copy_rows(w, job));
+    KRC_TRY(copy_counts(handle, w, job));
     krc_commit_job_step(krc_machine_of(handle), job, KRC_JOB_ON_WRITE);
     if (manner == KRC_IN_BACKGROUND) {
         w->loop = handle->client->loop;
@@ -201,22 +237,32 @@ bool krc_write_is_over(const struct krc_commit_job *job)
     return atomic_load(&job->write->is_over);
 }
 
+/* No partition was opened during the write, because opening waits for the writer. */
+static void end_counts(krc *handle)
+{
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        a->count_to_record = -1;
+    handle->has_counts_to_record = false;
+    handle->recorded.topic = NULL;
+}
+
 int krc_write_end(krc *handle, struct krc_commit_job *job)
 {
     struct krc_store_write *w = job->write;
     if (w->loop != NULL)
         pthread_join(w->worker, NULL);
-    if (w->count == 0)
+    if (is_empty(w))
         return KRC_OK;
     krc_trace_store_commit(handle->config, w->took_ms, w->rc, w->error);
     krc_stats_count_store_commit(handle->config->stats, w->rc);
     KRC_TRY(w->rc);
     handle->claims_cluster = false;
+    if (w->topic_count > 0)
+        end_counts(handle);
     for (size_t i = 0; i < w->count; i++) {
         const struct written_row *row = &w->rows[i];
         struct krc_assigned_partition *assigned = job->offsets[i].assigned;
         krc_trace_stored(handle->config, &row->place, row->point.offset);
-        assigned->count_to_record = -1;
         if (w->replaces_durable)
             krc_origin_settle(&assigned->origin, &assigned->history);
         krc_history_committed(&assigned->history, &row->history, &row->point);
@@ -229,6 +275,8 @@ void krc_write_free(struct krc_commit_job *job)
 {
     for (size_t i = 0; job->write != NULL && i < job->write->count; i++)
         krc_history_free(&job->write->rows[i].history);
+    if (job->write != NULL)
+        free(job->write->topics);
     free(job->write);
     job->write = NULL;
 }

@@ -36,11 +36,10 @@ void krc_note_unfinished(krc *handle)
 void krc_watch_asked_commit(krc *handle)
 {
     struct krc_commit_timer *timer = &handle->commits.timer;
-    if (timer->finishing == KRC_FINISHING_KNOWN || timer->vain_commit_ms != 0 ||
-        !has_unfinished(handle, false))
-        return;
-    krc_commit_timer_start(handle);
-    timer->vain_commit_ms = krc_loop_now_ms();
+    krc_commit_timer_start(handle); /* it also renews offsets */
+    if (timer->finishing != KRC_FINISHING_KNOWN && timer->vain_commit_ms == 0 &&
+        has_unfinished(handle, false))
+        timer->vain_commit_ms = krc_loop_now_ms();
 }
 
 /*
@@ -100,63 +99,50 @@ static bool has_resumed_reading(const krc *handle)
     return false;
 }
 
-static bool has_never_committed(const krc *handle)
-{
-    return !handle->config->auto_commit && handle->commits.ops == NULL && !krc_is_staging(handle) &&
-           !handle->config->commits_manually && !handle->noted_slips[KRC_SLIP_NO_COMMIT];
-}
-
 /* Returns the message for an application that has never committed, or NULL if it need not commit. */
-static const char *missing_commit(const krc *handle)
+static const char *missing_commit(const krc *handle, bool is_leaving)
 {
-    if (handle->is_attached)
-        return has_resumed_reading(handle)
-                   ? "the program has read records, but has never committed to its attached "
-                     "database, so the next run gets them again: call krc_commit in each "
-                     "transaction"
-                   : NULL;
-    if (handle->member_id != NULL) /* it commits through a transactional producer */
+    const krc_config *config = handle->config;
+    if (config->auto_commit || config->commits_manually || handle->commits.has_committed ||
+        krc_is_staging(handle) || handle->noted_slips[KRC_SLIP_NO_COMMIT])
         return NULL;
-    if (handle->reader.hooks != NULL)
-        return handle->reader.is_manual_by_file && has_resumed_reading(handle)
-                   ? "the program has never committed, and krc_read does not, because a "
-                     "properties file has enable.auto.commit=false; the next run gets the same "
-                     "records again: set that property in code, to true, or to false if the "
-                     "program calls krc_commit"
+    if (!handle->is_attached && handle->member_id != NULL) /* its transactional producer commits */
+        return NULL;
+    if (!handle->is_attached && handle->reader.hooks == NULL)
+        return krc_is_in_group(handle) && count_uncommitted(handle) > 0 && !is_leaving
+                   ? "this member has finished records, but has never committed, so its group will "
+                     "get them again: set enable.auto.commit=true and leave the group at the end, "
+                     "or commit regularly (in C, krc_leave and krc_commit)"
                    : NULL;
-    return krc_is_in_group(handle) && count_uncommitted(handle) > 0
-               ? "this member has finished records, but has never committed, so its group will get "
-                 "them again: set enable.auto.commit=true and leave the group at the end, or "
-                 "commit "
-                 "regularly (in C, krc_leave and krc_commit)"
-               : NULL;
+    if (!has_resumed_reading(handle))
+        return NULL;
+    if (handle->is_attached)
+        return "the program has read records, but has never committed to its attached database, so "
+               "the next run gets them again: call krc_commit in each transaction";
+    if (handle->reader.is_manual_by_file)
+        return "the program has never committed, and krc_read does not, because a properties file "
+               "has enable.auto.commit=false; the next run gets the same records again: set that "
+               "property in code, to true, or to false if the program calls krc_commit";
+    return is_leaving ? "the program has never committed, and with enable.auto.commit=false, "
+                        "krc_leave does not, so the group gets the same records again: call "
+                        "krc_commit first if they are saved"
+                      : NULL;
 }
 
-static void note_no_commit(krc *handle)
+void krc_note_no_commit(krc *handle, bool is_leaving)
 {
-    const char *text = has_never_committed(handle) ? missing_commit(handle) : NULL;
+    const char *text = missing_commit(handle, is_leaving);
     if (text != NULL)
         krc_note_slip(handle, KRC_SLIP_NO_COMMIT, "%s", text);
 }
 
 int krc_refuse_never_committing(krc *handle, krc_error *error)
 {
-    bool applies = handle->reader.is_manual_by_file && has_never_committed(handle);
-    const char *text = applies ? missing_commit(handle) : NULL;
+    const char *text = handle->reader.is_manual_by_file ? missing_commit(handle, false) : NULL;
     if (text == NULL)
         return KRC_OK;
     handle->noted_slips[KRC_SLIP_NO_COMMIT] = true;
     return krc_fail(error, KRC_E_STATE, "%s", text);
-}
-
-void krc_note_leaving_uncommitted(krc *handle)
-{
-    if (handle->reader.hooks != NULL && !handle->is_attached && handle->member_id == NULL &&
-        has_never_committed(handle) && has_resumed_reading(handle))
-        krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
-                      "the program has never committed, and with enable.auto.commit=false, "
-                      "krc_leave does not, so the group gets the same records again: call "
-                      "krc_commit first if they are saved");
 }
 
 /* Like watch_finishing, for the application's own commits.  Returns whether to check again later. */
@@ -188,7 +174,12 @@ static void watch(krc *handle, int64_t now_ms)
     if (handle->reader.is_manual_by_file)
         handle->reader.is_commit_overdue = true;
     else
-        note_no_commit(handle);
+        krc_note_no_commit(handle, false);
+}
+
+static int64_t sooner_if_set(int64_t time_ms, int64_t other_ms)
+{
+    return other_ms != 0 ? krc_sooner(time_ms, other_ms) : time_ms;
 }
 
 /*
@@ -196,15 +187,22 @@ static void watch(krc *handle, int64_t now_ms)
  */
 static void tick(krc *handle)
 {
-    struct krc_commit_timer *timer = &handle->commits.timer;
+    struct krc_commits *commits = &handle->commits;
+    struct krc_commit_timer *timer = &commits->timer;
     int64_t now_ms = krc_loop_now_ms();
+    if (commits->are_positions_due || commits->positions_retry_ms != 0)
+        krc_positions_tick(handle, now_ms);
     commit_if_due(handle, now_ms);
+    if (commits->is_renewal_due || (commits->renew_all_ms != 0 && now_ms >= commits->renew_all_ms))
+        krc_renewal_tick(handle, now_ms);
     if (now_ms >= timer->watch_ms)
         watch(handle, now_ms);
+    if (handle->client == NULL)
+        return;
     bool watches = timer->is_watching || handle->out != NULL;
-    if (handle->client != NULL)
-        handle->client->cluster.alarm_ms =
-            krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
+    int64_t alarm_ms = krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
+    handle->client->cluster.alarm_ms =
+        sooner_if_set(sooner_if_set(alarm_ms, commits->positions_retry_ms), commits->renew_all_ms);
 }
 
 /* Returns whether commits can advance outside a poll, where the application expects no callback. */
@@ -284,6 +282,16 @@ static void commit_on_close(krc *handle)
                 : error.message);
 }
 
+/* A program that closes because of a loss's event must not meet that loss in its next run. */
+static void before_close(krc *handle)
+{
+    if (handle->untaken.count == 0)
+        krc_tell_urgent(handle);
+    commit_on_close(handle);
+    krc_batches_take_back(handle);
+    krc_store_positions(handle);
+}
+
 /* Warns about finished work that closing could not commit. */
 static void warn_of_dropped(krc *handle)
 {
@@ -294,7 +302,7 @@ static void warn_of_dropped(krc *handle)
     else if (!is_expected_to_commit(handle))
         return;
     krc_batches_take_back(handle);
-    note_no_commit(handle);
+    krc_note_no_commit(handle, false);
     krc_note_unfinished(handle);
     size_t count = commits_on_close(handle) ? count_uncommitted(handle) : 0;
     snprintf(text, sizeof text,
@@ -311,9 +319,7 @@ static void warn_of_dropped(krc *handle)
 static void close_timer(krc *handle)
 {
     warn_of_dropped(handle);
-    /* A run without new records counts as committing, but a program that has only looked does not. */
-    if (handle->config->auto_commit && handle->unfinished == 0)
-        krc_renew_idle_offsets(handle);
+    krc_close_renewal(handle);
 }
 
 void krc_commit_timer_start(krc *handle)
@@ -324,7 +330,8 @@ void krc_commit_timer_start(krc *handle)
     handle->commits.timer = (struct krc_commit_timer){
         .tick = tick,
         .commit = commit_finished,
-        .before_close = commit_on_close,
+        .before_close = before_close,
+        .store_positions = krc_store_positions,
         .close = close_timer,
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};

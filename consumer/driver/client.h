@@ -191,6 +191,9 @@ struct krc_committed_offset {
 int krc_client_fetch_committed(struct krc_client *client, struct krc_committed_offset *list,
                                size_t count, krc_error *error) KRC_MUST_USE;
 
+/* How often a long run sends its group's offsets back, so that Kafka does not expire them. */
+enum { KRC_RENEWAL_INTERVAL_MS = 60 * 60 * 1000 };
+
 /* Requests the eligible leaders of the known topics. */
 int krc_client_load_eligible(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 

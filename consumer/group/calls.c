@@ -138,6 +138,7 @@ int krc_group_metadata(krc *handle, struct krc_group_metadata *metadata, krc_err
         *metadata = (struct krc_group_metadata){group, "", NULL, -1};
         return KRC_OK;
     }
+    KRC_TRY(krc_await_upkeep(handle, error)); /* it must not overtake the producer's commit */
     if (!krc_membership_owns(member->state) || member->member_id == NULL || member->epoch <= 0)
         return krc_fail(error, KRC_E_FENCED, "not a member of group %s at present: poll again",
                         member->settings.group);

@@ -96,11 +96,12 @@ static int commit_and_leave(krc *handle, krc_error *error)
             "an embedded consumer cannot wait for broker responses: use krc_leave_async");
     int64_t deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
     krc_batches_take_back(handle);
+    krc_renew_idle_offsets(handle);
     bool is_idle_reader = handle->reader.hooks != NULL && !has_something_to_commit(handle);
     int committed = commit_last(handle, error);
     if (committed >= 0)
         committed = krc_refuse_never_committing(handle, error);
-    krc_note_leaving_uncommitted(handle);
+    krc_note_no_commit(handle, true);
     begin_to_leave(handle);
     if (has_left(handle))
         return committed;

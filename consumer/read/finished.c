@@ -24,11 +24,11 @@ static bool has_finished_record_from(const struct krc_assigned_partition *assign
     return is_in_hand && krc_count_records(batch, krc_greatest(offset, batch->item.from), end) > 0;
 }
 
-int krc_check_ack(const struct krc_assigned_partition *assigned, int64_t next_offset,
-                  krc_error *error)
+int krc_check_ack(struct krc_assigned_partition *assigned, int64_t next_offset, krc_error *error)
 {
     krc *handle = assigned->krc;
     struct krc_record_reader *reader = &handle->reader;
+    assigned->reading.acked_to = krc_greatest(assigned->reading.acked_to, next_offset);
     if (reader->flush != NULL || !has_finished_record_from(assigned, next_offset))
         return KRC_OK;
     if (krc_commits_unasked(handle) && assigned->resumes) {
@@ -36,12 +36,25 @@ int krc_check_ack(const struct krc_assigned_partition *assigned, int64_t next_of
         end_unsaved(handle);
         return krc_check_saved(reader, error);
     }
-    /* A program that commits by itself may wait for its whole queue before each commit. */
-    if (!reader->noted_late_ack)
-        krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "",
-                      KRC_LATE_ACK
-                      "; a commit may skip records that are still queued: " KRC_LATE_ACK_ADVICE);
-    reader->noted_late_ack = true;
+    assigned->reading.has_late_acks = true;
+    return KRC_OK;
+}
+
+/* A program whose acknowledgements lag behind krc_read has a queue, and must empty it before a commit. */
+static int check_queues(const krc *handle, krc_error *error)
+{
+    const struct krc_record_reader *reader = &handle->reader;
+    for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
+        int64_t acked_to = a->reading.acked_to;
+        bool is_in_hand = a->reading.batch != NULL && a->reading.batch == reader->batch;
+        if (a->reading.has_late_acks &&
+            (is_in_hand ? reader->offset >= acked_to : has_finished_record_from(a, acked_to)))
+            return krc_fail(error, KRC_E_STATE,
+                            "cannot commit: %s-%d is acknowledged only below offset %lld, "
+                            "but " KRC_LATE_ACK
+                            "; acknowledge all records first, " KRC_LATE_ACK_ADVICE,
+                            a->place.topic, (int)a->place.partition, (long long)acked_to);
+    }
     return KRC_OK;
 }
 
@@ -93,6 +106,8 @@ static void flush(krc *handle)
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error)
 {
     struct krc_record_reader *reader = &handle->reader;
+    if (last == KRC_WITH_LAST_RECORD && reader->flush == NULL)
+        KRC_TRY(check_queues(handle, error));
     if (last == KRC_WITH_LAST_RECORD)
         reader->is_unfinished = false;
     if (reader->flush != NULL && reader->needs_flush && reader->unsaved == KRC_NOTHING_UNSAVED)
@@ -135,6 +150,8 @@ void krc_drop_open_batch(struct krc_assigned_partition *assigned)
         krc_batch_detach(assigned->reading.batch);
     assigned->reading.batch = NULL;
     assigned->reading.finished_to = assigned->reading.last_offset = -1;
+    assigned->reading.has_late_acks = false;
+    assigned->reading.acked_to = 0;
 }
 
 /* A seek forgets the batches before it, so their finished records must be acknowledged now.  If the

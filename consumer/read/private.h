@@ -33,7 +33,7 @@ static inline bool krc_commits_unasked(const krc *handle)
 
 /* These implement struct krc_reader_hooks. */
 int krc_acknowledge_finished(krc *handle, enum krc_last_record last, krc_error *error) KRC_MUST_USE;
-int krc_check_ack(const struct krc_assigned_partition *assigned, int64_t next_offset,
+int krc_check_ack(struct krc_assigned_partition *assigned, int64_t next_offset,
                   krc_error *error) KRC_MUST_USE;
 void krc_acknowledge_after_commits(krc *handle);
 void krc_give_up_before_seek(struct krc_assigned_partition *assigned);

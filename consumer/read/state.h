@@ -14,7 +14,7 @@ enum krc_last_record { KRC_WITHOUT_LAST_RECORD, KRC_WITH_LAST_RECORD };
 struct krc_reader_hooks {
     /* Flushes the application's output, and then acknowledges all finished records. */
     int (*acknowledge)(krc *handle, enum krc_last_record last, krc_error *error);
-    int (*before_ack)(const struct krc_assigned_partition *assigned, int64_t next_offset,
+    int (*before_ack)(struct krc_assigned_partition *assigned, int64_t next_offset,
                       krc_error *error);
     void (*before_seek)(struct krc_assigned_partition *assigned);
     void (*before_rollback)(krc *handle);
@@ -31,6 +31,8 @@ struct krc_partition_reading {
     int64_t finished_to;
     /* The offset of the last record that was returned before the latest poll, or -1. */
     int64_t last_offset;
+    int64_t acked_to;   /* the highest offset of a krc_ack since the last seek */
+    bool has_late_acks; /* such an offset was below a finished record */
     int64_t first_end;  /* the offset at which the partition has caught up; -1: not known yet */
     int64_t first_high; /* the high watermark that `end_query` has found, or 0 */
     int64_t refused_at; /* the position at which a refusal was returned; INT64_MIN: none */
@@ -81,7 +83,6 @@ struct krc_record_reader {
     bool needs_flush;       /* a record has been finished since the last flush, or will be */
     /* Once finished records are known to be unsaved, nothing more is read or committed. */
     enum { KRC_NOTHING_UNSAVED, KRC_FLUSH_FAILED, KRC_ACKED_LATE } unsaved;
-    bool noted_late_ack;
     bool is_manual_by_file; /* only a properties file's enable.auto.commit=false prevents commits */
     bool is_commit_overdue; /* such a program has been reading for max.poll.interval.ms */
     bool needs_no_checks;   /* krc_read has begun, and the properties cannot lead to a refusal */

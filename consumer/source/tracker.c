@@ -107,7 +107,7 @@ static enum krc_reset_policy start_policy_of(const struct krc_tracker *t)
 
 static enum krc_reset_policy policy_of(const struct krc_tracker *t)
 {
-    if (t->config->resets_start_only)
+    if (t->config->resets_start_only || (t->is_added && t->offsets.position == 0))
         return KRC_RESET_NEAREST;
     return (enum krc_reset_policy)t->config->reset_policy;
 }
@@ -221,6 +221,8 @@ KRC_COLD static int look_up_stored(struct krc_tracker *t, struct krc_offset_even
     t->source->resumed = (struct krc_resumption){same && s->found, s->offset, same ? s->absent : 0};
     enum krc_reset_policy policy = s->found ? policy_of(t) : start_policy_of(t);
     *event = krc_offset_event_for_stored(policy, s->found, same, s->offset, s->epoch);
+    if (!s->found && t->is_added)
+        *event = (struct krc_offset_event){.type = KRC_ON_ASSIGN_OFFSET, .offset = 0, .epoch = -1};
     event->epochs = same && s->epochs.count > 0 ? &s->epochs : NULL;
     if (event->type == KRC_ON_STORED_NO_EPOCH && event->epochs != NULL)
         /* The offset follows lost records, but earlier epochs are known. */

@@ -48,6 +48,8 @@ struct krc_tracker {
     /* The partition was created after reading began, so without a committed offset it starts at the
      * log start offset. */
     bool is_new;
+    /* An offset store proves that, so it starts at offset 0, and records that are gone are lost. */
+    bool is_added;
     bool has_no_commit; /* the group had no committed offset, and nothing was committed since */
     /*
      * the owner sets the committed-offset metric, because the tracker's committed offset may differ

@@ -51,6 +51,7 @@ static inline void begin_bare(void)
                                                    .topic = &t.topic,
                                                    .state = KRC_ASSIGNED_OPEN,
                                                    .count_to_record = -1,
+                                                   .last_commit = -1,
                                                    .opening = 1};
         krc_offsets_init(&parts[i].tracker.offsets);
         krc_work_init(&parts[i].work, &parts[i].tracker.offsets, &handle.spare_deliveries);

@@ -3,7 +3,7 @@
 
 #include "tests/support/member.h"
 
-static int skip_notes;
+static int losses;
 
 static void begin_consumer(void)
 {
@@ -79,26 +79,17 @@ START_TEST(a_topic_appears_under_a_member)
 }
 END_TEST
 
-static void count_skip_notes(void)
-{
-    struct krc_event event;
-    while (krc_event_next(handle, &event) == 1)
-        skip_notes += event.kind == KRC_KIND_PASSED_OVER && event.from == 0 && event.to == 30;
-}
-
-/* Reads to the end, commits, and returns the number of records. */
+/* Reads to the end, and returns the number of records. */
 static int run_job(void)
 {
     struct krc_message message;
     int count = 0, rc;
-    skip_notes = 0;
+    losses = 0;
     open_consumer();
     OK(krc_subscribe(handle, t, KRC_STORED, KRC_PRESENT_END, &error));
-    while ((rc = krc_read(handle, -1, &message, &error)) == 1)
-        count++;
+    while ((rc = krc_read(handle, -1, &message, &error)) == 1 || rc == KRC_E_LOST)
+        *(rc == 1 ? &count : &losses) += 1;
     OK(rc);
-    count_skip_notes();
-    OK(krc_commit(handle, &error));
     krc_close(handle);
     handle = NULL;
     return count;
@@ -131,11 +122,47 @@ START_TEST(a_store_without_the_count_records_it_first)
     ck_assert_int_eq(run_job(), 0);
     change_store("DROP TABLE partition_counts");
     set_partitions(2);
-    ck_assert(run_job() == 0 && skip_notes == 1);
+    ck_assert(run_job() == 0 && losses == 0);
     change_store("DELETE FROM offsets WHERE partition = 1");
-    ck_assert(run_job() == 0 && skip_notes == 0);
+    ck_assert(run_job() == 0 && losses == 0);
     set_partitions(3);
     ck_assert_int_eq(run_job(), 30);
+}
+END_TEST
+
+START_TEST(an_idle_run_records_the_count)
+{
+    set("offset.store.file", tempdir_path("store.db"));
+    set_partitions(1);
+    ck_assert_int_eq(run_job(), 0);
+    change_store("DROP TABLE partition_counts");
+    set("enable.auto.commit", _i == 0 ? "true" : "false");
+    open_consumer();
+    OK(krc_subscribe(handle, t, KRC_STORED, KRC_PRESENT_END, &error));
+    OK(krc_read(handle, -1, &(struct krc_message){0}, &error));
+    if (_i == 1)
+        OK(krc_commit(handle, &error));
+    krc_close(handle);
+    set_partitions(2);
+    ck_assert_int_eq(run_job(), 30);
+}
+END_TEST
+
+START_TEST(the_trimmed_start_of_an_added_partition_is_lost_once)
+{
+    set("auto.offset.reset", _i == 0 ? "latest" : "earliest");
+    set("offset.store.file", tempdir_path("store.db"));
+    set_partitions(1);
+    serve_lock();
+    world_delete(&p[0], 10); /* a first run has lost nothing */
+    serve_unlock();
+    ck_assert(run_job() == (_i == 0 ? 0 : 20) && losses == 0);
+    set_partitions(2);
+    serve_lock();
+    world_delete(&p[1], _i == 2 ? 30 : 6);
+    serve_unlock();
+    ck_assert(run_job() == (_i == 2 ? 0 : 24) && losses == 1);
+    ck_assert(run_job() == 0 && losses == 0);
 }
 END_TEST
 
@@ -161,6 +188,8 @@ int main(void)
     tcase_add_loop_test(tc, a_topic_appears_under_a_member, 0, 2);
     tcase_add_loop_test(tc, a_partition_is_added_between_two_runs, 0, 2);
     tcase_add_test(tc, a_store_without_the_count_records_it_first);
+    tcase_add_loop_test(tc, an_idle_run_records_the_count, 0, 2);
+    tcase_add_loop_test(tc, the_trimmed_start_of_an_added_partition_is_lost_once, 0, 3);
     tcase_add_test(tc, deleted_offsets_take_the_count_along);
     return end_tests("consumer/added", tc);
 }

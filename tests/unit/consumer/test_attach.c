@@ -372,18 +372,15 @@ static void count_rollback(void *count)
     ++*(int *)count;
 }
 
-static bool was_told_of_hook(krc *handle)
-{
-    struct krc_event event;
-    return krc_event_next(handle, &event) == 1 && strstr(event.message, "rollback hook") != NULL;
-}
-
 START_TEST(handles_share_the_rollback_hook)
 {
     int count = 0;
     sqlite3_rollback_hook(db, count_rollback, &count);
+    krc *refused = consume_open(tempdir_path("data"), NULL);
+    ck_assert_int_eq(attach(refused), KRC_E_STATE);
+    check_says(error.message, "has a rollback hook");
+    krc_close(refused);
     krc *handles[] = {open_attached("a"), open_attached("b"), open_attached("c")};
-    ck_assert(was_told_of_hook(handles[0]) && !was_told_of_hook(handles[1]));
     krc_close(handles[0]);
     sql("BEGIN IMMEDIATE");
     for (int i = 1; i < 3; i++) {

@@ -53,11 +53,23 @@ START_TEST(the_leader_deals_out_only_partitions_that_exist)
             world_recreate(&world.topics[1]);
         world.topics[1].count = count;
         serve_unlock();
+        if (count == 1)
+            wait_for(KRC_EVENT_RECREATED, 0);
         UNTIL(assigned_count() == 2 + (size_t)count, poll_once());
     }
     end();
 }
 END_TEST
+
+static void wait_for_recreation(void)
+{
+    struct krc_event event = {0};
+    for (int i = 0; event.type != KRC_EVENT_RECREATED; i++) {
+        ck_assert_int_lt(i, SOON_MS / 10);
+        if (krc_event_next(handle, &event) == 0)
+            poll_once();
+    }
+}
 
 START_TEST(an_eager_rebalance_does_not_hide_a_recreation_from_polls)
 {
@@ -75,7 +87,7 @@ START_TEST(an_eager_rebalance_does_not_hide_a_recreation_from_polls)
     world_recreate(&world.topics[0]);
     world.topics[0].count = 2;
     serve_unlock();
-    UNTIL(was_noted(KRC_KIND_NOT_AS_ASKED), poll_once());
+    wait_for_recreation();
     end();
 }
 END_TEST
@@ -111,13 +123,13 @@ static void lose_topic_for_a_while(bool is_classic, bool is_recreated)
     ck_assert_int_eq(notes_until_assigned(4), is_recreated);
 }
 
-BOTH(a_recreation_between_two_assignments_gets_one_warning)
+BOTH(a_recreation_between_two_assignments_is_reported_once)
 {
     lose_topic_for_a_while(is_classic, true);
 }
 
 /* The member learns the new topic id only from the refusal of its first request for the partition. */
-START_TEST(a_standby_with_old_metadata_warns_of_a_recreation)
+START_TEST(a_standby_with_old_metadata_reports_a_recreation)
 {
     begin(true);
     set("auto.offset.reset", "earliest");
@@ -148,8 +160,8 @@ int main(void)
     const TTest *const tests[] = {one_topic_of_a_pattern_is_deleted,
                                   the_leader_deals_out_only_partitions_that_exist,
                                   an_eager_rebalance_does_not_hide_a_recreation_from_polls,
-                                  a_recreation_between_two_assignments_gets_one_warning,
-                                  a_standby_with_old_metadata_warns_of_a_recreation,
+                                  a_recreation_between_two_assignments_is_reported_once,
+                                  a_standby_with_old_metadata_reports_a_recreation,
                                   a_topic_that_returns_unchanged_gets_no_warning};
     return run_tests("consumer/deleted_topics", tests, sizeof tests / sizeof *tests, nothing,
                      nothing);

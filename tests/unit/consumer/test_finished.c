@@ -203,7 +203,7 @@ BOTH(threads_finish_batches_and_a_timer_commits)
     UNTIL(committed(1) == 400, poll_once());
     for (int i = 0; i < 40; i++)
         pthread_join(workers[i], NULL);
-    ck_assert_int_eq(committed(0), -1);
+    UNTIL(committed(0) == 0, poll_once());
     (void)is_classic;
 }
 

@@ -70,12 +70,18 @@ BOTH(a_rebalance_keeps_a_start_at_the_end)
 
 BOTH(a_start_does_not_replace_the_offset_of_a_producer)
 {
-    join_at_the_end();
-    UNTIL(consume_position(handle, "t", 0).position == 0, poll_once());
+    set("auto.offset.reset", "latest");
+    serve_hold(KRC_API_LIST_OFFSETS);
+    join_with_batches(2);
+    UNTIL(serve_requests(KRC_API_LIST_OFFSETS) > 0, poll_once());
     serve_lock();
     p[0].is_pending = true;
     p[1].committed = 100;
     serve_unlock();
+    serve_hold(KRC_API_COUNT);
+    UNTIL(consume_position(handle, "t", 0).position == 0 &&
+              consume_position(handle, "t", 1).position == 20,
+          poll_once());
     OK(krc_leave(handle, &error));
     ck_assert_int_eq(committed(0), -1);
     ck_assert_int_eq(committed(1), 100);
@@ -362,6 +368,7 @@ BOTH(commits_wait_for_each_other)
     set("auto.commit.interval.ms", "10");
     join_with_batches(2);
     krc_batch *first = next_batch(1, 0), *second = next_batch(1, 10);
+    UNTIL(committed(0) == 0 && !krc_is_committing(handle), poll_once());
     serve_hold(KRC_API_OFFSET_COMMIT);
     krc_done(first);
     UNTIL(committed(1) == 10, poll_once());

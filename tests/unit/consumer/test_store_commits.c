@@ -179,7 +179,7 @@ START_TEST(a_commit_reads_only_the_rows_that_have_changed)
 }
 END_TEST
 
-START_TEST(a_second_file_gets_one_warning_unless_it_is_atomic)
+START_TEST(a_second_file_is_refused_unless_it_is_atomic)
 {
     static const char *const modes[] = {"", "PRAGMA main.journal_mode = WAL",
                                         "PRAGMA results.journal_mode = WAL"};
@@ -192,15 +192,12 @@ START_TEST(a_second_file_gets_one_warning_unless_it_is_atomic)
     assign();
     sql(db, "BEGIN; INSERT INTO x SELECT count() FROM saved");
     commit_batch(0);
-    ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), 0);
     sql(db, "COMMIT; BEGIN IMMEDIATE; SELECT count() FROM saved");
     commit_batch(10);
-    ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), 0);
-    for (int offset = 20; offset <= 30; offset += 10) {
-        sql(db, "COMMIT; BEGIN; INSERT INTO saved VALUES (1)");
-        commit_batch(offset);
-    }
-    ck_assert_int_eq(count_notes(KRC_KIND_NOT_ATOMIC), _i > 0);
+    sql(db, "COMMIT; BEGIN; INSERT INTO saved VALUES (1)");
+    krc_done(next_batch(0, 20, 29));
+    ck_assert_int_eq(krc_commit(handle, &error), _i > 0 ? KRC_E_STATE : KRC_OK);
+    ck_assert(_i == 0 || error.kind == KRC_KIND_NOT_ATOMIC);
 }
 END_TEST
 
@@ -265,7 +262,7 @@ int main(void)
     tcase_add_loop_test(tc, the_group_follows_inside_transactions, 0, 4);
     tcase_add_test(tc, polls_that_cannot_read_back_warn_once);
     tcase_add_test(tc, a_commit_reads_only_the_rows_that_have_changed);
-    tcase_add_loop_test(tc, a_second_file_gets_one_warning_unless_it_is_atomic, 0, 3);
+    tcase_add_loop_test(tc, a_second_file_is_refused_unless_it_is_atomic, 0, 3);
     tcase_add_test(tc, a_recorded_loss_keeps_the_last_rowid);
     return end_tests("consumer/store_commits", tc);
 }

@@ -174,10 +174,11 @@ def test_exactly_these_offsets(cluster, either):
     with reading(either) as consumer:
         consumer.ack([consumer.poll() for _ in range(3)][-1])
         consumer.seek(*PLACE, 25)
-        consumer.seek("t", 1, 0)
+        consumer.seek("t", 1, 1)
         for offset in 15, 80, 15:
             consumer.commit_exactly({PLACE: offset})
-            assert (committed(either), committed(either, ("t", 1))) == (offset, None)
+            assert committed(either) == offset
+            assert committed(either, ("t", 1)) in (None, 0)  # at most its idle start
         with pytest.raises(krc.errors.NotFoundError):
             consumer.commit_exactly({PLACE: 16, ("t", 7): 0})
         with pytest.raises(krc.errors.InvalidError):

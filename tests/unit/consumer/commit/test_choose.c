@@ -86,8 +86,15 @@ static struct krc_commit_rules rules_with(enum krc_reset_policy policy)
     return rules;
 }
 
+static void tick(krc *h)
+{
+    (void)h;
+}
+
 START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
 {
+    handle.commits.timer.tick = tick;
+    join_group();
     a->start = KRC_STORED;
     ck_assert(rules_with(KRC_RESET_LATEST).keeps_start);
     ck_assert(rules_with(KRC_RESET_BY_DURATION).keeps_start);
@@ -102,23 +109,23 @@ START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
 }
 END_TEST
 
-START_TEST(krc_read_keeps_the_start_of_an_idle_partition)
+START_TEST(a_chosen_position_is_stored_only_while_it_is_valid_and_reached)
 {
-    static const struct krc_reader_hooks hooks;
-    a->krc->reader.hooks = &hooks;
+    static char member_id[] = "m";
+    handle.commits.timer.tick = tick;
+    join_group();
     a->start = KRC_STORED;
-    a->resumes = true;
-    a->tracker.reported_end = a->tracker.offsets.position;
-    ck_assert(rules_with(KRC_RESET_EARLIEST).keeps_start);
-    a->tracker.reported_end = -7;
-    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
-    a->tracker.offsets.state = KRC_ENDED;
-    ck_assert(rules_with(KRC_RESET_EARLIEST).keeps_start);
-    a->krc->reader.hooks = NULL;
-    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
-    a->krc->reader.hooks = &hooks;
-    a->work.has_delivered = true;
-    ck_assert(!rules_with(KRC_RESET_EARLIEST).keeps_start);
+    a->chosen = (struct krc_chosen_position){.mark.offset = 20, .opening = _i == 1 ? 2 : 1};
+    a->tracker.offsets.seek_generation = _i == 2;
+    a->work.committed = _i == 3 ? 20 : 5;
+    a->work.progress = _i == 4 ? KRC_PROGRESS_SOUGHT : KRC_PROGRESS_SINCE_SEEK;
+    finished = _i == 5 ? 19 : 30;
+    a->has_untold_loss = _i == 6;
+    config.commits_manually = _i == 7;
+    handle.member_id = _i == 8 ? member_id : NULL;
+    struct krc_choice choice = krc_committable(a, KRC_COMMIT_POSITIONS);
+    ck_assert_int_eq(choice.mark.offset, _i == 0 ? 20 : -1);
+    ck_assert(choice.is_tentative == (_i == 0));
 }
 END_TEST
 
@@ -273,7 +280,7 @@ int main(void)
     TCase *tc = begin_tests("commit: choosing", begin, end);
     tcase_add_test(tc, only_a_reader_that_resumes_commits_more_than_its_work);
     tcase_add_test(tc, reading_records_commits_unasked_only_where_it_resumes);
-    tcase_add_test(tc, krc_read_keeps_the_start_of_an_idle_partition);
+    tcase_add_loop_test(tc, a_chosen_position_is_stored_only_while_it_is_valid_and_reached, 0, 9);
     tcase_add_loop_test(tc, a_timed_commit_stops_before_an_untold_loss, 0, 2);
     tcase_add_test(tc, a_store_gets_no_timed_commit_once_work_has_passed_an_untold_loss);
     tcase_add_test(tc, an_untold_change_of_history_stops_all_timed_commits);

@@ -1,170 +1,161 @@
-/*
- * Which offsets the end of a run sends back to the group, and how long it waits.
- */
-#include "tests/unit/consumer/bare.h"
+/* Which consumers send their group's offsets back, and when. */
+#include "tests/unit/consumer/read/reading.h"
 
-static struct krc_partition_query *queries[COUNT(parts)];
-static struct krc_group_commit *sent;
-static int64_t offsets[COUNT(parts)];
-static int results[COUNT(parts)];
-static int answers; /* how many more requests the coordinator answers */
-static int allocations;
-
-FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
-
-FAKE(void *, calloc, size_t count, size_t size)
+static int commits(void)
 {
-    return fails(allocations++ % 2 == 0 ? "offsets" : "entries") ? NULL
-                                                                 : __real_calloc(count, size);
+    return serve_requests(KRC_API_OFFSET_COMMIT);
 }
 
-FAKE(struct krc_coordinator *, krc_coordinator_of, struct krc_coordinators *all,
-     enum krc_coordinated of, const char *key)
+/* Both partitions are read to their ends. */
+static void begin_idle(void)
 {
-    static struct krc_coordinator coordinator;
-    return fails("coordinator") ? NULL : &coordinator;
-}
-
-FAKE(void, krc_query_ask, struct krc_queries *all, struct krc_partition_query *q)
-{
-    queries[q->partition] = q;
-    q->state = KRC_QUERY_SENT;
-    q->offset = offsets[q->partition];
-}
-
-FAKE(void, krc_query_drop, struct krc_partition_query *q)
-{
-    queries[q->partition] = NULL;
-}
-
-static void answer(struct krc_partition_query *q)
-{
-    q->state = KRC_QUERY_DONE;
-    q->rc = results[q->partition];
-    q->found_epoch = 7;
-    *q->metadata = strdup("m");
-    q->metadata_len = 2; /* as librdkafka commits it */
-}
-
-FAKE(void, krc_loop_iterate, struct krc_loop *loop, int64_t deadline_ms, bool for_records)
-{
-    static bool has_woken;
-    has_woken = !has_woken;
-    if (has_woken) /* every other wait ends for another reason */
-        return;
-    if (answers-- <= 0) {
-        step(NULL, "wait %d", (int)(deadline_ms - now_ms));
-        now_ms = deadline_ms;
-    } else if (sent != NULL) {
-        sent->request.state = KRC_REQUEST_DONE;
-    } else {
-        for (int i = 0; i < COUNT(parts); i++)
-            if (queries[i] != NULL)
-                answer(queries[i]);
+    set_up();
+    serve_lock();
+    for (int i = 0; i < 2; i++) {
+        put_plain(&p[i], 5);
+        p[i].committed = 5;
+        p[i].committed_epoch = 0;
+        strcpy(p[i].committed_text, "kept");
     }
+    serve_unlock();
 }
 
-FAKE(int, krc_group_commit_begin, struct krc_group_commit *commit, struct krc_requests *requests,
-     krc_error *why)
+static void settle(void)
 {
-    ck_assert(commit->once && commit->member == NULL);
-    sent = commit;
-    for (const struct krc_commit_entry *e = commit->entries; e < commit->entries + commit->count;
-         e++) {
-        ck_assert(e->epoch == 7 && e->metadata.len == 2 && e->metadata.data[0] == 'm');
-        step(NULL, "%s-%d@%d", e->topic->name, (int)e->partition, (int)e->offset);
-    }
-    return step(why, "send");
+    for (int i = 0; i < 10 || krc_is_committing(handle); i++)
+        poll_once();
 }
 
-FAKE(void, krc_group_commit_end, struct krc_group_commit *commit)
+static void pass_an_hour(void)
 {
-    sent = NULL;
+    if (handle->commits.renew_all_ms != 0)
+        handle->commits.renew_all_ms -= KRC_RENEWAL_INTERVAL_MS;
+    settle();
 }
 
-static void begin(void)
+static void expect_renewals(void)
 {
-    begin_bare();
-    for (int i = 0; i < COUNT(parts); i++) {
-        parts[i].next = i + 1 < COUNT(parts) ? &parts[i + 1] : NULL;
-        parts[i].resumes = true;
-        offsets[i] = i;
-        results[i] = KRC_OK;
-    }
-    client.call_ends_ms = INT64_MAX;
-    answers = 2;
-    allocations = 0;
+    UNTIL(commits() > 0, poll_once());
+    settle();
+    int first = commits();
+    LOCKED(p[0].committed = 4);
+    pass_an_hour();
+    ck_assert_int_eq(commits(), first + 1);
+    close_consumer();
+    ck_assert(commits() == first + 1 && committed(0) == 4 && committed(1) == 5);
+    ck_assert(p[0].committed_epoch == 0 && strcmp(p[0].committed_text, "kept") == 0);
+    ck_assert_str_eq(stderr_text(), "");
 }
 
-static void renew(void)
+START_TEST(a_member_renews_at_its_assignment_and_then_hourly)
 {
-    krc_renew_idle_offsets(&handle);
-    ck_assert(queries[0] == NULL && queries[1] == NULL && queries[2] == NULL && sent == NULL);
-}
-
-START_TEST(idle_offsets_are_sent_back_once_and_sorted)
-{
-    static union topic_with_name other;
-    other.topic.name[0] = 's';
-    parts[1].topic = &other.topic;
-    parts[1].next = NULL;
-    DOES(renew(), "s-1@1; t-0@0; send");
-    DOES(renew(), "");
-    ck_assert(allocations == 2);
+    set("commit.manual", _i ? "true" : "false");
+    become_member();
+    expect_renewals();
 }
 END_TEST
 
-START_TEST(other_partitions_are_left_out)
+START_TEST(a_long_run_renews_from_its_first_commit_on)
 {
-    parts[0].resumes = _i != 0;
-    parts[0].opening = _i != 1;
-    parts[0].was_committed = _i == 2;
-    offsets[0] = _i == 3 ? -1 : 0;
-    results[0] = _i == 4 ? KRC_E_REFUSED : KRC_OK;
-    parts[2].resumes = false;
-    DOES(renew(), "t-1@1; send");
-}
-END_TEST
-
-START_TEST(other_consumers_renew_nothing)
-{
-    handle.client = _i == 0 ? NULL : &client;
+    if (_i == 0)
+        set("auto.commit.interval.ms", "20");
+    set("enable.auto.commit", _i == 0 ? "true" : "false");
+    subscribe(KRC_STORED, KRC_NO_END);
     if (_i == 1) {
-        use_store();
-        config.group_commit = true;
+        settle();
+        ck_assert_int_eq(commits(), 0);
+        OK(krc_commit(handle, &error));
     }
-    handle.is_embedded = _i == 2;
-    handle.joining = _i == 3 ? KRC_JOINED : KRC_NOT_JOINED;
-    DOES(renew(), "");
+    expect_renewals();
 }
 END_TEST
 
-START_TEST(a_stop_waits_less_than_an_end)
+START_TEST(a_member_that_leaves_at_once_has_renewed)
 {
-    answers = _i;
-    handle.unfinished = (size_t)_i;
-    a->next = NULL;
-    DOES(renew(), _i == 0 ? "wait 5000" : "t-0@0; send; wait 1000");
+    become_member();
+    OK(read_within(KRC_CATCH_UP));
+    stop_cleanly();
+    ck_assert_int_gt(commits(), 0);
 }
 END_TEST
 
-START_TEST(failures_are_ignored)
+START_TEST(classic_members_and_members_with_a_producer_renew_nothing)
 {
-    static const char *const failing[] = {"offsets", "entries", "coordinator", "send"};
-    answers = 1;
-    fail_at(failing[_i], KRC_E_NOMEM);
-    a->next = NULL;
-    DOES(renew(), _i == 3 ? "t-0@0; send" : "");
+    use_classic_protocol(_i == 0);
+    become_member();
+    wait_for(KRC_EVENT_ASSIGNED, 1);
+    if (_i == 1)
+        OK(krc_group_metadata(handle, &(struct krc_group_metadata){0}, &error));
+    settle();
+    pass_an_hour();
+    OK(krc_leave(handle, &error));
+    ck_assert_int_eq(commits(), 0);
+}
+END_TEST
+
+START_TEST(a_renewal_does_not_make_a_named_commit_busy)
+{
+    set("commit.manual", "true");
+    become_member();
+    UNTIL(krc_is_committing(handle), ((void)!krc_poll(handle, 0, &came), usleep(1000)));
+    struct krc_exact_offset offset = {"t", 0, .offset = 3};
+    OK(krc_commit_exactly_async(handle, &offset, 1, NULL, NULL, &error));
+    settle();
+    ck_assert_int_eq(committed(0), 3);
+}
+END_TEST
+
+START_TEST(a_silent_coordinator_delays_closing_only_briefly)
+{
+    serve_hold(KRC_API_OFFSET_COMMIT);
+    become_member();
+    UNTIL(commits() > 0, poll_once());
+    int64_t began_ms = krc_loop_now_ms();
+    close_consumer();
+    ck_assert_int_lt(krc_loop_now_ms() - began_ms, 4000);
+    ck_assert_str_eq(stderr_text(), "");
+}
+END_TEST
+
+static void (*usual_edit)(enum krc_api_name api, void *response);
+
+static void remove_protocol_type(enum krc_api_name api, void *response)
+{
+    usual_edit(api, response);
+    if (api == KRC_API_DESCRIBE_GROUPS)
+        ((struct krc_describe_groups_response *)response)->groups->protocol_type.len = 0;
+}
+
+START_TEST(only_a_classic_group_that_has_had_members_gets_a_warning)
+{
+    enum { CLASSIC, CONSUMER, NEVER_JOINED };
+    use_classic_protocol(_i != CONSUMER);
+    if (_i == NEVER_JOINED) {
+        LOCKED((usual_edit = world.edit, world.edit = remove_protocol_type));
+    } else {
+        become_member();
+        OK(read_within(KRC_CATCH_UP));
+        stop_cleanly();
+        close_consumer();
+    }
+    subscribe(KRC_STORED, KRC_PRESENT_END);
+    OK(read_within(-1));
+    close_consumer();
+    ck_assert_msg(stderr_lines() == (_i == CLASSIC), "%s", stderr_text());
+    if (_i == CLASSIC)
+        check_says(stderr_text(), "group g has had members");
 }
 END_TEST
 
 int main(void)
 {
-    TCase *tc = begin_tests("commit: idle offsets", begin, NULL);
-    tcase_add_test(tc, idle_offsets_are_sent_back_once_and_sorted);
-    tcase_add_loop_test(tc, other_partitions_are_left_out, 0, 5);
-    tcase_add_loop_test(tc, other_consumers_renew_nothing, 0, 4);
-    tcase_add_loop_test(tc, a_stop_waits_less_than_an_end, 0, 2);
-    tcase_add_loop_test(tc, failures_are_ignored, 0, 4);
+    TCase *tc = begin_tests("commit: idle offsets", begin_idle, tear_down);
+    tcase_add_loop_test(tc, a_member_renews_at_its_assignment_and_then_hourly, 0, 2);
+    tcase_add_loop_test(tc, a_long_run_renews_from_its_first_commit_on, 0, 2);
+    tcase_add_test(tc, a_member_that_leaves_at_once_has_renewed);
+    tcase_add_loop_test(tc, classic_members_and_members_with_a_producer_renew_nothing, 0, 2);
+    tcase_add_test(tc, a_renewal_does_not_make_a_named_commit_busy);
+    tcase_add_test(tc, a_silent_coordinator_delays_closing_only_briefly);
+    tcase_add_loop_test(tc, only_a_classic_group_that_has_had_members_gets_a_warning, 0, 3);
     return end_tests("commit: idle offsets", tc);
 }

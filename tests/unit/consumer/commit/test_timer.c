@@ -10,7 +10,7 @@ static struct krc_commit_job timed = {.scope = KRC_COMMIT_ACKNOWLEDGED}, asked;
 static struct krc_delivery delivery, *holder;
 static struct krc_choice choice = {.mark.offset = -1};
 static bool is_held, is_overdue;
-static int watches, collections, renewals, last_acknowledgements;
+static int watches, collections, renewals, position_stores, last_acknowledgements;
 
 FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
 
@@ -58,9 +58,14 @@ FAKE(void, krc_batches_take_back, krc *h)
     member.polled_ms = now_ms;
 }
 
-FAKE(void, krc_renew_idle_offsets, krc *h)
+FAKE(void, krc_close_renewal, krc *h)
 {
     renewals++;
+}
+
+FAKE(void, krc_store_positions, krc *h)
+{
+    position_stores++;
 }
 
 static void advance(krc *h)
@@ -141,7 +146,7 @@ START_TEST(without_timed_commits_it_only_watches_unfinished_work)
     choice.mark.offset = 5;
     DOES(krc_note_unfinished(&handle), "");
     DOES(handle.commits.timer.close(&handle), "");
-    ck_assert(collections == 0 && renewals == 0);
+    ck_assert(collections == 0);
 }
 END_TEST
 
@@ -203,7 +208,7 @@ START_TEST(closing_makes_the_last_automatic_commit)
     close_with("");
     choice.mark.offset = 0;
     close_with("await; commit");
-    ck_assert(client.call_ends_ms == now_ms + 5000 && collections == 2);
+    ck_assert(client.call_ends_ms == now_ms + 5000 && position_stores == 2);
     fail_at("await", KRC_E_TIMEOUT);
     close_with("await; note");
     handle.is_embedded = true;
@@ -246,9 +251,6 @@ START_TEST(closing_names_the_call_that_would_have_committed)
     handle.reader.flush = never_called;
     SAYS(closing_note(), "call krc_leave first");
     ck_assert(renewals == 3 && last_acknowledgements == 2);
-    handle.unfinished = 1;
-    closing_note();
-    ck_assert_int_eq(renewals, 3);
 }
 END_TEST
 
@@ -290,16 +292,15 @@ END_TEST
 START_TEST(only_a_member_with_no_other_way_to_commit_is_warned)
 {
     static char member_id[] = "m";
-    const struct krc_commit_hooks *ops = handle.commits.ops;
     never_commit();
     krc_commits_expect_work(&handle);
     DOES(poll_after(0), "");
     config.auto_commit = true;
     DOES(poll_after(MAX_POLL_MS), "");
     config.auto_commit = false;
-    handle.commits.ops = ops; /* it has committed */
+    handle.commits.has_committed = true;
     DOES(poll_after(MAX_POLL_MS), "");
-    handle.commits.ops = NULL;
+    handle.commits.has_committed = false;
     handle.member_id = member_id; /* a transactional producer commits */
     DOES(poll_after(MAX_POLL_MS), "");
     handle.member_id = NULL;
@@ -365,7 +366,7 @@ static void commit_in_vain(void)
     config.auto_commit = false;
     config.max_poll_interval_ms = MAX_POLL_MS;
     krc_watch_asked_commit(&handle);
-    ck_assert(handle.commits.timer.tick == NULL);
+    ck_assert(handle.commits.timer.vain_commit_ms == 0);
     a->work.current = &delivery;
     delivery.holder = &holder;
     krc_watch_asked_commit(&handle);

@@ -286,14 +286,13 @@ START_TEST(only_a_durable_row_makes_a_seek_final)
 }
 END_TEST
 
-START_TEST(a_second_file_gets_one_warning)
+START_TEST(a_second_file_is_refused)
 {
     has_second_file = true;
     RETURNS(commit(1), KRC_OK, PUT);
     handle.is_attached = true;
     RETURNS(commit(0), KRC_OK, "");
-    RETURNS(commit(1), KRC_OK, "note; " PUT);
-    RETURNS(commit(1), KRC_OK, PUT);
+    RETURNS(commit(1), KRC_E_STATE, "");
 }
 END_TEST
 
@@ -308,6 +307,6 @@ int main(void)
     tcase_add_test(tc, only_a_position_that_was_read_is_settled);
     tcase_add_test(tc, rows_after_a_seek_are_later_than_all_before_it);
     tcase_add_test(tc, only_a_durable_row_makes_a_seek_final);
-    tcase_add_test(tc, a_second_file_gets_one_warning);
+    tcase_add_test(tc, a_second_file_is_refused);
     return end_tests("commit: writing", tc);
 }

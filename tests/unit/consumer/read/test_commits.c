@@ -157,7 +157,7 @@ START_TEST(commits_do_not_grow_with_the_batches)
     become_member();
     expect_all(1, 0, 300);
     stop_cleanly();
-    ck_assert(committed(1) == 300 && serve_requests(KRC_API_OFFSET_COMMIT) == 1);
+    ck_assert(committed(1) == 300 && serve_requests(KRC_API_OFFSET_COMMIT) <= 2); /* t-0 is idle */
     ck_assert_str_eq(stderr_text(), ""); /* the interval is not reported as unused */
 }
 END_TEST

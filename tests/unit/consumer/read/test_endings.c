@@ -152,6 +152,7 @@ START_TEST(other_runs_renew_nothing)
 {
     enum { LOOKS, NEVER_COMMITS, JOINS };
     have_an_idle_partition();
+    use_classic_protocol(_i == JOINS);
     if (_i == NEVER_COMMITS)
         set("enable.auto.commit", "false");
     if (_i == JOINS)

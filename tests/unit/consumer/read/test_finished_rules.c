@@ -214,9 +214,9 @@ END_TEST
 
 static bool is_late(int64_t next_offset)
 {
-    reader->noted_late_ack = false;
+    parts[0].reading.has_late_acks = false;
     ck_assert_int_eq(krc_check_ack(&parts[0], next_offset, NULL), KRC_OK);
-    return reader->noted_late_ack;
+    return parts[0].reading.has_late_acks;
 }
 
 START_TEST(an_acknowledgement_is_late_if_a_finished_record_follows_it)
@@ -248,7 +248,7 @@ START_TEST(a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself)
     handle.has_stored_start = true;
     parts[0].resumes = _i != 0;
     config.auto_commit = _i != 1;
-    RETURNS(krc_check_ack(&parts[0], 2, NULL), _i < 2 ? KRC_OK : KRC_E_STATE, _i < 2 ? "note" : "");
+    RETURNS(krc_check_ack(&parts[0], 2, NULL), _i < 2 ? KRC_OK : KRC_E_STATE, "");
     ck_assert(krc_is_stopped(&handle) == (_i == 2) && reader->has_ended == (_i == 2));
 }
 END_TEST

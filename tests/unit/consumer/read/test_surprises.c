@@ -212,21 +212,31 @@ START_TEST(an_acknowledgement_behind_finished_records_ends_automatic_commits)
 }
 END_TEST
 
-START_TEST(an_acknowledgement_behind_finished_records_gets_one_warning)
+START_TEST(a_manual_commit_fails_while_acknowledgements_lag_behind)
 {
     static const struct {
         int read, next_offset;
     } cases[] = {{6, 4}, {11, 9}, {15, 3}, {20, 19}};
     bool has_flush = _i >= 4;
-    begin_as(LOOKER);
+    int read = cases[_i % 4].read;
+    set("enable.auto.commit", "false");
+    fill();
+    assign(1, KRC_STORED);
     if (has_flush)
         krc_set_flush(handle, flush, NULL);
-    expect_all(1, 0, cases[_i % 4].read);
-    if (cases[_i % 4].read == 20)
+    expect_all(1, 0, read);
+    if (read == 20)
         idle();
-    for (int i = 0; i < 2; i++)
-        (void)!krc_ack(handle, "t", 1, cases[_i % 4].next_offset, &error);
-    expect_lines(!has_flush, "krc_set_flush, or use krc_poll");
+    (void)!krc_ack(handle, "t", 1, cases[_i % 4].next_offset, &error);
+    if (!has_flush) {
+        ck_assert_int_eq(krc_commit(handle, &error), KRC_E_STATE);
+        check_says(error.message, "krc_set_flush, or use krc_poll");
+        ck_assert_int_eq(committed(1), -1);
+        OK(krc_ack(handle, "t", 1, read, &error));
+    }
+    OK(krc_commit(handle, &error));
+    ck_assert_int_eq(committed(1), read);
+    expect_lines(0, "");
 }
 END_TEST
 
@@ -403,12 +413,13 @@ START_TEST(a_flush_that_keeps_outlasting_the_session_is_an_error)
 }
 END_TEST
 
-START_TEST(an_end_that_is_a_mistake_gets_a_warning)
+START_TEST(an_end_that_is_a_mistake_is_refused)
 {
-    fill();
-    subscribe(KRC_EARLIEST, _i ? KRC_CATCH_UP : -10);
-    ck_assert_int_eq(read_within(_i ? -1 : SOON_MS), !_i);
-    expect_lines(1, "KRC_PRESENT_END");
+    int64_t until = _i ? KRC_CATCH_UP : -10;
+    open_consumer();
+    ck_assert_int_eq(krc_subscribe(handle, "t", KRC_EARLIEST, until, &error), KRC_E_INVALID);
+    ck_assert_int_eq(krc_assign(handle, "t", 0, KRC_EARLIEST, until, &error), KRC_E_INVALID);
+    check_says(error.message, "KRC_PRESENT_END");
 }
 END_TEST
 
@@ -426,7 +437,7 @@ int main(void)
                         8);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0,
                         3);
-    tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_gets_one_warning, 0, 8);
+    tcase_add_loop_test(tc, a_manual_commit_fails_while_acknowledgements_lag_behind, 0, 8);
     tcase_add_loop_test(tc, acknowledging_the_last_or_the_previous_record_is_sound, 0, 4);
     tcase_add_loop_test(tc, leaving_makes_no_manual_commit, 0, 3);
     tcase_add_loop_test(tc, closing_commits_all_but_the_last_record, 0, 8);
@@ -437,6 +448,6 @@ int main(void)
     tcase_add_loop_test(tc, commits_need_a_finished_record, 0, 3);
     tcase_add_test(tc, a_running_program_hears_that_its_commits_are_in_vain);
     tcase_add_test(tc, a_flush_that_keeps_outlasting_the_session_is_an_error);
-    tcase_add_loop_test(tc, an_end_that_is_a_mistake_gets_a_warning, 0, 2);
+    tcase_add_loop_test(tc, an_end_that_is_a_mistake_is_refused, 0, 2);
     return end_tests("consumer/read/surprises", tc);
 }
