@@ -37,6 +37,7 @@ struct krc_replay_job {
     int64_t group_retry_ms;
     /* With --follow: when to report refused credentials again. */
     int64_t refusal_ms;
+    int64_t renew_ms; /* for a member: when to renew the group's offsets next, or 0 */
     /* When to restart partitions that were fenced, or whose commit lacks files; 0: none. */
     int64_t retake_ms;
 };

@@ -2,6 +2,7 @@
  * A replay as a member of a group: begins and ends partitions as the group assigns them.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"
@@ -32,36 +33,124 @@ static void begin(struct krc_replay_job *job, struct krc_owned_partition *owned,
     krc_job_begin(job, owned->topic, owned->partition, KRC_STORED, KRC_NO_END, &joined);
 }
 
-static size_t gather_new(const struct krc_membership *member, struct krc_committed_offset *list)
+/* The group's offsets for the owned partitions that are in one phase. */
+struct fetched {
+    struct krc_committed_offset *list;
+    size_t count;
+    int phase;
+    uint64_t asked; /* the member's count of given partitions at the time of the request */
+};
+
+static int fetch_offsets(struct krc_replay_job *job, struct fetched *f, int phase, krc_error *error)
 {
-    size_t count = 0;
+    const struct krc_membership *member = job->client->cluster.member;
+    *f = (struct fetched){.phase = phase, .asked = member->given};
+    if ((f->list = calloc(member->owned_count + 1, sizeof *f->list)) == NULL)
+        return krc_fail_nomem(error, member->owned_count * sizeof *f->list);
     for (size_t i = 0; i < member->owned_count; i++)
-        if (member->owned[i].phase == KRC_PARTITION_ASSIGNED)
-            list[count++] = (struct krc_committed_offset){.topic = member->owned[i].topic,
-                                                          .partition = member->owned[i].partition};
-    return count;
+        if ((int)member->owned[i].phase == phase)
+            f->list[f->count++] = (struct krc_committed_offset){
+                .topic = member->owned[i].topic, .partition = member->owned[i].partition};
+    return krc_client_fetch_committed(job->client, f->list, f->count, error);
+}
+
+static void free_fetched(struct fetched *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        free(f->list[i].metadata);
+    free(f->list);
 }
 
 /* While the group is asked for its offsets, it may revoke a partition, and assign it again after
- * others have committed. */
-int krc_job_begin_at_group_offsets(struct krc_replay_job *job, krc_error *error)
+ * others have committed.  Returns NULL for such a partition. */
+static struct krc_owned_partition *still_owned(const struct krc_replay_job *job,
+                                               const struct fetched *f, size_t i)
+{
+    struct krc_owned_partition *owned =
+        krc_member_find(job->client->cluster.member, f->list[i].topic, f->list[i].partition);
+    return owned != NULL && (int)owned->phase == f->phase && owned->number <= f->asked ? owned
+                                                                                       : NULL;
+}
+
+/* A renewal without a response could replace a later commit, unless its sender is removed first. */
+static int fence_renewal(struct krc_replay_job *job, const char *sender, krc_error *error)
+{
+    int rc;
+    job->run->unanswered++;
+    do
+        rc = krc_client_expel(job->client, sender, false, error);
+    while (rc == KRC_E_TIMEOUT && job->run->options->follow && !krc_run_is_stopped(job->run));
+    return rc;
+}
+
+static int by_topic(const void *left, const void *right)
+{
+    const struct krc_commit_entry *a = left, *b = right;
+    return strcmp(a->topic->name, b->topic->name);
+}
+
+/* With KIP-848, each offset of an empty group expires by its own last commit, so a member sends the
+ * offsets back with their lineages.  A refusal is ignored, and a lost response ends renewals until a commit
+ * has succeeded. */
+static int renew(struct krc_replay_job *job, const struct fetched *f, krc_error *error)
 {
     struct krc_membership *member = job->client->cluster.member;
-    struct krc_committed_offset *list = calloc(member->owned_count + 1, sizeof *list);
-    if (list == NULL)
-        return krc_fail_nomem(error, member->owned_count * sizeof *list);
-    size_t count = gather_new(member, list);
-    uint64_t asked = member->given;
-    int rc = krc_client_fetch_committed(job->client, list, count, error);
-    for (size_t i = 0; i < count; i++) {
-        struct krc_owned_partition *owned =
-            krc_member_find(member, list[i].topic, list[i].partition);
-        if (rc >= 0 && owned != NULL && owned->phase == KRC_PARTITION_ASSIGNED &&
-            owned->number <= asked)
-            begin(job, owned, &list[i]);
-        free(list[i].metadata);
+    if (member->settings.is_classic || member->member_id == NULL || job->run->unanswered > 0)
+        return KRC_OK;
+    char *sender = strdup(member->member_id);
+    struct krc_group_commit commit = {.member = member,
+                                      .coordinator = member->coordinator,
+                                      .entries = calloc(f->count + 1, sizeof *commit.entries),
+                                      .once = true};
+    int rc = sender != NULL && commit.entries != NULL ? KRC_OK : krc_fail_nomem(error, f->count);
+    for (size_t i = 0; rc >= 0 && i < f->count; i++) {
+        const struct krc_committed_offset *c = &f->list[i];
+        if (c->offset >= 0 && still_owned(job, f, i) != NULL)
+            commit.entries[commit.count++] = (struct krc_commit_entry){
+                c->topic, c->partition, c->offset, c->epoch,
+                .metadata = krc_bytes_of(c->metadata != NULL ? c->metadata : "")};
     }
-    free(list);
+    if (commit.count > 0) {
+        krc_error why;
+        qsort(commit.entries, commit.count, sizeof *commit.entries, by_topic);
+        int sent = krc_client_commit(job->client, &commit, &why);
+        if ((sent == KRC_E_IO || sent == KRC_E_TIMEOUT) && commit.request.was_sent)
+            rc = fence_renewal(job, sender, error);
+    }
+    free(commit.entries);
+    free(sender);
+    return rc;
+}
+
+int krc_job_begin_at_group_offsets(struct krc_replay_job *job, krc_error *error)
+{
+    struct fetched f;
+    int rc = fetch_offsets(job, &f, KRC_PARTITION_ASSIGNED, error);
+    if (rc >= 0)
+        rc = renew(job, &f, error);
+    for (size_t i = 0; rc >= 0 && i < f.count; i++) {
+        struct krc_owned_partition *owned = still_owned(job, &f, i);
+        if (owned != NULL)
+            begin(job, owned, &f.list[i]);
+    }
+    free_fetched(&f);
+    return rc;
+}
+
+static int renew_if_due(struct krc_replay_job *job, krc_error *error)
+{
+    const struct krc_cluster *cluster = &job->client->cluster;
+    bool is_first = job->renew_ms == 0;
+    struct fetched f;
+    krc_error ignored;
+    if (cluster->link.now_ms < job->renew_ms || cluster->member->settings.is_classic)
+        return KRC_OK;
+    job->renew_ms = krc_loop_now_ms() + KRC_RENEWAL_INTERVAL_MS;
+    if (is_first)
+        return KRC_OK;
+    int rc =
+        fetch_offsets(job, &f, KRC_PARTITION_OWNED, &ignored) >= 0 ? renew(job, &f, error) : KRC_OK;
+    free_fetched(&f);
     return rc;
 }
 
@@ -126,7 +215,7 @@ int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
     if (member->state == KRC_MEMBER_REFUSED)
         return krc_member_explain(member, error);
     if (member->changes == job->seen_member_changes && !krc_job_retakes(job))
-        return KRC_OK;
+        return renew_if_due(job, error);
     job->seen_member_changes = member->changes;
     return job->run->protocol->rebalance(job, error);
 }

@@ -40,6 +40,19 @@ BOTH(reads_commits_and_leaves)
     (void)is_classic;
 }
 
+/* With KIP-848, an offset would otherwise expire although the job runs every night. */
+BOTH(an_idle_run_renews_its_offsets_with_their_lineages)
+{
+    char lineage[100];
+    joined_ok(joined_replay());
+    int commits = serve_requests(KRC_API_OFFSET_COMMIT);
+    snprintf(lineage, sizeof lineage, "%.99s", joined.p[0].committed_text);
+    joined_ok(joined_replay());
+    ck_assert((serve_requests(KRC_API_OFFSET_COMMIT) > commits) == !is_classic);
+    ck_assert_str_eq(joined.p[0].committed_text, lineage);
+    joined_expect_all();
+}
+
 /* The lineage that others have left is as long as the broker allows. */
 BOTH(a_lineage_is_shortened_to_the_brokers_limit)
 {
@@ -88,6 +101,17 @@ BOTH(a_commit_that_is_lost)
     (void)is_classic;
 }
 
+BOTH(renewals_that_are_always_lost_do_not_fail_a_run)
+{
+    joined_ok(joined_replay());
+    int members = group.next_id;
+    serve_lose(KRC_API_OFFSET_COMMIT, 1000);
+    joined_ok(joined_replay());
+    ck_assert_int_le(group.next_id, members + 2);
+    joined_expect_all();
+    (void)is_classic;
+}
+
 /* A replay that has to end does not retry for ever. */
 BOTH(commits_that_are_always_lost)
 {
@@ -129,17 +153,28 @@ static pid_t start_replay(void)
     return child;
 }
 
-/* Replays in another process, which is killed when it has sent a request of that kind. */
-static void replay_and_kill(enum krc_api_name api)
+static void await_request(enum krc_api_name api, int earlier)
 {
-    int status;
-    serve_hold(api);
-    pid_t child = start_replay();
-    for (int i = 0; i < JOINED_LOOKS && serve_requests(api) == 0; i++) {
+    for (int i = 0; i < JOINED_LOOKS && serve_requests(api) == earlier; i++) {
         joined_look(NULL);
         usleep(10000);
     }
-    ck_assert_int_ge(serve_requests(api), 1);
+    ck_assert_int_gt(serve_requests(api), earlier);
+}
+
+/* Replays in another process, which is killed when it has sent a request of that kind. */
+static void replay_and_kill(enum krc_api_name api)
+{
+    int status, earlier = 0;
+    bool renews = joined.p[0].committed >= 0 && !group.is_classic;
+    serve_hold(renews ? KRC_API_FETCH : api);
+    pid_t child = start_replay();
+    if (renews) { /* the renewal comes before the first fetch */
+        await_request(KRC_API_FETCH, 0);
+        earlier = serve_requests(api);
+        serve_hold(api);
+    }
+    await_request(api, earlier);
     kill(child, SIGKILL);
     ck_assert_int_eq(waitpid(child, &status, 0), child);
     ck_assert(WIFSIGNALED(status));
@@ -516,10 +551,12 @@ int main(void)
 {
     const TTest *const cases[] = {
         reads_commits_and_leaves,
+        an_idle_run_renews_its_offsets_with_their_lineages,
         a_lineage_is_shortened_to_the_brokers_limit,
         a_limit_that_no_lineage_fits,
         a_commit_whose_answer_is_lost,
         a_commit_that_is_lost,
+        renewals_that_are_always_lost_do_not_fail_a_run,
         commits_that_are_always_lost,
         a_replay_that_was_killed,
         a_lagging_broker_does_not_make_a_topic_deleted,
