@@ -30,6 +30,14 @@ static int choose_positions(krc *handle, struct krc_commit_job *job, krc_error *
     return KRC_OK;
 }
 
+static void retry_after(krc *handle, int64_t pause_ms)
+{
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    handle->commits.positions_retry_ms = krc_loop_now_ms() + pause_ms;
+    timer->watch_ms = krc_sooner(timer->watch_ms, handle->commits.positions_retry_ms);
+    timer->is_watching = true;
+}
+
 /*
  * A rebalance may fence a commit in any healthy group, and then the remaining partitions keep waiting.
  * After any other failure they are read, because records must not depend on a commit that may never work.
@@ -46,8 +54,7 @@ static void end_attempt(void *arg, const krc_error *result)
     if (rc >= 0 || handle->reader.unsaved != KRC_NOTHING_UNSAVED)
         return;
     if (is_fenced || (rc != KRC_E_REFUSED && rc != KRC_E_MISMATCH && rc != KRC_E_FENCED))
-        handle->commits.positions_retry_ms =
-            krc_loop_now_ms() + (is_fenced ? FENCED_PAUSE_MS : handle->config->commit_interval_ms);
+        retry_after(handle, is_fenced ? FENCED_PAUSE_MS : handle->config->commit_interval_ms);
     if (!is_fenced && rc != KRC_E_INTERRUPTED)
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", result->message);
 }
@@ -79,15 +86,9 @@ static void attempt(krc *handle, enum krc_commit_manner manner)
         end_attempt(handle, &error);
 }
 
-void krc_positions_tick(krc *handle, int64_t now_ms)
+void krc_positions_tick(krc *handle)
 {
-    struct krc_commits *commits = &handle->commits;
-    if (commits->positions_retry_ms != 0 && now_ms >= commits->positions_retry_ms) {
-        commits->positions_retry_ms = 0;
-        commits->are_positions_due = true;
-    }
-    if (commits->are_positions_due && krc_commit_may_begin(handle) &&
-        commits->machine.reporting == NULL)
+    if (krc_commit_may_begin(handle) && krc_machine_of(handle)->reporting == NULL)
         attempt(handle, handle->client != NULL ? KRC_IN_BACKGROUND : KRC_IN_THIS_CALL);
 }
 

@@ -148,8 +148,8 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
 
 /* ---- positions.c and renew.c ---------------------------------------------------------------- */
 
-/* Each begins its commit if that is due and possible.  struct krc_commits says when it is due. */
-void krc_positions_tick(krc *handle, int64_t now_ms);
+/* Each begins its commit, which is due, if no other one is in the way. */
+void krc_positions_tick(krc *handle);
 void krc_renewal_tick(krc *handle, int64_t now_ms);
 
 /* Implements krc_commits_store_positions. */

@@ -116,7 +116,6 @@ static void begin_renewal(krc *handle, bool takes_all)
 
 void krc_renewal_tick(krc *handle, int64_t now_ms)
 {
-    enum { RETRY_MS = 1000 };
     struct krc_commits *commits = &handle->commits;
     bool is_time = commits->renew_all_ms != 0 && now_ms >= commits->renew_all_ms;
     if (!renews(handle)) {
@@ -124,10 +123,8 @@ void krc_renewal_tick(krc *handle, int64_t now_ms)
         commits->renew_all_ms = 0;
         return;
     }
-    if (krc_is_committing(handle) || !krc_commit_may_begin(handle)) {
-        commits->renew_all_ms = is_time ? now_ms + RETRY_MS : commits->renew_all_ms;
+    if (krc_is_committing(handle) || !krc_commit_may_begin(handle))
         return;
-    }
     if (is_time || commits->renew_all_ms == 0)
         commits->renew_all_ms = now_ms + KRC_RENEWAL_INTERVAL_MS;
     for (struct krc_assigned_partition *a = handle->assigned; is_time && a != NULL; a = a->next)

@@ -158,13 +158,25 @@ static bool watch_vain_commits(krc *handle, int64_t now_ms)
     return true;
 }
 
+/* Returns whether a retry is still to come.  Renewals need no alarm, because heartbeats and metadata
+ * requests end a poll's wait much more often. */
+static bool watch_upkeep(struct krc_commits *commits, int64_t now_ms)
+{
+    if (commits->positions_retry_ms != 0 && now_ms >= commits->positions_retry_ms)
+        commits->are_positions_due = true;
+    if (commits->renew_all_ms != 0 && now_ms >= commits->renew_all_ms)
+        commits->is_renewal_due = true;
+    return commits->positions_retry_ms != 0;
+}
+
 /* krc_read holds batches only as it should, so it needs no warnings. */
-static void watch(krc *handle, int64_t now_ms)
+KRC_COLD static void watch(krc *handle, int64_t now_ms)
 {
     struct krc_commit_timer *timer = &handle->commits.timer;
     timer->watch_ms = now_ms + WATCH_MS;
     timer->is_watching = handle->reader.hooks == NULL && krc_watch_holds(handle, now_ms);
     timer->is_watching |= watch_vain_commits(handle, now_ms);
+    timer->is_watching |= watch_upkeep(&handle->commits, now_ms);
     if (timer->finishing != KRC_FINISHING_KNOWN)
         return;
     if (timer->finishing_since_ms == 0)
@@ -177,32 +189,24 @@ static void watch(krc *handle, int64_t now_ms)
         krc_note_no_commit(handle, false);
 }
 
-static int64_t sooner_if_set(int64_t time_ms, int64_t other_ms)
-{
-    return other_ms != 0 ? krc_sooner(time_ms, other_ms) : time_ms;
-}
-
 /*
  * Runs the timer, and sets the next alarm.  With nothing unfinished, only the next commit is due.
  */
 static void tick(krc *handle)
 {
-    struct krc_commits *commits = &handle->commits;
-    struct krc_commit_timer *timer = &commits->timer;
+    struct krc_commit_timer *timer = &handle->commits.timer;
     int64_t now_ms = krc_loop_now_ms();
-    if (commits->are_positions_due || commits->positions_retry_ms != 0)
-        krc_positions_tick(handle, now_ms);
     commit_if_due(handle, now_ms);
-    if (commits->is_renewal_due || (commits->renew_all_ms != 0 && now_ms >= commits->renew_all_ms))
-        krc_renewal_tick(handle, now_ms);
     if (now_ms >= timer->watch_ms)
         watch(handle, now_ms);
-    if (handle->client == NULL)
-        return;
+    if (handle->commits.are_positions_due)
+        krc_positions_tick(handle);
+    if (handle->commits.is_renewal_due)
+        krc_renewal_tick(handle, now_ms);
     bool watches = timer->is_watching || handle->out != NULL;
-    int64_t alarm_ms = krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
-    handle->client->cluster.alarm_ms =
-        sooner_if_set(sooner_if_set(alarm_ms, commits->positions_retry_ms), commits->renew_all_ms);
+    if (handle->client != NULL)
+        handle->client->cluster.alarm_ms =
+            krc_sooner(timer->commit_ms, watches ? timer->watch_ms : INT64_MAX);
 }
 
 /* Returns whether commits can advance outside a poll, where the application expects no callback. */

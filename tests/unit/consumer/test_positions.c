@@ -78,6 +78,19 @@ START_TEST(a_refused_start_is_reported_once_and_holds_no_records_back)
 }
 END_TEST
 
+START_TEST(a_start_survives_a_rebalance_or_a_fence_during_its_commit)
+{
+    static const int16_t codes[] = {KRC_KAFKA_REBALANCE_IN_PROGRESS, KRC_KAFKA_ILLEGAL_GENERATION};
+    set("auto.offset.reset", "latest");
+    LOCKED((put_plain(&p[0], 10), world_fail(KRC_API_OFFSET_COMMIT, 0, codes[_i], 1)));
+    start(CLASSIC_MEMBER);
+    UNTIL(committed(0) == 10, poll_once());
+    LOCKED(put_plain(&p[0], 5));
+    krc_release(next_batch(0, 10));
+    ck_assert(!was_noted(KRC_KIND_COMMIT_FAILED));
+}
+END_TEST
+
 START_TEST(the_trimmed_start_of_an_idle_partition_is_lost_once)
 {
     start(_i);
@@ -202,6 +215,7 @@ int main(void)
     tcase_add_loop_test(tc, the_start_of_latest_is_stored_before_the_first_record, 0, KINDS);
     tcase_add_loop_test(tc, the_first_record_waits_for_the_response, 0, WITH_STORE);
     tcase_add_test(tc, a_refused_start_is_reported_once_and_holds_no_records_back);
+    tcase_add_loop_test(tc, a_start_survives_a_rebalance_or_a_fence_during_its_commit, 0, 2);
     tcase_add_loop_test(tc, the_trimmed_start_of_an_idle_partition_is_lost_once, 0, KINDS);
     tcase_add_loop_test(tc, a_step_waits_for_the_event_and_includes_no_later_batch, 0, WITH_STORE);
     tcase_add_loop_test(tc, the_step_is_stored_when_an_ignored_loss_fails_a_poll, 0, KINDS);

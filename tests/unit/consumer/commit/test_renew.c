@@ -30,6 +30,7 @@ static void pass_an_hour(void)
 {
     if (handle->commits.renew_all_ms != 0)
         handle->commits.renew_all_ms -= KRC_RENEWAL_INTERVAL_MS;
+    handle->commits.timer.watch_ms = 0;
     settle();
 }
 
