@@ -26,7 +26,6 @@ static const char *topic_refusal(enum krc_api_name api)
     case KRC_API_CONSUMER_GROUP_DESCRIBE:
     case KRC_API_SHARE_GROUP_DESCRIBE:
     case KRC_API_STREAMS_GROUP_DESCRIBE:
-    case KRC_API_CONSUMER_GROUP_HEARTBEAT:
         return "not authorized for a topic of this group: grant Describe on all its topics";
     default:
         return DENIED("topic", "Describe");

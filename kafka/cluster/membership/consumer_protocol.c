@@ -148,9 +148,14 @@ static void invent_id(struct krc_membership *member)
 }
 
 /* Returns whether the member has the topics that a heartbeat needs.  Brokers admit no member
- * without topics.  After joining, new topics are added with new metadata. */
+ * without topics, and the first assignment must include those of the patterns.  After joining, new
+ * topics are added with new metadata. */
 static bool has_topics(struct krc_membership *member)
 {
+    if (member->epoch == KRC_MEMBER_JOINS && !krc_member_knows_topics(member)) {
+        krc_metadata_refresh(member->metadata);
+        return false;
+    }
     if (member->epoch == KRC_MEMBER_JOINS)
         krc_member_find_topics(member);
     if (member->topic_count == 0)

@@ -339,12 +339,14 @@ static bool may_share(const struct krc_membership *member)
 static void follow_metadata(struct krc_membership *member)
 {
     uint64_t generation = member->metadata->generation;
-    if (!may_share(member) || member->resolved_at == generation)
+    if (!may_share(member))
+        return;
+    krc_member_find_topics(member); /* an assignment may have set resolved_at already */
+    if (member->resolved_at == generation)
         return;
     if (member->unresolved > 0)
         on(member, krc_member_check_assignment(member));
     member->resolved_at = generation;
-    krc_member_find_topics(member);
     if (member->settings.is_classic && krc_member_plan_is_old(member))
         on(member, krc_member_rebalance_event(member));
 }

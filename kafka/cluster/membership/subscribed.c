@@ -107,5 +107,7 @@ static int add_found(void *member, struct krc_topic *topic, int32_t partition, b
 void krc_member_find_topics(struct krc_membership *member)
 {
     for (size_t i = 0; i < member->pattern_count; i++)
-        (void)!krc_discovery_run(&member->patterns[i], add_found, member, NULL);
+        if (krc_discovery_run(&member->patterns[i], add_found, member, NULL) >= 0 &&
+            member->settings.accepts == NULL) /* else the pattern is not the user's selection */
+            krc_discovery_note_unmatched(&member->patterns[i]);
 }

@@ -4,8 +4,50 @@
 #include "kafka/cluster/membership/trouble.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "kafka/cluster/membership/unassigned.h"
+
+static bool may_be_denied(const struct krc_membership *member, const char *name)
+{
+    const struct krc_topic *topic = krc_topic_find(member->metadata, krc_bytes_of(name));
+    return topic->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED || topic->is_omitted;
+}
+
+/* Lists the first few subscribed topics, or only those that the metadata hides.  Returns how many
+ * there are. */
+static size_t list_topics(const struct krc_membership *member, bool only_denied, char *text,
+                          size_t size)
+{
+    enum { NAMES_MAX = 5 };
+    size_t count = 0;
+    *text = '\0';
+    for (size_t i = 0; i < member->topic_count; i++) {
+        size_t len = strlen(text);
+        if (only_denied && !may_be_denied(member, member->topics[i]))
+            continue;
+        if (++count <= NAMES_MAX + 1)
+            snprintf(text + len, size - len, "%s%s", count > 1 ? ", " : "",
+                     count > NAMES_MAX ? "..." : member->topics[i]);
+    }
+    return count;
+}
+
+/* The coordinator does not say which topic it has refused.  It checks only Describe, but the fetches
+ * need Read, which implies that. */
+static int explain_denied_topics(const struct krc_membership *member, krc_error *error)
+{
+    char names[260];
+    size_t denied = list_topics(member, true, names, sizeof names);
+    size_t count = denied > 0 ? denied : list_topics(member, false, names, sizeof names);
+    return krc_fail(error, KRC_E_REFUSED,
+                    "cannot join group %s: %s (not authorized for %s %s: grant Read on %s)",
+                    member->settings.group, krc_kafka_error_name(member->error_code),
+                    count == 1   ? "topic"
+                    : denied > 0 ? "the topics"
+                                 : "one of the topics",
+                    names, count == 1 ? "it" : "them");
+}
 
 static int explain_refusal(const struct krc_membership *member, krc_error *error)
 {
@@ -19,8 +61,9 @@ static int explain_refusal(const struct krc_membership *member, krc_error *error
         krc_error_in(error, "cannot join group %s", member->settings.group);
         return rc;
     }
-    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED ||
-                     member->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED;
+    if (member->error_code == KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED && member->topic_count > 0)
+        return explain_denied_topics(member, error);
+    bool is_denied = member->error_code == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED;
     return krc_fail(error, KRC_E_REFUSED, "cannot join group %s: %s (%s)", member->settings.group,
                     krc_kafka_error_name(member->error_code),
                     member->why[0] != '\0' && !is_denied

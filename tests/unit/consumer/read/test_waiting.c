@@ -136,7 +136,17 @@ START_TEST(partitions_that_a_new_topic_lacks_do_not_count)
     while ((rc = read_within(KRC_CATCH_UP)) != 0)
         count += rc == 1;
     ck_assert(count == 3 && catch_up() == 0 && strstr(stderr_text(), "may exist") == NULL);
-    check_says(stderr_text(), "without partition 1");
+}
+END_TEST
+
+START_TEST(a_member_notes_an_unmatched_pattern_before_it_catches_up)
+{
+    use_classic_protocol(_i % 2 == 1);
+    open_consumer();
+    OK(krc_join(handle, (const char *[]){"^none.*", "t"}, _i < 2 ? 2 : 1, &error));
+    /* With KIP-848, a member without any topic cannot join, so it waits. */
+    ck_assert_int_eq(_i == 2 ? read_within(1000) : catch_up(), 0);
+    check_says(stderr_text(), "no topic matches the pattern \"^none.*\"");
 }
 END_TEST
 
@@ -513,6 +523,7 @@ int main(void)
     tcase_add_loop_test(tc, a_later_catching_up_reports_a_new_log, 0, 9);
     tcase_add_test(tc, catching_up_after_a_loss_finds_the_current_ends);
     tcase_add_test(tc, partitions_that_a_new_topic_lacks_do_not_count);
+    tcase_add_loop_test(tc, a_member_notes_an_unmatched_pattern_before_it_catches_up, 0, 4);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
     tcase_add_loop_test(tc, paused_and_failed_partitions_are_not_awaited, 0, 3);

@@ -2,6 +2,7 @@
  * A member of a consumer group (KIP-848): its heartbeats, and when partitions are assigned and
  * revoked.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/support/owner.h"
@@ -524,6 +525,33 @@ START_TEST(a_static_member_is_replaced)
 }
 END_TEST
 
+static void check_topic_refusal(const char *hidden, const char *words)
+{
+    krc_error error;
+    world_topic("v", 1);
+    world_topic("w", 1);
+    world.denial = (struct world_denial){.right = WORLD_DESCRIBE};
+    snprintf(world.denial.topic, sizeof world.denial.topic, "%s", hidden);
+    world_fail_for_ever(KRC_API_CONSUMER_GROUP_HEARTBEAT, -1, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED,
+                        1);
+    owner_join("v w");
+    owner_until(KRC_MEMBER_REFUSED);
+    ck_assert_int_eq(krc_member_explain(owner.member, &error), KRC_E_REFUSED);
+    ck_assert_msg(strstr(error.message, words) != NULL, "%s", error.message);
+}
+
+START_TEST(a_refusal_names_the_denied_topic)
+{
+    check_topic_refusal("w", "not authorized for topic w: grant Read on it");
+}
+END_TEST
+
+START_TEST(a_refusal_names_all_topics_if_the_metadata_denies_none)
+{
+    check_topic_refusal("", "not authorized for one of the topics v, w: grant Read on them");
+}
+END_TEST
+
 /* The last request is lost while the member closes: that is not reported. */
 START_TEST(closed_without_a_response)
 {
@@ -654,6 +682,8 @@ int main(void)
                                   a_static_member_returns,
                                   a_static_member_before_the_old_one_times_out,
                                   a_static_member_is_replaced,
+                                  a_refusal_names_the_denied_topic,
+                                  a_refusal_names_all_topics_if_the_metadata_denies_none,
                                   closed_without_a_response,
                                   late_and_back,
                                   static_that_is_late_and_back,

@@ -275,6 +275,12 @@ static void check_group(bool is_classic, enum krc_api_name api, int16_t code, co
     if (code != 0)
         world_fail_for_ever(api, -1, code, 1);
     owner_join(code != 0 ? "t" : "^none");
+    if (code == 0) { /* a subscriber's note comes first, and does not repeat */
+        sim_run(1000);
+        ck_assert_int_eq(sim.noted_kind, KRC_KIND_IDLE);
+        ck_assert_int_eq(said("note of"), 1);
+        forget_trace();
+    }
     said_in_time(words);
     owner_close();
 }
