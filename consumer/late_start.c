@@ -93,35 +93,13 @@ static void keep_start(struct krc_assigned_partition *assigned, int read)
 
 /* ---- The beginning --------------------------------------------------------------------------- */
 
-/*
- * Kafka deletes a group's offsets with their topic, so only the member's metadata shows that there was an
- * older one.  An offset store and a checkpoint keep the old topic id, and lead to this event by themselves.
- */
-static void report_recreation(const struct krc_assigned_partition *assigned)
-{
-    struct krc_topic *topic = assigned->topic;
-    krc *handle = assigned->krc;
-    if (topic == NULL || topic->reported_recreations == topic->recreations ||
-        handle->joining == KRC_NOT_JOINED || handle->store != NULL ||
-        assigned->origin.sought != NULL)
-        return;
-    topic->reported_recreations = topic->recreations;
-    struct krc_event event = {.type = KRC_EVENT_RECREATED,
-                              .topic = topic->name,
-                              .partition = assigned->place.partition,
-                              .from = -1,
-                              .to = assigned->tracker.offsets.start,
-                              .message = "the topic was recreated, so any records of the old topic "
-                                         "that the group had not read are lost"};
-    krc_push_event(handle, &event);
-}
-
 KRC_COLD bool krc_judge_beginning(struct krc_assigned_partition *assigned, int read)
 {
     const struct krc_chosen_position *chosen = &assigned->chosen;
     if (assigned->tracker.offsets.position < 0 && read == KRC_ITEM_WAIT)
         return true; /* looking up the start may bring newer metadata */
-    report_recreation(assigned);
+    if (assigned->topic != NULL)
+        krc_judge_earlier_topic(assigned);
     if (chosen->start == KRC_START_FREE && has_fleeting_start(assigned))
         keep_start(assigned, read);
     if (chosen->start == KRC_START_DUE || chosen->start == KRC_START_STORING)

@@ -246,6 +246,9 @@ int krc_assigned_next(struct krc_assigned_partition *assigned, struct krc_batch 
     } while (item->type == KRC_ITEM_PASSED || item->type == KRC_ITEM_CAUGHT_UP);
     if (!assigned->has_begun)
         krc_judge_beginning(assigned, (int)item->type);
+    else if (item->type == KRC_ITEM_WAIT && assigned->topic != NULL &&
+             assigned->topic->reported_recreations != assigned->topic->recreations)
+        krc_judge_recreation(assigned);
     if (item->type == KRC_ITEM_RECORDS) {
         batch->assigned = assigned;
         batch->place = assigned->place;

@@ -6,6 +6,7 @@
  *     events.c, batches.c            what the application is handed
  *     offset_store.c                 whose offsets are in the store
  *     assignments.c                  the list of assigned partitions
+ *     recreation.c                   a recreated topic that no position reveals
  *     late_start.c                   where a partition starts, and which positions krc has chosen
  *     partition.c                    an assigned partition is opened, read, ended
  *     merge.c                        stored batches are merged into one
@@ -277,6 +278,14 @@ void krc_wake_embedded(krc *handle);
 
 /* Marks a partition that was read or acknowledged, so that the next commit considers it. */
 void krc_assigned_changed(struct krc_assigned_partition *assigned);
+
+/* ---- recreation.c --------------------------------------------------------------------------- */
+
+/* Call it when a cluster's partition begins.  It reports a loss if a member's topic was recreated. */
+void krc_judge_earlier_topic(const struct krc_assigned_partition *assigned);
+
+/* Reports a loss if a cluster's partition waits because its topic was recreated without it. */
+void krc_judge_recreation(const struct krc_assigned_partition *assigned);
 
 /* ---- late_start.c --------------------------------------------------------------------------- */
 

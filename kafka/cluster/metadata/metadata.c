@@ -130,14 +130,16 @@ static void take_partitions(struct krc_metadata *metadata, struct krc_topic *top
     squeeze_replicas(topic);
 }
 
-/* Marks the partitions that a recreated topic no longer has, and reports any that were being
- * read. */
-static void note_missing_partitions(struct krc_metadata *metadata, struct krc_topic *topic,
-                                    int32_t count)
+/* Marks the partitions of a recreated topic as new, or as gone.  The note only explains why a
+ * partition stays silent: its reader reports the loss. */
+static void renew_partitions(struct krc_metadata *metadata, struct krc_topic *topic, int32_t count)
 {
     char text[160];
-    for (int32_t i = count; i < topic->partition_count; i++) {
+    for (int32_t i = 0; i < topic->partition_count; i++) {
         struct krc_partition_info *p = &topic->partitions[i];
+        p->was_added = true;
+        if (i < count)
+            continue;
         p->error_code = KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION;
         if (!p->is_read || p->leader_id < 0)
             continue;
@@ -145,7 +147,7 @@ static void note_missing_partitions(struct krc_metadata *metadata, struct krc_to
                  "the topic was recreated with %d partitions, without partition %d, which was "
                  "being read",
                  (int)count, (int)i);
-        krc_note(metadata->link, KRC_KIND_NOT_AS_ASKED, topic->name, text);
+        krc_note(metadata->link, KRC_KIND_REMARK, topic->name, text);
     }
 }
 
@@ -178,7 +180,7 @@ static void take_topic(struct krc_metadata *metadata, const struct krc_metadata_
         topic->error_code = KRC_KAFKA_LEADER_NOT_AVAILABLE;
     topic->is_internal = from->is_internal;
     if (count >= 0 && krc_uuid_differs(&topic->id, &from->id)) {
-        note_missing_partitions(metadata, topic, count);
+        renew_partitions(metadata, topic, count);
         forget_leaders(metadata, topic);
         topic->recreations++;
     }

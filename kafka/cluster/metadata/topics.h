@@ -53,6 +53,7 @@ struct krc_topic {
     uint8_t recreations;          /* counts how often the topic was recreated, and wraps around */
     uint8_t reported_recreations; /* `recreations` when the application was last told of one */
     bool is_known;                /* some Metadata response has listed the topic */
+    bool was_read;                /* a consumer has begun to read one of its partitions */
     bool is_internal;
     bool is_tiered;             /* some of its records were found in remote storage */
     bool has_gap_warning;       /* a gap of unknown cause was reported */
