@@ -17,7 +17,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .rack = c->client_rack,
         .group = c->group_id,
         .only_cluster = c->confinement.cluster_id,
-        .address_check = KRC_WARN_OF_OTHER_CLUSTER,
+        .address_check = KRC_FAIL_ON_OTHER_CLUSTER,
         .read_committed = !c->read_uncommitted,
         .auto_create_topics = c->auto_create_topics,
         .rebootstrap = c->rebootstrap,
@@ -217,6 +217,10 @@ int krc_client_explain(struct krc_client *client, krc_error *error)
                         "--moved-cluster, after which new restore points describe this cluster",
                         client->config->confinement.cluster_id,
                         client->cluster.metadata.cluster_id);
+    if (client->cluster.metadata.ids.is_fatal)
+        return krc_error_set_kind(
+            KRC_KIND_OTHER_CLUSTER,
+            krc_fail(error, KRC_E_MISMATCH, "%s", client->cluster.metadata.ids.mismatch), error);
     if (conn == NULL)
         return KRC_OK;
     int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,

@@ -20,7 +20,8 @@ static bool has_bootstrap_address(const struct krc_node *node)
 
 static void confirm_mismatch(struct krc_cluster_ids *ids, struct krc_link *link)
 {
-    if (!ids->is_reported)
+    ids->is_fatal = link->settings.address_check == KRC_FAIL_ON_OTHER_CLUSTER;
+    if (!ids->is_fatal && !ids->is_reported)
         krc_note(link, KRC_KIND_OTHER_CLUSTER, "", ids->mismatch);
     ids->is_reported = true;
     ids->state = KRC_IDS_DIFFER;

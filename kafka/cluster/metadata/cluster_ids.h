@@ -16,9 +16,10 @@ struct krc_cluster_ids {
     enum { KRC_IDS_AGREE, KRC_IDS_DOUBTED, KRC_IDS_DIFFER } state;
     int64_t since_ms; /* when the doubt began, or else when `expected` was last checked */
     bool is_reported; /* a note has reported the mismatch */
+    bool is_fatal;    /* the mismatch is confirmed, with KRC_FAIL_ON_OTHER_CLUSTER */
 };
 
-/* Records the id in a node's Metadata response.  The first mismatch is reported as a note. */
+/* Records the id in a node's Metadata response.  A mismatch is fatal, or is noted once. */
 void krc_cluster_ids_take(struct krc_cluster_ids *ids, struct krc_node *node, struct krc_bytes id);
 
 /* Asks the broker of a ready connection for its cluster id, unless that is known.  Returns whether

@@ -231,13 +231,14 @@ static bool may_reach_coordinator(struct krc_requests *requests, struct krc_requ
                                   struct krc_conn *conn)
 {
     struct krc_cluster_ids *ids = &requests->metadata->ids;
-    bool refuses = requests->link->settings.address_check == KRC_REFUSE_OTHER_CLUSTER;
+    bool is_tool = requests->link->settings.address_check == KRC_REFUSE_OTHER_CLUSTER;
     if (requests->link->settings.address_check == KRC_TRUST_ADDRESSES)
         return true;
     bool waits = krc_cluster_ids_ask(ids, conn);
-    if (!refuses || !changes_group(request))
+    if (!changes_group(request))
         return true;
-    for (struct krc_conn *other = requests->nodes->conns; other != NULL; other = other->next)
+    for (struct krc_conn *other = requests->nodes->conns; is_tool && other != NULL;
+         other = other->next)
         if (other->state == KRC_CONN_READY && other->purpose == KRC_FOR_REQUESTS &&
             !krc_conn_is_overdue(other))
             waits |= krc_cluster_ids_ask(ids, other);

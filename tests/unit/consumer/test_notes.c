@@ -41,11 +41,29 @@ START_TEST(a_coordinator_of_another_cluster)
     OK((is_tool ? krc_open_for_tool : krc_open)(&handle, config, &error));
     int rc =
         krc_commit_exactly(handle, &(struct krc_exact_offset){.topic = t, .offset = 0}, 1, &error);
-    ck_assert_int_eq(rc, is_tool ? KRC_E_MISMATCH : KRC_OK);
-    ck_assert_int_eq(committed(0), is_tool ? -1 : 0);
-    struct krc_event note = await_note(KRC_KIND_OTHER_CLUSTER);
-    check_says(is_tool ? error.message : note.message, "is cluster \"world\"");
-    check_says(is_tool ? error.message : note.message, "to cluster \"elsewhere\"");
+    ck_assert_int_eq(rc, KRC_E_MISMATCH);
+    ck_assert_int_eq(committed(0), -1);
+    check_says(error.message, "is cluster \"world\"");
+    check_says(error.message, "to cluster \"elsewhere\"");
+    if (is_tool)
+        await_note(KRC_KIND_OTHER_CLUSTER);
+}
+END_TEST
+
+START_TEST(no_record_is_read_from_another_cluster)
+{
+    krc_batch *batch;
+    serve_lock();
+    world.coordinator = 2;
+    edit_of_server = world.edit;
+    world.edit = answer_as_other_cluster;
+    put_plain(&p[0], 5);
+    serve_unlock();
+    open_consumer();
+    OK(krc_assign(handle, t, 0, KRC_STORED, KRC_NO_END, &error));
+    ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_MISMATCH);
+    ck_assert_int_eq(krc_last_error(handle)->kind, KRC_KIND_OTHER_CLUSTER);
+    ck_assert(!was_noted(KRC_KIND_OTHER_CLUSTER));
 }
 END_TEST
 
@@ -89,6 +107,7 @@ int main(void)
 {
     TCase *tc = begin_tests("consumer/notes", begin_consumer, end);
     tcase_add_loop_test(tc, a_coordinator_of_another_cluster, 0, 2);
+    tcase_add_test(tc, no_record_is_read_from_another_cluster);
     tcase_add_test(tc, a_pattern_without_a_topic);
     tcase_add_test(tc, a_member_without_partitions);
     tcase_add_test(tc, a_slow_batch_names_its_cure);
