@@ -2140,8 +2140,8 @@ KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *of
 /*
  * A builder for the columns that docs/reference/tables.md describes.  It follows "decode.key",
  * "decode.value", "columns.portable" and "record.filter".  Its notes go to the function of
- * krc_config_set_note.  Only one thread may use it at a time.  Once it has failed to decode or to
- * allocate memory, all its calls fail.
+ * krc_config_set_note.  Only one thread may use it at a time.  Once it has failed to get a schema or
+ * to allocate memory, all its calls fail.
  */
 typedef struct krc_arrow krc_arrow;
 
@@ -2160,22 +2160,27 @@ KRC_API bool krc_arrow_needs_preview(const krc_arrow *arrow);
  * Chooses the columns from a sample batch, as krc_batch_spans describes it.  If records name their
  * schemas, the columns cover the previewed batches, and all versions of their topics' subjects.
  *
- * krc_arrow_add, krc_arrow_fill, krc_arrow_schema and krc_arrow_take make the columns final.  From
- * then on, a field that does not fit the columns is null, and the column "value_bytes" contains its
- * record.
+ * krc_arrow_add, krc_arrow_fill, krc_arrow_schema and krc_arrow_take make the columns final.
  */
 KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *info,
                               const uint8_t *data, const struct krc_record_spans *spans,
                               krc_error *error) KRC_MUST_USE;
 
-/* Adds the records of a batch, as krc_batch_spans describes them. */
+/*
+ * Adds the records of a batch, as krc_batch_spans describes them.
+ *   - KRC_E_MISMATCH with the kind KRC_KIND_NULL_ROWS: a record cannot be decoded, does not fit the
+ *     columns, or has fields that its .proto file does not declare.  The error names one
+ *     such record.  All records are added nevertheless, so you may
+ *     continue: what is missing is null, and "key_bytes" or "value_bytes" contains the data.  With
+ *     "arrow.strict=false", this is no error.
+ */
 KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
                           const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;
 
 /*
  * Polls for up to `timeout_ms`, which must not be negative, and adds the records without
  * acknowledging them.  Returns 1 if there are enough records for an array (about 8 MiB), and
- * otherwise 0.  Its errors and events are those of krc_poll.
+ * otherwise 0.  Its errors and events are those of krc_poll and krc_arrow_add.
  */
 KRC_API int krc_arrow_fill(krc_arrow *arrow, krc *consumer, int timeout_ms,
                            krc_error *error) KRC_MUST_USE;
@@ -2194,8 +2199,8 @@ struct ArrowArray;
 KRC_API int krc_arrow_take(krc_arrow *arrow, struct ArrowArray *array,
                            krc_error *error) KRC_MUST_USE;
 
-/* Raises a note that says how many keys and values could not be decoded since the last call, if
- * there were any. */
+/* With "arrow.strict=false", raises a note that says how many keys and values could not be decoded
+ * since the last call, if there were any. */
 KRC_API void krc_arrow_report(krc_arrow *arrow);
 
 /* ---- Version -------------------------------------------------------------------------------- */

@@ -54,10 +54,10 @@ enum {
     P_KEPT(P_ARCHIVES, "archive.store.file", "path", "", \
         "The offset store of the first archive in log.dirs, if its replay kept the store " \
         "outside the archive."), \
-    P_FLAG(P_INTERNAL, "arrow.strict", "false", is_arrow_strict, \
-        "Makes krc_arrow_add and krc_arrow_fill discard their records and return " \
-        "KRC_E_MISMATCH if a key, a value or one of their fields would become null. The Python " \
-        "package sets it, unless krc.read has allow_loss."), \
+    P_FLAG(P_DECODING, "arrow.strict", "true", is_arrow_strict, \
+        "Makes the conversion to Arrow fail if a record cannot be decoded, does not fit the " \
+        "columns, or has fields that its .proto file does not declare. With false, the row has " \
+        "null there, and krc only warns. krc.read has allow_loss instead."), \
     P_MS(P_COMMITS, "auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
         "The time between automatic commits."), \
     P_PARSED(P_ESSENTIAL(4), "auto.offset.reset", \
@@ -306,7 +306,8 @@ enum {
         "of the old cluster. Otherwise it refuses offsets that belong to another cluster."), \
     P_FLAG(P_INTERNAL, "offset.store.ask.group", "false", asks_group, \
         "Starts a partition that is missing from the offset store at the group's committed " \
-        "offset, if there is one and auto.offset.reset would skip existing records. " \
+        "offset, if there is one and auto.offset.reset would skip existing records. With " \
+        "auto.offset.reset.start.only, a denied group is an error. " \
         "krc.confluent sets it."), \
     P_PARSED(P_GROUPS, "partition.assignment.strategy", \
         "range, roundrobin, sticky, cooperative-sticky", "range,cooperative-sticky", \

@@ -9,6 +9,18 @@ from ._lists import arrow_stream
 from ._native import lib
 
 
+class Schema(ctypes.Structure):
+    """ArrowSchema, of Arrow's C data interface."""
+
+
+Schema._fields_ = [
+    ("format", ctypes.c_char_p), ("name", ctypes.c_char_p), ("metadata", ctypes.c_void_p),
+    ("flags", ctypes.c_int64), ("n_children", ctypes.c_int64),
+    ("children", ctypes.POINTER(ctypes.POINTER(Schema))), ("dictionary", ctypes.c_void_p),
+    ("release", ctypes.CFUNCTYPE(None, ctypes.POINTER(Schema))), ("private_data", ctypes.c_void_p),
+]
+
+
 class Builder:
     """A krc_arrow.  Streams that share it have the same columns, and take turns."""
 
@@ -24,6 +36,15 @@ class Builder:
             call(lib.krc_arrow_new, self._pointer, self.config.pointer)
             when_freed(self, lib.krc_arrow_free, self._pointer, keeping=self.config)
         return self._pointer
+
+    def nested_columns(self) -> set[bytes]:
+        """Returns the names of the columns that are structs, lists or maps."""
+        with self.lock:
+            call(lib.krc_arrow_schema, self.pointer, ctypes.addressof(schema := Schema()))
+        try:
+            return {c[0].name for c in schema.children[: schema.n_children] if c[0].n_children}
+        finally:
+            schema.release(schema)
 
     def stream(self, fill: Callable[[], bool | None], at_once: bool = False) -> object:
         """`fill` adds the records of one array, and returns whether more follow.  A reader turns

@@ -16,7 +16,6 @@ from ._native import lib
 
 ROW = 8  # numbers in a struct krc_record_spans
 NO_TOPIC_ID = bytes(16)
-DECODERS = b"decode.key", b"decode.value"
 ATTRIBUTES = "topic", "partition", "leader_epoch", "next_offset", "timestamp_type"
 
 use_library(lib._handle)
@@ -115,11 +114,12 @@ class Batch(BatchBase):
             raise errors.StateError("an unpickled batch lacks its consumer's columns: convert it "
                                     "to Arrow before you pickle it")
         first: Builder = found
+        current = first.successors.get(self.topic, first)
         with contextlib.suppress(errors.MismatchError):
-            return self._stream_of(first.successors.get(self.topic, first))
+            return self._stream_of(current)
         stream = self._stream_of(successor := Builder(first.config))
-        # Columns of plain JSON would fit all later records, also those with a schema.
-        if b"json" not in (lib.krc_config_get(first.config.pointer, name) for name in DECODERS):
+        # A column of plain JSON would fit all later records, also those with a schema.
+        if successor.nested_columns() >= current.nested_columns():
             first.successors[self.topic] = successor
         return stream
 
@@ -133,7 +133,7 @@ class Batch(BatchBase):
             for name, decode in (b"key", record.decoded_key), (b"value", record.decoded_value):
                 if lib.krc_config_get(builder.config.pointer, b"decode." + name) != b"bytes":
                     decode()
-        why.args = (f"{why}; to decode each record with its own schema, use decoded_values()",)
+        why.args = (f"{why}; to get what can be decoded of each record, use decoded_values()",)
         raise why
 
     def _pass_to(self, function: Callable[..., int], builder: Builder) -> None:

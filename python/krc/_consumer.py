@@ -84,7 +84,6 @@ class Consumer(Handle):
         if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
             call(lib.krc_config_set, config.pointer, b"heartbeat.thread", b"true")
         call(lib.krc_config_set, config.pointer, b"garbage.collected", b"true")
-        call(lib.krc_config_set, config.pointer, b"arrow.strict", b"true")
         config.on_registry_failure = on_registry_failure
         if token is not None:
             config.set_token(token)

@@ -1,6 +1,7 @@
 """pyarrow, Polars, pandas and DuckDB take krc.read() and a consumer's batches."""
 import contextlib
 import doctest
+import json
 import os
 import random
 import shutil
@@ -21,6 +22,7 @@ from test_parquet import some_records
 from topics import record
 
 LOGS = FIXTURES / "kafka-4.3.1"
+LENIENT = {"arrow.strict": False}
 READERS = {
     "pyarrow": pyarrow.table,
     "polars": lambda records: polars.DataFrame(records).to_arrow(),
@@ -241,6 +243,38 @@ def test_a_record_without_an_envelope_does_not_change_later_columns(tmp_path):
     with krc.Consumer(properties) as consumer:
         consumer.subscribe("t")
         assert [*map(values, consumer)] == [[{"a": 1}], ['{"b":2}'], [{"a": 1}]]
+
+
+def test_json_keeps_the_columns_of_a_later_schema(tmp_path, monkeypatch):
+    def envelope(*names):
+        fields = [{"type": "int32", "field": name} for name in names]
+        schema = {"type": "struct", "fields": fields}
+        return json.dumps({"schema": schema, "payload": dict.fromkeys(names, 1)}).encode()
+
+    write_log(tmp_path, [Record(envelope(*names)) for names in ("a", "ab", "ab", "a")], per_batch=1)
+    properties = {"log.dirs": tmp_path, "decode.value": "json", "columns.portable": True}
+    with krc.Consumer(properties) as consumer:
+        consumer.subscribe("t")
+        first, second, *rest = consumer
+    assert [values(first), values(second)] == [[{"a": 1}], [{"a": 1, "b": 1}]]
+    monkeypatch.delattr("krc._batch.Builder")  # no further one is needed
+    assert [*map(values, rest)] == [[{"a": 1, "b": 1}], [{"a": 1, "b": None}]]
+
+
+def test_a_field_that_the_proto_file_does_not_declare_raises(tmp_path):
+    (proto := tmp_path / "m.proto").write_text('syntax = "proto3"; message M { int32 a = 1; }')
+    write_log(tmp_path / "logs", [Record(b"\x08\1"), Record(b"\x08\2\x10\3")], per_batch=2)
+    properties = {"log.dirs": tmp_path / "logs", "decode.value": f"bare-protobuf:{proto}:M"}
+    with pytest.raises(BaseException, match="offset 1 .*does not declare.*allow_loss=True"):
+        pyarrow.table(krc.read(properties, "t"))
+    table = pyarrow.table(krc.read(properties, "t", allow_loss=True))
+    assert table["value_bytes"].to_pylist() == [None, b"\x08\2\x10\3"]
+    with krc.Consumer(properties) as strict, krc.Consumer(properties | LENIENT) as lenient:
+        strict.subscribe("t")
+        lenient.subscribe("t")
+        with pytest.raises(krc.errors.MismatchError, match=r"offset 1 .*does not declare"):
+            pyarrow.table(*strict)
+        assert values(*lenient) == [{"a": 1}, {"a": 2}]
 
 
 def test_two_types_in_a_batch_are_not_bad_records(topic, batches):

@@ -77,17 +77,20 @@ void krc_arrow_free(krc_arrow *a)
     free(a);
 }
 
-/* Keeps the first failure, which all later calls return.  A record that arrow.strict refuses only
- * discards the rows. */
+/* Keeps the first failure, which all later calls return. */
 static int keep_failure(krc_arrow *a, int rc, const krc_error *why, krc_error *error)
 {
-    if (rc < 0 && krc_error_kind(why) == KRC_KIND_NULL_ROWS) {
-        krc_column_clear(a->rows.columns, 2 * ARRAY_BYTES);
-        return krc_return(rc, why, error);
-    }
     if (rc < 0)
         a->failure = *why;
     return krc_return(a->failure.code, &a->failure, error);
+}
+
+/* Fails once if the rows that were just added have a hole.  They stay, so the caller may continue. */
+static int report_hole(krc_arrow *a, krc_error *error)
+{
+    int rc = krc_return(a->rows.hole.code, &a->rows.hole, error);
+    a->rows.hole.code = KRC_OK;
+    return rc;
 }
 
 static int add_previewed(krc_arrow *a, enum krc_record_field which, krc_error *error)
@@ -208,7 +211,7 @@ int krc_arrow_add(krc_arrow *a, const struct krc_batch_info *info, const uint8_t
     KRC_TRY(fix_columns(a, error));
     KRC_TRY(take_spans(a, info, data, spans, error));
     krc_column_expand(a->rows.columns);
-    return KRC_OK;
+    return report_hole(a, error);
 }
 
 static int take_batch(krc_arrow *a, krc_batch *batch, krc_error *error)
@@ -254,6 +257,7 @@ int krc_arrow_fill(krc_arrow *a, krc *consumer, int timeout_ms, krc_error *error
         if (rc <= 0)
             return krc_return(rc, krc_last_error(consumer), error);
         KRC_TRY(take_batch(a, batch, error));
+        KRC_TRY(report_hole(a, error));
         if (consumer->untaken.count > 0)
             break; /* the caller must get its chance to read that event */
     }

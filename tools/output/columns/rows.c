@@ -174,33 +174,35 @@ static int shred_into_variants(struct krc_rows *r, const struct field_to_put *f,
     return rc;
 }
 
-/* Explains why the key or value is null, or has null fields.  With `is_strict`, that is an error. */
-static int put_error(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why,
-                     krc_error *error)
+static void keep_hole(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why)
 {
-    struct krc_column *errors = r->at[AT_ERRORS + f->which];
-    if (!r->is_strict) {
-        put_text(errors, errors->rows + f->i, why);
-        return KRC_OK;
-    }
-    int rc =
-        krc_fail(error, KRC_E_MISMATCH, "%s-%d: cannot put the %s at offset %lld in a table: %.*s",
-                 f->place->topic, (int)f->place->partition, row_types[AT_FIELDS + f->which].name,
-                 (long long)f->record->offset, (int)why.len, (const char *)why.data);
-    krc_error_at(error, f->place->topic, f->place->partition, f->record->offset, -1);
-    return krc_error_set_kind(KRC_KIND_NULL_ROWS, rc, error);
+    if (!r->is_strict || r->hole.code != KRC_OK)
+        return;
+    int rc = krc_fail(&r->hole, KRC_E_MISMATCH,
+                      "%s-%d: cannot put the %s at offset %lld in a table: %.*s", f->place->topic,
+                      (int)f->place->partition, row_types[AT_FIELDS + f->which].name,
+                      (long long)f->record->offset, (int)why.len, (const char *)why.data);
+    krc_error_at(&r->hole, f->place->topic, f->place->partition, f->record->offset, -1);
+    (void)krc_error_set_kind(KRC_KIND_NULL_ROWS, rc, &r->hole);
 }
 
-static int put_faults(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
+/* Explains why the key or value is null, or has null fields. */
+static void put_error(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why)
+{
+    struct krc_column *errors = r->at[AT_ERRORS + f->which];
+    put_text(errors, errors->rows + f->i, why);
+    keep_hole(r, f, why);
+}
+
+static void put_faults(struct krc_rows *r, const struct field_to_put *f)
 {
     struct krc_shredder *s = &r->shredder;
     size_t len = strlen(s->faults);
     if (s->unnamed_fields > 0)
         snprintf(s->faults + len, sizeof s->faults - len, "; and %zu more", s->unnamed_fields);
-    KRC_TRY(put_error(r, f, krc_bytes_of(s->faults), error));
+    put_error(r, f, krc_bytes_of(s->faults));
     krc_field_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record,
                                         s->null_fields, s->faults);
-    return KRC_OK;
 }
 
 static bool has_any_member(const struct krc_column *record)
@@ -212,22 +214,22 @@ static bool has_any_member(const struct krc_column *record)
     return false;
 }
 
-/* JSON without a schema, among records that have one.  Returns 1 if its bytes are needed. */
-static int judge_unschemed(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
+/* JSON without a schema, among records that have one.  Returns whether its bytes are needed. */
+static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
 {
     static const char foreign[] = "the record has no schema, and no field of the columns";
     struct krc_column *column = r->at[AT_FIELDS + f->which];
     if (column->slots <= column->rows + f->i) /* it is JSON's null */
-        return 0;
+        return false;
     if (r->shredder.null_fields > 0 || has_any_member(column)) {
         krc_field_decoder_note_unschemed(r->layout.decoder, f->which, f->place);
         return !krc_is_native_to_json(&r->layout.sides[f->which].type);
     }
     krc_column_truncate(column, column->rows + f->i);
-    KRC_TRY(put_error(r, f, krc_bytes_of(foreign), error));
+    put_error(r, f, krc_bytes_of(foreign));
     krc_field_decoder_count_null_fields(r->layout.decoder, f->which, f->place, f->record, 1,
                                         foreign);
-    return 1;
+    return true;
 }
 
 /* Returns whether the record may have been written with another schema than that of avro:FILE. */
@@ -250,12 +252,15 @@ static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_err
         krc_put_same_number(at[AT_SCHEMA_IDS], at[AT_SCHEMA_IDS]->rows + f->i, field->schema_id, 1);
     if (field->outcome == KRC_UNDECODABLE) {
         krc_column_truncate(at[AT_FIELDS], at[AT_FIELDS]->rows + f->i);
-        KRC_TRY(put_error(r, f, (struct krc_bytes){field->text.data, field->text.len}, error));
+        put_error(r, f, (struct krc_bytes){field->text.data, field->text.len});
     } else {
-        int is_guessed = r->routes[f->which].lacks_schema ? judge_unschemed(r, f, error) : 0;
-        KRC_TRY(is_guessed);
+        bool is_guessed = r->routes[f->which].lacks_schema && judge_unschemed(r, f);
         if (s->null_fields > 0)
-            KRC_TRY(put_faults(r, f, error));
+            put_faults(r, f);
+        else if (field->is_newer_than_file)
+            keep_hole(r, f,
+                      krc_bytes_of("it has fields that the .proto file does not declare, so "
+                                   "a newer file is needed"));
         else if (!is_guessed && !field->is_partial && !s->is_truncated && !has_other_writer(r, f))
             return KRC_OK;
     }

@@ -14,13 +14,13 @@ enum { KRC_ROW_COLUMNS = 16 };
 struct krc_rows {
     struct krc_layout layout;
     bool is_dense; /* nulls take memory in the owner's format */
-    /* A key, value or field that would be null is an error of the kind KRC_KIND_NULL_ROWS.  After that
-     * error, the columns can be cleared and used again. */
+    /* The owner fails for a row with a hole, so `hole` describes the first one instead of a warning. */
     bool is_strict;
     /* With avro:FILE, keys and values of other schema ids keep their bytes; may be NULL. */
     const int64_t *first_ids[2];
     /* The root column, which stands for the whole row.  The caller reads and clears its members. */
     struct krc_column *columns;
+    krc_error hole; /* with `is_strict`; the owner clears its code */
     /* private */
     struct krc_column *at[KRC_ROW_COLUMNS];
     struct krc_column_routes routes[2];

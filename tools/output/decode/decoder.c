@@ -354,6 +354,8 @@ void krc_field_decoder_count_null_fields(struct krc_field_decoder *d, enum krc_r
 {
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     krc_error text;
+    if (d->is_quiet)
+        return;
     if (++rule->null_fields <= DECODER_NOTES_MAX) {
         (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s",
                        place->topic, (int)place->partition, (long long)record->offset, why);
@@ -397,7 +399,7 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     field->outcome = KRC_NOT_DECODED;
-    field->is_partial = false;
+    field->is_partial = field->is_newer_than_file = false;
     field->plain = in;
     field->schema_id = field->writer_id = -1;
     field->schema_guid = NULL;
@@ -420,7 +422,8 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     end_task(&t);
     field->is_partial = t.is_partial;
-    if (t.is_partial)
+    field->is_newer_than_file = t.is_partial && rule->pool != NULL;
+    if (t.is_partial && !(field->is_newer_than_file && d->is_quiet))
         rule->partial++;
     /* Typed columns keep the bytes of such a value, so only other outputs lose its fields. */
     if (t.is_partial && visitor->is_typed == NULL &&

@@ -121,6 +121,9 @@ struct krc_decoded_field {
     /* The field is decoded as "string" or "uuid". */
     bool is_text;
     bool is_partial; /* DECODED, but without the fields that its schema lacks */
+    /* It is partial, and that schema is a .proto file.  A JSON Schema allows other members, and a
+     * registry's schema is the writer's own. */
+    bool is_newer_than_file;
     /* The schema id that the record names, or -1 if it has no id. */
     int64_t schema_id;
     int64_t writer_id;          /* the krc_schema_id_number of the record's frame */

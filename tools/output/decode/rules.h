@@ -39,7 +39,7 @@ struct krc_field_decoder {
     /* The schemas from Kafka Connect's envelopes, or NULL if neither keys nor values need them. */
     struct krc_envelopes *envelopes;
     struct krc_arena schemas;   /* owns the schemas that were read from files */
-    bool is_quiet;              /* the owner fails for an undecodable record, so it needs no note */
+    bool is_quiet;              /* the owner fails for a row with a hole, so it needs no note */
     atomic_uint notes;          /* a bit for each note that was already reported */
     pthread_mutex_t mutex;      /* guards the fields below */
     struct krc_index first_ids; /* avro:FILE: the first schema id of each topic; see writer_ids.c */

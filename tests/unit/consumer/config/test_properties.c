@@ -49,7 +49,7 @@ START_TEST(all_properties)
         {"archive.history", "0"},
         {"archive.start.ms", "0"},
         {"archive.store.file", ""},
-        {"arrow.strict", "false"},
+        {"arrow.strict", "true"},
         {"auto.commit.interval.ms", "5000"},
         {"auto.offset.reset", "nearest"},
         {"auto.offset.reset.start.only", "false"},
