@@ -33,6 +33,21 @@ KRC_COLD static bool falls_back_to_group(const krc_config *config)
     return config->asks_group && config->group_id[0] != '\0' && krc_config_skips_existing(config);
 }
 
+/* A consumer with an offset store needs no ACL on its group.  But only a policy that the user has
+ * chosen may skip what could be the group's backlog. */
+KRC_COLD static int start_without_group(const struct krc_cluster_source *s, int rc,
+                                        krc_error *error)
+{
+    if (!s->base.config->resets_start_only)
+        return KRC_ANSWERED;
+    (void)krc_fail(
+        error, rc,
+        "the offset store has no offset yet, and those of group %s cannot be fetched: %s; "
+        "grant Describe on the group, or set auto.offset.reset to start without them",
+        s->base.config->group_id, krc_kafka_error_name(KRC_KAFKA_GROUP_AUTHORIZATION_FAILED));
+    return krc_error_set_kind(KRC_KIND_GROUP_DENIED, rc, error);
+}
+
 KRC_COLD static int stored(struct krc_source *source, struct krc_start *start, krc_error *error)
 {
     struct krc_cluster_source *s = krc_cluster_source_of(source);
@@ -40,9 +55,8 @@ KRC_COLD static int stored(struct krc_source *source, struct krc_start *start, k
         return KRC_ANSWERED;
     int rc = krc_source_ask(s, (struct krc_partition_query){.type = KRC_QUERY_COMMITTED}, error);
     const struct krc_partition_query *q = &s->fetch->query;
-    /* A consumer with an offset store needs no ACL on its group. */
     if (rc < 0 && q->last_error == KRC_KAFKA_GROUP_AUTHORIZATION_FAILED)
-        return source->asks_group ? refuse_group(s, rc, error) : KRC_ANSWERED;
+        return source->asks_group ? refuse_group(s, rc, error) : start_without_group(s, rc, error);
     if (rc <= 0)
         return rc;
     *start = (struct krc_start){.found = q->offset >= 0,

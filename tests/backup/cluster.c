@@ -204,6 +204,11 @@ static void deny_cluster(void)
     world.denies_cluster = true;
 }
 
+static void deny_offsets(void)
+{
+    world_fail_for_ever(KRC_API_OFFSET_FETCH, -1, KRC_KAFKA_GROUP_AUTHORIZATION_FAILED, 1);
+}
+
 static void deny(void)
 {
     const char *right = word();
@@ -381,6 +386,7 @@ static void obey(char *line)
                  {"count", count},
                  {"dump", dump},
                  {"deny-cluster", deny_cluster},
+                 {"deny-offsets", deny_offsets},
                  {"deny", deny},
                  {"grant", grant},
                  {"dictate-replicas", dictate_replicas},

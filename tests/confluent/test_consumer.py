@@ -77,10 +77,11 @@ def test_folders_begin_at_their_start_under_any_policy(tmp_path, reset):
         assert offsets(reader, 2) == [0, 1]
 
 
-@pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", "8"))))
+@pytest.mark.parametrize("seed", range(int(os.environ.get("SEEDS", "24"))))
 def test_any_sequence_of_calls(config, seed):
     pick, stores = random.Random(seed), seed % 2 == 0
     following, stored, kept, done = 1, int(stores), 0, []
+    starts = set()  # after a rebalance, any commit may precede the lookup of the start
     with subscribed(
         config | {"enable.auto.commit": False, "enable.auto.offset.store": stores}
     ) as consumer:
@@ -89,8 +90,11 @@ def test_any_sequence_of_calls(config, seed):
             match pick.choice(
                 ["read", "read", "pause", "seek", "commit", "name", "store", "again"]
             ):
-                case "read" if count := min(pick.randrange(15), 50 - following):
+                case "read" if count := min(pick.randrange(15), 50 - max([following, *starts])):
                     *_, last = messages = consumer.consume(count, 30)
+                    if messages[0].offset() in starts:
+                        following = messages[0].offset()
+                    starts.clear()
                     assert [int(one.value()) for one in messages] == list(
                         range(following, following + count)
                     )
@@ -104,6 +108,7 @@ def test_any_sequence_of_calls(config, seed):
                 case "seek":
                     consumer.seek(TopicPartition("t", 0, following := pick.randrange(50)))
                     stored = min(stored, following) if stores else stored
+                    starts.clear()
                 case "commit":
                     consumer.committed([T0])
                     consumer.commit()
@@ -120,8 +125,25 @@ def test_any_sequence_of_calls(config, seed):
                     done.clear()
                     until(done.copy, lambda: consumer.poll(0.01))
                     consumer.resume([T0])
-                    following, stored = kept, 0
+                    following, stored, starts = kept, 0, {kept}
+            if starts:
+                starts.add(kept)
     assert (committed(config) or 0) == kept
+
+
+def test_a_commit_after_an_early_seek_does_not_rewind_the_group(cluster):
+    def on_assign(consumer, partitions):
+        consumer.assign(partitions)
+        consumer.seek(TopicPartition("t", 0, 31))
+
+    with subscribed(cluster.properties | {"enable.auto.commit": False}) as consumer:
+        consumer.commit(consumer.consume(43, 30)[-1], asynchronous=False)
+        consumer.unsubscribe()
+        consumer.subscribe(["t"], on_assign)
+        assert offsets(consumer, 5)[-1] == 35
+        with pytest.raises(KafkaException, match="_NO_OFFSET"):
+            consumer.commit(asynchronous=False)
+    assert committed(cluster.properties) == 43
 
 
 def stays(config, offset):
@@ -179,6 +201,49 @@ def test_an_exception_that_leaves_with_does_not_commit_the_last_messages(config,
         last_step(consumer, consumer.consume(10, 30))
         raise ZeroDivisionError
     assert committed(config) == expected
+
+
+@pytest.mark.parametrize("block", ["finally", "except"])
+@pytest.mark.parametrize("error", [ZeroDivisionError, KeyboardInterrupt, SystemExit])
+def test_close_does_not_commit_the_message_whose_handler_has_raised(config, block, error):
+    consumer = subscribed(config)
+    with pytest.raises(error):
+        try:
+            while consumer.poll(30).offset() < 7:
+                pass
+            raise error
+        except error:
+            if block == "except":
+                consumer.close()
+            raise
+        finally:
+            consumer.close()
+    assert committed(config) == 7
+
+
+@pytest.mark.parametrize("error", [KeyboardInterrupt, SystemExit])
+def test_close_commits_everything_after_an_interrupted_poll(config, alarm, error):
+    def interrupt():
+        raise error
+
+    consumer = subscribed(config)
+    with pytest.raises(error), closing(consumer):
+        offsets(consumer, 50)
+        alarm(0.3, interrupt)
+        consumer.poll()
+    assert committed(config) == 50
+
+
+def test_an_older_exception_does_not_hold_back_a_commit(config):
+    earlier = subscribed(config)
+    try:
+        raise ZeroDivisionError
+    except ZeroDivisionError:
+        with earlier:
+            offsets(earlier, 3)
+        with closing(subscribed(config)) as consumer:
+            assert offsets(consumer, 2) == [3, 4]
+    assert committed(config) == 5
 
 
 def test_on_revoke_does_not_commit_the_message_that_has_raised(config):
@@ -319,6 +384,34 @@ def test_a_new_store_does_not_skip_the_backlog_of_the_group(cluster, tmp_path, r
     assert (committed(config), committed(cluster.properties)) == (expected + 1, 13)
     commit_at(cluster.properties, 40)
     assert first_offset(config) == expected + 1
+
+
+def test_a_new_store_does_not_guess_the_offsets_of_a_denied_group(cluster, tmp_path):
+    commit_at(cluster.properties, 13)
+    cluster.tell("deny-offsets")
+    config = cluster.properties | {"auto.offset.reset": None, "offset.store.file": tmp_path / "db"}
+    with subscribed(config | {"enable.partition.eof": True}) as consumer:
+        error = consumer.poll(30).error()
+        assert error == KafkaError.GROUP_AUTHORIZATION_FAILED
+        assert "grant Describe on the group, or set auto.offset.reset" in error.str()
+    assert committed(config) is None
+    assert first_offset(config | {"auto.offset.reset": "latest"}) == 50
+
+
+@pytest.mark.parametrize("reset", [None, "earliest"])
+def test_a_topic_that_is_recreated_between_two_assignments_is_a_loss(cluster, reset):
+    commit_at(cluster.properties, 0)
+    config = cluster.properties | {"auto.offset.reset": reset, "error_cb": (errors := []).append}
+    with subscribed(config) as consumer:
+        offsets(consumer, 5)
+        consumer.unsubscribe()
+        until(lambda: has_left(consumer), lambda: consumer.poll(0.01))
+        for line in "delete t", "create t 1", "produce t 0 0 0 k a k b":
+            cluster.tell(line)
+        consumer.list_topics("t")
+        consumer.subscribe(["t"])
+        assert [one.value() for one in consumer.consume(2, 10)] == [b"a", b"b"]
+    assert errors == [KafkaError._LOG_TRUNCATION] and committed(config) == 2
 
 
 def test_messages(tmp_path):
@@ -467,6 +560,7 @@ def test_an_unreachable_cluster_goes_to_error_cb():
     "name, value",
     [
         ("commit.manual", False),
+        ("decode.value", "json"),
         ("enable.auto.commit", "yes"),
         ("grup.protocol", "x"),
     ],

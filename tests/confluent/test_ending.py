@@ -139,3 +139,21 @@ time.sleep(0.2)
         cluster.produce()
         assert python("-c", program, json.dumps(cluster.properties | NO_TIMER)) == (0, "", "")
         assert committed(cluster.properties) == 3
+
+
+@pytest.mark.parametrize("last_line, expected", [("1 / 0", 3), ("", 4)])
+def test_close_at_exit_does_not_commit_the_message_that_has_ended_the_program(last_line, expected):
+    program = """
+import atexit, json, sys
+from krc.confluent import Consumer
+
+consumer = Consumer(json.loads(sys.argv[1]))
+atexit.register(consumer.close)
+consumer.subscribe(["t"])
+consumer.consume(3, 90)
+consumer.poll(90)
+"""
+    with Cluster() as cluster:
+        cluster.produce()
+        python("-c", program + last_line, json.dumps(cluster.properties | NO_TIMER))
+        assert committed(cluster.properties) == expected

@@ -136,7 +136,7 @@ consumer = Consumer(config)
     assert python("-c", START + program) == (0, "", "")
 
 
-def test_deserializers(config: Config, caplog: pytest.LogCaptureFixture) -> None:
+def test_deserializers(config: Config) -> None:
     config["value.deserializer"] = lambda value, context: (context.topic, int(value))
     with DeserializingConsumer[str, tuple](config) as consumer:
         consumer.subscribe(["t"])
@@ -144,6 +144,5 @@ def test_deserializers(config: Config, caplog: pytest.LogCaptureFixture) -> None
         assert isinstance(message, confluent_kafka.Message) and isinstance(message, Message)
         with pytest.raises(ValueDeserializationError):
             consumer.poll(30)
-    assert "DeserializingConsumer" not in caplog.text
-    Consumer(config).close()
-    assert "use DeserializingConsumer" in caplog.text
+    with pytest.raises(confluent_kafka.KafkaException, match="use DeserializingConsumer"):
+        Consumer(config)

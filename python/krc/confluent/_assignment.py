@@ -127,8 +127,10 @@ class Assignment:
 
     def _move(self, place: Place, start: int) -> None:
         self.offsets.update([place])
-        if place not in self.assigned or self.client.position(place) is None:  # it is lost
+        if place not in self.assigned or (at := self.client.position(place)) is None:  # it is lost
             return
+        if at.position < 0:
+            self.offsets.skip_lookup(place)
         self.client.forget_messages([place])
         self.client.call(lib.krc_seek, text(place[0]), place[1], start)
         self._locate_soon(place)

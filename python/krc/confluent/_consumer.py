@@ -2,6 +2,7 @@
 
 import contextlib
 import functools
+import sys
 import weakref
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
@@ -30,7 +31,7 @@ else:
 
 disguise_messages(confluent_kafka.Message)
 
-Self = TypeVar("Self")
+Self = TypeVar("Self", bound="Consumer")
 Partitions = list[TopicPartition]
 Callback = Callable[[Any, Partitions], object]
 
@@ -69,6 +70,11 @@ def named_offsets(message: Any, offsets: Partitions | None) -> Commit | None:
     return {(message.topic(), message.partition()): (following, None, message.leader_epoch())}
 
 
+def current_exceptions() -> list[BaseException]:
+    """The exception that this thread is handling, and the one that has ended the program."""
+    return [one for one in (sys.exc_info()[1], getattr(sys, "last_value", None)) if one is not None]
+
+
 class Consumer(Base):  # type: ignore[misc]
     """confluent_kafka.Consumer, with its arguments, methods, callbacks and defaults.
 
@@ -88,10 +94,14 @@ class Consumer(Base):  # type: ignore[misc]
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
         client.consumer, client.advance_commits = weakref.ref(self), offsets.advance
         client.run_timers = Timers(group).start()
+        self.__unrelated = current_exceptions()  # they cannot come from a message's handler
         self.__on_release = OnRelease(functools.partial(client.alarm.put, Alarm.DROPPED))
 
     def close(self) -> None:
-        """Calls on_revoke, commits the stored offsets under "enable.auto.commit", and leaves."""
+        """Calls on_revoke, commits the stored offsets under "enable.auto.commit", and leaves.
+
+        While an exception is being handled, the last poll's messages are not committed.
+        """
         client = self.__client
         if client.is_inherited or client.is_shut_out():
             return
@@ -103,11 +113,14 @@ class Consumer(Base):  # type: ignore[misc]
             later.callback(client.run_callbacks, self)
             later.callback(client.use_if_open, self.__offsets.flush)
             later.callback(client.use_if_open, self.__assignment.clear)
+            if {*map(id, current_exceptions())} - {*map(id, self.__unrelated)}:
+                client.use(self.__offsets.abandon_unfinished)
             client.use(client.limit_waits_to_session)
             client.use(self.__group.unsubscribe)
             self.__group.finish_unsubscribing(self)
 
     def __enter__(self: Self) -> Self:
+        self.__unrelated = current_exceptions()
         return self
 
     def __exit__(self, exc_type: Any = None, exc_value: Any = None, traceback: Any = None) -> Any:

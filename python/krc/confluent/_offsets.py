@@ -74,6 +74,7 @@ class Progress:
     target: int  # that, or of its last seek
     position: Offset = NO_OFFSET  # none until something was read since the last seek
     stored: Offset = NO_OFFSET
+    committed_before: int | None = None  # as an earlier assignment has known it
 
 
 class Offsets:
@@ -93,7 +94,12 @@ class Offsets:
     def add(self, place: Place, start: int) -> None:
         self.assigned[place] = Progress(start, start)
         if start == OFFSET_STORED:
-            self._committed.pop(place, None)
+            self.assigned[place].committed_before = self._committed.pop(place, None)
+
+    def skip_lookup(self, place: Place) -> None:
+        """A seek has come before libkrc has looked up the committed offset, so it never will."""
+        if (before := self.assigned[place].committed_before) is not None:
+            self._committed.setdefault(place, before)
 
     def remove(self, places: Collection[Place]) -> None:
         self.update(places)
@@ -130,6 +136,8 @@ class Offsets:
                     progress.position = (min(last[0], firsts.get(place, last[0])), None, last[1])
                 continue
             returned, epoch, committed = found
+            if committed >= 0 or returned >= 0:
+                progress.committed_before = None
             if committed >= 0:
                 self._committed.setdefault(place, committed)
             if returned >= 0:
@@ -139,16 +147,15 @@ class Offsets:
 
     def abandon_unfinished(self) -> None:
         """Takes back the last poll's messages, so that a commit in on_revoke omits them too."""
-        self._abandoned = self.client.unfinished()
+        self._abandoned |= self.client.unfinished()
         self.update(self._abandoned)
-        if self.settings.stores:  # after a seek, update() leaves the stored offset as it is
-            for place, progress in self.assigned.copy().items():
-                progress.stored = capped(progress.stored, self._abandoned.get(place))
+        for place, offset in self._abandoned.items():  # after a seek, update() does not do this
+            self.take_back(place, offset)
 
     def take_back(self, place: Place, offset: int) -> None:
-        """A program that seeks back to a message has not finished it."""
-        if self.settings.stores and offset >= 0:
-            self.assigned[place].stored = capped(self.assigned[place].stored, offset)
+        """The program has not finished the message at this offset, so no commit may pass it."""
+        if self.settings.stores and offset >= 0 and (progress := self.assigned.get(place)):
+            progress.stored = capped(progress.stored, offset)
             self.stage(place)
 
     def positions(self, places: list[Place]) -> list[TopicPartition]:
@@ -160,6 +167,8 @@ class Offsets:
 
     def begin_history(self, place: Place, left: int | None) -> None:
         """After a truncation, the next commit may be lower.  A seek beyond the end is none."""
+        if left is None:  # one event stands for all partitions of a recreated topic
+            self._committed = {at: one for at, one in self._committed.items() if at[0] != place[0]}
         if (progress := self.assigned.get(place)) and left != progress.target:
             progress.position = progress.stored = NO_OFFSET
             self._take_timed_commits()

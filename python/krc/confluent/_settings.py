@@ -42,13 +42,10 @@ class Settings:
         self.logger: logging.Logger = self._rest.pop("logger", log)
         for name in "key.deserializer", "value.deserializer":
             if callable(self._rest.get(name)):
-                del self._rest[name]
-                advice = "%s is ignored, so messages have bytes: use DeserializingConsumer"
-                self.logger.log(logging.WARNING, advice, name)
+                raise unsupported(f"{name} in this class", "use DeserializingConsumer")
         for name in "decode.key", "decode.value":
             if self._rest.get(name, "bytes") != "bytes":
-                advice = "%s is ignored, so messages have bytes: use krc.Consumer to decode them"
-                self.logger.log(logging.WARNING, advice, name)
+                raise unsupported(f"{name} in this class", "use krc.Consumer to decode messages")
         self.commits = self._flag("enable.auto.commit", True)
         self.stores = self._flag("enable.auto.offset.store", True)
         self.reports_ends = self._flag("enable.partition.eof", False)
