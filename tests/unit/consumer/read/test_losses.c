@@ -164,7 +164,7 @@ START_TEST(a_rebalance_does_not_hide_a_recreation)
     expect_all(0, 0, 5);
     idle();
     LOCKED((world_recreate(&world.topics[0]), world.topics[0].count = 2, put_plain(&p[0], 3)));
-    ck_assert_int_eq(read_within(SOON_MS), KRC_E_LOST);
+    expect_loss(0, _i ? 5 : -1);
     expect_all(0, 0, 3);
     idle();
     check_says(stderr_text(), "the topic was recreated");
